@@ -7,6 +7,7 @@
 #include "quorate/export.hpp"
 #include "quorate/storage.hpp"
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -19,6 +20,9 @@ struct simulation_hooks {
   /// Called before a client sends a write. The result, if not empty, is called before the reply is
   /// delivered. Both calls may block.
   std::function<std::function<void()>(const std::string& description)> begin_write;
+  /// Called for each operation on a snapshot file or a page of the log. Returns 0 if it succeeds,
+  /// and otherwise a random number that selects its fault.
+  std::function<std::uint64_t()> draw_file_fault;
 };
 
 /// Returns false in a process that was forked while a node or client was running.

@@ -2,7 +2,7 @@
 //
 // The client picks a random id and requests the parts in sequence. The first node that receives the
 // id takes a snapshot, and retains it until the client requests an offset past the end or stops
-// sending requests (runtime/driver/snapshot_download.hpp).
+// sending requests (runtime/driver/snapshots/snapshot_download.hpp).
 #pragma once
 
 #include "quorate/bytes.hpp"

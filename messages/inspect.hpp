@@ -32,19 +32,23 @@ inspected<Inspector, error> inspect(Inspector& f, error& x) {
                             f.field("leader_address", x.leader_address));
 }
 
-/// `kind` is encoded in the two highest bits of `protocol_max`. Earlier releases store and forward
-/// that field unchanged, so the kind needs no new format and survives a leader of such a release.
+/// `kind` and `has_custom_storage` are encoded in the three highest bits of `protocol_max`. Earlier
+/// releases store and forward that field unchanged, so both need no new format and survive a leader
+/// of such a release.
 template <class Inspector>
 inspected<Inspector, node_versions> inspect(Inspector& f, node_versions& x) {
   constexpr unsigned kind_shift = 14;
+  constexpr unsigned custom_storage_bit = 1U << 13;
   const auto before = static_cast<std::uint16_t>(x.protocol_max
-                                                 | static_cast<unsigned>(x.kind) << kind_shift);
+                                                 | static_cast<unsigned>(x.kind) << kind_shift
+                                                 | (x.has_custom_storage ? custom_storage_bit : 0));
   auto packed = before;
   const bool done = f.object(x).fields(f.field("protocol_min", x.protocol_min),
                                        f.field("protocol_max", packed), f.field("format", x.format),
                                        f.field("feature_level", x.feature_level));
   if (packed != before) { // An encoder's `x` is constant.
-    x.protocol_max = packed & ((1U << kind_shift) - 1);
+    x.protocol_max = packed & (custom_storage_bit - 1);
+    x.has_custom_storage = (packed & custom_storage_bit) != 0;
     x.kind = static_cast<node_kind>(packed >> kind_shift);
   }
   return done;

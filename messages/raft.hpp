@@ -102,8 +102,8 @@ struct install_snapshot {
   std::uint64_t round = 0;
 };
 
-/// The receiver has the image `last` up to `next_offset`, in memory. The last part is answered by
-/// `append_accepted`, once the whole image is durable.
+/// The receiver has the image `last` up to `next_offset`, not yet durable. The last part is
+/// answered by `append_accepted`, once the whole image is durable.
 struct install_snapshot_reply {
   log_position last;
   std::uint64_t next_offset = 0;

@@ -69,6 +69,15 @@ std::shared_ptr<disk> supervisor::open_disk(const std::string& path) {
   return opened;
 }
 
+/// A node recovers from each of these faults by itself, so every simulation has them. They become
+/// rarer, because one fault restarts a whole transfer, and a large transfer must complete too.
+std::uint64_t supervisor::draw_file_fault() {
+  if (!disk_random_.one_in(file_fault_odds_))
+    return 0;
+  file_fault_odds_ *= 2;
+  return 1 + disk_random_.below(60);
+}
+
 // -- lifecycle ------------------------------------------------------------------------------------
 
 void supervisor::start(const std::string& name, std::function<int()> main) {

@@ -38,6 +38,7 @@ public:
 
   /// Returns the calling process's disk for a data directory.
   std::shared_ptr<disk> open_disk(const std::string& path);
+  std::uint64_t draw_file_fault();
   /// Returns the processes that are started and not stopped.
   std::vector<std::string> enabled_processes() const;
   /// Fails the seed unless a process of that name was started.
@@ -65,6 +66,7 @@ private:
   void extend_faults(nanos duration);
 
   random_stream disk_random_;
+  std::uint64_t file_fault_odds_ = 50;
   std::map<std::string, process> processes_;
   std::deque<std::function<int()>> programs_;
   /// By host name and path.

@@ -59,6 +59,10 @@ public:
       const system_call call;
       return processes.open_disk(path);
     };
+    hooks_.draw_file_fault = [this] {
+      const system_call call;
+      return processes.draw_file_fault();
+    };
     hooks_.begin_write = [this](const std::string& description) {
       const system_call call;
       return faults.begin_write(description);

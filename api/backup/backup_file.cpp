@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstddef>
 #include <system_error>
@@ -57,8 +58,9 @@ contents describe_header(const file_header& from) {
 
 // -- reading --------------------------------------------------------------------------------------
 
-result<file_header> read_backup(const std::string& file,
-                                std::function<void(std::string_view)> image, bool header_only) {
+result<file_header> read_backup(
+  const std::string& file, std::function<void(std::string_view)> image, bool header_only,
+  const std::function<void(std::uint64_t done, std::uint64_t all)>& progress) {
   const platform::descriptor from{::open(file.c_str(), O_RDONLY | O_CLOEXEC)};
   const auto unreadable = [&file] {
     return make_error(errc::storage_unreadable, file + " can't be read: " + errno_message() + '.');
@@ -83,6 +85,8 @@ result<file_header> read_backup(const std::string& file,
       return *reader.header(); // Errors after the header don't matter.
     if (!taken)
       return prepend_file_name(file, taken.error());
+    if (const auto& header = reader.header(); progress && header && header->image_bytes != 0)
+      progress(std::min(reader.image_bytes(), header->image_bytes), header->image_bytes);
   }
   if (auto whole = reader.finish(); !whole)
     return prepend_file_name(file, whole.error());

@@ -5,6 +5,7 @@
 #include "quorate/result.hpp"
 #include "runtime/backup/file_format.hpp"
 
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <string_view>
@@ -19,7 +20,8 @@ contents describe_header(const file_header& x);
 
 /// Reads the whole file, or only its header. `image`, if set, receives the snapshot image in parts.
 /// Errors: `storage_unreadable`, and `part_reader`'s errors with the file name prepended.
-result<file_header> read_backup(const std::string& file,
-                                std::function<void(std::string_view)> image, bool header_only);
+result<file_header> read_backup(
+  const std::string& file, std::function<void(std::string_view)> image, bool header_only,
+  const std::function<void(std::uint64_t done, std::uint64_t all)>& progress = {});
 
 } // namespace quorate::backup

@@ -4,7 +4,7 @@
 #include "api/backup/etcd_snapshot.hpp"
 #include "api/process/seed.hpp"
 #include "runtime/backup/restored.hpp"
-#include "runtime/base/limits.hpp"
+#include "runtime/base/hash.hpp"
 
 #ifdef QUORATE_ROCKSDB
 #include "storage/rocksdb/store.hpp"
@@ -13,9 +13,6 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
-#include <filesystem>
-#include <optional>
-#include <system_error>
 #include <utility>
 
 namespace quorate::backup {
@@ -24,34 +21,74 @@ namespace quorate::backup {
 
 namespace {
 
+constexpr std::size_t snapshot_piece_bytes = std::size_t{1} << 20;
+
 struct loaded_backup {
   file_header header;
-  std::string image;
-  std::optional<machine::machine> imported_machine; ///< Set instead of `image` for an etcd
-                                                    ///< snapshot.
+  machine::machine state;
 };
 
+/// Decodes the file while reading it. The file's own errors take precedence, because they explain
+/// why its content can't be decoded.
 result<loaded_backup> load(const std::string& file, const restore_options& options) {
   if (is_etcd_snapshot(file)) {
     auto found = read_etcd_snapshot(file, options);
     if (!found)
       return found.error();
-    return loaded_backup{std::move(found->header), {}, std::move(found->state_machine)};
+    return loaded_backup{std::move(found->header), std::move(found->state_machine)};
   }
-  loaded_backup out;
-  // Growing the image would copy it. The size of a pipe is unknown.
-  std::error_code size_error;
-  if (const auto file_bytes = std::filesystem::file_size(file, size_error);
-      !size_error && read_backup(file, {}, true))
-    out.image.reserve(std::min<std::uintmax_t>(file_bytes, limits::snapshot_bytes_max));
-  auto about = read_backup(
-    file, [&out](std::string_view part) { out.image += part; }, false);
-  if (!about)
-    return about.error();
-  if (out.image.size() > limits::snapshot_bytes_max)
-    return make_error(errc::malformed, file + " contains more data than a node can hold.");
-  out.header = std::move(*about);
-  return out;
+  machine::snapshot_loader loader;
+  result<void> decoded;
+  const auto decode = [&](std::string_view part) {
+    if (decoded)
+      decoded = loader.load_piece(part);
+  };
+  auto header = read_backup(file, decode, false, options.progress);
+  if (!header)
+    return header.error();
+  if (auto known = check_feature_level(*header); !known)
+    return known.error();
+  auto state = decoded ? finish_loading(*header, loader) : decoded.error();
+  if (!state)
+    return state.error();
+  return loaded_backup{std::move(*header), std::move(*state)};
+}
+
+/// Returns the state in the directory's snapshot, or an empty state if there is no readable one.
+machine::machine load_stored_state(storage::paged_disk& store, const storage::recovered& disk) {
+  if (disk.image == nullptr)
+    return {};
+  const auto& file = disk.image->file;
+  machine::snapshot_loader loader;
+  for (std::uint64_t offset = 0; offset < file.bytes; offset += snapshot_piece_bytes) {
+    const auto bytes = std::min<std::uint64_t>(snapshot_piece_bytes, file.bytes - offset);
+    const auto read = store.execute({0, storage::read_piece{file.number, offset, bytes}});
+    if (read.bytes.size() != bytes || !loader.load_piece(read.bytes.view()))
+      return {};
+  }
+  auto state = loader.finish(disk.image->last);
+  return state ? std::move(*state) : machine::machine{};
+}
+
+/// Streams a snapshot of `state` into the new file `out.number`, and completes `out`.
+result<void> write_snapshot_file(machine::machine& state, storage::paged_disk& store,
+                                 raft::snapshot_file& out) {
+  base::stream_hasher hasher;
+  state.begin_snapshot();
+  for (bool is_last = false; !is_last;) {
+    std::string piece;
+    while (!is_last && piece.size() < snapshot_piece_bytes)
+      is_last = state.continue_snapshot(piece, snapshot_piece_bytes);
+    hasher.add(piece);
+    const auto offset = std::exchange(out.bytes, out.bytes + piece.size());
+    const auto written = store.execute(
+      {0, storage::append_piece{out.number, offset, std::move(piece),
+                                state.estimated_snapshot_bytes(), is_last, true}});
+    if (written.failure.code != errc::none) // A restore doesn't wait for free space.
+      return make_error(errc::storage_failed, written.failure.message);
+  }
+  out.checksum = hasher.value();
+  return {};
 }
 
 error directory_not_empty_error(const std::string& directory, const storage::marker& owner) {
@@ -75,8 +112,9 @@ bool may_overwrite_directory(const storage::recovered& disk, const std::string& 
 /// this backup, restored for the same node and cluster.
 result<outcome> check_already_restored(const loaded_backup& from, const std::string& directory,
                                        const restore_options& options,
-                                       const storage::recovered& disk) {
-  const auto earlier = find_earlier_restoration(from.header, disk);
+                                       const storage::recovered& disk,
+                                       const machine::machine& stored) {
+  const auto earlier = find_earlier_restoration(from.header, disk, stored.nodes());
   if (!earlier)
     return directory_not_empty_error(directory, *disk.identity);
   const auto& owner = disk.identity->name;
@@ -135,17 +173,22 @@ result<outcome> restore(const std::string& file, const std::string& directory,
   options.engine.directory = directory;
   options.reserve_bytes = 0; // A restore writes once, and that write checks for free space.
   storage::rocksdb_store store{std::move(options)};
-  const auto disk = store.load();
+  storage::paged_contents omitted;
+  const auto disk = store.load_paged({snapshot_piece_bytes, 0, nullptr}, omitted);
   if (!disk)
     return disk.error();
   if (disk->damage.code != errc::none)
     return disk->damage;
-  if (!may_overwrite_directory(*disk, requested.name))
-    return check_already_restored(*from, directory, requested, *disk);
+  if (!may_overwrite_directory(*disk, requested.name)) {
+    from->state = {}; // Hold only one store at a time.
+    return check_already_restored(*from, directory, requested, *disk,
+                                  load_stored_state(store, *disk));
+  }
   const auto first = make_first_node_options(requested, from->header, *disk);
-  auto batch = from->imported_machine
-                 ? make_restore_batch(from->header, std::move(*from->imported_machine), first)
-                 : make_restore_batch(from->header, std::move(from->image), first);
+  auto batch = make_restore_batch(from->header, from->state, first, [&](raft::snapshot& out) {
+    out.file.number = omitted.last_file_number + 1;
+    return write_snapshot_file(from->state, store, out.file);
+  });
   if (!batch)
     return batch.error();
   if (auto done = write_sync_and_close(store, std::move(*batch)); !done)

@@ -1,5 +1,6 @@
 // Downloads a replica's snapshot image into a backup file.
 #include "quorate/backup.hpp"
+#include "api/backup/assembled_image.hpp"
 #include "api/backup/backup_file.hpp"
 #include "api/backup/etcd_snapshot.hpp"
 #include "api/backup/output_file.hpp"
@@ -7,7 +8,6 @@
 #include "api/process/seed.hpp"
 #include "api/replies.hpp"
 #include "runtime/backup/file_format.hpp"
-#include "runtime/base/limits.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -19,7 +19,6 @@
 #include <system_error>
 #include <thread>
 #include <utility>
-#include <vector>
 
 namespace quorate::backup {
 
@@ -153,38 +152,6 @@ bool is_transient(errc code) noexcept {
   return code == errc::deadline_exceeded || code == errc::unreachable || code == errc::no_leader;
 }
 
-/// Concatenates the parts of a snapshot image. Avoids the copy if they are contiguous in memory, as
-/// with a replica in this process.
-class snapshot_assembler {
-public:
-  void add(const kv::image_part& next) {
-    const auto bytes = next.content.view();
-    if (parts_.empty()
-        || (concatenated_copy_.empty()
-            && bytes.data() == assembled_view_.data() + assembled_view_.size())) {
-      assembled_view_ = {parts_.empty() ? bytes.data() : assembled_view_.data(),
-                         assembled_view_.size() + bytes.size()};
-      parts_.push_back(next.content);
-      return;
-    }
-    if (concatenated_copy_.empty()) {
-      concatenated_copy_.reserve(
-        std::min<std::uint64_t>(next.image_bytes, limits::snapshot_bytes_max));
-      concatenated_copy_ += assembled_view_;
-    }
-    assembled_view_ = concatenated_copy_ += bytes;
-  }
-
-  std::string_view view() const noexcept {
-    return assembled_view_;
-  }
-
-private:
-  std::vector<shared_bytes> parts_; ///< Owns the buffers that `assembled_view_` may point into.
-  std::string concatenated_copy_;
-  std::string_view assembled_view_;
-};
-
 /// Downloads the whole snapshot image and writes it in etcd's format. Finishes the download first,
 /// so that the replica can serve another backup during the conversion.
 result<contents> save_in_etcd_format(std::optional<snapshot_downloader>& from,
@@ -194,12 +161,13 @@ result<contents> save_in_etcd_format(std::optional<snapshot_downloader>& from,
   header.is_etcd_snapshot = true;
   header.created_ms = now_ms();
   header.source_metadata = *part->metadata;
-  snapshot_assembler image;
+  assembled_image image{part->image_bytes};
   for (; part && !part->content.empty(); part = from->next_part())
-    image.add(*part);
+    if (auto added = image.add(part->content); !added)
+      return added.error();
   from.reset();
-  const auto bytes = part ? write_etcd_snapshot(image.view(), header, output, options)
-                          : part.error();
+  const auto whole = part ? image.finish() : part.error();
+  const auto bytes = whole ? write_etcd_snapshot(*whole, header, output, options) : whole.error();
   if (!bytes)
     return bytes.error();
   header.image_bytes = *bytes;

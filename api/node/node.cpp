@@ -5,6 +5,7 @@
 #include "api/node/network_setup.hpp"
 #include "api/node/node_request.hpp"
 #include "api/node/node_state.hpp"
+#include "api/node/simulated_disk.hpp"
 #include "api/process/data_directory.hpp"
 #include "api/process/etcd_data.hpp"
 #include "api/process/file_limit.hpp"
@@ -35,8 +36,11 @@ std::string replace_zero_port(const std::string& address, std::uint16_t port) {
 result<actors::disk> make_node_disk(const node_options& options) {
   if (options.storage != nullptr)
     return actors::disk{options.storage};
-  if (!options.data_dir.empty() && api::active_simulation != nullptr)
-    return actors::disk{api::active_simulation->open_disk(options.data_dir)};
+  if (!options.data_dir.empty() && api::active_simulation != nullptr) {
+    const auto disk = std::make_shared<api::simulated_disk>(*api::active_simulation,
+                                                            options.data_dir);
+    return actors::disk{disk, nullptr, disk};
+  }
   if (options.data_dir.empty())
     return actors::disk{std::make_shared<storage::memory_store>()};
   if (auto usable = api::check_no_etcd_data(options); !usable)

@@ -108,6 +108,7 @@ void node::state::start(actors::disk storage, int socket) {
   setup.options.versions.kind = options_.role == "worker" ? node_kind::worker
                                 : setup.in_memory         ? node_kind::in_memory
                                                           : node_kind::durable;
+  setup.options.versions.has_custom_storage = options_.storage != nullptr;
   setup.slow_request_ms = static_cast<std::uint64_t>(options_.slow_request.count());
   setup.on_notice = report_notice_;
   network_settings_->foreign_clusters->on_new_conflict =

@@ -178,8 +178,8 @@ result<actors::disk> disk_at(const std::string& directory, std::uint64_t reserve
   how.engine.directory = directory;
   how.engine.threads = std::move(*threads);
   how.reserve_bytes = reserve_bytes;
-  return actors::disk{std::make_shared<storage::rocksdb_store>(std::move(how)),
-                      std::make_shared<archive_files>(directory)};
+  const auto store = std::make_shared<storage::rocksdb_store>(std::move(how));
+  return actors::disk{store, std::make_shared<archive_files>(directory), store};
 }
 
 #else

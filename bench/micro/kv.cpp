@@ -3,6 +3,7 @@
 #include "messages/kv.hpp"
 
 #include "runtime/base/check.hpp"
+#include "runtime/base/large_pages.hpp"
 #include "runtime/kv/commands.hpp"
 #include "runtime/kv/sessions.hpp"
 #include "runtime/kv/store.hpp"
@@ -82,10 +83,12 @@ void snapshot_image(benchmark::State& state) {
   std::size_t bytes = 0;
   for (auto _ : state) {
     machine.begin_snapshot();
-    auto done = machine.continue_snapshot(std::size_t{256} << 10);
-    while (!done)
-      done = machine.continue_snapshot(std::size_t{256} << 10);
-    bytes = done->second.size();
+    std::string image;
+    base::reserve_in_large_pages(image, machine.snapshot_bytes_max());
+    while (!machine.continue_snapshot(image, std::size_t{256} << 10)) {
+      // nop
+    }
+    bytes = image.size();
   }
   state.SetBytesProcessed(state.iterations() * static_cast<std::int64_t>(bytes));
 }

@@ -119,7 +119,10 @@ spec:
             - {name: cluster-secret, mountPath: /etc/quorate/cluster, readOnly: true}
             - {name: etcd-tls, mountPath: /etc/quorate/etcd, readOnly: true}
             - {name: data, mountPath: /var/lib/quorate}
+            - {name: tmp, mountPath: /tmp} # For `etcdctl snapshot save`.
       volumes:
+        - name: tmp
+          emptyDir: {}
         - name: cluster-secret
           secret: {secretName: quorate-cluster, defaultMode: 0440}
         - name: etcd-tls

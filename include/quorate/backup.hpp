@@ -58,7 +58,7 @@ struct save_options {
   /// Optional callback for warnings. A warning does not mean that the file is incomplete.
   std::function<void(const std::string&)> warning{};
   /// The output format. etcd's format orders keys differently, so writing it needs 64 bytes of
-  /// local memory per key, plus the store's size unless the replica is in this process. With that
+  /// local memory per key, and a temporary file of the store's size in `TMPDIR`. With that
   /// format, `progress` reports the file's size before the first byte is written.
   file_format format = file_format::quorate;
 };
@@ -67,8 +67,9 @@ struct save_options {
 using sink = std::function<result<void>(std::string_view bytes)>;
 
 /// Streams a consistent backup from one replica to `output`. The backup contains every write that
-/// was acknowledged before the call. Writers continue meanwhile. Uses a few MiB of local memory,
-/// and the store's size on the replica until the transfer completes.
+/// was acknowledged before the call. Writers continue meanwhile. Uses a few MiB of local memory.
+/// The replica keeps a snapshot until the transfer completes: in its data directory, or in memory
+/// if it has none or the disk is full.
 ///
 /// Errors: those of the client; `overloaded` while another backup reads from that node;
 /// `feature_level_too_low` below level 3; `not_authorised` without an operator certificate; those
@@ -107,7 +108,8 @@ struct restore_options {
   std::uint64_t memory_limit_bytes = 0;
   /// Accepts a file without a trailing checksum, such as `member/snap/db` of a stopped etcd member.
   bool without_checksum = false;
-  /// Called periodically with the progress through the file, which is read twice. Optional.
+  /// Called periodically with the progress through the file, also of a quorate backup. An etcd
+  /// snapshot is read twice. Optional.
   std::function<void(std::uint64_t done, std::uint64_t all)> progress{};
   /// Optional callback for warnings: ways in which the new cluster differs from the old cluster,
   /// and requirements for its nodes.

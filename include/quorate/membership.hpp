@@ -83,10 +83,13 @@ struct node_versions {
                                    ///< place because nodes of release 0.1.0 pass it on as it is.
   std::uint16_t feature_level = 1; ///< Rises to `format` when all members and learners know that.
   node_kind kind = node_kind::durable; ///< Reported with the versions, at every start.
+  /// True if the node has a custom storage engine, which needs each snapshot in memory as a whole.
+  bool has_custom_storage = false;
 
   friend bool operator==(const node_versions& a, const node_versions& b) {
     return a.protocol_min == b.protocol_min && a.protocol_max == b.protocol_max
-           && a.format == b.format && a.feature_level == b.feature_level && a.kind == b.kind;
+           && a.format == b.format && a.feature_level == b.feature_level && a.kind == b.kind
+           && a.has_custom_storage == b.has_custom_storage;
   }
 };
 

@@ -89,10 +89,10 @@ struct node_options {
   /// 0 to 1 h, 0: none. As exact as `tick`.
   std::chrono::milliseconds slow_request{500};
 
-  /// What the data may take in memory, 0 to 8 GiB: keys and values twice, because a snapshot is
-  /// beside them at times, 300 bytes for each key, and what sessions keep. A leader refuses what
-  /// would add to it with `memory_full`. 0: three quarters of what the system lets the process
-  /// have, after 96 MiB for the program and its log.
+  /// The memory limit for keys, values and sessions, 0 to 1 TiB. At the limit, a leader refuses
+  /// writes that add data with `memory_full`. 0: three quarters of the memory that the process may
+  /// use, after 96 MiB for the program and its log. The data counts twice, and the limit is capped
+  /// at 8 GiB, while a member or learner has no `data_dir`, or below feature level 6.
   std::uint64_t memory_limit_bytes = 0;
 
   /// Called for everything that happens to the node, from its start until it is destroyed: that it

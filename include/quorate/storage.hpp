@@ -93,11 +93,24 @@ struct log_position {
   }
 };
 
+/// A file of the built-in storage engine that contains a snapshot's image.
+struct snapshot_file {
+  std::uint64_t number = 0; ///< Zero: there is no file.
+  std::uint64_t bytes = 0;
+  std::uint64_t checksum = 0; ///< XXH3 of the image, 64 bits.
+
+  explicit operator bool() const noexcept {
+    return number != 0;
+  }
+};
+
 /// A machine's whole state at one index, with the configuration that is in effect *there*.
 struct snapshot {
   log_position last{};
   configuration config{};
   shared_bytes image{};
+  /// Set instead of `image` by the built-in storage engine. Never set for a custom `store`.
+  snapshot_file file{};
 };
 
 } // namespace quorate::raft

@@ -4,14 +4,12 @@
 #include "runtime/base/limits.hpp"
 #include "runtime/base/succession.hpp"
 #include "runtime/machine/machine.hpp"
-#include "runtime/machine/whole_snapshot.hpp"
 #include "runtime/membership/feature_levels.hpp"
 #include "runtime/membership/plan.hpp"
 #include "runtime/storage/recovery.hpp"
 
 #include <algorithm>
 #include <memory>
-#include <string_view>
 #include <utility>
 
 namespace quorate::backup {
@@ -41,19 +39,6 @@ std::uint64_t hash_of(const file_header& header) {
                        header.source_metadata.state_hash, header.created_ms})
     sum.add(x);
   return sum.value();
-}
-
-result<machine::machine> load_state_machine(const file_header& header, std::string_view image) {
-  if (header.source_metadata.feature_level > membership::this_build.feature_level)
-    return make_error(errc::feature_level_too_low,
-                      "the backup is from a cluster at feature level "
-                        + std::to_string(header.source_metadata.feature_level)
-                        + ": use a newer build.");
-  auto out = machine::machine::load(image, {header.source_metadata.applied_index, term{1}});
-  if (out && out->state_hash() != header.source_metadata.state_hash)
-    return make_error(errc::malformed,
-                      "the backup's content doesn't match the state of the node that produced it.");
-  return out;
 }
 
 result<membership::nodes_config> make_nodes_config(const file_header& header,
@@ -112,17 +97,27 @@ fingerprint new_cluster_fingerprint(const file_header& header, std::uint64_t ran
   return base::restored_fingerprint(hash_of(header), random_bits);
 }
 
-result<storage::write_batch> make_restore_batch(const file_header& header, std::string image,
-                                                const first_node_options& node) {
-  auto state = load_state_machine(header, image);
-  if (!state)
-    return state.error();
-  std::string{}.swap(image); // Free the old image before building the new image.
-  return make_restore_batch(header, std::move(*state), node);
+result<void> check_feature_level(const file_header& header) {
+  if (header.source_metadata.feature_level <= membership::this_build.feature_level)
+    return {};
+  return make_error(errc::feature_level_too_low,
+                    "the backup is from a cluster at feature level "
+                      + std::to_string(header.source_metadata.feature_level)
+                      + ": use a newer build.");
 }
 
-result<storage::write_batch> make_restore_batch(const file_header& header, machine::machine state,
-                                                const first_node_options& node) {
+result<machine::machine> finish_loading(const file_header& header,
+                                        machine::snapshot_loader& loader) {
+  auto out = loader.finish({header.source_metadata.applied_index, term{1}});
+  if (out && out->state_hash() != header.source_metadata.state_hash)
+    return make_error(errc::malformed,
+                      "the backup's content doesn't match the state of the node that produced it.");
+  return out;
+}
+
+result<storage::write_batch> make_restore_batch(
+  const file_header& header, machine::machine& state, const first_node_options& node,
+  const std::function<result<void>(raft::snapshot&)>& write_snapshot) {
   auto nodes = make_nodes_config(header, state, node);
   if (!nodes)
     return nodes.error();
@@ -134,7 +129,8 @@ result<storage::write_batch> make_restore_batch(const file_header& header, machi
   state.reset_for_new_cluster(std::move(*nodes), snapshot->last,
                               revision_after_restore(header, node).value
                                 - header.source_metadata.store_revision.value);
-  snapshot->image = shared_bytes{machine::take_whole_snapshot(state)};
+  if (auto written = write_snapshot(*snapshot); !written)
+    return written.error();
 
   storage::write_batch out;
   out.sequence = storage::write_sequence{1};
@@ -147,16 +143,12 @@ result<storage::write_batch> make_restore_batch(const file_header& header, machi
 }
 
 std::optional<earlier_restoration> find_earlier_restoration(const file_header& header,
-                                                            const storage::recovered& disk) {
-  if (disk.image == nullptr)
+                                                            const storage::recovered& disk,
+                                                            const membership::nodes_config& nodes) {
+  if (nodes.find_transition_by_op(base::restore_op_id(hash_of(header))) == nullptr)
     return std::nullopt;
-  const auto state = machine::machine::load(disk.image->image.view(), disk.image->last);
-  if (!state
-      || state->nodes().find_transition_by_op(base::restore_op_id(hash_of(header))) == nullptr)
-    return std::nullopt;
-  return earlier_restoration{
-    state->nodes().identity().name,
-    !storage::has_only_initial_snapshot(disk.state, disk.image, disk.entries)};
+  return earlier_restoration{nodes.identity().name, !storage::has_only_initial_snapshot(
+                                                      disk.state, disk.image, disk.entries)};
 }
 
 } // namespace quorate::backup

@@ -9,9 +9,10 @@
 #include "quorate/result.hpp"
 #include "quorate/storage.hpp"
 #include "runtime/backup/file_format.hpp"
-#include "runtime/machine/machine.hpp"
+#include "runtime/machine/snapshot_loader.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -46,14 +47,20 @@ revision revision_after_restore(const file_header& header, const first_node_opti
 /// Derives the restored cluster's fingerprint from the backup and a fresh random number.
 fingerprint new_cluster_fingerprint(const file_header& header, std::uint64_t random_bits);
 
-/// Returns the storage's initial content as one atomic batch. Errors: `malformed` if the snapshot
-/// doesn't match the source replica's state; `feature_level_too_low` if this build is older than
-/// the source cluster; `invalid_argument` for an invalid name.
-result<storage::write_batch> make_restore_batch(const file_header& header, std::string image,
-                                                const first_node_options& node);
-/// Overload for a state machine that is already loaded.
-result<storage::write_batch> make_restore_batch(const file_header& header, machine::machine state,
-                                                const first_node_options& node);
+/// Fails with `feature_level_too_low` if this build is older than the source cluster.
+result<void> check_feature_level(const file_header& header);
+
+/// Returns the state of a backup whose snapshot `loader` has read. Fails with `malformed` if the
+/// snapshot doesn't match the source replica's state.
+result<machine::machine> finish_loading(const file_header& header,
+                                        machine::snapshot_loader& loader);
+
+/// Turns `state` into the first state of the new cluster, and returns the storage's initial content
+/// as one atomic batch. `write_snapshot` must store `state`, and set the snapshot's image or file.
+/// Errors: `invalid_argument` for an invalid name; those of `write_snapshot`.
+result<storage::write_batch> make_restore_batch(
+  const file_header& header, machine::machine& state, const first_node_options& node,
+  const std::function<result<void>(raft::snapshot&)>& write_snapshot);
 
 /// Describes an earlier restore of the same backup to a disk.
 struct earlier_restoration {
@@ -62,8 +69,10 @@ struct earlier_restoration {
   bool has_writes_since_restore = false;
 };
 
-/// Returns nullopt unless the disk's node or its cluster was restored from this backup.
+/// Returns nullopt unless the disk's node or its cluster was restored from this backup. `nodes`
+/// is the nodes config in the disk's snapshot.
 std::optional<earlier_restoration> find_earlier_restoration(const file_header& header,
-                                                            const storage::recovered& disk);
+                                                            const storage::recovered& disk,
+                                                            const membership::nodes_config& nodes);
 
 } // namespace quorate::backup

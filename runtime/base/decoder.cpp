@@ -7,8 +7,8 @@ result<void> decoder::finish() {
     fail(std::to_string(bytes_left()) + " bytes are left over");
   if (!failed())
     return {};
-  std::string message = "Doesn't decode at byte " + std::to_string(position_) + " of "
-                        + std::to_string(input_.size());
+  std::string message = "Doesn't decode at byte " + std::to_string(preceding_bytes_ + position_)
+                        + " of " + std::to_string(preceding_bytes_ + input_.size());
   if (!error_path_.empty())
     message += ", in " + error_path_;
   return make_error(errc::malformed, message + ": " + first_error_ + '.');
@@ -32,8 +32,10 @@ bool decoder::prepend_error_path(std::string_view name) {
 bool decoder::read_byte(std::uint8_t& out) {
   if (failed())
     return false;
-  if (bytes_left() == 0)
+  if (bytes_left() == 0) {
+    is_truncated_ = true;
     return fail("it ends too early");
+  }
   out = static_cast<std::uint8_t>(input_[position_++]);
   return true;
 }
@@ -84,6 +86,7 @@ bool decoder::read_length(std::uint64_t& out, std::uint64_t max, std::string_vie
     return false;
   if (out <= max && out <= bytes_left())
     return true;
+  is_truncated_ = out <= max;
   std::string problem = "it announces " + std::to_string(out) + ' ';
   problem += unit;
   return fail(problem + (out > max ? ", more than allowed" : ", more than there are bytes"));

@@ -36,9 +36,14 @@ public:
     // nop
   }
 
-  /// Decodes without copying large byte strings: a string of at least half the size of `in` shares
-  /// the buffer of `in`. Shorter strings are copied, so that they don't pin the whole buffer. `in`
-  /// must outlive the decoder; the decoded values may outlive `in`.
+  /// Decodes a part of a stream. Error messages count the `preceding_bytes` too.
+  decoder(std::string_view in, std::uint64_t preceding_bytes)
+    : input_(in),
+      preceding_bytes_(preceding_bytes) {}
+
+  /// Decodes without copying large byte strings: a string that is nearly all of `in` shares the
+  /// buffer of `in`. Shorter strings are copied, so that they don't pin the whole buffer. `in` must
+  /// outlive the decoder; the decoded values may outlive `in`.
   explicit decoder(const shared_bytes& in) : input_(in.view()), shared_input_(&in) {
     // nop
   }
@@ -73,8 +78,7 @@ public:
     std::string_view found;
     if (!read_length_prefixed(found))
       return false;
-    const auto should_share = shared_input_ != nullptr && found.size() >= shared_input_->size() / 2;
-    out = should_share ? shared_input_->share(found) : shared_bytes::copy_of(found);
+    out = should_share(found.size()) ? shared_input_->share(found) : shared_bytes::copy_of(found);
     return true;
   }
 
@@ -147,6 +151,11 @@ public:
     return !first_error_.empty();
   }
 
+  /// Returns whether the first error is that the input has ended too early.
+  bool is_truncated() const noexcept {
+    return is_truncated_;
+  }
+
   /// Returns the first error, if any. Unread input is an error, too.
   result<void> finish();
 
@@ -170,6 +179,14 @@ public:
   }
 
 private:
+  /// The memory limit doesn't count the rest of a shared buffer, so that rest must be small.
+  bool should_share(std::size_t bytes) const noexcept {
+    constexpr std::size_t small_rest_bytes = 256;
+    constexpr std::size_t rest_divisor = 32;
+    return shared_input_ != nullptr && bytes >= input_.size() / 2
+           && input_.size() - bytes <= std::max(small_rest_bytes, bytes / rest_divisor);
+  }
+
   bool read_byte(std::uint8_t& out);
   bool read_bool(bool& out);
   bool read_varint(std::uint64_t& out);
@@ -234,7 +251,9 @@ private:
   std::string_view input_;
   /// The buffer that `input_` points into; null if decoded values can't share it.
   const shared_bytes* shared_input_ = nullptr;
+  std::uint64_t preceding_bytes_ = 0;
   std::size_t position_ = 0;
+  bool is_truncated_ = false;
   std::string first_error_; ///< The first error; empty if none.
   std::string error_path_;  ///< Path of the field that failed to decode.
 };

@@ -239,12 +239,14 @@ inline constexpr std::size_t snapshot_chunk_bytes = std::size_t{256} << 10;
 /// Maximum number of snapshot chunks in flight to one peer. Their total of 1 MiB keeps a fast link
 /// busy without filling the peer's mailbox.
 inline constexpr std::size_t snapshot_chunks_in_flight_max = 4;
-/// Highest configurable memory limit. Data is counted twice, once for the store and once for its
-/// snapshot, so this allows 4 GiB of keys and values.
-inline constexpr std::uint64_t memory_limit_bytes_max = std::uint64_t{8} << 30;
-/// Largest snapshot that a peer may announce; it is assembled in memory. Fits 4 GiB of data, plus
-/// 256 MiB for the nodes table, internal keys, and writes in flight when the limit was reached.
-inline constexpr std::size_t snapshot_bytes_max = memory_limit_bytes_max / 2
+/// Highest configurable memory limit.
+inline constexpr std::uint64_t memory_limit_bytes_max = std::uint64_t{1} << 40;
+/// Highest effective memory limit while a member or learner holds whole snapshots in memory. Data
+/// is then counted twice, so this allows 4 GiB of keys and values.
+inline constexpr std::uint64_t doubled_memory_limit_bytes_max = std::uint64_t{8} << 30;
+/// Largest snapshot that is assembled in memory. Fits 4 GiB of data, plus 256 MiB for the nodes
+/// table, internal keys, and writes in flight when the limit was reached.
+inline constexpr std::size_t snapshot_bytes_max = doubled_memory_limit_bytes_max / 2
                                                   + (std::size_t{256} << 20);
 /// Maximum number of entries in one append message, which bounds the time to process the message.
 inline constexpr std::size_t append_entries_max = 1'024;

@@ -228,6 +228,7 @@ enum class mutant : std::uint8_t {
   ready_once_registered,
   lost_vote_waits_for_budget,
   rebalancing_spends_budget,
+  paged_log_forgets_configs,
   other_kind_takes_name,
   count, ///< The number of enumerators.
 };

@@ -14,8 +14,12 @@ namespace quorate::driver {
 
 class auth_replay {
 public:
-  /// Scans the log entries for auth changes, in O(entries).
-  explicit auth_replay(const std::vector<raft::entry>& entries);
+  /// Returns whether the entry is an auth change that may restrict access.
+  static bool may_restrict_access(const raft::entry& entry);
+
+  /// Scans the log for auth changes, in O(entries). `paged` must include each entry before `tail`
+  /// that may restrict access.
+  auth_replay(const std::vector<raft::entry>& paged, const std::vector<raft::entry>& tail);
 
   /// Returns whether an auth change that may restrict access has yet to be replayed. `last` is the
   /// current last log index; a new leader may have truncated the log since startup.

@@ -141,6 +141,11 @@ void counters::count_bytes_stored(const storage::write_batch& batch) {
   bytes_stored_ += estimated_bytes(batch);
 }
 
+void counters::count_bytes_stored(const storage::io_request& request) {
+  if (const auto* piece = std::get_if<storage::append_piece>(&request.operation))
+    bytes_stored_ += piece->bytes.size();
+}
+
 void counters::count_disk_sync(std::uint64_t took_us) {
   sync_latencies_.record(took_us);
 }

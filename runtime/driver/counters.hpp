@@ -5,6 +5,7 @@
 #include "quorate/membership.hpp"
 #include "messages/node.hpp"
 #include "messages/ops.hpp"
+#include "messages/paged_disk.hpp"
 #include "messages/storage.hpp"
 #include "runtime/base/tables/latency_histogram.hpp"
 
@@ -24,6 +25,7 @@ public:
   void count_raft_log_dropped();
   void count_bytes_encoded(std::uint64_t bytes);
   void count_bytes_stored(const storage::write_batch& batch);
+  void count_bytes_stored(const storage::io_request& request);
   void count_disk_sync(std::uint64_t took_us);
   /// Counts the start or the end of a disk stall.
   void count_disk_stall(bool begins);

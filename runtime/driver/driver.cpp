@@ -2,7 +2,6 @@
 #include "runtime/driver/driver.hpp"
 
 #include "runtime/base/check.hpp"
-#include "runtime/base/codec.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/base/retirement.hpp"
@@ -41,25 +40,12 @@ result<void> validate_options(const options& settings) {
   return {};
 }
 
-/// Returns the cluster name recorded on disk. The name is read from the snapshot if there is one,
-/// otherwise from the first log entry.
-std::string stored_cluster_name(const machine::machine& state,
-                                const std::vector<raft::entry>& entries) {
-  if (state.nodes().version())
-    return state.nodes().identity().name;
-  for (const auto& x : entries)
-    if (x.kind == raft::entry_kind::membership)
-      if (const auto change = base::decode<membership::delta>(x.payload.view());
-          change && change->identity)
-        return change->identity->name;
-  return {};
-}
-
 } // namespace
 
 result<std::unique_ptr<driver>> driver::start(options settings, storage::recovered disk,
                                               base::random rng, std::uint64_t now_ms,
-                                              kv::archive_contents archive) {
+                                              kv::archive_contents archive,
+                                              storage::paged_contents omitted) {
   if (auto valid = validate_options(settings); !valid)
     return valid.error();
   const auto owner = disk.identity ? base::parse_marker_name(disk.identity->name)
@@ -76,7 +62,7 @@ result<std::unique_ptr<driver>> driver::start(options settings, storage::recover
       "a server and remove it, then start the worker on empty storage.");
   std::unique_ptr<driver> out{new driver(std::move(settings), disk, rng, now_ms)};
   out->archive_.open(std::move(archive));
-  out->restore_from_disk(std::move(disk));
+  out->restore_from_disk(std::move(disk), std::move(omitted));
   return result<std::unique_ptr<driver>>{std::move(out)};
 }
 
@@ -99,45 +85,6 @@ driver::driver(options settings, const storage::recovered& disk, base::random rn
   boot_number_.nonce = rng_.next() | 1;
   node_.bootstrapper = make_group_bootstrap(disk);
   write_identity();
-}
-
-void driver::restore_from_disk(storage::recovered disk) {
-  if (disk.damage.code != errc::none) {
-    outbox_.pending().writes.clear(); // Leave damaged storage untouched for repair.
-    return halt(disk.damage);
-  }
-  if (node_.marker.name != node_.settings.name) {
-    outbox_.pending().writes.clear();
-    const auto stored_name = std::exchange(node_.marker.name, node_.settings.name);
-    const auto reason = base::parse_marker_name(stored_name).retirement_reason;
-    return halt(make_error(
-      reason, "before its last restart this node was told: " + std::string{sentence(reason)}
-                + " This storage can never vote again: start the node on empty storage."));
-  }
-  if (!node_.marker.id || (disk.image == nullptr && disk.entries.empty()))
-    return;
-  machine::machine state;
-  if (disk.image != nullptr) {
-    auto loaded = machine::machine::load(disk.image->image.view(), disk.image->last);
-    if (!loaded)
-      return halt(loaded.error());
-    state = std::move(loaded).value();
-  }
-  if (const auto name = stored_cluster_name(state, disk.entries);
-      !name.empty() && name != node_.settings.cluster_name) {
-    outbox_.pending().writes.clear();
-    return halt(make_error(errc::cluster_name_differs,
-                           "this storage belongs to cluster " + name + ", not to "
-                             + node_.settings.cluster_name
-                             + ". Start the node with that name, or on empty storage."));
-  }
-  raft::boot_state from;
-  from.latest_snapshot = std::move(disk.image);
-  from.entries = std::move(disk.entries);
-  if (defer_start_if_restored(from, state))
-    return;
-  start_replica(std::move(from), std::move(state));
-  halt_if_disk_lost_or_build_old();
 }
 
 /// Halts the node if the applied nodes config marks this node's storage as lost, or if the
@@ -170,6 +117,8 @@ void driver::tick(std::uint64_t now_ms) {
   const bool was_paused = now_ms - node_.now_ms > late_ms;
   node_.now_ms = now_ms;
   check_disk_stall();
+  if (auto* loader = node_.snapshot_loader())
+    loader->tick();
   if (!is_online())
     return;
   if (was_paused)
@@ -181,9 +130,13 @@ void driver::tick(std::uint64_t now_ms) {
       probe_seeds();
   }
   if (node_.replica != nullptr) {
-    node_.replica->tick(node_.now_ms);
+    node_.replica->tick(node_.now_ms, node_.space.local_space());
     if (node_.replica->core.current_status().role == raft::role_kind::leader)
       last_led_ms_ = now_ms;
+    if (node_.replica->is_loading())
+      fail_confirmed_reads(); // Another node can serve them sooner.
+  }
+  if (node_.replica != nullptr && !is_loading_snapshot()) {
     watches_.tick(now_ms - std::max(last_led_ms_, node_.last_leader_contact.received_ms));
     housekeeper_.tick();
     procedures_.announce_procedures();
@@ -252,14 +205,23 @@ void driver::on_persisted(const storage::persisted& done) {
 
 bool driver::has_effects() const noexcept {
   return !outbox_.empty() || halt_reason_unwritten_ || (shutdown_ && !has_announced_shutdown())
-         || has_pending_work() || archive_.has_disk_requests()
+         || has_pending_work() || archive_.has_disk_requests() || node_.io.has_work()
          || (is_online() && node_.replica != nullptr
-             && (node_.replica->core.has_ready() || archive_.is_fetching()));
+             && (node_.replica->core.has_ready()
+                 || (archive_.is_fetching() && !is_loading_snapshot())));
 }
 
 effects driver::take_effects() {
   if (node_.replica != nullptr)
     node_.replica->apply_budget = base::work_budget{node_.settings.keys_per_loop_iteration};
+  if (is_active() && !has_announced_shutdown() && is_loading_snapshot()) {
+    advance_loading(base::work_budget{node_.settings.loaded_keys_per_step});
+    if (!is_active())
+      fail_requests_after_halt();
+  } else if (base::work_budget budget{node_.settings.loaded_keys_per_step};
+             !node_.discarded.empty()) {
+    node_.discarded.free_some(budget);
+  }
   if (is_online()) {
     housekeeper_.propose();
     process_raft_ready();
@@ -273,10 +235,11 @@ effects driver::take_effects() {
   write_halt_reason();
   reply_to_join_waiters();
   watches_.collect_updates(outbox_.pending().watch_updates);
-  if (is_online() && node_.replica != nullptr)
+  if (is_online() && node_.replica != nullptr && !is_loading_snapshot())
     archive_.advance();
   scans_.resume();
   outbox_.pending().archive_requests = archive_.take_disk_requests();
+  outbox_.pending().io_requests = node_.io.take_requests();
   return outbox_.take();
 }
 
@@ -284,7 +247,7 @@ std::uint64_t driver::next_tick_due_ms() const noexcept {
   constexpr auto never = std::numeric_limits<std::uint64_t>::max();
   if (shutdown_)
     return stopped() ? never : 0;
-  if (is_online() && node_.replica != nullptr)
+  if ((is_online() && node_.replica != nullptr) || (is_active() && is_loading_snapshot()))
     return 0;
   const auto disk_ms = is_only_waiting_for_disk() ? node_.now_ms + node_.election_timeout_ms()
                                                   : never;
@@ -322,7 +285,7 @@ void driver::write_identity() {
 bool driver::is_online() const noexcept {
   const bool known = disk_.is_durable(identity_write_sequence_)
                      || mutated(mutant::speaks_before_durable);
-  return known && is_active() && !has_announced_shutdown();
+  return known && is_active() && !has_announced_shutdown() && !node_.unstarted_log;
 }
 
 /// A node that has halted or announced its shutdown sends nothing, not even the controller's

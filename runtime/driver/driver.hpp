@@ -49,6 +49,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace quorate::driver {
@@ -59,7 +60,10 @@ public:
   /// to another node, `invalid_argument` if an option is out of range.
   static result<std::unique_ptr<driver>> start(options settings, storage::recovered disk,
                                                base::random rng, std::uint64_t now_ms,
-                                               kv::archive_contents archive = {});
+                                               kv::archive_contents archive = {},
+                                               storage::paged_contents omitted = {});
+  /// Returns the options for `paged_disk::load_paged`.
+  static storage::paging_options paging_options(const options& settings);
 
   // -- events -------------------------------------------------------------------------------------
 
@@ -74,6 +78,9 @@ public:
   void receive(node_mail incoming);
   void on_persisted(const storage::persisted& done);
   void on_chunk_read(kv::chunk_read_result found);
+  void on_io_result(storage::io_result done) {
+    node_.io.on_result(std::move(done));
+  }
   /// Sets whether this node has clients that expect minutes of history, such as etcd clients. While
   /// any member has such clients, all members archive their history on disk.
   void set_archive_wanted(bool wanted) noexcept {
@@ -162,6 +169,17 @@ public:
   /// `raft_core` and `state_machine` return null if the node has no log.
   const raft::core* raft_core() const noexcept;
   const machine::machine* state_machine() const noexcept;
+  /// Returns whether the node is loading a snapshot, so that its state machine has no keys.
+  bool is_loading_snapshot() const noexcept {
+    return node_.snapshot_loader() != nullptr;
+  }
+  /// Returns whether the node is loading a snapshot or applying entries that are only on disk.
+  bool is_loading() const noexcept {
+    return is_loading_snapshot() || (node_.replica != nullptr && node_.replica->is_loading());
+  }
+  /// Describes the progress of loading, or why a snapshot can't be stored. Otherwise returns
+  /// `none`.
+  error describe_snapshot_wait() const;
   const membership::view& cluster_view() const noexcept {
     return node_.outsider.cluster_view();
   }
@@ -173,7 +191,7 @@ public:
   /// Returns the fingerprint that the node presents to peers. It is empty if the node has no
   /// cluster, or its restored cluster hasn't started.
   fingerprint advertised_cluster() const noexcept {
-    return restored_cluster_ ? fingerprint{} : node_.marker.cluster;
+    return restored_cluster_ || node_.unstarted_log ? fingerprint{} : node_.marker.cluster;
   }
   /// Returns null unless the node was restored from a backup and its cluster hasn't started.
   const restoration* pending_restoration() const noexcept {
@@ -242,7 +260,6 @@ private:
   driver(options settings, const storage::recovered& disk, base::random rng, std::uint64_t now_ms);
 
   // -- startup and messages (driver.cpp), halting (driver_halting.cpp) ----------------------------
-  void restore_from_disk(storage::recovered disk);
   void halt_if_disk_lost_or_build_old();
   storage::write_batch new_write_batch();
   void write_identity();
@@ -257,7 +274,8 @@ private:
   void fail_requests_after_halt();
 
   // -- the Raft core (driver_consensus.cpp) -------------------------------------------------------
-  void start_replica(raft::boot_state from, machine::machine state);
+  void start_replica(raft::boot_state from, machine::machine state,
+                     std::optional<state_loader> loader = {});
   void on(const std::string& from, raft::envelope& m);
   void send_raft_message(raft::envelope m);
   bool is_waiting_for_disk() const noexcept;
@@ -270,10 +288,15 @@ private:
   void apply_committed(std::vector<raft::entry>& entries);
   void resume_applying();
   void serve_confirmed_reads();
-  void install_snapshot(const raft::snapshot& image);
   void apply(const raft::entry& entry);
   void on_applied(machine::apply_outcome& outcome);
   void on_config_changed(const machine::config_changed& change);
+
+  // -- loading the state (driver_loading.cpp) -----------------------------------------------------
+  void restore_from_disk(storage::recovered disk, storage::paged_contents omitted);
+  void start_from_state(raft::boot_state from, machine::machine state);
+  void install_snapshot(std::shared_ptr<const raft::snapshot> image);
+  void advance_loading(base::work_budget budget);
 
   // -- bootstrap from a list of initial nodes (driver_bootstrap.cpp) ------------------------------
   membership::bootstrapper make_group_bootstrap(const storage::recovered& disk);
@@ -299,7 +322,6 @@ private:
   void on_reply_from_other_cluster(const std::string& from, const discover_reply& other);
   void probe_for_other_clusters();
   void contact_leader();
-  bool has_lost_leader_contact() const;
   bool is_own_node_record_outdated() const;
   membership::node_news local_node_info() const;
   void on(const std::string& from, membership::register_reply& m);
@@ -314,7 +336,6 @@ private:
   void leave_joint_config();
   result<raft::log_position> propose_membership_change(membership::delta change);
   void report_to_controller();
-  void check_learner_caught_up(node_id id);
   result<membership::log_seen> probe_replication(const ops::health_request& query);
   void on(const std::string& from, membership::register_request& m);
   void on(const std::string& from, membership::join_request& m);

@@ -1,4 +1,4 @@
-// Applies committed entries and snapshots to the state machine, within the budget of a step.
+// Applies committed entries to the state machine, within the budget of a step.
 #include "runtime/base/mutants.hpp"
 #include "runtime/driver/driver.hpp"
 
@@ -24,7 +24,7 @@ error make_apply_error(log_index index, const std::exception& cause) {
 void driver::apply_committed(std::vector<raft::entry>& entries) {
   auto& local = *node_.replica;
   for (std::size_t i = 0; i < entries.size() && is_active(); ++i) {
-    if (local.has_apply_backlog() || local.apply_budget.is_spent()) {
+    if (local.has_apply_backlog() || local.apply_budget.is_spent() || local.loader) {
       local.queue_unapplied(std::move(entries[i]));
       continue;
     }
@@ -32,7 +32,7 @@ void driver::apply_committed(std::vector<raft::entry>& entries) {
       local.state.prefetch(entries, i);
     apply(entries[i]);
   }
-  if (local.has_apply_backlog())
+  if (!entries.empty())
     update_entry_acceptance();
 }
 
@@ -40,6 +40,8 @@ void driver::apply_committed(std::vector<raft::entry>& entries) {
 /// the two, so that a series of expensive entries doesn't starve them.
 void driver::resume_applying() {
   auto& local = *node_.replica;
+  if (local.loader)
+    return;
   if (local.state.has_partly_applied_entry()) {
     machine::apply_outcome outcome;
     try {
@@ -76,28 +78,12 @@ void driver::serve_confirmed_reads() {
     serve_reads(due);
 }
 
-void driver::install_snapshot(const raft::snapshot& image) {
-  watches_.finish_scan();
-  scans_.fail_all(errc::no_leader);
-  if (auto installed = node_.replica->install_snapshot(image); !installed)
-    return halt(installed.error());
-  update_entry_acceptance();
-  hashes_.on_state_replaced();
-  archive_.restart();
-  enforce_auth_change();
-  node_.outsider.set_cluster_view(membership::make_outsider_view(
-    node_.replica->state.nodes(), node_.marker.id, node_.outsider.cluster_view().leader));
-  halt_if_disk_lost_or_build_old();
-  proposer_.on_snapshot_installed(image.last.index);
-}
-
 void driver::apply(const raft::entry& entry) {
   if (!is_active())
     return;
   auto& local = *node_.replica;
   const auto bytes = raft::approximate_entry_bytes(entry);
-  local.log_bytes_since_snapshot += bytes;
-  local.applied_log_tail.add(entry.index, bytes);
+  local.snapshots.on_entry_applied(entry.index, bytes);
   archive_.add_log_bytes(bytes);
   const auto auth_revision = local.state.auth_registry().revision();
   try {
@@ -125,6 +111,7 @@ void driver::on_applied(machine::apply_outcome& outcome) {
 
 void driver::on_config_changed(const machine::config_changed& change) {
   const auto& nodes = node_.replica->state.nodes();
+  node_.replica->update_memory_model();
   outbox_.stats().count(change.applied_transition.event);
   outbox_.pending().membership_transitions.push_back(change.applied_transition);
   if (nodes.version() >= node_.outsider.cluster_view().version) {

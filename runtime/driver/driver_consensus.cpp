@@ -36,6 +36,12 @@ bool is_storage_lost(const membership::nodes_config& nodes, node_id id) {
   return row != nullptr && row->lost && !mutated(mutant::lost_storage_votes);
 }
 
+/// Returns whether a restarted node is still loading the snapshot that contains its nodes config.
+/// Such a node can't know whether its own storage or a candidate's storage was declared lost.
+bool awaits_nodes_config(const replica& local) noexcept {
+  return local.loader && !local.state.nodes().version() && local.replay_end_index;
+}
+
 /// Returns whether a leader may have re-admitted this node after `confirmed` was produced. If so,
 /// the leader relies on the node's log, which must not be dropped. A re-admission since the node
 /// started shows in leader messages, as a newer config in the same term or as a newer term. A
@@ -56,9 +62,19 @@ bool may_have_been_readmitted(const local_node& node, const membership::join_rep
          && core.current_status().last_log_position.entry_term >= confirmed.leader_term;
 }
 
+/// Requests an early report to the controller if the learner has caught up since the last report.
+void check_learner_caught_up(local_node& node, node_id id) {
+  if (node.leadership->was_reported_caught_up(id))
+    return;
+  for (const auto& peer : node.replica->core.peers())
+    if (peer.peer.id == id && peer.learner && peer.caught_up)
+      node.leadership->request_early_controller_report();
+}
+
 } // namespace
 
-void driver::start_replica(raft::boot_state from, machine::machine state) {
+void driver::start_replica(raft::boot_state from, machine::machine state,
+                           std::optional<state_loader> loader) {
   QUORATE_CHECK(node_.replica == nullptr && node_.marker.id);
   from.cluster = node_.marker.cluster;
   from.self = node_.self();
@@ -69,7 +85,9 @@ void driver::start_replica(raft::boot_state from, machine::machine state) {
   from.last_read_request_id = mutated(mutant::read_requests_count_anew) ? 0
                                                                         : saved_read_request_count_;
   node_.replica = std::make_unique<replica>(node_.settings, std::move(from), std::move(state),
-                                            rng_.fork(rng_.next()), node_.now_ms);
+                                            rng_.fork(rng_.next()), node_.now_ms, node_.io);
+  if (loader)
+    node_.replica->loader.emplace(std::move(*loader));
   update_entry_acceptance();
   hashes_.on_state_replaced();
   archive_.on_log_started();
@@ -94,7 +112,9 @@ void driver::on(const std::string& from, raft::envelope& m) {
       return;
     start_replica({}, machine::machine{});
   }
-  if (is_election_message(m.content) && is_storage_lost(node_.replica->state.nodes(), m.from.id)) {
+  if (is_election_message(m.content)
+      && (is_storage_lost(node_.replica->state.nodes(), m.from.id)
+          || awaits_nodes_config(*node_.replica))) {
     outbox_.stats().count_message_dropped();
     return;
   }
@@ -106,11 +126,13 @@ void driver::on(const std::string& from, raft::envelope& m) {
   auto& addresses = node_.replica->peer_addresses;
   if (addresses.size() < learned_addresses_max || addresses.count(m.from.id) != 0)
     addresses[m.from.id] = from;
+  if (const auto* chunk = std::get_if<raft::install_snapshot>(&m.content))
+    node_.replica->catch_up.check_announced_size(*chunk, node_.replica->snapshot_bytes_max());
   const auto sender = m.from.id;
   const bool accepted = std::holds_alternative<raft::append_accepted>(m.content);
   node_.replica->core.step(std::move(m));
   if (accepted && is_established_leader() && !node_.replica->core.active_config().learners.empty())
-    check_learner_caught_up(sender);
+    check_learner_caught_up(node_, sender);
 }
 
 void driver::send_raft_message(raft::envelope m) {
@@ -156,16 +178,19 @@ void driver::check_disk_stall() {
 // -- the Raft core's ready state ------------------------------------------------------------------
 
 void driver::process_raft_ready() {
-  if (node_.replica != nullptr) {
-    if (node_.replica->has_apply_backlog() && is_active())
-      resume_applying();
-    if (is_active())
-      outbox_.stats().count_bytes_encoded(
-        node_.replica->continue_snapshot(node_.now_ms, node_.space.local_space()));
-    // These snapshots start even if there is nothing to apply.
-    if (node_.replica->backup_download.needs_new_snapshot()
-        || node_.space.local_space() != disk_room::enough)
-      node_.replica->begin_snapshot_if_due(node_.now_ms, node_.space.local_space());
+  if (node_.replica != nullptr && node_.replica->has_apply_backlog() && is_active())
+    resume_applying();
+  if (node_.replica != nullptr && is_active()) {
+    auto& local = *node_.replica;
+    const auto space = node_.space.local_space();
+    for (auto& chunk : local.catch_up.advance())
+      send_raft_message(std::move(chunk));
+    reads_.send_download_parts();
+    outbox_.stats().count_bytes_encoded(local.snapshots.advance(node_.now_ms, space));
+    local.begin_snapshot_if_due(node_.now_ms, space); // Also if there is nothing to apply.
+    if (const auto replayed = local.replay.advance(local.core, local.unapplied_bytes); !replayed)
+      halt(replayed.error());
+    update_entry_acceptance();
   }
   while (node_.replica != nullptr && node_.replica->core.has_ready() && is_active()) {
     auto ready = node_.replica->core.take_ready();
@@ -181,19 +206,24 @@ void driver::process_raft_ready() {
 }
 
 bool driver::has_pending_work() const noexcept {
-  if (watches_.has_work())
+  const auto* loader = node_.snapshot_loader();
+  if (watches_.has_work() || !node_.discarded.empty()
+      || (loader != nullptr && is_active() && !has_announced_shutdown() && loader->has_work()))
     return true;
-  return is_online() && node_.replica != nullptr
-         && (procedures_.has_calls_due()
-             || node_.replica->snapshot_bytes_to_encode(node_.now_ms) != 0
-             || node_.replica->has_apply_backlog() || archive_.has_chunk_to_write()
-             || queues_.has_work() || scans_.has_work());
+  if (!is_online() || node_.replica == nullptr || loader != nullptr)
+    return false;
+  const auto& local = *node_.replica;
+  return procedures_.has_calls_due() || local.snapshots.has_work(node_.now_ms)
+         || local.has_apply_backlog() || local.replay.has_work(local.core, local.unapplied_bytes)
+         || archive_.has_chunk_to_write() || queues_.has_work() || scans_.has_work();
 }
 
 void driver::handle_raft_ready(raft::ready& ready) {
   if (ready.snapshot_to_install != nullptr)
-    install_snapshot(*ready.snapshot_to_install);
+    install_snapshot(std::move(ready.snapshot_to_install));
   apply_committed(ready.committed);
+  if (node_.settings.consensus.has_paged_disk)
+    node_.replica->catch_up.start(ready);
   if (ready.write) {
     disk_.record_submitted(ready.write->sequence);
     outbox_.pending().writes.push_back(std::move(*ready.write));
@@ -205,7 +235,8 @@ void driver::handle_raft_ready(raft::ready& ready) {
   for (auto token : ready.failed_reads)
     fail_read(node_.replica->reads.take(token), node_.not_leader());
   serve_confirmed_reads();
-  node_.replica->snapshot_wanted |= ready.snapshot_needed;
+  if (ready.snapshot_needed)
+    node_.replica->snapshots.request();
 }
 
 // -- dropping the log -----------------------------------------------------------------------------
@@ -227,7 +258,9 @@ void driver::drop_log(const membership::join_reply& confirmed) {
   saved_hard_state_.commit = log_index{};
   saved_read_request_count_ = core.read_requests_sent();
   node_.floor = {confirmed.current.version, confirmed.applied};
+  node_.replica->discard_data(node_.discarded);
   node_.replica.reset();
+  node_.io.release_files_except({});
   auth_.on_log_dropped();
   archive_.on_log_dropped();
   watches_.cancel_all(make_error(errc::no_leader, "This node no longer has a log."));

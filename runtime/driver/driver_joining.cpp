@@ -31,6 +31,19 @@ constexpr const char* obsolete_storage_advice =
   " was recovered from another disk. This storage is obsolete: start the node with an empty "
   "directory to rejoin (docs/recovery.md).";
 
+/// Returns whether the node may no longer be a replica: its active configuration excludes it, or no
+/// leader has contacted it for a while.
+bool has_lost_leader_contact(const local_node& node) {
+  if (node.replica == nullptr
+      || node.replica->core.current_status().role == raft::role_kind::leader)
+    return false;
+  if (!raft::has_replica(node.replica->core.active_config(), node.self())
+      && node.replica->core.current_status().last_log_position.index)
+    return true;
+  return node.now_ms - node.last_leader_contact.received_ms
+         > leaderless_timeouts_max * node.election_timeout_ms();
+}
+
 } // namespace
 
 // -- single-node bootstrap ------------------------------------------------------------------------
@@ -116,14 +129,14 @@ void driver::on_first_entry_durable() {
 // -- registration and heartbeats ------------------------------------------------------------------
 
 void driver::contact_leader() {
-  const bool in_consensus = node_.replica != nullptr && !has_lost_leader_contact()
+  const bool in_consensus = node_.replica != nullptr && !has_lost_leader_contact(node_)
                             && !is_own_node_record_outdated();
   if (in_consensus || solo_bootstrap_ || restored_cluster_
       || node_.bootstrapper.has_undecided_entry())
     return;
   // Send changed node labels to the leader right away, skipping any backoff left over from the
   // bootstrap.
-  if (is_own_node_record_outdated() && !has_lost_leader_contact()
+  if (is_own_node_record_outdated() && !has_lost_leader_contact(node_)
       && membership::updated_labels(node_.replica->state.nodes(), local_node_info()))
     if (const auto leader = node_.replica->core.current_status().leader)
       node_.outsider.leader_discovery().on_leader_hint(node_.address_of(leader), node_.now_ms);
@@ -136,19 +149,6 @@ void driver::contact_leader() {
          node_.outsider.make_heartbeat(node_.marker, boot_number_, node_.replica != nullptr));
   else
     send(*target, node_.outsider.make_register_request(node_.marker, boot_number_));
-}
-
-/// Returns whether the node may no longer be a replica: its active configuration excludes it, or no
-/// leader has contacted it for a while.
-bool driver::has_lost_leader_contact() const {
-  if (node_.replica == nullptr
-      || node_.replica->core.current_status().role == raft::role_kind::leader)
-    return false;
-  if (!raft::has_replica(node_.replica->core.active_config(), node_.self())
-      && node_.replica->core.current_status().last_log_position.index)
-    return true;
-  return node_.now_ms - node_.last_leader_contact.received_ms
-         > leaderless_timeouts_max * node_.election_timeout_ms();
 }
 
 /// Returns whether this node's record in the nodes config has an outdated address, version or
@@ -282,7 +282,7 @@ void driver::on_reply_from_other_cluster(const std::string& from, const discover
     return;
   const auto name = "cluster " + other.cluster_name + " (" + to_string(other.cluster) + ')';
   if (base::is_recovered_from(other.cluster, node_.marker.cluster)) {
-    if (node_.replica == nullptr || has_lost_leader_contact())
+    if (node_.replica == nullptr || has_lost_leader_contact(node_))
       halt_permanently(
         make_error(errc::foreign_cluster, "a majority of this node's cluster was lost, and " + name
                                             + obsolete_storage_advice));

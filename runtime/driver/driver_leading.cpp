@@ -157,15 +157,6 @@ void driver::report_to_controller() {
   leave_joint_config();
 }
 
-/// Requests an early report to the controller if the learner has caught up since the last report.
-void driver::check_learner_caught_up(node_id id) {
-  if (node_.leadership->was_reported_caught_up(id))
-    return;
-  for (const auto& peer : node_.replica->core.peers())
-    if (peer.peer.id == id && peer.learner && peer.caught_up)
-      node_.leadership->request_early_controller_report();
-}
-
 /// Proposes an empty entry for a health query, because older acknowledgements don't show which
 /// replicas are alive now. If the disks are full, the last log entry is used instead.
 result<membership::log_seen> driver::probe_replication(const ops::health_request& query) {

@@ -10,6 +10,22 @@
 
 namespace quorate::driver {
 
+namespace {
+
+void add_consensus_counters(const raft::core& core, ops::node_status& out) {
+  using base::metric;
+  const auto& counts = core.counts();
+  append_counter(out.counters, metric::elections_total, counts.elections);
+  append_counter(out.counters, metric::leaderships_total, counts.elections_won);
+  append_counter(out.counters, metric::proposals_total, counts.proposals);
+  append_counter(out.counters, metric::proposals_refused_total, counts.proposals_refused);
+  append_counter(out.counters, metric::messages_dropped_total, counts.messages_dropped);
+  append_counter(out.counters, metric::floor_refusals_total, counts.pre_removal_messages_refused);
+  append_counter(out.counters, metric::snapshots_installed_total, counts.snapshots_installed);
+}
+
+} // namespace
+
 // -- request forwarding ---------------------------------------------------------------------------
 
 error driver::check_forwarding_target(const std::string& to, wire::peer_role role) const {
@@ -108,24 +124,31 @@ ops::node_status driver::status() const {
     out.position = node_.outsider.cluster_view().own
                      ? to_string(membership::position_of(*node_.outsider.cluster_view().own))
                      : "unknown";
+  using base::metric;
+  if (const auto* loader = node_.snapshot_loader(); loader != nullptr || node_.replica != nullptr)
+    append_counter(out.counters, metric::load_remaining_bytes,
+                   loader != nullptr ? loader->remaining_bytes() : 0);
   if (node_.replica == nullptr)
     return out;
   const auto now = node_.replica->core.current_status();
   const auto& state = node_.replica->state;
-  out.position = to_string(state.nodes().position_of(node_.marker.id));
+  if (!is_loading_snapshot() || state.nodes().version())
+    out.position = to_string(state.nodes().position_of(node_.marker.id));
   out.has_log = true;
   out.leads = is_established_leader();
   out.current_term = now.current_term;
   out.commit = now.commit;
-  out.applied = state.applied().index;
+  out.applied = is_loading_snapshot() ? log_index{} : state.applied().index;
   out.first = now.first_index;
   out.snapshot = now.snapshot_index;
-  out.snapshot_under_way = state.is_snapshotting() || disk_.is_writing_snapshot();
+  out.snapshot_under_way = node_.replica->snapshots.is_running() || disk_.is_writing_snapshot();
   out.version = state.nodes().version();
   out.store = state.store().current_revision();
   out.keys = state.store().size();
   out.state_hash = state.state_hash();
-  using base::metric;
+  append_counter(out.counters, metric::load_remaining_entries, node_.replica->entries_to_replay());
+  append_counter(out.counters, metric::storage_damage_total,
+                 node_.replica->snapshots.damage_count());
   append_counter(out.counters, metric::rights_enabled, state.auth_registry().enabled() ? 1U : 0U);
   append_counter(out.counters, metric::memory_bytes, machine::memory_bytes(state));
   append_counter(out.counters, metric::kv_bytes, state.store().key_value_bytes());
@@ -147,15 +170,8 @@ ops::node_status driver::status() const {
   }
   queues_.add_counters(out.counters);
   hashes_.add_counters(out.counters);
-  append_counter(out.counters, metric::memory_limit_bytes, node_.settings.memory_limit_bytes);
-  const auto& counts = node_.replica->core.counts();
-  append_counter(out.counters, metric::elections_total, counts.elections);
-  append_counter(out.counters, metric::leaderships_total, counts.elections_won);
-  append_counter(out.counters, metric::proposals_total, counts.proposals);
-  append_counter(out.counters, metric::proposals_refused_total, counts.proposals_refused);
-  append_counter(out.counters, metric::messages_dropped_total, counts.messages_dropped);
-  append_counter(out.counters, metric::floor_refusals_total, counts.pre_removal_messages_refused);
-  append_counter(out.counters, metric::snapshots_installed_total, counts.snapshots_installed);
+  append_counter(out.counters, metric::memory_limit_bytes, context_.memory_limit());
+  add_consensus_counters(node_.replica->core, out);
   return out;
 }
 

@@ -103,12 +103,9 @@ void driver::on_disk_space_changed(disk_room space) {
   update_entry_acceptance();
 }
 
-/// A follower takes no entries while its disk is full, or while it has too many entries to apply.
 void driver::update_entry_acceptance() {
   if (node_.replica != nullptr)
-    node_.replica->core.set_accepts_entries(
-      (node_.space.local_space() != disk_room::none || mutated(mutant::full_follower_stores))
-      && !node_.replica->is_apply_backlog_full());
+    node_.replica->update_core(node_.space.local_space());
 }
 
 void driver::transfer_leader_if_disk_full() {

@@ -14,13 +14,13 @@ namespace quorate::driver {
 void driver::request(request_token token, kv::request content, const principal& caller) {
   if (!is_active())
     return outbox_.respond(token, kv::reply{make_error(errc::node_halted)});
-  const auto sizes = node_.replica == nullptr || node_.has_history() ? kv::size_limits{}
-                                                                     : kv::legacy_size_limits;
+  const auto sizes = !node_.can_serve() || node_.has_history() ? kv::size_limits{}
+                                                               : kv::legacy_size_limits;
   kv::command decoded; // Filled in only for a write that needs authorization.
   if (auto valid = kv::check_request(content, sizes, is_trusted(caller) ? nullptr : &decoded);
       !valid)
     return outbox_.respond(token, kv::reply{valid.error()});
-  if (node_.replica == nullptr || has_announced_shutdown())
+  if (!node_.can_serve() || has_announced_shutdown())
     return outbox_.respond(token, kv::reply{node_.not_leader()});
   if (auto* read = std::get_if<kv::read_request>(&content))
     return reads_.submit(token, std::move(*read), caller);
@@ -37,7 +37,7 @@ void driver::request(request_token token, kv::store_request content, const princ
   kv::command decoded;
   if (auto valid = kv::check_request(content, is_trusted(caller) ? nullptr : &decoded); !valid)
     return outbox_.respond(token, to_store_refusal(valid.error()));
-  if (node_.replica == nullptr || has_announced_shutdown())
+  if (!node_.can_serve() || has_announced_shutdown())
     return outbox_.respond(token, kv::reply{node_.not_leader()});
   if (auto* call = std::get_if<kv::procedure_request>(&content))
     return procedures_.submit(token, std::move(*call), caller);
@@ -61,7 +61,7 @@ void driver::request(request_token token, kv::store_request content, const princ
 void driver::watch(kv::watcher_id watcher, kv::watch_request call) {
   // A node that isn't online ignores leaders, so a new watch would silently miss events.
   const auto* new_watch = std::get_if<kv::watch_begin>(&call);
-  if (new_watch != nullptr && (node_.replica == nullptr || !is_online()))
+  if (new_watch != nullptr && (!node_.can_serve() || !is_online()))
     return watches_.refuse(watcher, new_watch->id,
                            is_active() ? node_.not_leader() : make_error(errc::node_halted));
   watches_.handle(watcher, std::move(call));
@@ -123,6 +123,8 @@ void driver::fail_pending_requests(errc writes, errc reads) {
   if (reads == errc::none)
     return;
   archive_.fail_reads(reads);
+  for (const auto token : node_.replica->snapshots.download().cancel_reads())
+    context_.refuse(token, make_error(reads));
   scans_.fail_all(reads);
   for (const auto& read : node_.replica->reads.take_unconfirmed())
     fail_read(read, make_error(reads));

@@ -6,6 +6,7 @@
 #include "messages/kv.hpp"
 #include "messages/node.hpp"
 #include "messages/ops.hpp"
+#include "messages/paged_disk.hpp"
 #include "messages/storage.hpp"
 #include "messages/store.hpp"
 #include "runtime/base/boxed.hpp"
@@ -67,11 +68,14 @@ struct effects {
   std::vector<kv::archive_io_request> archive_requests;
   /// Applied auth changes, for the audit trail.
   std::vector<applied_auth_change> auth_changes;
+  /// Requests to the paged disk, each answered by `driver::on_io_result`. Unlike the other lists,
+  /// these must reach the disk after `writes`.
+  std::vector<storage::io_request> io_requests;
 
   bool empty() const noexcept {
     return writes.empty() && messages.empty() && replies.empty() && controller_inputs.empty()
            && membership_transitions.empty() && membership_refusals.empty() && watch_updates.empty()
-           && archive_requests.empty() && auth_changes.empty();
+           && archive_requests.empty() && auth_changes.empty() && io_requests.empty();
   }
 };
 

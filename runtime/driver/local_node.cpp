@@ -16,6 +16,16 @@ local_node::local_node(options config, const base::random& rng, std::uint64_t st
     outsider(settings, rng.fork(2)),
     last_leader_contact{{}, {}, start_ms} {}
 
+const state_loader* local_node::snapshot_loader() const noexcept {
+  if (unstarted_log)
+    return &unstarted_log->loader;
+  return replica != nullptr && replica->loader ? &*replica->loader : nullptr;
+}
+
+bool local_node::can_serve() const noexcept {
+  return replica != nullptr && !replica->is_loading();
+}
+
 std::string local_node::address_of(node_id id) const {
   if (replica != nullptr) {
     if (auto heard = replica->peer_addresses.find(id); heard != replica->peer_addresses.end())

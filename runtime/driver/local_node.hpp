@@ -19,6 +19,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace quorate::driver {
@@ -85,6 +86,26 @@ struct local_node {
   /// leases nor makes peers look unresponsive.
   std::uint64_t awake_ms = 0;
   std::uint64_t wall_ms = 0; ///< Unix time, which may jump.
+
+  // -- loading ------------------------------------------------------------------------------------
+
+  /// A log that waits for its snapshot to be loaded, before the node starts a replica with it.
+  struct startup_log {
+    raft::boot_state log;
+    state_loader loader;
+  };
+
+  /// Returns the loader of the replica or of `unstarted_log`, or null.
+  const state_loader* snapshot_loader() const noexcept;
+  state_loader* snapshot_loader() noexcept {
+    return const_cast<state_loader*>(std::as_const(*this).snapshot_loader());
+  }
+  /// Returns whether the node has a replica that can serve clients.
+  bool can_serve() const noexcept;
+
+  disk_io io;
+  discarded_stores discarded;
+  std::optional<startup_log> unstarted_log; ///< The node is offline while this is set.
 
   // -- role ---------------------------------------------------------------------------------------
 

@@ -53,9 +53,9 @@ struct options {
   std::uint64_t snapshot_log_ratio = 2;
   /// A log of this size doesn't wait for `snapshot_entries`, so large entries can't fill the disk.
   std::uint64_t snapshot_log_bytes = std::uint64_t{64} << 20;
-  /// Minimum number of bytes of applied log to keep for lagging followers. If a quarter of the
-  /// snapshot's size is larger and fits into the memory limit, that much is kept, because sending
-  /// log entries is faster than sending a snapshot.
+  /// The bytes of applied log to keep in memory for lagging followers. Without a paged disk, a
+  /// quarter of the snapshot's size is kept if that is larger and fits into the memory limit,
+  /// because sending log entries is faster than sending a snapshot.
   std::uint64_t log_memory_bytes_min = std::uint64_t{32} << 20;
   /// Approximate maximum size of one snapshot step. The node encodes at most one step per
   /// event-loop iteration, so that requests aren't blocked, and at least one per tick.
@@ -90,6 +90,15 @@ struct options {
   std::optional<std::string> client_url;
   /// How often a follower sends its state hash to the leader. Zero means never.
   std::uint64_t hash_report_interval_ms = 2'000;
+  /// The size of one read or write of a paged disk: a piece of a snapshot, or a page of the log.
+  std::size_t disk_piece_bytes = std::size_t{1} << 20;
+  /// The work budget of one event-loop iteration for loading a snapshot and freeing an old store.
+  std::size_t loaded_keys_per_step = 10'000;
+
+  /// A page of the log fills at most one burst of appends.
+  std::size_t log_page_entries_max() const noexcept {
+    return limits::appends_per_burst_max * consensus.append_entries_max;
+  }
 };
 
 } // namespace quorate::driver

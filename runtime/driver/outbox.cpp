@@ -27,6 +27,8 @@ effects outbox::take() {
   std::swap(out, pending_);
   for (const auto& batch : out.writes)
     stats_.count_bytes_stored(batch);
+  for (const auto& request : out.io_requests)
+    stats_.count_bytes_stored(request);
   return out;
 }
 

@@ -4,70 +4,70 @@
 #include "runtime/machine/memory.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 namespace quorate::driver {
 
 namespace {
 
-/// While a snapshot is in progress, this many snapshot bytes are encoded for each applied log byte.
-/// The cost per put is thus independent of the store's size, and the log grows by at most a quarter
-/// of the snapshot's size meanwhile.
-constexpr std::uint64_t snapshot_bytes_per_log_byte = 4;
-/// A snapshot step encodes at least a quarter of `snapshot_step_bytes`, because resuming the
-/// encoding has a fixed cost.
-constexpr std::size_t snapshot_min_step_divisor = 4;
-/// When disk space is low, a snapshot must free at least `snapshot_log_bytes` divided by this.
-constexpr std::uint64_t freed_log_bytes_min_divisor = 16;
-/// Number of samples that `log_tail` takes within the retained log.
-constexpr std::uint64_t log_tail_sample_count = 16;
+/// A snapshot is smaller than the memory of its data, which may exceed the limit by its reserves. A
+/// node with a small limit accepts as much as a node without a paged disk, because only the
+/// leader's limit is enforced.
+std::uint64_t largest_snapshot_bytes(const options& config) noexcept {
+  const auto limit = config.memory_limit_bytes != 0 ? config.memory_limit_bytes
+                                                    : limits::memory_limit_bytes_max;
+  return std::max(config.consensus.snapshot_bytes_max,
+                  config.consensus.has_paged_disk ? limit + limit / 4 : 0);
+}
 
 raft::settings raft_settings_of(const options& config) {
   auto out = config.consensus;
   out.tick_ms = config.tick_ms;
   out.snapshot_reserve_bytes_max = std::max(out.snapshot_reserve_bytes_max,
                                             config.memory_limit_bytes);
+  out.snapshot_bytes_max = largest_snapshot_bytes(config);
   return out;
 }
 
 } // namespace
 
 replica::replica(const options& config, raft::boot_state from, machine::machine initial,
-                 base::random rng, std::uint64_t now_ms)
-  : startup_auth_replay(from.entries),
+                 base::random rng, std::uint64_t now_ms, disk_io& disk)
+  : settings(config),
+    io(disk),
+    startup_auth_replay(from.prefix.retained_entries, from.entries),
+    paged_log_bytes_at_start(from.prefix.bytes_up_to_snapshot),
     core(raft_settings_of(config), std::move(from), rng),
     state(std::move(initial)),
     startup_commit_index(core.current_status().commit),
     replay_end_index(core.current_status().commit),
-    settings(config),
-    applied_log_tail(config.log_memory_bytes_min / log_tail_sample_count),
-    snapshot_index(state.applied().index) {
+    snapshots(config, core, state, disk, paged_log_bytes_at_start),
+    catch_up(config, core, disk, snapshots),
+    replay(config, disk) {
   recent_tick_times.add(0, now_ms);
-  last_snapshot_bytes = state.estimated_snapshot_bytes();
-  for (auto index = core.entries().first_index(); index <= snapshot_index; ++index.value)
-    log_bytes_before_snapshot += raft::approximate_entry_bytes(core.entries().entry_at(index));
+  update_memory_model();
 }
 
-/// Advances the Raft core by one tick and frees old log entries. A follower that still needs those
-/// entries gets a new snapshot instead.
-void replica::tick(std::uint64_t now_ms) {
+/// Advances the Raft core by one tick, and frees old log entries and unused files.
+void replica::tick(std::uint64_t now_ms, disk_room space) {
   core.tick();
   recent_tick_times.add(core.current_status().now_tick, now_ms);
-  backup_download.tick(now_ms);
-  if (state.is_snapshotting() && !mutated(mutant::log_freed_under_image))
-    return; // The entries after the unfinished snapshot are still needed.
-  const auto kept = retained_log_bytes();
-  core.release_catch_up_data(
-    std::min(applied_log_tail.last_index_before_tail(kept), state.applied().index),
-    log_bytes_since_snapshot <= std::max(kept, settings.snapshot_log_bytes / 2));
-}
-
-std::uint64_t replica::retained_log_bytes() const noexcept {
-  constexpr std::uint64_t part_of_snapshot = 4;
-  std::uint64_t wanted = state.estimated_snapshot_bytes() / part_of_snapshot;
-  if (const auto limit = settings.memory_limit_bytes; limit != 0)
-    wanted = std::min(wanted, limit - std::min(limit, machine::memory_bytes(state)));
-  return std::max(settings.log_memory_bytes_min, wanted);
+  snapshots.download().tick(now_ms);
+  replay.tick();
+  if (!is_loading())
+    snapshots.release_log(space);
+  if (!settings.consensus.has_paged_disk)
+    return;
+  // A loading node reads the entries that arrive meanwhile back from disk.
+  if (is_loading() && core.entries().held_bytes() > settings.log_memory_bytes_min)
+    core.page_out(core.current_status().commit, false);
+  std::set<std::uint64_t> files_in_use{loader ? loader->source().file.number : 0};
+  for (const auto* each : core.snapshots_in_use())
+    files_in_use.insert(each->file.number);
+  snapshots.add_files_in_use(files_in_use);
+  catch_up.add_files_in_use(files_in_use);
+  io.release_files_except(files_in_use);
 }
 
 void replica::queue_unapplied(raft::entry entry) {
@@ -99,99 +99,46 @@ result<void> replica::start_read(pending_read&& read) {
   return started;
 }
 
-// -- snapshots ------------------------------------------------------------------------------------
+// -- loading and snapshots ------------------------------------------------------------------------
 
-/// A snapshot is worth its own size if it replaces much log, or a much larger snapshot.
-bool replica::would_snapshot_free_space() const noexcept {
-  const auto snapshot_bytes = state.estimated_snapshot_bytes();
-  const auto gain_min = settings.snapshot_log_bytes / freed_log_bytes_min_divisor;
-  return state.applied().index > snapshot_index
-         && (log_bytes_before_snapshot + log_bytes_since_snapshot >= gain_min + snapshot_bytes / 2
-             || last_snapshot_bytes >= gain_min + 2 * snapshot_bytes);
+std::uint64_t replica::entries_to_replay() const noexcept {
+  const auto last_on_disk = core.entries().position_before_first().index;
+  const auto applied = loader ? loader->source().last.index : state.applied().index;
+  return last_on_disk > applied ? last_on_disk.value - applied.value : 0;
 }
 
-void replica::begin_snapshot_if_due(std::uint64_t now_ms, disk_room space) {
-  const auto applied = state.applied().index;
-  const bool is_log_long = applied.value >= snapshot_index.value + settings.snapshot_entries
-                           || (log_bytes_since_snapshot >= settings.snapshot_log_bytes
-                               && !mutated(mutant::snapshot_ignores_log_bytes));
-  const bool due = is_log_long
-                   && log_bytes_since_snapshot
-                        >= settings.snapshot_log_ratio * state.estimated_snapshot_bytes();
-  const bool is_urgent = space != disk_room::enough && would_snapshot_free_space();
-  if (state.is_snapshotting() || state.has_partly_applied_entry()
-      || (!due && !is_urgent && !snapshot_wanted && !backup_download.needs_new_snapshot()))
-    return;
-  snapshot_is_urgent = is_urgent;
-  snapshot_index = applied;
-  log_bytes_before_snapshot += std::exchange(log_bytes_since_snapshot, 0);
-  snapshot_started_ms = now_ms;
-  state.begin_snapshot();
-  backup_download.on_snapshot_started(state);
+/// A follower takes no entries while its disk is full, or while they would use too much memory.
+void replica::update_core(disk_room space) {
+  core.set_machine_state(loader         ? raft::machine_state::loading
+                         : is_loading() ? raft::machine_state::replaying
+                                        : raft::machine_state::ready);
+  core.set_accepts_entries((space != disk_room::none || mutated(mutant::full_follower_stores))
+                           && !is_apply_backlog_full() && !snapshots.is_behind()
+                           && (!loader || settings.consensus.has_paged_disk));
 }
 
-/// A snapshot is encoded at full speed only if a follower, a download or the disk waits for it.
-/// Otherwise the encoding advances in proportion to log growth and elapsed time, and meets the
-/// configured maximum duration even on an idle node.
-std::size_t replica::snapshot_bytes_to_encode(std::uint64_t now_ms) const noexcept {
-  const auto image = state.current_snapshot_progress();
-  if (!image)
-    return 0;
-  const std::uint64_t step_max = settings.snapshot_step_bytes;
-  const auto age_ms = now_ms - snapshot_started_ms;
-  if (snapshot_wanted || snapshot_is_urgent || backup_download.is_waiting_for_snapshot()
-      || age_ms >= settings.snapshot_duration_ms_max)
-    return step_max;
-  const auto by_pace = snapshot_bytes_per_log_byte * log_bytes_since_snapshot
-                       + step_max * (age_ms / settings.tick_ms);
-  const auto in_time = image->bytes_max * age_ms / settings.snapshot_duration_ms_max;
-  const auto wanted = std::max(by_pace, in_time);
-  const auto due = wanted - std::min<std::uint64_t>(wanted, image->written_bytes);
-  return due > step_max / snapshot_min_step_divisor ? std::min(step_max, due) : 0;
+void replica::update_memory_model() {
+  state.set_counted_memory(settings.consensus.has_paged_disk
+                             ? machine::memory_model_of(state.nodes())
+                             : machine::memory_model::doubled);
 }
 
-std::size_t replica::continue_snapshot(std::uint64_t now_ms, disk_room space) {
-  const auto step = snapshot_bytes_to_encode(now_ms);
-  if (step == 0)
-    return 0;
-  auto done = state.continue_snapshot(step);
-  if (!done)
-    return 0;
-  shared_bytes image{std::move(done->second)};
-  last_snapshot_bytes = image.size();
-  snapshot_wanted = false;
-  backup_download.on_snapshot_completed(done->first, image);
-  const auto at = done->first.value - (mutated(mutant::snapshot_labelled_early) ? 1 : 0);
-  core.compact(log_index{at}, std::move(image), limit_log_before_snapshot(done->first, space));
-  return last_snapshot_bytes;
-}
-
-log_index replica::limit_log_before_snapshot(log_index snapshot, disk_room space) {
-  if (snapshot_is_urgent && space != disk_room::enough) {
-    log_bytes_before_snapshot = 0;
-    return snapshot;
-  }
-  const auto kept = retained_log_bytes();
-  if (log_bytes_before_snapshot <= std::max(kept, settings.snapshot_log_bytes / 2))
-    return {};
-  log_bytes_before_snapshot = kept;
-  return applied_log_tail.last_index_before_tail(kept);
-}
-
-result<void> replica::install_snapshot(const raft::snapshot& image) {
-  state.discard_data(); // Otherwise the old store, the snapshot and the new store would coexist.
-  auto loaded = machine::machine::load(image.image.view(), image.last);
-  if (!loaded)
-    return loaded.error();
-  state = std::move(loaded).value();
+void replica::begin_install(std::shared_ptr<const raft::snapshot> image,
+                            discarded_stores& discarded) {
+  snapshots.on_snapshot_installed(*image);
+  catch_up.clear_refusal();
+  discard_data(discarded);
   unapplied_entries.clear();
   unapplied_bytes = 0;
-  log_bytes_before_snapshot = 0;
-  backup_download.on_snapshot_aborted();
-  snapshot_index = image.last.index;
-  last_snapshot_bytes = image.image.size();
-  log_bytes_since_snapshot = 0;
-  return {};
+  loader.emplace(std::move(image), settings, io);
+}
+
+void replica::discard_data(discarded_stores& discarded) {
+  discarded.add(loader ? loader->take_partial_store() : state.discard_data());
+}
+
+std::uint64_t replica::snapshot_bytes_max() const noexcept {
+  return largest_snapshot_bytes(settings);
 }
 
 } // namespace quorate::driver

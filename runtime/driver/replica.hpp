@@ -8,7 +8,9 @@
 #include "runtime/driver/effects.hpp"
 #include "runtime/driver/options.hpp"
 #include "runtime/driver/pending_requests.hpp"
-#include "runtime/driver/snapshot_download.hpp"
+#include "runtime/driver/snapshots/catch_up_io.hpp"
+#include "runtime/driver/snapshots/loading.hpp"
+#include "runtime/driver/snapshots/snapshot_taker.hpp"
 #include "runtime/machine/machine.hpp"
 #include "runtime/raft/core.hpp"
 
@@ -17,6 +19,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -53,53 +56,12 @@ private:
   std::array<std::uint64_t, capacity> tick_times_ms_{};
 };
 
-/// Finds the index at which the last N bytes of the applied log start. It sums the entry sizes and
-/// samples an index at regular intervals.
-///
-/// Complexity: O(1) amortized. Memory: 16 bytes for each `step_bytes` of log
-/// since the last `last_index_before_tail`.
-class log_tail {
-public:
-  /// `step_bytes` is the sampling interval, and so the precision of `last_index_before_tail`.
-  explicit log_tail(std::uint64_t step_bytes) : sample_interval_bytes_(step_bytes) {
-    // nop
-  }
-
-  /// Records the size of the next applied entry.
-  void add(log_index applied, std::size_t bytes) {
-    total_bytes_ += bytes;
-    if (samples_.empty()
-        || total_bytes_ - samples_.back().cumulative_bytes >= sample_interval_bytes_)
-      samples_.push_back({applied, total_bytes_});
-  }
-
-  /// Returns the index of the last entry that precedes the newest `kept_bytes` bytes of the log, or
-  /// zero if there is none. The result never decreases, even if `kept_bytes` grows.
-  log_index last_index_before_tail(std::uint64_t kept_bytes) {
-    for (; !samples_.empty() && total_bytes_ - samples_.front().cumulative_bytes >= kept_bytes;
-         samples_.pop_front())
-      last_index_before_tail_ = samples_.front().index;
-    return last_index_before_tail_;
-  }
-
-private:
-  struct sample {
-    log_index index{};
-    std::uint64_t cumulative_bytes = 0; ///< Total size of the entries up to `index`.
-  };
-
-  std::uint64_t sample_interval_bytes_;
-  std::uint64_t total_bytes_ = 0; ///< Total size of all added entries.
-  std::deque<sample> samples_;
-  log_index last_index_before_tail_{};
-};
-
 /// Thread safety: none; owned by the driver, whose options outlive it.
 struct replica {
   replica(const options& config, raft::boot_state from, machine::machine initial, base::random rng,
-          std::uint64_t now_ms);
+          std::uint64_t now_ms, disk_io& disk);
 
-  void tick(std::uint64_t now_ms);
+  void tick(std::uint64_t now_ms, disk_room space);
   /// Returns when the leader's read lease expires. Returns zero if there is no lease, or if
   /// committed entries are unapplied.
   std::uint64_t read_lease_expiry_ms() const;
@@ -115,37 +77,43 @@ struct replica {
   bool is_apply_backlog_full() const noexcept {
     return unapplied_bytes > settings.consensus.uncommitted_bytes_max;
   }
-  /// Returns false while an entry is partly applied, and while a restarted node replays its log.
+  /// Returns false while an entry is partly applied, and while a node loads or replays its log.
   bool is_readable() const noexcept {
-    return !state.has_partly_applied_entry()
+    return !state.has_partly_applied_entry() && !is_loading()
            && (unapplied_bytes == 0 || state.applied().index >= replay_end_index);
   }
   void queue_unapplied(raft::entry entry);
   raft::entry take_unapplied();
 
-  // -- snapshots ----------------------------------------------------------------------------------
+  // -- loading and snapshots ----------------------------------------------------------------------
 
-  /// Starts a snapshot if the log has grown enough, if the snapshot would free scarce disk space,
-  /// or if a follower or a download needs one.
-  void begin_snapshot_if_due(std::uint64_t now_ms, disk_room space);
-  bool would_snapshot_free_space() const noexcept;
-  /// Returns how many bytes of applied log to keep for lagging followers.
-  std::uint64_t retained_log_bytes() const noexcept;
-  /// Returns how many snapshot bytes to encode now: zero if there is no snapshot in progress, or it
-  /// is on schedule.
-  std::size_t snapshot_bytes_to_encode(std::uint64_t now_ms) const noexcept;
-  /// Encodes the next step of the snapshot. Returns the snapshot's size if it is now complete,
-  /// otherwise zero.
-  std::size_t continue_snapshot(std::uint64_t now_ms, disk_room space);
-  /// Returns the index up to which the log must be dropped with this snapshot, or zero.
-  log_index limit_log_before_snapshot(log_index snapshot, disk_room space);
-  /// Replaces the state machine with the snapshot. Fails if the snapshot can't be decoded, and then
-  /// leaves an empty store.
-  result<void> install_snapshot(const raft::snapshot& image);
+  /// Returns true while the node loads a snapshot, or applies entries that are only on disk. It
+  /// then replicates the log, but neither serves requests nor campaigns.
+  bool is_loading() const noexcept {
+    return loader.has_value() || entries_to_replay() != 0;
+  }
+  std::uint64_t entries_to_replay() const noexcept;
+  /// Tells the Raft core whether it may hand out entries, accept entries, and campaign.
+  void update_core(disk_room space);
+  /// Selects how the memory limit counts. Call it when the nodes config has changed.
+  void update_memory_model();
+  void begin_snapshot_if_due(std::uint64_t now_ms, disk_room space) {
+    if (!is_loading())
+      snapshots.begin_if_due(now_ms, space);
+  }
+  /// Starts to replace the state by a received snapshot.
+  void begin_install(std::shared_ptr<const raft::snapshot> image, discarded_stores& discarded);
+  /// Moves the replica's stores to `discarded`. The replica must then load a snapshot or end.
+  void discard_data(discarded_stores& discarded);
+  /// Returns the largest snapshot that this node accepts.
+  std::uint64_t snapshot_bytes_max() const noexcept;
 
+  const options& settings;
+  disk_io& io;
   /// Must be declared before `core`, because it reads the log entries that are then moved into
   /// `core`.
   auth_replay startup_auth_replay;
+  std::uint64_t paged_log_bytes_at_start; ///< Likewise.
   raft::core core;
   machine::machine state;
   base::work_budget apply_budget; ///< What remains for applying entries in this step.
@@ -157,23 +125,18 @@ struct replica {
 
   pending_reads reads;
   std::optional<pending_leader_transfer> leader_transfer;
-  snapshot_download backup_download;
   /// The commit index at startup; cleared once the node has applied it.
   std::optional<log_index> startup_commit_index;
   log_index replay_end_index; ///< The commit index at startup.
 
-  // -- log size and snapshot progress -------------------------------------------------------------
-
-  const options& settings;
   tick_times recent_tick_times;
-  log_tail applied_log_tail;                  ///< Sizes of the applied entries.
-  log_index snapshot_index;                   ///< Index of the last snapshot taken or installed.
-  bool snapshot_wanted = false;               ///< The core needs a snapshot for a lagging follower.
-  std::uint64_t last_snapshot_bytes = 0;      ///< Size of the last snapshot.
-  std::uint64_t log_bytes_since_snapshot = 0; ///< Entry bytes applied since the last snapshot.
-  std::uint64_t log_bytes_before_snapshot = 0; ///< Estimate of the older entry bytes on disk.
-  bool snapshot_is_urgent = false;             ///< The snapshot in progress is to free disk space.
-  std::uint64_t snapshot_started_ms = 0;       ///< Start time of the snapshot in progress.
+
+  // -- snapshots and the log on disk --------------------------------------------------------------
+
+  snapshot_taker snapshots;
+  catch_up_io catch_up;
+  std::optional<state_loader> loader; ///< While it is set, `state` has no keys.
+  log_replay replay;
 };
 
 } // namespace quorate::driver

@@ -14,6 +14,7 @@ quorate_runtime_sources(
   store.cpp
   store_history.cpp
   store_image.cpp
+  store_loader.cpp
   store_ranges.cpp
   store_replay.cpp
   store_txn.cpp

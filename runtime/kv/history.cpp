@@ -89,9 +89,8 @@ void history::append_event(key_entry& key, key_version before, revision rev, boo
   state.newest_event = number;
 }
 
-void history::recompute_running_sums() {
-  for (auto number = first_event_number_; number != end_event_number_; ++number)
-    compute_running_sums(number, content_after(number));
+void history::recompute_running_sums(event_number number) {
+  compute_running_sums(number, content_after(number));
 }
 
 /// Computes the event's running sums. `now` is the key's content after the event.

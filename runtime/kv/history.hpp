@@ -123,9 +123,9 @@ public:
   void record_change(key_entry& key, key_version before, revision at);
 
   /// Adds an event from a snapshot; `key` already holds its final content. After the last event,
-  /// call `recompute_running_sums`, which is O(events).
+  /// call `recompute_running_sums` for each event in order.
   void restore_event(key_entry& key, key_version before, revision at, bool erased);
-  void recompute_running_sums();
+  void recompute_running_sums(event_number number);
 
   /// Prefetches up to `value_bytes_max` bytes of the values of `count` events. O(count).
   void prefetch(event_number from, std::size_t count, std::size_t value_bytes_max) const;

@@ -47,4 +47,13 @@ void leases::detach(lease_id id, const std::string& key) {
   found->second.keys.erase(&key);
 }
 
+void leases::free_some(base::work_budget& budget) {
+  for (; !by_id_.empty() && !budget.is_spent(); budget.spend(1)) {
+    if (auto& keys = by_id_.begin()->second.keys; !keys.empty())
+      keys.erase(keys.begin());
+    else
+      by_id_.erase(by_id_.begin());
+  }
+}
+
 } // namespace quorate::kv

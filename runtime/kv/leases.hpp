@@ -2,6 +2,7 @@
 #pragma once
 
 #include "quorate/types.hpp"
+#include "runtime/base/work_budget.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -42,6 +43,9 @@ public:
 
   void attach(lease_id id, const std::string& key);
   void detach(lease_id id, const std::string& key);
+
+  /// Frees leases until the budget is spent; see `store::free_some`.
+  void free_some(base::work_budget& budget);
 
   const map& by_id() const noexcept {
     return by_id_;

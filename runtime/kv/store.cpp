@@ -5,6 +5,7 @@
 #include "runtime/base/mutants.hpp"
 #include "runtime/base/prefetch.hpp"
 #include "runtime/base/work_meter.hpp"
+#include "runtime/kv/allocated_size.hpp"
 #include "runtime/kv/validation.hpp"
 
 #include <algorithm>
@@ -146,12 +147,14 @@ key_map::iterator store::insert_entry(std::string&& key) {
   live_key_index_.insert(out);
   live_key_counts_.on_inserted(out->first);
   key_value_bytes_ += out->first.size();
+  allocated_bytes_ += allocated_key_bytes(out->first.size());
   return out;
 }
 
 void store::remove_entry(key_map::iterator found) {
   replace_content(*found, {});
   key_value_bytes_ -= found->first.size();
+  allocated_bytes_ -= allocated_key_bytes(found->first.size());
   live_key_index_.erase(found);
   live_key_counts_.on_erased(found->first);
   if (is_recording_events()) // Ranges are deleted in key order, hence the insertion hint.
@@ -177,11 +180,34 @@ void store::replace_content(key_entry& key, key_version&& fresh) {
   const auto& now = key.second.current;
   key_hash_sum_ += now.hash - before.hash;
   key_value_bytes_ += now.value.size() - before.value.size(); // Unsigned wraparound is intended.
+  allocated_bytes_ += allocated_content_bytes(now) - allocated_content_bytes(before);
   if (is_recording_events())
     history_.record_change(key, std::move(before), next_revision());
 }
 
+bool store::free_some(base::work_budget& budget) {
+  constexpr std::size_t freed_bytes_per_copied_byte = 16;
+  unfinished_txn_.reset();
+  while (history_.first_event_number() != history_.end_event_number() && !budget.is_spent()) {
+    const auto& oldest = history_.event_at(history_.first_event_number());
+    budget.spend(1, oldest.previous_content.value.size() / freed_bytes_per_copied_byte);
+    history_.drop_oldest_event();
+  }
+  leases_.free_some(budget);
+  for (auto* keys : {&live_keys_, &tombstones_})
+    for (auto key = keys->begin(); key != keys->end() && !budget.is_spent(); key = keys->erase(key))
+      budget.spend(1, key->second.current.value.size() / freed_bytes_per_copied_byte);
+  return !budget.is_spent();
+}
+
 // -- observers ------------------------------------------------------------------------------------
+
+std::uint64_t store::allocated_history_bytes() const noexcept {
+  constexpr std::uint64_t size_class_waste_divisor = 4;
+  const auto bytes = history_.retained_bytes();
+  return bytes + bytes / size_class_waste_divisor + tombstones_.size() * allocated_key_bytes(0)
+         + (history_.end_event_number() - history_.first_event_number()) * sizeof(event);
+}
 
 /// Hashes a key and its content. The create revision, version and lease didn't exist in release
 /// 0.1.0, and are hashed only if they differ from a new key's values. Enabling history therefore

@@ -256,6 +256,18 @@ public:
   /// key and value. With a short key and value, the real overhead is half as much.
   static constexpr std::uint64_t key_overhead_bytes = 300;
 
+  /// Returns the memory that is allocated for the existing keys and their values. O(1).
+  std::uint64_t allocated_bytes() const noexcept {
+    return allocated_bytes_;
+  }
+  /// Estimates the memory that is allocated for the events, including compacted events that aren't
+  /// freed yet. O(1).
+  std::uint64_t allocated_history_bytes() const noexcept;
+
+  /// Frees a store that is no longer used, until the budget is spent. Returns true once destroying
+  /// the store is cheap. Afterwards, only this function and the destructor may be called.
+  bool free_some(base::work_budget& budget);
+
   /// Returns a hash that depends only on content, revisions and readable history. Each write
   /// updates it incrementally. O(log events).
   std::uint64_t state_hash() const;
@@ -281,6 +293,9 @@ public:
   /// Appends about `bytes_max` more bytes, and returns true when the snapshot is complete. Call
   /// `begin_snapshot` first. O(bytes + log n).
   bool continue_snapshot(std::string& out, std::size_t bytes_max);
+  void abort_snapshot() noexcept {
+    snapshot_cursor_.reset();
+  }
 
   // -- snapshots: `base::encode(store)` and `base::decode<store>(bytes)` ---------------------------
 
@@ -288,13 +303,14 @@ public:
   void save(base::encoder& out) const;
 
   /// Replaces the content. On failure, changes nothing, records the error in `in` and returns
-  /// false. O(bytes).
+  /// false. O(bytes). A `store_loader` does the same in steps.
   bool load(base::decoder& in);
 
   /// Decodes a store from all of `in`, or returns `malformed`.
   static result<store> load(std::string_view in);
 
 private:
+  friend class store_loader;
   friend class txn_executor;
 
   /// The progress of an incremental snapshot (store_image.cpp).
@@ -359,13 +375,6 @@ private:
   snapshot_cursor make_snapshot_cursor() const;
   bool write_snapshot_slice(snapshot_cursor& state, std::string& out, std::size_t until) const;
   bool write_snapshot_keys(snapshot_cursor& state, std::string& out, std::size_t until) const;
-  bool load_without_history(base::decoder& in);
-  bool load_with_history(base::decoder& in, bool with_archive);
-  bool load_archive_bounds(base::decoder& in);
-  bool load_leases(base::decoder& in);
-  bool load_keys(base::decoder& in);
-  bool load_events(base::decoder& in);
-  bool append_loaded_key(base::decoder& in, std::string&& key, key_version&& fresh);
 
   static constexpr auto no_event = std::numeric_limits<event_number>::max();
 
@@ -376,7 +385,8 @@ private:
   mutable key_counts live_key_counts_; ///< A cache, which reads refine.
   revision current_revision_{};
   std::size_t key_value_bytes_ = 0; ///< Total size of keys and values.
-  std::uint64_t key_hash_sum_ = 0;  ///< Sum of all keys' hashes, modulo 2^64.
+  std::uint64_t allocated_bytes_ = 0;
+  std::uint64_t key_hash_sum_ = 0; ///< Sum of all keys' hashes, modulo 2^64.
   std::uint64_t put_count_ = 0;
   std::uint64_t deletion_count_ = 0;
 

@@ -1,5 +1,6 @@
 // Builds a store by replaying another store's changes with their original revisions.
 #include "runtime/base/check.hpp"
+#include "runtime/kv/allocated_size.hpp"
 #include "runtime/kv/store.hpp"
 
 #include <utility>
@@ -36,13 +37,17 @@ std::size_t store::finish_replay() {
     auto& item = state.current;
     if (leases_.find(item.lease) != nullptr) {
       leases_.attach(item.lease, key);
-    } else if (std::exchange(item.lease, {})) {
+    } else if (item.lease) {
+      allocated_bytes_ -= allocated_content_bytes(item);
+      item.lease = {};
+      allocated_bytes_ += allocated_content_bytes(item);
       key_hash_sum_ -= std::exchange(item.hash, hash_of(key, item));
       key_hash_sum_ += item.hash;
       ++missing_lease_count;
     }
   }
-  history_.recompute_running_sums();
+  for (auto number = history_.first_event_number(); history_.contains(number); ++number)
+    history_.recompute_running_sums(number);
   return missing_lease_count;
 }
 

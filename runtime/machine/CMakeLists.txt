@@ -1,2 +1,2 @@
 # The replicated machine: store, sessions and nodes config, changed by committed entries only.
-quorate_runtime_sources(inbox_changes.cpp machine.cpp memory.cpp write_admission.cpp)
+quorate_runtime_sources(inbox_changes.cpp machine.cpp memory.cpp snapshots.cpp write_admission.cpp)

@@ -3,7 +3,6 @@
 #include "runtime/base/check.hpp"
 #include "runtime/base/codec.hpp"
 #include "runtime/base/hash.hpp"
-#include "runtime/base/large_pages.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/kv/commands.hpp"
 #include "runtime/kv/key_ranges.hpp"
@@ -16,37 +15,6 @@
 namespace quorate::machine {
 
 namespace {
-
-/// The base snapshot format: log time, store, sessions and nodes table.
-constexpr std::uint16_t base_snapshot_format = 1;
-/// The snapshot format that adds the auth state. Used after the first auth change.
-constexpr std::uint16_t snapshot_format_with_auth = 2;
-/// The snapshot format that also records which user owns each process's presence key. Used while
-/// any such key has an owner.
-constexpr std::uint16_t format_with_process_owners = 3;
-
-/// The snapshot sections that only some formats contain.
-struct auth_snapshot_sections {
-  auth::registry& users;
-  auth::process_owners& process_key_owners;
-};
-
-template <class Store>
-result<void> decode_snapshot(std::string_view image, std::uint64_t& log_time_ms, Store& store,
-                             kv::sessions& sessions, membership::nodes_table& table,
-                             auth_snapshot_sections auth) {
-  base::decoder f{image};
-  std::uint16_t format = 0;
-  if (f.value(format) && (format < base_snapshot_format || format > format_with_process_owners))
-    return make_error(errc::malformed, "the snapshot has format " + std::to_string(format)
-                                         + ", and this build knows formats up to "
-                                         + std::to_string(format_with_process_owners));
-  // The decoder notes a failure, and `finish` returns it.
-  static_cast<void>(f.value(log_time_ms) && f.value(store) && f.value(sessions) && f.value(table)
-                    && (format == base_snapshot_format || auth.users.load(f))
-                    && (format != format_with_process_owners || auth.process_key_owners.load(f)));
-  return f.finish();
-}
 
 /// Returns true if the cost of the change can exceed the sizes of its request and its reply.
 bool may_need_several_steps(const kv::change& change) {
@@ -69,105 +37,11 @@ bool may_need_several_steps(const kv::change& change) {
 
 } // namespace
 
-result<snapshot_view> view_snapshot(std::string_view image) {
-  snapshot_view out;
-  std::uint64_t log_time_ms = 0;
-  kv::sessions sessions;
-  membership::nodes_table table;
-  auth::process_owners owners;
-  if (auto whole = decode_snapshot(image, log_time_ms, out.store, sessions, table,
-                                   {out.auth_registry, owners});
-      !whole)
-    return whole.error();
-  return out;
-}
-
-void machine::write_snapshot_header(base::encoder& f) const {
-  f.value(!process_owners_.empty()         ? format_with_process_owners
-          : auth_registry_.revision() != 0 ? snapshot_format_with_auth
-                                           : base_snapshot_format);
-  f.value(log_time_ms_);
-}
-
-void machine::write_sections_after_store(base::encoder& f) const {
-  f.value(mutated(mutant::sessions_not_in_snapshot) ? kv::sessions{} : sessions_);
-  f.value(nodes_.to_table());
-  if (auth_registry_.revision() != 0)
-    auth_registry_.save(f);
-  if (!process_owners_.empty())
-    process_owners_.save(f);
-}
-
-std::string machine::encode_snapshot() const {
-  std::string out;
-  base::encoder f{out};
-  write_snapshot_header(f);
-  f.value(store_);
-  write_sections_after_store(f);
-  return out;
-}
-
-void machine::begin_snapshot() {
-  constexpr std::size_t head_max = 32;
-  QUORATE_CHECK(!partly_applied_entry_, "applied", applied_position_.index.value);
-  snapshot_in_progress_.emplace();
-  snapshot_in_progress_->index = applied_position_.index;
-  base::encoder tail{snapshot_in_progress_->sections_after_store};
-  write_sections_after_store(tail);
-  // Reserve up front: reallocating 100 MB takes as long as a thousand writes.
-  base::reserve_in_large_pages(snapshot_in_progress_->bytes,
-                               head_max + store_.snapshot_bytes_max()
-                                 + snapshot_in_progress_->sections_after_store.size());
-  base::encoder head{snapshot_in_progress_->bytes};
-  write_snapshot_header(head);
-  store_.begin_snapshot();
-}
-
-std::optional<machine::snapshot_progress> machine::current_snapshot_progress() const noexcept {
-  return snapshot_in_progress_ ? std::optional{snapshot_progress{
-           snapshot_in_progress_->bytes.size(), snapshot_in_progress_->bytes.capacity()}}
-                               : std::nullopt;
-}
-
-std::optional<std::pair<log_index, std::string>> machine::continue_snapshot(std::size_t bytes_max) {
-  QUORATE_CHECK(snapshot_in_progress_.has_value());
-  if (!store_.continue_snapshot(snapshot_in_progress_->bytes, bytes_max))
-    return std::nullopt;
-  QUORATE_CHECK(
-    snapshot_in_progress_->bytes.size() + snapshot_in_progress_->sections_after_store.size()
-      <= snapshot_in_progress_->bytes.capacity(),
-    "bytes", snapshot_in_progress_->bytes.size(), "of", snapshot_in_progress_->bytes.capacity());
-  snapshot_in_progress_->bytes += snapshot_in_progress_->sections_after_store;
-  std::pair<log_index, std::string> out{snapshot_in_progress_->index,
-                                        std::move(snapshot_in_progress_->bytes)};
-  snapshot_in_progress_.reset();
-  return out;
-}
-
-result<machine> machine::load(std::string_view image, raft::log_position position) {
-  machine out;
-  membership::nodes_table table;
-  if (auto whole = decode_snapshot(image, out.log_time_ms_, out.store_, out.sessions_, table,
-                                   {out.auth_registry_, out.process_owners_});
-      !whole)
-    return whole.error();
-  if (table.format == membership::format_with_labels && table.labels.empty())
-    return make_error(errc::malformed, "the nodes table has the format for labels, but no labels");
-  auto nodes = membership::nodes_config::load(table);
-  if (!nodes)
-    return nodes.error();
-  out.nodes_ = std::move(nodes).value();
-  out.applied_position_ = position;
-  if (mutated(mutant::history_begins_with_an_image))
-    out.store_.enable_history();
-  return out;
-}
-
-void machine::discard_data() {
-  store_ = {};
+kv::store machine::discard_data() {
   sessions_ = {};
   snapshot_in_progress_.reset();
   partly_applied_entry_.reset();
+  return std::exchange(store_, {});
 }
 
 void machine::prefetch(const std::vector<raft::entry>& entries, std::size_t first) const {

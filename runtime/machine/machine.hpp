@@ -64,6 +64,12 @@ inline constexpr std::uint16_t bounded_cost_feature_level = 6;
 /// exceeds the number of lost writes, so no revision that a client has seen is reused.
 inline constexpr std::uint64_t recovery_revision_jump = 1'000'000'000;
 
+/// How the memory limit counts a node's data (memory.hpp).
+enum class memory_model : std::uint8_t {
+  doubled,   ///< Keys and values count twice, because a replica holds whole snapshots in memory.
+  allocated, ///< Keys and values count once, with the allocator's overhead.
+};
+
 /// A view of the user data in a snapshot image, which must outlive the view.
 struct snapshot_view {
   kv::image_index store;
@@ -110,9 +116,17 @@ public:
     store_.unpin_events_for_reads();
   }
 
-  /// Frees the store and the sessions before a snapshot replaces them. The auth state and the nodes
-  /// config stay, so that a node that fails to load the snapshot still knows who is authorized.
-  void discard_data();
+  /// Frees the sessions and returns the store, before a snapshot replaces them. The auth state and
+  /// the nodes config stay, so that the node knows who is authorized while it loads the snapshot.
+  kv::store discard_data();
+
+  /// The memory model is local to the node, and doesn't affect how entries are applied.
+  memory_model counted_memory() const noexcept {
+    return memory_model_;
+  }
+  void set_counted_memory(memory_model model) noexcept {
+    memory_model_ = model;
+  }
 
   /// Estimates the size of a snapshot of the current state. O(1).
   std::size_t estimated_snapshot_bytes() const noexcept {
@@ -123,15 +137,12 @@ public:
   bool is_snapshotting() const noexcept {
     return snapshot_in_progress_.has_value();
   }
-  /// The bytes of a snapshot written so far, and an upper bound of its size.
-  struct snapshot_progress {
-    std::size_t written_bytes = 0;
-    std::size_t bytes_max = 0;
-  };
-  std::optional<snapshot_progress> current_snapshot_progress() const noexcept;
-  /// Writes about `bytes_max` more bytes; entries may be applied between calls. Returns the
-  /// snapshot's index and image once complete. O(bytes).
-  std::optional<std::pair<log_index, std::string>> continue_snapshot(std::size_t bytes_max);
+  /// Returns an upper bound of the snapshot's size. Call it directly after `begin_snapshot`.
+  std::size_t snapshot_bytes_max() const noexcept;
+  /// Appends about `bytes_max` more bytes to `out`; entries may be applied between calls. Returns
+  /// true once the snapshot is complete. O(bytes).
+  bool continue_snapshot(std::string& out, std::size_t bytes_max);
+  void abort_snapshot() noexcept;
 
   /// Replaces the nodes config without consensus, as if by an entry at `position`, which must be
   /// the next index. Only for recovery from quorum loss (runtime/recover). Keeps the store, the
@@ -196,9 +207,10 @@ public:
   std::uint64_t data_hash() const;
 
 private:
+  friend class snapshot_loader;
+
   struct partial_snapshot {
-    log_index index;
-    std::string bytes;
+    std::string header;
     std::string sections_after_store; ///< The sections after the store; small enough to encode up
                                       ///< front.
   };
@@ -235,6 +247,7 @@ private:
   membership::nodes_config nodes_;
   std::optional<partial_snapshot> snapshot_in_progress_;
   std::optional<partly_applied_entry> partly_applied_entry_;
+  memory_model memory_model_ = memory_model::doubled;
 };
 
 } // namespace quorate::machine

@@ -17,12 +17,31 @@ constexpr std::uint64_t history_memory_divisor = 8;
 
 } // namespace
 
-std::uint64_t memory_bytes(const kv::store& state) noexcept {
-  return estimate_memory(state.size(), state.key_value_bytes());
+memory_model memory_model_of(const membership::nodes_config& nodes) {
+  for (const auto* ids : {&nodes.members(), &nodes.learners()})
+    for (const auto id : *ids)
+      if (const auto& versions = nodes.find(id)->versions;
+          versions.kind != node_kind::durable || versions.has_custom_storage)
+        return memory_model::doubled;
+  return nodes.feature_level() >= streamed_snapshots_feature_level ? memory_model::allocated
+                                                                   : memory_model::doubled;
+}
+
+std::uint64_t effective_memory_limit(const machine& state, std::uint64_t configured) noexcept {
+  return state.counted_memory() == memory_model::allocated
+           ? configured
+           : std::min(configured, limits::doubled_memory_limit_bytes_max);
+}
+
+std::uint64_t store_memory_bytes(const machine& state) noexcept {
+  const auto& store = state.store();
+  return state.counted_memory() == memory_model::allocated
+           ? store.allocated_bytes()
+           : estimate_memory(store.size(), store.key_value_bytes());
 }
 
 std::uint64_t memory_bytes(const machine& state) noexcept {
-  return memory_bytes(state.store()) + state.sessions().memory_bytes();
+  return store_memory_bytes(state) + state.sessions().memory_bytes();
 }
 
 std::uint64_t cap_history_bytes(std::uint64_t limit, std::uint64_t wanted) noexcept {
@@ -38,7 +57,10 @@ std::uint64_t history_bytes_to_retain(const machine& state, std::uint64_t limit,
                                        limits::unwatched_history_bytes_min));
   if (limit == 0)
     return wanted;
-  const auto with_history = store.memory_bytes() + state.sessions().memory_bytes();
+  const auto with_history = state.sessions().memory_bytes()
+                            + (state.counted_memory() == memory_model::allocated
+                                 ? store.allocated_bytes() + store.allocated_history_bytes()
+                                 : store.memory_bytes());
   return is_memory_scarce(with_history, limit) ? 0 : cap_history_bytes(limit, wanted);
 }
 
@@ -54,6 +76,12 @@ std::uint64_t sessions_memory_limit(std::uint64_t limit) noexcept {
 std::uint64_t internal_keys_reserve_bytes(std::uint64_t limit) noexcept {
   return std::max(limit / limits::internal_keys_memory_divisor,
                   limits::internal_keys_memory_bytes_min);
+}
+
+std::uint64_t snapshot_growth_bytes_max(std::uint64_t limit) noexcept {
+  constexpr std::uint64_t bytes_max = std::uint64_t{96} << 20;
+  constexpr std::uint64_t limit_divisor = 8;
+  return limit == 0 ? bytes_max : std::clamp<std::uint64_t>(limit / limit_divisor, 4, bytes_max);
 }
 
 std::uint64_t default_memory_limit(std::optional<std::uint64_t> process_memory) noexcept {

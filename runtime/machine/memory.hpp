@@ -8,16 +8,26 @@
 
 namespace quorate::machine {
 
-/// Estimates the memory for `keys` keys whose keys and values total `content` bytes. The bytes
-/// count twice, because a snapshot copies them.
+/// The feature level from which the data may be counted once.
+inline constexpr std::uint16_t streamed_snapshots_feature_level = 6;
+
+/// Returns `allocated` if no member or learner needs whole snapshots in memory. O(replicas).
+memory_model memory_model_of(const membership::nodes_config& nodes);
+
+/// Returns the limit that applies to `state`, given the node's option. Zero means unlimited.
+std::uint64_t effective_memory_limit(const machine& state, std::uint64_t configured) noexcept;
+
+/// Estimates the memory for `keys` keys whose keys and values total `content` bytes, by the
+/// `doubled` model. The result is an upper bound for the `allocated` model.
 constexpr std::uint64_t estimate_memory(std::uint64_t keys, std::uint64_t content) noexcept {
   return 2 * content + keys * kv::store::key_overhead_bytes;
 }
 
-/// Estimates the memory of keys, values, sessions and one snapshot. Excludes history, which is
-/// compacted to the last change when memory is scarce. O(1).
+/// Returns the memory of keys and values by the state's model. O(1).
+std::uint64_t store_memory_bytes(const machine& state) noexcept;
+/// Adds the sessions to `store_memory_bytes`. Excludes history, which is compacted to the last
+/// change when memory is scarce. O(1).
 std::uint64_t memory_bytes(const machine& state) noexcept;
-std::uint64_t memory_bytes(const kv::store& state) noexcept;
 
 constexpr bool is_memory_scarce(std::uint64_t used_bytes, std::uint64_t limit) noexcept {
   return used_bytes >= limit / 4 * 3;
@@ -43,6 +53,9 @@ std::uint64_t history_bytes_to_retain(const machine& state, std::uint64_t limit,
 
 /// Caps `wanted` at the share of the memory limit that history may use.
 std::uint64_t cap_history_bytes(std::uint64_t limit, std::uint64_t wanted) noexcept;
+
+/// Returns how much memory the replaced values may use that a snapshot in progress retains.
+std::uint64_t snapshot_growth_bytes_max(std::uint64_t limit) noexcept;
 
 /// Returns the default memory limit: three quarters of the process memory that remains after a
 /// fixed allowance for the program and the log. The result is at least a quarter of the process

@@ -1,11 +1,11 @@
 // Takes a snapshot in one call, for tools that have no other work to interleave.
 #pragma once
 
+#include "runtime/base/large_pages.hpp"
 #include "runtime/machine/machine.hpp"
 
 #include <cstddef>
 #include <string>
-#include <utility>
 
 namespace quorate::machine {
 
@@ -13,9 +13,12 @@ namespace quorate::machine {
 inline std::string take_whole_snapshot(machine& state) {
   constexpr std::size_t slice_bytes = std::size_t{16} << 20;
   state.begin_snapshot();
-  for (;;)
-    if (auto finished = state.continue_snapshot(slice_bytes))
-      return std::move(finished->second);
+  std::string out;
+  base::reserve_in_large_pages(out, state.snapshot_bytes_max());
+  while (!state.continue_snapshot(out, slice_bytes)) {
+    // nop
+  }
+  return out;
 }
 
 } // namespace quorate::machine

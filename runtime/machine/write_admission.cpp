@@ -169,12 +169,13 @@ std::optional<std::string> describe_retained_jobs(const kv::store& store,
 result<memory_reserve> write_admission::check(const machine& state, const shared_bytes& command,
                                               base::work_budget budget) const {
   const auto used_bytes = memory_bytes(state);
-  if (limit_ == 0 || !is_memory_scarce(used_bytes, limit_))
+  const auto limit = effective_memory_limit(state, limit_);
+  if (limit == 0 || !is_memory_scarce(used_bytes, limit))
     return memory_reserve::none;
   const auto& store = state.store();
-  const bool is_full = used_bytes >= limit_;
-  const auto share_bytes = limit_ / backlog_memory_divisor;
-  const bool is_nearly_full = used_bytes >= limit_ - share_bytes;
+  const bool is_full = used_bytes >= limit;
+  const auto share_bytes = limit / backlog_memory_divisor;
+  const bool is_nearly_full = used_bytes >= limit - share_bytes;
   auto content = kv::read_command(command);
   const auto writes = content ? writes_as_transaction(std::move(*content)) : std::nullopt;
   const auto needs_check = [&](const kv::put_step& x) {
@@ -194,35 +195,36 @@ result<memory_reserve> write_admission::check(const machine& state, const shared
   const auto reserve = inboxes.adds_bytes() ? memory_reserve::fan_out : memory_reserve::deliveries;
   if (is_full && inboxes.is_delivery() && is_available(reserve, state))
     return reserve;
-  if (steps && used_bytes < limit_ + limits::memory_overshoot_bytes_max
+  if (steps && used_bytes < limit + limits::memory_overshoot_bytes_max
       && !increases_memory(store, *steps))
     return memory_reserve::none;
   // Refusing deliveries would deadlock sets that send to each other.
   if (inboxes.adds_messages() && !inboxes.is_delivery())
     if (const auto found = inboxes.find_backlog(store, share_bytes, budget))
-      return make_memory_full_error(used_bytes, limit_, describe_backlog(*found));
+      return make_memory_full_error(used_bytes, limit, describe_backlog(*found));
   if (steps && is_nearly_full && !inboxes.is_delivery())
     if (const auto cause = describe_retained_jobs(store, *steps, share_bytes, budget))
-      return make_memory_full_error(used_bytes, limit_, *cause);
+      return make_memory_full_error(used_bytes, limit, *cause);
   if (is_full)
-    return make_memory_full_error(used_bytes, limit_);
+    return make_memory_full_error(used_bytes, limit);
   return memory_reserve::none;
 }
 
 bool write_admission::is_available(memory_reserve reserve, const machine& state) const noexcept {
   const auto index = static_cast<std::size_t>(reserve);
-  const auto size = internal_keys_reserve_bytes(limit_)
+  const auto limit = effective_memory_limit(state, limit_);
+  const auto size = internal_keys_reserve_bytes(limit)
                     / (reserve == memory_reserve::internal_keys ? 1 : 2);
   // The pending writes and one more write add less than `uncommitted_bytes_max`, so writes of a
   // lower priority never reach a reserve's ceiling.
-  const auto ceiling = limit_ + limits::memory_overshoot_bytes_max
+  const auto ceiling = limit + limits::memory_overshoot_bytes_max
                        + (charged_bytes_.size() - index) * limits::uncommitted_bytes_max;
-  return charged_bytes_[index] < size && memory_bytes(state.store()) < ceiling;
+  return charged_bytes_[index] < size && store_memory_bytes(state) < ceiling;
 }
 
 void write_admission::on_applied(const machine& state, memory_reserve reserve) noexcept {
-  const auto before = std::exchange(store_bytes_, memory_bytes(state.store()));
-  if (memory_bytes(state) < limit_) {
+  const auto before = std::exchange(store_bytes_, store_memory_bytes(state));
+  if (memory_bytes(state) < effective_memory_limit(state, limit_)) {
     charged_bytes_ = {};
   } else if (store_bytes_ < before) {
     auto freed = before - store_bytes_;

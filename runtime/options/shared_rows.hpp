@@ -80,8 +80,7 @@ template <class Options>
 option_spec<Options> memory_limit_option() {
   return option<&Options::memory_limit_bytes>(
     {"memory-limit", "memory_limit_bytes",
-     "The memory limit for the data and the next snapshot; 0B: three quarters of the memory "
-     "available to the process."},
+     "The memory limit for the data; 0B: three quarters of the memory available to the process."},
     max_size_rule(limits::memory_limit_bytes_max));
 }
 

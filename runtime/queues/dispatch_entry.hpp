@@ -59,7 +59,7 @@ public:
   }
   /// Reserves memory for `bytes` of job results. Returns false if the budget is exhausted.
   bool reserve_job_result_bytes(std::uint64_t bytes) noexcept {
-    // Each value is held twice: in the store and in its snapshot.
+    // The memory limit counts a value at most twice.
     const auto memory_bytes = 2 * bytes;
     if (memory_bytes > job_result_budget_bytes_)
       return false;

@@ -46,7 +46,7 @@ std::size_t result_dropper::drop_results(const kv::store& store, std::uint64_t m
     } else if (key && result_bytes >= dropped_result_bytes_min) {
       batch.add(drop_result(*entry));
       ++dropped_count;
-      freed_bytes += 2 * (result_bytes - dropped_result.size()); // A snapshot copies each value.
+      freed_bytes += 2 * (result_bytes - dropped_result.size()); // An upper bound.
     }
   }
   return dropped_count;

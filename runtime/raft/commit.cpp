@@ -5,6 +5,7 @@
 #include "runtime/raft/core.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace quorate::raft {
 
@@ -53,12 +54,22 @@ log_index core::last_applicable_index() const noexcept {
                                                : std::min(commit_, persistence_.durable_index());
 }
 
+bool core::has_entries_to_apply() const noexcept {
+  return machine_state_ != machine_state::loading
+         && (applied_ < log_.position_before_first().index ? !replayed_entries_.empty()
+                                                           : last_applicable_index() > applied_);
+}
+
 std::vector<entry> core::take_committed() {
+  if (!has_entries_to_apply())
+    return {};
+  if (!replayed_entries_.empty()) {
+    applied_ = replayed_entries_.back().index;
+    return std::exchange(replayed_entries_, {});
+  }
   // Limit the batch size, because a restart can leave hundreds of thousands of entries to apply.
   constexpr std::uint64_t batch_entries_max = 4'096;
   const auto to = std::min(last_applicable_index(), log_index{applied_.value + batch_entries_max});
-  if (to <= applied_)
-    return {};
   auto taken = log_.slice(log_index{applied_.value + 1}, to);
   applied_ = to;
   return taken;

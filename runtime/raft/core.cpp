@@ -16,12 +16,14 @@ log recover_log(boot_state& from) {
   auto image_end = from.latest_snapshot ? from.latest_snapshot->last : log_position{};
   if (from.entries.empty() || from.entries.back().index < image_end.index)
     return log{image_end};
-  auto first = from.entries.front().index;
+  auto first = from.prefix.empty() ? from.entries.front().index : from.prefix.first;
   QUORATE_CHECK(first.value <= image_end.index.value + 1, "first", first.value, "image",
                 image_end.index.value);
   std::size_t begin = 0;
   log_position before;
-  if (first.value == image_end.index.value + 1) {
+  if (!from.prefix.empty()) {
+    before = from.prefix.term_ends.back();
+  } else if (first.value == image_end.index.value + 1) {
     before = image_end;
   } else if (first.value > 1) {
     // The term of the last compacted entry isn't stored, so treat the first stored entry as the
@@ -32,9 +34,13 @@ log recover_log(boot_state& from) {
   log recovered{before};
   for (std::size_t i = begin; i < from.entries.size(); ++i)
     recovered.append_entry(std::move(from.entries[i]));
-  QUORATE_CHECK(!from.latest_snapshot || recovered.contains(image_end), "image",
-                image_end.index.value);
   return recovered;
+}
+
+paged_log recover_paged_log(const boot_state& from, const log& entries) {
+  if (from.prefix.empty() || from.prefix.term_ends.back() != entries.position_before_first())
+    return paged_log{entries.position_before_first()};
+  return {from.prefix, from.latest_snapshot ? from.latest_snapshot->last : log_position{}};
 }
 
 /// Recovers all configurations since the snapshot, committed or not, because a membership entry
@@ -46,6 +52,9 @@ configurations recover_configurations(const boot_state& from, const log& entries
     after = from.latest_snapshot->last.index;
     configs.reset(after, std::make_shared<const configuration>(from.latest_snapshot->config));
   }
+  for (const auto& paged : from.prefix.retained_entries)
+    if (paged.config && paged.index > after && !mutated(mutant::paged_log_forgets_configs))
+      configs.activate(paged);
   auto last = mutated(mutant::restart_forgets_new_config)
                 ? std::min(from.state.commit, entries.last().index)
                 : entries.last().index;
@@ -73,6 +82,7 @@ core::core(settings options, boot_state from, base::random rng)
     rng_(rng),
     hard_state_(from.state),
     log_(recover_log(from)),
+    paged_log_(recover_paged_log(from, log_)),
     configs_(recover_configurations(from, log_)),
     persistence_(from.last_write_sequence, log_.last().index, options.writes_in_flight_max),
     snapshot_(std::move(from.latest_snapshot)),
@@ -86,9 +96,11 @@ core::core(settings options, boot_state from, base::random rng)
   QUORATE_CHECK(self_.id && self_.storage, "id", self_.id.value);
   QUORATE_CHECK(hard_state_.current_term >= log_.last().entry_term, "term",
                 hard_state_.current_term.value, "last_term", log_.last().entry_term.value);
-  if (snapshot_)
-    applied_ = snapshot_->last.index;
-  compacted_index_ = log_.position_before_first().index;
+  if (snapshot_) {
+    applied_ = durable_snapshot_index_ = snapshot_->last.index;
+    QUORATE_CHECK(term_at(applied_) == snapshot_->last.entry_term, "image", applied_.value);
+  }
+  compacted_index_ = paged_log_.start();
   assume_leader_lease_at_boot();
   // The stored commit index is only a hint: it may lag the real commit index, or point past the end
   // of a log that was discarded.
@@ -218,6 +230,15 @@ void core::peer_down(node_id peer) {
   }
 }
 
+void core::set_machine_state(machine_state state) {
+  if (std::exchange(machine_state_, state) == state)
+    return;
+  invariant_check_guard guard{*this};
+  QUORATE_CHECK(state == machine_state::ready || !is_leader(), describe());
+  if (state != machine_state::ready && !std::holds_alternative<follower>(role_))
+    set_role(follower{}, replica{});
+}
+
 void core::persisted(storage::write_sequence sequence) {
   invariant_check_guard guard{*this};
   auto done = persistence_.persisted(sequence);
@@ -240,9 +261,10 @@ bool core::has_ready() const noexcept {
   bool round_due = self && may_start_read_index_round(*self);
   const auto* as_follower = std::get_if<follower>(&role_);
   round_due |= as_follower && !as_follower->reads_waiting.empty();
-  return snapshot_to_apply_ || last_applicable_index() > applied_ || replication_due_ || round_due
+  return snapshot_to_apply_ || has_entries_to_apply() || replication_due_ || round_due
          || leadership_changed_ || (persistence_.can_start_write() && !should_defer_log_write())
-         || persistence_.has_messages() || !confirmed_reads_.empty() || !failed_reads_.empty();
+         || persistence_.has_messages() || !confirmed_reads_.empty() || !failed_reads_.empty()
+         || (snapshot_receiver_ && snapshot_receiver_->has_pieces());
 }
 
 ready core::take_ready() {
@@ -266,6 +288,9 @@ ready core::take_ready() {
   out.failed_reads = std::exchange(failed_reads_, {});
   out.snapshot_needed = snapshot_needed_ && is_leader();
   out.leadership_changed = std::exchange(leadership_changed_, false);
+  if (snapshot_receiver_)
+    out.received_pieces = snapshot_receiver_->take_pieces();
+  out.log_page_requests = std::exchange(log_page_requests_, {});
   return out;
 }
 
@@ -281,7 +306,7 @@ status core::current_status() const {
   now.applied = applied_;
   now.durable_index = persistence_.durable_index();
   now.last_log_position = log_.last();
-  now.first_index = log_.first_index();
+  now.first_index = log_index{sendable_log_start().value + 1};
   now.snapshot_index = snapshot_ != nullptr ? snapshot_->last.index : log_index{};
   now.has_committed_in_term = self && has_committed_in_term(*self);
   now.is_transferring_leadership = self && self->active_transfer;

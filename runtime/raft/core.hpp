@@ -30,6 +30,7 @@
 #include "runtime/raft/configurations.hpp"
 #include "runtime/raft/invariants.hpp"
 #include "runtime/raft/log.hpp"
+#include "runtime/raft/paged_log.hpp"
 #include "runtime/raft/persistence.hpp"
 #include "runtime/raft/quorum.hpp"
 #include "runtime/raft/ready.hpp"
@@ -47,6 +48,13 @@
 #include <vector>
 
 namespace quorate::raft {
+
+/// The state of the driver's state machine. A node campaigns only while that is `ready`.
+enum class machine_state : std::uint8_t {
+  ready,
+  replaying, ///< Some unapplied entries are only on disk.
+  loading,   ///< A snapshot is being loaded, so no entries are handed out.
+};
 
 class core {
 public:
@@ -125,6 +133,47 @@ public:
   void set_accepts_entries(bool enabled) noexcept {
     accepts_entries_ = enabled;
   }
+
+  void set_machine_state(machine_state state);
+
+  // -- events that need `settings::has_paged_disk` (paging.cpp) -----------------------------------
+
+  /// Like the other `compact`, for a snapshot in a durable file.
+  void compact(log_index index, snapshot_file file, log_index retain_after);
+
+  /// Frees the entries through `up_to` that are committed and durable; they stay on disk. Call it
+  /// periodically. If `waits_for_peers`, a snapshot doesn't remove the entries that a peer still
+  /// needs from disk, unless they precede the previous snapshot too.
+  void page_out(log_index up_to, bool waits_for_peers);
+
+  /// Answers a `log_page_request`. Without entries, the request is repeated later.
+  void on_log_page(node_id peer, const std::vector<entry>& entries);
+  /// Reports that the entries on disk from `first` on are unreadable, so that peers get a snapshot
+  /// instead. Returns false if the read has only raced with a compaction.
+  bool on_log_damaged(log_index first);
+  /// Reports that a snapshot file is damaged. Its transfers end, and wait for a new snapshot.
+  /// Returns false if the file was already replaced or reported.
+  bool on_snapshot_damaged(std::uint64_t file);
+
+  /// Returns the next index to apply if that entry is only on disk, otherwise zero.
+  log_index next_index_to_replay() const noexcept;
+  /// Supplies entries from disk for `ready::committed`. Ignores entries that aren't the next ones.
+  void replay(std::vector<entry> entries);
+
+  /// Reports that the disk has accepted `bytes` of `ready::received_pieces`. `finished` is set once
+  /// the whole file is durable.
+  void on_snapshot_stored(std::uint64_t bytes, const snapshot_file& finished);
+  /// Discards the snapshot that is being received, and refuses snapshots for an election timeout.
+  void abort_snapshot_receive();
+  bool is_receiving_snapshot() const noexcept {
+    return snapshot_receiver_ != nullptr;
+  }
+
+  /// Returns the file that contains the chunk, or no file if the transfer has ended.
+  snapshot_file file_of(const install_snapshot& chunk) const;
+  /// Returns the snapshots whose files the core still needs. The pointers are valid until the next
+  /// event.
+  std::vector<const snapshot*> snapshots_in_use() const;
 
   // -- effects ------------------------------------------------------------------------------------
 
@@ -265,6 +314,7 @@ private:
   void maybe_commit(leader& self);
   void advance_commit(log_index index);
   log_index last_applicable_index() const noexcept;
+  bool has_entries_to_apply() const noexcept;
   std::vector<entry> take_committed();
 
   // -- reads.cpp ----------------------------------------------------------------------------------
@@ -301,12 +351,22 @@ private:
 
   // -- snapshot.cpp -------------------------------------------------------------------------------
 
+  void record_snapshot(log_index index, snapshot taken, log_index retain_after);
   void start_sending_snapshot(leader& self, progress& peer);
   void send_snapshot_chunks(leader& self, progress& peer);
   void start_snapshot_install(const envelope& m, std::uint64_t round);
   void finish_snapshot_install(std::shared_ptr<const snapshot> image);
   bool is_catch_up_data_needed(log_index up_to, bool by_silent_peers) const;
   void compact_log_after_snapshot(const snapshot& durable);
+  void compact_log();
+
+  // -- paging.cpp ---------------------------------------------------------------------------------
+
+  std::optional<term> term_at(log_index index) const noexcept;
+  log_index sendable_log_start() const noexcept;
+  void free_entries(log_index up_to);
+  void request_log_page(progress& peer);
+  log_index limit_compaction_for_peers(log_index up_to) const;
 
   // -- transfer.cpp -------------------------------------------------------------------------------
 
@@ -330,10 +390,11 @@ private:
 
   storage::hard_state hard_state_;
   raft::log log_;
+  paged_log paged_log_; ///< Always empty without a paged disk.
   configurations configs_;
   persistence persistence_;
   std::shared_ptr<const snapshot> snapshot_; ///< The newest snapshot, or null.
-  /// True if `release_catch_up_data` has freed the data of `snapshot_`.
+  /// True if `release_catch_up_data` has freed the data of `snapshot_`, or its file is damaged.
   bool snapshot_data_freed_ = false;
   /// True if a lagging peer needs a snapshot, and no sufficiently recent snapshot is in memory.
   bool snapshot_needed_ = false;
@@ -341,12 +402,23 @@ private:
   std::uint64_t snapshot_last_used_tick_ = 0;
   std::unique_ptr<snapshot_receiver> snapshot_receiver_; ///< A partially received snapshot, or
                                                          ///< null.
+  /// The last received chunk, if its reply waits for the disk.
+  std::optional<envelope> deferred_chunk_;
+  std::uint64_t snapshots_refused_until_tick_ = 0;
   /// A received snapshot that is being written to disk, or null.
   std::shared_ptr<const snapshot> installing_snapshot_;
   /// A received snapshot that is durable and goes into the next `ready`, or null.
   std::shared_ptr<const snapshot> snapshot_to_apply_;
-  log_index retain_after_{};    ///< A snapshot retains no entry up to this index.
-  log_index compacted_index_{}; ///< The log on disk starts after this index.
+  log_index retain_after_{};      ///< A snapshot retains no entry up to this index.
+  log_index compacted_index_{};   ///< The log on disk starts after this index.
+  log_index compaction_target_{}; ///< The newest durable snapshot allows compacting to this index.
+  log_index durable_snapshot_index_{};
+  log_index previous_snapshot_index_{}; ///< The durable snapshot before the newest one.
+  bool compaction_waits_for_peers_ = false;
+  log_index damaged_log_end_{}; ///< Entries up to this index can't be read from disk.
+  std::vector<entry> replayed_entries_;
+  std::vector<log_page_request> log_page_requests_;
+  machine_state machine_state_ = machine_state::ready;
   log_index commit_{};
   log_index applied_{};
 

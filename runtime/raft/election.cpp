@@ -29,7 +29,8 @@ void record_ballot(std::map<node_id, bool>& ballots, node_id from, bool granted)
 /// later one. The active configuration alone isn't enough, because a leader that appended its own
 /// removal and crashed may be the only node with the newest log (thesis, 4.2.2).
 bool core::may_campaign() const {
-  if (installing_snapshot_ || campaign_suppressed_)
+  if (installing_snapshot_ || campaign_suppressed_ || machine_state_ != machine_state::ready
+      || applied_ < log_.position_before_first().index)
     return false;
   // Ignore configurations up to this node's last removal: a readmitted node first receives an old
   // log prefix in which it was still a voter.

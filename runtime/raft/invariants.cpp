@@ -21,7 +21,9 @@ void invariants::check(const core& self) {
 void invariants::check_log_index_order(const core& self) const {
   QUORATE_CHECK(self.applied_ <= self.commit_, self.describe());
   QUORATE_CHECK(self.commit_ <= self.log_.last().index, self.describe());
-  QUORATE_CHECK(self.log_.position_before_first().index <= self.applied_, self.describe());
+  QUORATE_CHECK(self.log_.position_before_first().index
+                  <= (self.options_.has_paged_disk ? self.commit_ : self.applied_),
+                self.describe());
   QUORATE_CHECK(!self.snapshot_ || self.snapshot_->last.index <= self.applied_, self.describe());
   QUORATE_CHECK(!self.is_leader() || self.hard_state_.voted_for == self.self_, self.describe());
 }

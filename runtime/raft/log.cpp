@@ -110,33 +110,37 @@ void log::append_entry(entry item) {
                 item.entry_term.value, "last_term", end.entry_term.value);
   QUORATE_CHECK((item.kind == entry_kind::membership) == (item.config != nullptr), "index",
                 item.index.value);
+  held_bytes_ += approximate_entry_bytes(item);
   entries_.push_back(std::move(item));
   free_compacted_entries(entries_freed_per_append);
 }
 
 void log::truncate_from(log_index from) {
   QUORATE_CHECK(from >= first_index(), "from", from.value, "first", first_index().value);
-  while (!empty() && entries_.back().index >= from)
-    entries_.pop_back();
+  for (; !empty() && entries_.back().index >= from; entries_.pop_back())
+    held_bytes_ -= approximate_entry_bytes(entries_.back());
 }
 
 void log::compact_to(log_index index) {
   QUORATE_CHECK(index <= last().index, "to", index.value, "last", last().index.value);
-  if (index < first_index())
-    return;
-  const auto count = static_cast<std::size_t>(index.value - position_before_first_.index.value);
-  position_before_first_ = {index, find(index)->entry_term};
-  unfreed_entry_count_ += count;
+  if (index >= first_index()) {
+    const auto count = static_cast<std::size_t>(index.value - position_before_first_.index.value);
+    position_before_first_ = {index, find(index)->entry_term};
+    unfreed_entry_count_ += count;
+  }
   free_compacted_entries(entries_freed_per_compaction);
 }
 
 void log::free_compacted_entries(std::size_t count_max) {
-  for (; unfreed_entry_count_ > 0 && count_max > 0; --count_max, --unfreed_entry_count_)
+  for (; unfreed_entry_count_ > 0 && count_max > 0; --count_max, --unfreed_entry_count_) {
+    held_bytes_ -= approximate_entry_bytes(entries_.front());
     entries_.pop_front();
+  }
 }
 
 void log::reset(log_position before) {
   entries_.clear();
+  held_bytes_ = 0;
   unfreed_entry_count_ = 0;
   position_before_first_ = before;
 }

@@ -42,6 +42,10 @@ public:
   std::size_t size() const noexcept {
     return entries_.size() - unfreed_entry_count_;
   }
+  /// Returns the size of the entries in memory, including compacted entries that aren't freed yet.
+  std::uint64_t held_bytes() const noexcept {
+    return held_bytes_;
+  }
   /// Returns the term at `index`, or `nullopt` unless the index is in the log or directly before
   /// it.
   std::optional<term> term_at(log_index index) const noexcept;
@@ -90,6 +94,7 @@ private:
   /// Compacted entries that aren't freed yet, followed by the live entries.
   std::deque<entry> entries_;
   std::size_t unfreed_entry_count_ = 0; ///< Number of compacted entries at the front of `entries_`.
+  std::uint64_t held_bytes_ = 0;
 };
 
 } // namespace quorate::raft

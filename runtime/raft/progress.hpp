@@ -32,6 +32,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 namespace quorate::raft {
 
@@ -149,6 +150,14 @@ public:
   snapshot_sender& snapshot_transfer() noexcept {
     return *snapshot_transfer_;
   }
+  /// Returns the snapshot that is being sent, or null.
+  const snapshot* transferred_snapshot() const noexcept {
+    return snapshot_transfer_ ? &snapshot_transfer_->source() : nullptr;
+  }
+  /// Sets whether entries for this peer are being read from disk. Returns the previous value.
+  bool exchange_awaits_log_page(bool awaits) noexcept {
+    return std::exchange(awaits_log_page_, awaits);
+  }
 
   // -- replies ------------------------------------------------------------------------------------
 
@@ -204,6 +213,7 @@ private:
   bool has_replied_ = false;
   bool probe_sent_ = false;
   bool heartbeat_acked_ = false;
+  bool awaits_log_page_ = false;
   inflight_window inflight_appends_;
   /// Set if and only if the state is `snapshot`.
   std::optional<snapshot_sender> snapshot_transfer_;

@@ -20,6 +20,20 @@ struct read_state {
   log_index index{};
 };
 
+/// Received bytes to append to a snapshot file. Offset 0 starts a new file.
+struct snapshot_piece {
+  std::uint64_t offset = 0;
+  std::uint64_t total_bytes = 0;
+  shared_bytes bytes;
+};
+
+/// A request to read entries from disk for a peer; answered by `core::on_log_page`.
+struct log_page_request {
+  node_id peer{};
+  log_index first{};
+  log_index last{};
+};
+
 /// The driver processes the fields in this order: install the snapshot, apply the entries, start
 /// the write, send the messages, serve the reads. No step has to wait for the disk: the core holds
 /// back messages until their write is durable, and hands out only entries that are committed *and*
@@ -32,7 +46,8 @@ struct ready {
   std::vector<entry> committed;
   /// A write to persist and acknowledge with `core::persisted`. Several writes may be in flight.
   std::optional<storage::write_batch> write;
-  /// Messages to send; delivery need not be reliable.
+  /// Messages to send; delivery need not be reliable. With a paged disk, the driver must fill in
+  /// the bytes of each `install_snapshot` from `core::file_of`.
   std::vector<envelope> messages;
   /// Confirmed reads.
   std::vector<read_state> reads;
@@ -44,10 +59,14 @@ struct ready {
   bool snapshot_needed = false;
   /// True if the role, the term or the known leader has changed; see `core::current_status`.
   bool leadership_changed = false;
+  /// Only with a paged disk. The driver reports its progress by `core::on_snapshot_stored`.
+  std::vector<snapshot_piece> received_pieces;
+  std::vector<log_page_request> log_page_requests;
 
   bool empty() const noexcept {
     return !snapshot_to_install && committed.empty() && !write && messages.empty() && reads.empty()
-           && failed_reads.empty() && !snapshot_needed && !leadership_changed;
+           && failed_reads.empty() && !snapshot_needed && !leadership_changed
+           && received_pieces.empty() && log_page_requests.empty();
   }
 };
 

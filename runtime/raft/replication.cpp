@@ -229,7 +229,7 @@ void core::on(const envelope& m, const append_accepted& response) {
     return;
   if (response.match > log_.last().index)
     return count_dropped_message(); // The reply refers to a different log.
-  peer->on_append_accepted(response.match, log_.first_index());
+  peer->on_append_accepted(response.match, log_index{sendable_log_start().value + 1});
   peer->update_catch_up_round(log_.last().index, now_tick_);
   replication_due_ = true;
   maybe_commit(*self);
@@ -244,7 +244,10 @@ void core::on(const envelope& m, const append_rejected& response) {
   if (peer == nullptr)
     return;
   // Skip whole terms, back to the last position where the logs could match.
-  if (peer->on_append_rejected(response.previous, log_.last_possible_match(response.hint).index))
+  auto agreement = log_.last_possible_match(response.hint);
+  if (agreement.index <= log_.position_before_first().index)
+    agreement = paged_log_.last_possible_match({agreement.index, response.hint.entry_term});
+  if (peer->on_append_rejected(response.previous, agreement.index))
     replication_due_ = true;
   confirm_reads(*self);
 }
@@ -290,12 +293,15 @@ bool core::should_defer_log_write() const noexcept {
 void core::replicate_to(leader& self, progress& peer) {
   if (peer.state() == progress_state::snapshot)
     return send_snapshot_chunks(self, peer);
-  if (!log_.term_at(log_index{peer.next().value - 1}))
+  if (peer.next() <= sendable_log_start())
     return start_sending_snapshot(self, peer);
   auto last = log_.last().index;
+  const bool is_in_memory = peer.next() >= log_.first_index();
+  if (!is_in_memory)
+    request_log_page(peer);
   std::size_t sent = 0;
-  while (sent < limits::appends_per_burst_max && peer.may_send_entries() && peer.next() <= last
-         && should_send_append(peer)) {
+  while (is_in_memory && sent < limits::appends_per_burst_max && peer.may_send_entries()
+         && peer.next() <= last && should_send_append(peer)) {
     send_append(
       self, peer,
       log_.slice_bounded(peer.next(), options_.append_entries_max, options_.append_bytes_max));
@@ -322,7 +328,7 @@ bool core::should_send_append(const progress& to) const {
 
 void core::send_append(leader& self, progress& peer, std::vector<entry> entries) {
   log_index before{peer.next().value - 1};
-  auto before_term = log_.term_at(before);
+  auto before_term = term_at(before);
   QUORATE_CHECK(before_term.has_value(), peer.describe());
   QUORATE_CHECK(entries.empty() || entries.front().index == peer.next(), peer.describe());
   log_index last{before.value + entries.size()};

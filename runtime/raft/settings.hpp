@@ -1,6 +1,7 @@
 // A core's parameters, and the state recovered from storage.
 #pragma once
 
+#include "messages/paged_disk.hpp"
 #include "messages/raft.hpp"
 #include "messages/storage.hpp"
 #include "runtime/base/limits.hpp"
@@ -48,6 +49,13 @@ struct settings {
   std::uint64_t catch_up_lag_max = 64;
   /// The most memory to reserve for a snapshot before its data arrives. A peer announces the size.
   std::uint64_t snapshot_reserve_bytes_max = std::uint64_t{256} << 20;
+  /// A larger snapshot is refused.
+  std::uint64_t snapshot_bytes_max = limits::snapshot_bytes_max;
+  /// True if the storage keeps snapshots in files, and can read log entries while the node runs.
+  /// Otherwise the core holds each snapshot, and all entries that it can send, in memory.
+  bool has_paged_disk = false;
+  /// The most bytes of a snapshot that may wait for a paged disk.
+  std::uint64_t unstored_snapshot_bytes_max = std::uint64_t{4} << 20;
 };
 
 /// A core's identity and recovered state. A new learner has empty storage.
@@ -68,6 +76,7 @@ struct boot_state {
   /// The last read request id that an earlier core used since this node started. Ids continue from
   /// here, so that a late reply to that core can't match a new request.
   std::uint64_t last_read_request_id = 0;
+  storage::log_prefix prefix{}; ///< The entries before `entries`, which are only on a paged disk.
 };
 
 } // namespace quorate::raft

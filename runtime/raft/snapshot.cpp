@@ -13,6 +13,15 @@ namespace quorate::raft {
 // -- taking ---------------------------------------------------------------------------------------
 
 void core::compact(log_index index, shared_bytes image, log_index retain_after) {
+  record_snapshot(index, {{}, {}, std::move(image)}, retain_after);
+}
+
+void core::compact(log_index index, snapshot_file file, log_index retain_after) {
+  record_snapshot(index, {{}, {}, {}, file}, retain_after);
+}
+
+/// Completes the position and the configuration of `taken`, and makes it the newest snapshot.
+void core::record_snapshot(log_index index, snapshot taken, log_index retain_after) {
   invariant_check_guard guard{*this};
   QUORATE_CHECK(index <= applied_, "at", index.value, describe());
   const auto before = snapshot_ != nullptr ? snapshot_->last.index : log_index{};
@@ -26,21 +35,19 @@ void core::compact(log_index index, shared_bytes image, log_index retain_after) 
     // Retain the snapshot even if the peer that needs it is briefly unreachable.
     snapshot_last_used_tick_ = now_tick_;
   }
-  if (index == before) { // This snapshot is already on disk.
+  if (index == before && !taken.file) { // This snapshot is already on disk.
     snapshot_ = std::make_shared<const snapshot>(
-      snapshot{snapshot_->last, snapshot_->config, std::move(image)});
+      snapshot{snapshot_->last, snapshot_->config, std::move(taken.image)});
     return;
   }
-  auto at_term = log_.term_at(index);
+  auto at_term = term_at(index);
   QUORATE_CHECK(at_term.has_value(), "at", index.value, describe());
-  auto taken = std::make_shared<snapshot>();
-  taken->last = {index, *at_term};
+  taken.last = {index, *at_term};
   // Record the configuration at the snapshot's index, because a later change may never commit
   // (NuRaft #111, canonical #250).
-  taken->config = mutated(mutant::snapshot_of_active_config) ? configs_.active()
-                                                             : configs_.config_at(index);
-  taken->image = std::move(image);
-  snapshot_ = std::move(taken);
+  taken.config = mutated(mutant::snapshot_of_active_config) ? configs_.active()
+                                                            : configs_.config_at(index);
+  snapshot_ = std::make_shared<const snapshot>(std::move(taken));
   retain_after_ = retain_after;
   configs_.discard_before(index);
   persistence_.on_snapshot_taken(snapshot_);
@@ -64,7 +71,7 @@ void core::release_catch_up_data(log_index up_to, bool waits_for_silent_peers) {
   QUORATE_CHECK(up_to <= applied_, "to", up_to.value, describe());
   if (is_catch_up_data_needed(up_to, waits_for_silent_peers))
     return;
-  log_.compact_to(up_to);
+  free_entries(up_to);
   if (snapshot_ == nullptr || snapshot_data_freed_)
     return;
   snapshot_ = std::make_shared<const snapshot>(snapshot{snapshot_->last, snapshot_->config, {}});
@@ -76,12 +83,20 @@ void core::compact_log_after_snapshot(const snapshot& durable) {
   auto end = std::min({durable.last.index, applied_, persistence_.durable_index()});
   if (mutated(mutant::log_compacted_beyond_snapshot))
     end = applied_;
-  const auto up_to = std::max(log_index{end.value - std::min(end.value, options_.retained_entries)},
-                              std::min(end, retain_after_));
-  if (up_to <= compacted_index_)
+  compaction_target_ = std::max(
+    log_index{end.value - std::min(end.value, options_.retained_entries)},
+    std::min(end, retain_after_));
+  previous_snapshot_index_ = std::exchange(durable_snapshot_index_, durable.last.index);
+  compact_log();
+}
+
+void core::compact_log() {
+  const auto up_to = limit_compaction_for_peers(compaction_target_);
+  if (up_to <= compacted_index_ || installing_snapshot_)
     return;
   compacted_index_ = up_to;
-  log_.compact_to(up_to);
+  free_entries(up_to);
+  paged_log_.compact_to(up_to);
   persistence_.on_log_compacted(up_to);
 }
 
@@ -92,8 +107,7 @@ void core::start_sending_snapshot(leader& self, progress& peer) {
   if (!peer.has_replied() || peer.ticks_since_contact(now_tick_) >= options_.election_ticks)
     return;
   const bool has_bytes = !snapshot_data_freed_ || mutated(mutant::released_image_sent);
-  if (snapshot_ == nullptr || !has_bytes
-      || snapshot_->last.index < log_.position_before_first().index) {
+  if (snapshot_ == nullptr || !has_bytes || snapshot_->last.index < sendable_log_start()) {
     ++counts_.snapshots_requested;
     snapshot_needed_ = true;
     return;
@@ -135,7 +149,8 @@ void core::on(const envelope& m, const install_snapshot_reply& response) {
 // -- receiving ------------------------------------------------------------------------------------
 
 void core::on(const envelope& m, const install_snapshot& part) {
-  if (!well_formed(part, m.sender_term))
+  if (!well_formed(part, m.sender_term, options_.snapshot_bytes_max)
+      || (options_.has_paged_disk && part.total_bytes == 0))
     return count_dropped_message();
   on_leader_contact(m);
   if (installing_snapshot_) // A snapshot is being written; the leader retransmits if necessary.
@@ -152,19 +167,29 @@ void core::on(const envelope& m, const install_snapshot& part) {
     return reply_when_durable(persistence_.sequence_for_log_index(part.last.index), m,
                               append_accepted{part.last.index, part.round});
   }
-  if (!accepts_entries_)
+  const bool continues = snapshot_receiver_ && snapshot_receiver_->is_same_snapshot(part);
+  // The disk has had space for the whole file, and the snapshot will free the space of the log.
+  const bool has_space = continues && options_.has_paged_disk && snapshot_receiver_->size() != 0;
+  if ((!accepts_entries_ && !has_space) || now_tick_ < snapshots_refused_until_tick_)
     return count_dropped_message();
   // Receive one snapshot at a time: the current leader's snapshot replaces any other partial
   // snapshot.
-  if (!snapshot_receiver_ || !snapshot_receiver_->is_same_snapshot(part))
-    snapshot_receiver_ = std::make_unique<snapshot_receiver>(part,
-                                                             options_.snapshot_reserve_bytes_max);
-  auto taken = snapshot_receiver_->add_chunk(part);
+  const auto start_over = [&] {
+    snapshot_receiver_ = std::make_unique<snapshot_receiver>(
+      part, options_.snapshot_reserve_bytes_max, options_.has_paged_disk);
+  };
+  if (!continues)
+    start_over();
+  const auto taken = snapshot_receiver_->add_chunk(part);
+  if (taken == snapshot_receiver::result::checksum_mismatch)
+    start_over();
+  deferred_chunk_.reset();
+  if (snapshot_receiver_->awaits_disk(options_.unstored_snapshot_bytes_max)) {
+    deferred_chunk_ = m;
+    return;
+  }
   if (taken == snapshot_receiver::result::complete)
     return start_snapshot_install(m, part.round);
-  if (taken == snapshot_receiver::result::checksum_mismatch)
-    snapshot_receiver_ = std::make_unique<snapshot_receiver>(
-      part, options_.snapshot_reserve_bytes_max); // Restart at offset 0.
   bool gap = taken == snapshot_receiver::result::gap
              || taken == snapshot_receiver::result::checksum_mismatch;
   reply(m, install_snapshot_reply{part.last, snapshot_receiver_->size(), gap, part.round});
@@ -188,6 +213,9 @@ void core::finish_snapshot_install(std::shared_ptr<const snapshot> image) {
   ++counts_.snapshots_installed;
   installing_snapshot_ = nullptr;
   log_.reset(image->last);
+  paged_log_ = paged_log{image->last};
+  replayed_entries_.clear();
+  durable_snapshot_index_ = image->last.index;
   configs_.reset(image->last.index, std::make_shared<const configuration>(image->config));
   commit_ = image->last.index;
   applied_ = commit_;

@@ -3,7 +3,6 @@
 #include "runtime/base/check.hpp"
 #include "runtime/base/hash.hpp"
 #include "runtime/base/large_pages.hpp"
-#include "runtime/base/limits.hpp"
 #include "runtime/raft/configurations.hpp"
 
 #include <algorithm>
@@ -30,7 +29,7 @@ snapshot_sender::snapshot_sender(std::shared_ptr<const snapshot> image, flow_lim
     last_progress_tick_(now) {
   QUORATE_CHECK(image_ != nullptr && limits_.chunk_bytes > 0 && limits_.chunks_in_flight_max > 0);
   config_ = {image_, &image_->config};
-  checksum_ = checksum_of(image_->image.view());
+  checksum_ = image_->file ? image_->file.checksum : checksum_of(image_->image.view());
 }
 
 bool snapshot_sender::may_send_chunk() const noexcept {
@@ -46,9 +45,10 @@ install_snapshot snapshot_sender::next_chunk(std::uint64_t round) {
   out.total_bytes = total_bytes();
   out.checksum = checksum_;
   out.offset = sent_bytes_;
-  out.bytes = image_->image.share(image_->image.view().substr(sent_bytes_, limits_.chunk_bytes));
+  if (!image_->file)
+    out.bytes = image_->image.share(image_->image.view().substr(sent_bytes_, limits_.chunk_bytes));
   out.round = round;
-  sent_bytes_ += out.bytes.size();
+  sent_bytes_ = std::min<std::uint64_t>(sent_bytes_ + limits_.chunk_bytes, total_bytes());
   all_chunks_sent_ = sent_bytes_ == total_bytes();
   return out;
 }
@@ -106,12 +106,14 @@ std::string snapshot_sender::describe() const {
 
 // -- receiving ------------------------------------------------------------------------------------
 
-snapshot_receiver::snapshot_receiver(const install_snapshot& first, std::uint64_t reserve_bytes_max)
+snapshot_receiver::snapshot_receiver(const install_snapshot& first, std::uint64_t reserve_bytes_max,
+                                     bool to_file)
   : last_included_(first.last),
     config_(first.config),
     total_bytes_(first.total_bytes),
     checksum_(first.checksum),
-    reserve_bytes_max_(reserve_bytes_max) {
+    reserve_bytes_max_(reserve_bytes_max),
+    to_file_(to_file) {
   // nop
 }
 
@@ -128,21 +130,38 @@ snapshot_receiver::result snapshot_receiver::add_chunk(const install_snapshot& p
   auto known = size() - part.offset;
   if (known >= part.bytes.size() && size() != total_bytes_)
     return result::duplicate;
-  if (part.bytes.size() == total_bytes_)
-    single_chunk_ = part.bytes;
-  else if (known < part.bytes.size())
-    append_data(part.bytes.view().substr(known));
+  if (known < part.bytes.size())
+    append_data(part.bytes.share(part.bytes.view().substr(known)));
   if (size() < total_bytes_)
     return result::appended;
-  auto bytes = single_chunk_.empty() ? std::string_view{buffer_} : single_chunk_.view();
-  return checksum_of(bytes) == checksum_ ? result::complete : result::checksum_mismatch;
+  return hasher_.value() == checksum_ ? result::complete : result::checksum_mismatch;
 }
 
-void snapshot_receiver::append_data(std::string_view more) {
-  // This reserves only address space; memory is committed as the data arrives.
-  if (buffer_.empty())
-    base::reserve_in_large_pages(buffer_, std::min(total_bytes_, reserve_bytes_max_));
-  buffer_ += more;
+void snapshot_receiver::append_data(shared_bytes more) {
+  hasher_.add(more.view());
+  const auto offset = std::exchange(size_, size_ + more.size());
+  if (to_file_) {
+    pieces_.push_back({offset, total_bytes_, std::move(more)});
+  } else if (more.size() == total_bytes_) {
+    single_chunk_ = std::move(more);
+  } else {
+    // This reserves only address space; memory is committed as the data arrives.
+    if (offset == 0)
+      base::reserve_in_large_pages(buffer_, std::min(total_bytes_, reserve_bytes_max_));
+    buffer_ += more.view();
+  }
+}
+
+/// The report may still be about the file of an earlier receiver, hence the comparison.
+void snapshot_receiver::on_stored(std::uint64_t bytes, const snapshot_file& finished) noexcept {
+  stored_bytes_ = std::min(bytes, size_);
+  if (finished.bytes == total_bytes_ && finished.checksum == checksum_ && pieces_.empty()
+      && size_ == total_bytes_)
+    file_ = finished;
+}
+
+bool snapshot_receiver::awaits_disk(std::uint64_t unstored_bytes_max) const noexcept {
+  return to_file_ && (size_ == total_bytes_ ? !file_ : size_ - stored_bytes_ > unstored_bytes_max);
 }
 
 std::shared_ptr<const snapshot> snapshot_receiver::finish() {
@@ -150,12 +169,14 @@ std::shared_ptr<const snapshot> snapshot_receiver::finish() {
   out->last = last_included_;
   out->config = *config_;
   out->image = single_chunk_.empty() ? shared_bytes{std::move(buffer_)} : std::move(single_chunk_);
+  out->file = file_;
   return out;
 }
 
-bool well_formed(const install_snapshot& part, term sender_term) noexcept {
+bool well_formed(const install_snapshot& part, term sender_term,
+                 std::uint64_t total_bytes_max) noexcept {
   return part.config != nullptr && part.last.index.value > 0 && part.last.entry_term <= sender_term
-         && part.total_bytes <= limits::snapshot_bytes_max && part.offset <= part.total_bytes
+         && part.total_bytes <= total_bytes_max && part.offset <= part.total_bytes
          && part.bytes.size() <= part.total_bytes - part.offset
          && (!part.bytes.empty() || part.total_bytes == 0) && well_formed(*part.config);
 }

@@ -8,19 +8,31 @@
 // `gap` if the sender must rewind to it. After the last chunk it writes the snapshot and replies
 // with `append_accepted`.
 //
+// With a paged disk, neither side holds the snapshot: the driver reads the sender's chunks from a
+// file, and appends the receiver's pieces to a file.
+//
 // Thread safety: none; owned by the core. Complexity: O(bytes) once on each side, for the checksum;
 // a chunk isn't copied by the sender.
 #pragma once
 
 #include "messages/raft.hpp"
+#include "runtime/base/hash.hpp"
+#include "runtime/base/limits.hpp"
+#include "runtime/raft/ready.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 namespace quorate::raft {
+
+inline std::uint64_t image_bytes_of(const snapshot& x) noexcept {
+  return x.file ? x.file.bytes : x.image.size();
+}
 
 /// Sends one snapshot to one peer. Shares ownership of the snapshot, so that newer snapshots can be
 /// taken meanwhile.
@@ -36,12 +48,16 @@ public:
   log_position last_included() const noexcept {
     return image_->last;
   }
+  const snapshot& source() const noexcept {
+    return *image_;
+  }
   /// Returns the number of bytes that the peer has acknowledged.
   std::uint64_t acked_bytes() const noexcept {
     return acked_bytes_;
   }
   /// Returns whether unsent chunks remain and the flow-control window allows another one.
   bool may_send_chunk() const noexcept;
+  /// The chunk has no bytes if the snapshot is in a file.
   install_snapshot next_chunk(std::uint64_t round);
 
   /// Handles a reply in which the peer confirms all bytes before `offset`. `gap` means that the
@@ -58,7 +74,7 @@ public:
 
 private:
   std::uint64_t total_bytes() const noexcept {
-    return image_->image.size();
+    return image_bytes_of(*image_);
   }
   void rewind_to(std::uint64_t offset) noexcept;
 
@@ -91,35 +107,57 @@ public:
   };
 
   /// Initializes the receiver with the snapshot metadata of the chunk `first`. The chunk's data
-  /// must still be passed to `add_chunk`. A snapshot of up to `reserve_bytes_max` is assembled
-  /// without reallocation.
-  explicit snapshot_receiver(const install_snapshot& first, std::uint64_t reserve_bytes_max = 0);
+  /// must still be passed to `add_chunk`. Unless the snapshot goes `to_file`, up to
+  /// `reserve_bytes_max` are assembled without reallocation.
+  explicit snapshot_receiver(const install_snapshot& first, std::uint64_t reserve_bytes_max = 0,
+                             bool to_file = false);
 
   /// Returns whether `part` belongs to this snapshot.
   bool is_same_snapshot(const install_snapshot& part) const noexcept;
   result add_chunk(const install_snapshot& part);
   std::uint64_t size() const noexcept {
-    return single_chunk_.empty() ? buffer_.size() : single_chunk_.size();
+    return size_;
   }
   log_position last_included() const noexcept {
     return last_included_;
   }
-  /// Returns the assembled snapshot, which must be complete.
+  /// Returns the snapshot, which must be complete and stored.
   std::shared_ptr<const snapshot> finish();
 
+  // -- a snapshot that goes to a file -------------------------------------------------------------
+
+  bool has_pieces() const noexcept {
+    return !pieces_.empty();
+  }
+  std::vector<snapshot_piece> take_pieces() {
+    return std::exchange(pieces_, {});
+  }
+  /// Records that the disk has accepted `bytes`. `finished` is set once the file is durable.
+  void on_stored(std::uint64_t bytes, const snapshot_file& finished) noexcept;
+  /// Returns true if the sender must wait: the complete file isn't durable yet, or the disk lags by
+  /// more than `unstored_bytes_max`.
+  bool awaits_disk(std::uint64_t unstored_bytes_max) const noexcept;
+
 private:
-  void append_data(std::string_view more);
+  void append_data(shared_bytes more);
 
   log_position last_included_;
   std::shared_ptr<const configuration> config_;
   std::uint64_t total_bytes_ = 0;
   std::uint64_t checksum_ = 0;
   std::uint64_t reserve_bytes_max_ = 0;
+  bool to_file_ = false;
+  std::uint64_t size_ = 0;
+  std::uint64_t stored_bytes_ = 0;
+  snapshot_file file_;
+  std::vector<snapshot_piece> pieces_;
   std::string buffer_;
   shared_bytes single_chunk_; ///< The data of a snapshot that arrived in a single chunk.
+  base::stream_hasher hasher_;
 };
 
 /// Returns whether the snapshot chunk's fields are consistent and within the limits.
-bool well_formed(const install_snapshot& part, term sender_term) noexcept;
+bool well_formed(const install_snapshot& part, term sender_term,
+                 std::uint64_t total_bytes_max = limits::snapshot_bytes_max) noexcept;
 
 } // namespace quorate::raft

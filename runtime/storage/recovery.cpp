@@ -23,6 +23,10 @@ std::string describe_entry(log_index index) {
   return "entry " + std::to_string(index.value);
 }
 
+bool may_follow(const raft::entry& before, const raft::entry& next) noexcept {
+  return next.index.value == before.index.value + 1 && next.entry_term >= before.entry_term;
+}
+
 /// The intact prefix of the log, and a description of any inconsistency.
 struct intact_log_prefix {
   std::vector<raft::entry> entries;
@@ -47,7 +51,7 @@ intact_log_prefix read_intact_prefix(std::deque<raw_entry> log) {
     }
     if (!out.entries.empty()) {
       const auto& before = out.entries.back();
-      if (entry.index.value != before.index.value + 1 || entry.entry_term < before.entry_term) {
+      if (!may_follow(before, entry)) {
         out.inconsistency_message = describe_entry(entry.index) + " stands behind "
                                     + describe_entry(before.index) + '.';
         return out;
@@ -58,7 +62,54 @@ intact_log_prefix read_intact_prefix(std::deque<raw_entry> log) {
   return out;
 }
 
+void add_to_prefix(raw_disk_state& disk, raft::entry entry, const paging_options& paging) {
+  auto& prefix = disk.prefix;
+  if (prefix.empty())
+    prefix.first = entry.index;
+  else if (prefix.term_ends.back().entry_term == entry.entry_term)
+    prefix.term_ends.pop_back();
+  prefix.term_ends.push_back({entry.index, entry.entry_term});
+  if (disk.snapshot && entry.index <= disk.snapshot->last.index)
+    prefix.bytes_up_to_snapshot += entry.payload.size();
+  if (entry.config || (paging.retains != nullptr && paging.retains(entry)))
+    prefix.retained_entries.push_back(std::move(entry));
+}
+
 } // namespace
+
+bool page_out_log(raw_disk_state& disk, log_index before, const paging_options& paging) {
+  auto& log = disk.log;
+  std::size_t kept = 0;
+  for (std::size_t bytes = 0; kept < log.size() && (kept == 0 || bytes < paging.log_tail_bytes);)
+    bytes += sizeof(raw_entry) + log[log.size() - ++kept].content.payload.size();
+  const auto commit = disk.raft_hard_state.value_or(hard_state{}).commit;
+  for (; log.size() > kept; log.pop_front()) {
+    // The next entry must not be overwritten later, because it continues the prefix.
+    if (log[1].intact && (log[1].content.index >= before || log[0].content.index > commit))
+      break;
+    if (!log[0].intact || !log[1].intact || !may_follow(log[0].content, log[1].content))
+      return false;
+    add_to_prefix(disk, std::move(log[0].content), paging);
+  }
+  return true;
+}
+
+write_rules write_rules_for(const recovered& disk, const log_prefix& prefix) {
+  if (prefix.empty())
+    return write_rules{disk};
+  // The rules need only the position of each entry.
+  recovered start{disk.identity, disk.lowest, disk.state, disk.image};
+  start.entries.push_back({prefix.first, prefix.term_ends.front().entry_term});
+  write_rules out{start};
+  write_batch next;
+  next.entries = start.entries;
+  for (const auto& end : prefix.term_ends)
+    for (auto& entry = next.entries.front(); entry.index < end.index; out.check(next))
+      entry = {log_index{entry.index.value + 1}, end.entry_term};
+  next.entries = disk.entries;
+  out.check(next);
+  return out;
+}
 
 recovered recover(raw_disk_state disk) {
   if (!disk.has_data)
@@ -87,8 +138,9 @@ recovered recover(raw_disk_state disk) {
   if (!log.inconsistency_message.empty())
     return make_damage_report(disk.identity, errc::storage_corrupt, log.inconsistency_message);
   const auto image_end = disk.snapshot ? disk.snapshot->last.index : log_index{};
-  const auto first = log.entries.empty() ? log_index{image_end.value + 1}
-                                         : log.entries.front().index;
+  const auto first = !disk.prefix.empty()  ? disk.prefix.first
+                     : log.entries.empty() ? log_index{image_end.value + 1}
+                                           : log.entries.front().index;
   if (first.value > image_end.value + 1)
     return make_damage_report(disk.identity, errc::storage_amnesiac,
                               "the log begins with " + describe_entry(first)

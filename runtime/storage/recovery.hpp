@@ -12,6 +12,8 @@
 // Thread safety: pure functions. Complexity: O(entries).
 #pragma once
 
+#include "quorate/storage_rules.hpp"
+#include "messages/paged_disk.hpp"
 #include "messages/storage.hpp"
 
 #include <cstdint>
@@ -37,6 +39,7 @@ struct raw_disk_state {
   std::optional<hard_state> raft_hard_state; ///< The newest intact hard state.
   bool has_hard_state = false;               ///< True if a hard state exists, even a corrupt one.
   std::shared_ptr<const raft::snapshot> snapshot; ///< The newest intact snapshot.
+  log_prefix prefix;         ///< The entries that `page_out_log` has removed from `log`.
   std::deque<raw_entry> log; ///< A deque, so that growth doesn't move the many entries.
   log_index last_durable_index{};
   /// The sequence numbers of the last readable write and of the last write known to be
@@ -45,6 +48,14 @@ struct raw_disk_state {
   std::uint64_t last_acked_write_number = 0;
   bool is_metadata_current = true; ///< False if some records are stale.
 };
+
+/// Moves the oldest committed entries before `before` from `disk.log` to `disk.prefix`, until about
+/// `paging.log_tail_bytes` remain. Call it while reading the log, after the hard state and the
+/// snapshot. Returns false at an inconsistent entry, which stays in the log for `recover`.
+bool page_out_log(raw_disk_state& disk, log_index before, const paging_options& paging);
+
+/// Returns the rules for the writes to a storage whose log starts with `prefix`.
+write_rules write_rules_for(const recovered& disk, const log_prefix& prefix);
 
 /// Validates the disk, and returns the node's initial state. If `recovered::damage` is set, the
 /// result contains only the identity:

@@ -60,6 +60,8 @@ public:
   ~rocksdb_engine();
 
   bool is_read_only() const noexcept;
+  /// Returns false after a failed `reopen`, when the table can't be read.
+  bool is_open() const noexcept;
 
   // -- the table ----------------------------------------------------------------------------------
 
@@ -102,8 +104,9 @@ public:
   result<void> finish_file();
   void drop_file(); ///< Not to be finished: closed as it is.
 
-  /// None if it isn't there.
-  result<std::optional<std::string>> read_file(const std::string& name) const;
+  /// Reads up to `bytes_max` bytes at `offset`. Returns nullopt if the file is missing.
+  result<std::optional<std::string>> read_file(const std::string& name, std::uint64_t offset = 0,
+                                               std::uint64_t bytes_max = UINT64_MAX) const;
   result<std::vector<std::string>> list_files() const;
   /// Zero if it isn't there.
   std::uint64_t file_bytes(const std::string& name) const;

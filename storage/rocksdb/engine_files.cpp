@@ -132,7 +132,9 @@ void rocksdb_engine::drop_file() {
   parts_->file_being_written.reset();
 }
 
-result<std::optional<std::string>> rocksdb_engine::read_file(const std::string& name) const {
+result<std::optional<std::string>> rocksdb_engine::read_file(const std::string& name,
+                                                             std::uint64_t offset,
+                                                             std::uint64_t bytes_max) const {
   const auto path = parts_->path(name);
   std::unique_ptr<rocksdb::FSSequentialFile> file;
   std::uint64_t size = 0;
@@ -141,6 +143,9 @@ result<std::optional<std::string>> rocksdb_engine::read_file(const std::string& 
     return std::optional<std::string>{};
   if (s.ok())
     s = parts_->file_system->GetFileSize(path, default_io_options, &size, nullptr);
+  size = std::min(size - std::min(size, offset), bytes_max);
+  if (s.ok() && offset != 0)
+    s = file->Skip(offset);
   std::string out; // Sized up front; RocksDB's helper would grow it in 8 KiB steps.
   base::reserve_in_large_pages(out, size);
   out.resize(size);

@@ -77,19 +77,29 @@ void rocksdb_store::life::erase_entries(log_index from) {
 }
 
 void rocksdb_store::life::gather_image(const write_batch& batch) {
+  const auto& snapshot = *batch.image;
+  QUORATE_CHECK(!snapshot.file || held_files_.count(snapshot.file.number) != 0, "file",
+                snapshot.file.number);
   if (!batch.image_replaces_log) {
-    if (taking_)
+    if (snapshot.file)
+      name_image(snapshot, snapshot.file);
+    else if (taking_)
       next_ = batch.image; // The last one that waits is the one to take.
     else
       taking_ = image_under_way{batch.image, 0, 0, 0, {}};
     return;
   }
   forget_image();
-  received_ = batch.image;
-  received_file_ = ++files_made_;
-  name_image(*received_, received_file_, checksum_of(received_->image.view()));
+  if (snapshot.file) {
+    name_image(snapshot, snapshot.file);
+  } else {
+    received_ = batch.image;
+    received_file_ = ++files_made_;
+    name_image(snapshot,
+               {received_file_, snapshot.image.size(), checksum_of(snapshot.image.view())});
+  }
   erase_entries({});
-  begin_ = log_index{received_->last.index.value + 1};
+  begin_ = log_index{snapshot.last.index.value + 1};
   put(log_start_key, small_.log_start, begin_.value);
 }
 
@@ -114,14 +124,13 @@ void rocksdb_store::life::gather_compaction() {
     engine_->erase_range(entry_key(first), entry_key(runs_.empty() ? begin_ : runs_.front()));
 }
 
-void rocksdb_store::life::name_image(const raft::snapshot& x, std::uint64_t file,
-                                     std::uint64_t checksum) {
+void rocksdb_store::life::name_image(const raft::snapshot& x, const raft::snapshot_file& file) {
   if (image_file_ != 0)
     stale_files_.push_back(image_file_);
   image_end_ = x.last.index;
-  image_file_ = file;
-  image_bytes_ = x.image.size();
-  const snapshot_record record{x.last, x.config, file, x.image.size(), checksum};
+  image_file_ = file.number;
+  image_bytes_ = file.bytes;
+  const snapshot_record record{x.last, x.config, file.number, file.bytes, file.checksum};
   put(snapshot_key, small_.snapshot, record);
 }
 
@@ -140,6 +149,7 @@ void rocksdb_store::life::forget_image() {
   image_end_ = {};
   image_file_ = 0;
   image_bytes_ = 0;
+  refused_file_bytes_ = 0;
   taking_.reset();
   next_ = nullptr;
   received_ = nullptr;
@@ -234,11 +244,17 @@ result<void> rocksdb_store::life::write_all() {
   }
   durable_ = accepted_;
   for (const auto file : std::exchange(stale_files_, {}))
-    if (image_file_ != 0 && spare_file_ == 0)
-      keep_spare(file);
-    else
-      engine_->remove_file(snapshot_file_name(file));
+    if (held_files_.count(file) == 0)
+      dispose_of(file);
   return {};
+}
+
+/// Deletes a file that neither the table nor the node refers to, or keeps it as the spare file.
+void rocksdb_store::life::dispose_of(std::uint64_t file) {
+  if (image_file_ != 0 && spare_file_ == 0)
+    keep_spare(file);
+  else
+    engine_->remove_file(snapshot_file_name(file));
 }
 
 void rocksdb_store::life::keep_spare(std::uint64_t file) {
@@ -304,9 +320,12 @@ std::optional<disk_room> rocksdb_store::life::room() {
   const auto free = engine_->free_bytes();
   if (!free)
     return std::nullopt;
-  const auto next = taking_ ? taking_->what->image.size() : image_bytes_;
-  const auto has = taking_ ? std::max<std::uint64_t>(taking_->reused, taking_->written)
-                           : spare_bytes_;
+  const auto next = taking_     ? taking_->what->image.size()
+                    : streamed_ ? streamed_->expected_bytes
+                                : std::max(image_bytes_, refused_file_bytes_);
+  const auto has = taking_     ? std::max<std::uint64_t>(taking_->reused, taking_->written)
+                   : streamed_ ? std::max(streamed_->reused_bytes, streamed_->written_bytes)
+                               : spare_bytes_;
   return room_.update_level(*free, next > has ? next - has : 0);
 }
 
@@ -336,7 +355,7 @@ result<bool> rocksdb_store::life::work() {
   }
   if (!*whole)
     return true;
-  name_image(*taking_->what, taking_->file, taking_->sum.value());
+  name_image(*taking_->what, {taking_->file, taking_->written, taking_->sum.value()});
   taking_.reset();
   if (next_ != nullptr)
     taking_ = image_under_way{std::exchange(next_, nullptr), 0, 0, 0, {}};
@@ -347,15 +366,18 @@ result<bool> rocksdb_store::life::work() {
   return taking_.has_value();
 }
 
-/// A snapshot lets the node drop its log. So it may use half of the space that is left.
 bool rocksdb_store::life::has_room_for_image() const {
+  const auto has = std::max({taking_->reused, std::uint64_t{taking_->written}, spare_bytes_});
+  const std::uint64_t wanted = taking_->what->image.size();
+  return has_room_for_own_file(wanted - std::min(wanted, has));
+}
+
+/// A snapshot lets the node drop its log. So it may use half of the space that is left.
+bool rocksdb_store::life::has_room_for_own_file(std::uint64_t missing_bytes) const {
   if (room_.level() != disk_room::none)
     return true;
-  const auto has = std::max({taking_->reused, std::uint64_t{taking_->written}, spare_bytes_});
-  const auto needed = taking_->what->image.size()
-                      - std::min<std::uint64_t>(taking_->what->image.size(), has);
   const auto free = engine_->free_bytes();
-  return free && needed < *free / 2;
+  return free && missing_bytes < *free / 2;
 }
 
 /// The engine frees erased entries only when further writes trigger a compaction, and a node that

@@ -15,6 +15,7 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <vector>
 
@@ -25,7 +26,9 @@ class rocksdb_store::life {
 public:
   life(std::unique_ptr<rocksdb_engine> on, const options& how);
 
-  result<recovered> load();
+  /// Reads everything into memory if `paging` is null.
+  result<recovered> load(const paging_options* paging, paged_contents& omitted);
+  io_result execute(const io_request& request);
   result<void> write(const write_batch& batch);
   result<write_sequence> sync();
   result<bool> work();
@@ -45,11 +48,29 @@ private:
     base::stream_hasher sum;  ///< Of what is written.
   };
 
+  /// A snapshot file that the node is streaming.
+  struct streamed_file {
+    std::uint64_t number = 0;
+    std::uint64_t expected_bytes = 0;
+    std::uint64_t reused_bytes = 0;
+    std::uint64_t written_bytes = 0;
+    std::uint64_t synced_bytes = 0;
+  };
+
+  // -- the node's requests (paged_io.cpp)
+  result<void> execute(const append_piece& piece, io_result& out);
+  result<void> execute(const read_piece& piece, io_result& out) const;
+  result<void> execute(const read_entries& page, io_result& out) const;
+  result<void> execute(const release_file& released, io_result& out);
+  result<void> begin_streamed_file(const append_piece& first);
+  result<void> append_to_streamed_file(const append_piece& piece);
+  void abandon_streamed_file();
+
   // -- reading (recovery.cpp)
-  result<raw_disk_state> read();
+  result<raw_disk_state> read(const paging_options* paging, paged_contents& omitted);
   result<void> read_marker(raw_disk_state& to);
-  result<void> read_log(raw_disk_state& to);
-  result<void> read_image(raw_disk_state& to);
+  result<void> read_log(raw_disk_state& to, const paging_options* paging);
+  result<void> read_image(raw_disk_state& to, const paging_options* paging, shared_bytes& head);
   result<void> read_last_write(raw_disk_state& to);
   result<void> look_for_files();
 
@@ -60,13 +81,15 @@ private:
   void erase_entries(log_index from);
   void gather_image(const write_batch& batch);
   void gather_compaction();
-  void name_image(const raft::snapshot& x, std::uint64_t file, std::uint64_t checksum);
+  void name_image(const raft::snapshot& x, const raft::snapshot_file& file);
   void forget_image();
   result<std::uint64_t> make_file(std::uint64_t number, std::uint64_t wanted_bytes);
   bool is_spare_oversized(std::uint64_t wanted_bytes) const;
   void drop_spare();
   bool has_room_for_image() const;
+  bool has_room_for_own_file(std::uint64_t missing_bytes) const;
   void reclaim_space_if_scarce();
+  void dispose_of(std::uint64_t file);
   void keep_spare(std::uint64_t file);
   result<void> write_received();
   result<bool> write_piece();
@@ -107,6 +130,10 @@ private:
   log_index compact_to_{}; ///< As far as a snapshot on disk allows.
   /// Erased entries may still take disk space, also those of an earlier process.
   bool may_have_erased_entries_ = true;
+
+  std::optional<streamed_file> streamed_;
+  std::uint64_t refused_file_bytes_ = 0; ///< The size of the last streamed file, if it didn't fit.
+  std::set<std::uint64_t> held_files_;   ///< Finished files that the node hasn't released.
 
   std::uint64_t files_made_ = 0;           ///< The highest number of an image's file.
   std::vector<std::uint64_t> stale_files_; ///< Named by nothing once what is gathered is durable.

@@ -19,20 +19,25 @@ void cut_off(std::deque<raw_entry>& log, log_index from) {
 
 } // namespace
 
-result<recovered> rocksdb_store::life::load() {
-  auto what = read();
+result<recovered> rocksdb_store::life::load(const paging_options* paging, paged_contents& omitted) {
+  auto what = read(paging, omitted);
   if (!what)
     return what.error();
+  omitted.prefix = what->prefix;
   auto out = recover(std::move(what).value());
   if (out.damage.code != errc::none || engine_->is_read_only())
     return out; // Nothing is changed any more.
-  rules_ = write_rules{out};
+  rules_ = write_rules_for(out, omitted.prefix);
   if (auto looked = look_for_files(); !looked)
     return looked.error();
+  if (out.image != nullptr && out.image->file)
+    held_files_.insert(out.image->file.number);
+  omitted.last_file_number = files_made_;
   return out;
 }
 
-result<raw_disk_state> rocksdb_store::life::read() {
+result<raw_disk_state> rocksdb_store::life::read(const paging_options* paging,
+                                                 paged_contents& omitted) {
   raw_disk_state out;
   auto any = engine_->scan("", "~", [&](std::string_view, std::string_view) {
     out.has_data = true;
@@ -49,9 +54,9 @@ result<raw_disk_state> rocksdb_store::life::read() {
   mark_ = *mark;
   out.last_acked_write_number = mark_->newest().number;
   out.has_data |= out.last_acked_write_number != 0;
-  if (auto done = read_log(out); !done)
+  if (auto done = read_image(out, paging, omitted.snapshot_head); !done)
     return done.error();
-  if (auto done = read_image(out); !done)
+  if (auto done = read_log(out, paging); !done)
     return done.error();
   if (auto done = read_last_write(out); !done)
     return done.error();
@@ -72,8 +77,9 @@ result<void> rocksdb_store::life::read_last_write(raw_disk_state& to) {
   to.last_readable_write_number = last->write_number;
   to.last_durable_index = last->log_end; // Of the table itself, so it doesn't lag.
   cut_off(to.log, log_index{last->log_end.value + 1});
-  const bool begins = to.log.empty() || !to.log.front().intact
-                      || to.log.front().content.index == begin_;
+  const bool begins = !to.prefix.empty() ? to.prefix.first == begin_
+                                         : to.log.empty() || !to.log.front().intact
+                                             || to.log.front().content.index == begin_;
   to.is_metadata_current = begins && last->metadata_digest == combine_metadata_checksums(small_);
   return {};
 }
@@ -116,17 +122,24 @@ result<void> rocksdb_store::life::read_marker(raw_disk_state& to) {
   return {};
 }
 
-result<void> rocksdb_store::life::read_log(raw_disk_state& to) {
+result<void> rocksdb_store::life::read_log(raw_disk_state& to, const paging_options* paging) {
   error newer;
+  std::size_t unpaged_bytes = 0; // Read since entries were last paged out.
   const auto take = [&](std::string_view key, std::string_view record) {
     auto run = decode_entry_run(key, record);
     if (!run && run.error().code == errc::storage_format_newer) {
       newer = run.error();
       return false;
     }
+    unpaged_bytes += record.size() + (run ? run->size() * sizeof(raw_entry) : 0);
     if (const auto first = parse_entry_key(key)) {
       runs_.push_back(*first);
       cut_off(to.log, *first);
+      if (paging != nullptr && unpaged_bytes >= paging->log_tail_bytes / 2) {
+        unpaged_bytes = 0;
+        if (!page_out_log(to, *first, *paging))
+          return false; // The log is corrupt, so the rest would only fill the memory.
+      }
     }
     if (!run)
       to.log.push_back({{}, false});
@@ -145,7 +158,8 @@ result<void> rocksdb_store::life::read_log(raw_disk_state& to) {
 
 /// One whose bytes aren't those that were written is none. One that can't be read now may well be
 /// whole: for want of files, say, or of a permission.
-result<void> rocksdb_store::life::read_image(raw_disk_state& to) {
+result<void> rocksdb_store::life::read_image(raw_disk_state& to, const paging_options* paging,
+                                             shared_bytes& head) {
   const auto record = engine_->get(snapshot_key);
   if (!record)
     return record.error();
@@ -160,19 +174,24 @@ result<void> rocksdb_store::life::read_image(raw_disk_state& to) {
   image_file_ = named->file_number;
   image_bytes_ = named->bytes;
   files_made_ = named->file_number;
-  auto file = engine_->read_file(snapshot_file_name(named->file_number));
+  const auto name = snapshot_file_name(named->file_number);
+  // The bytes behind the image are those of an older image.
+  const auto wanted = std::min<std::uint64_t>(
+    named->bytes, paging != nullptr ? paging->snapshot_head_bytes : named->bytes);
+  auto file = engine_->read_file(name, 0, wanted);
   if (!file)
     return file.error().code == errc::storage_corrupt ? result<void>{} : file.error();
   auto& bytes = *file;
-  if (!bytes || bytes->size() < named->bytes)
-    return {};
-  bytes->resize(named->bytes); // What is behind was of an older image.
-  if (checksum_of(*bytes) != named->checksum)
+  if (!bytes || bytes->size() < wanted
+      || (wanted == named->bytes ? checksum_of(*bytes) != named->checksum
+                                 : engine_->file_bytes(name) < named->bytes))
     return {};
   auto image = std::make_shared<raft::snapshot>();
   image->last = named->last_included;
   image->config = std::move(named->config);
-  image->image = shared_bytes{std::move(*bytes)};
+  (paging != nullptr ? head : image->image) = shared_bytes{std::move(*bytes)};
+  if (paging != nullptr)
+    image->file = {named->file_number, named->bytes, named->checksum};
   to.snapshot = std::move(image);
   return {};
 }
@@ -187,10 +206,7 @@ result<void> rocksdb_store::life::look_for_files() {
     if (!number || *number == image_file_)
       continue;
     files_made_ = std::max(files_made_, *number);
-    if (image_file_ != 0 && spare_file_ == 0)
-      keep_spare(*number);
-    else
-      engine_->remove_file(name);
+    dispose_of(*number);
   }
   return {};
 }

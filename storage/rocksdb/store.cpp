@@ -28,12 +28,26 @@ error without_life(error why) {
 } // namespace
 
 result<recovered> rocksdb_store::load() {
+  paged_contents nothing;
+  return begin_life(nullptr, nothing);
+}
+
+result<recovered> rocksdb_store::load_paged(const paging_options& paging, paged_contents& omitted) {
+  return begin_life(&paging, omitted);
+}
+
+io_result rocksdb_store::execute(const io_request& request) {
+  QUORATE_CHECK(life_ != nullptr);
+  return life_->execute(request);
+}
+
+result<recovered> rocksdb_store::begin_life(const paging_options* paging, paged_contents& omitted) {
   QUORATE_CHECK(life_ == nullptr);
   auto opened = rocksdb_engine::open(options_.engine);
   if (!opened)
     return without_life(opened.error());
   life_ = std::make_unique<life>(std::move(opened).value(), options_);
-  auto found = life_->load();
+  auto found = life_->load(paging, omitted);
   if (found)
     return found;
   life_.reset(); // Nobody writes to it.

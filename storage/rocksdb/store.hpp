@@ -3,13 +3,14 @@
 //
 // - All that was accepted becomes durable by one write and one sync.
 // - A snapshot is a file beside the table. One that the node took itself is written in pieces,
-//   between syncs, while the log goes on.
+//   between syncs, while the log goes on. After `load_paged`, the node streams these files itself.
 // - What finds no room, or no file that the process may open, waits for it, whatever the system had
 //   said of free space: it isn't acknowledged, `room` says `none`, and each `sync` tries again.
 // - What is found after a crash is judged by recovery.hpp, with the durable mark.
 #pragma once
 
 #include "quorate/storage.hpp"
+#include "runtime/storage/paged_disk.hpp"
 #include "storage/rocksdb/engine.hpp"
 
 #include <cstddef>
@@ -21,7 +22,7 @@ namespace quorate::storage {
 
 /// Thread safety: none; the engine has threads of its own, which stay in it. Memory: the engine's
 /// two buffers, and about 100 bytes for each entry of the log.
-class rocksdb_store final : public store {
+class rocksdb_store final : public store, public paged_disk {
 public:
   struct options {
     rocksdb_engine::settings engine;
@@ -46,11 +47,16 @@ public:
 
   void abandon() override;
 
+  result<recovered> load_paged(const paging_options& paging, paged_contents& omitted) override;
+  io_result execute(const io_request& request) override;
+
   /// Ends a life in order: what was accepted is durable, and the directory free for another.
   result<void> close();
 
 private:
   class life;
+
+  result<recovered> begin_life(const paging_options* paging, paged_contents& omitted);
 
   options options_;
   std::unique_ptr<life> life_; ///< From `load` on.

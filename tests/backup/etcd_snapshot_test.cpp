@@ -163,7 +163,7 @@ TEST(an_etcd_snapshot, reports_the_revision_that_exceeds_a_limit) {
   etcd_database_builder etcd;
   etcd.put(2, "a", std::string(10'000, 'v'));
   etcd.put(3, "b", std::string(10'000, 'v'));
-  EXPECT_EQ(etcd.import({30'000, false}).error().code, errc::memory_full);
+  EXPECT_EQ(etcd.import({15'000, false}).error().code, errc::memory_full);
   etcd.put(4, "c", std::string(limits::value_bytes_max + 1, 'v'));
   const auto refusal = etcd.import().error();
   EXPECT_EQ(refusal.code, errc::value_too_large);

@@ -2,10 +2,13 @@
 #pragma once
 
 #include "runtime/backup/file_format.hpp"
-#include "runtime/machine/machine.hpp"
+#include "runtime/backup/restored.hpp"
+#include "runtime/machine/whole_snapshot.hpp"
 #include "tests/membership/situations.hpp"
 
+#include <optional>
 #include <string>
+#include <utility>
 
 namespace quorate::backup {
 
@@ -34,5 +37,34 @@ private:
   kv::session_id session_{};
   std::uint64_t last_write_sequence_ = 0;
 };
+
+// -- the steps of a restore, with whole snapshots in memory -----------------------------------------
+
+inline result<storage::write_batch> make_restore_batch(const file_header& header,
+                                                       machine::machine state,
+                                                       const first_node_options& node) {
+  return make_restore_batch(header, state, node, [&state](raft::snapshot& out) {
+    out.image = machine::take_whole_snapshot(state);
+    return result<void>{};
+  });
+}
+
+inline result<storage::write_batch> make_restore_batch(const file_header& header,
+                                                       const std::string& image,
+                                                       const first_node_options& node) {
+  if (auto known = check_feature_level(header); !known)
+    return known.error();
+  machine::snapshot_loader loader{image};
+  auto state = finish_loading(header, loader);
+  return state ? make_restore_batch(header, std::move(*state), node) : state.error();
+}
+
+inline std::optional<earlier_restoration> find_earlier_restoration(const file_header& header,
+                                                                   const storage::recovered& disk) {
+  if (disk.image == nullptr)
+    return std::nullopt;
+  const auto state = machine::machine::load(disk.image->image.view(), disk.image->last);
+  return find_earlier_restoration(header, disk, state.value().nodes());
+}
 
 } // namespace quorate::backup

@@ -65,7 +65,7 @@ protected:
       submit(session, kv::txn{{{{}, {put}, {}}}});
     }
     cluster_.world.run_for(sim::seconds(2));
-    return machine::memory_bytes(state_of(cluster_.leader()).store());
+    return machine::store_memory_bytes(state_of(cluster_.leader()));
   }
 
   /// Changes a key and compacts the history while a range read is on its way to that key. Returns

@@ -1,5 +1,5 @@
 // Tests snapshot downloads from a replica of a running cluster.
-#include "runtime/driver/snapshot_download.hpp"
+#include "runtime/driver/snapshots/snapshot_download.hpp"
 
 #include "tests/driver/cluster.hpp"
 

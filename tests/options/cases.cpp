@@ -57,7 +57,7 @@ const std::vector<range_case>& node_ranges() {
     {"snapshot-log-ratio", "0", "1000", "-1", "1001"},
     {"deadline", "1ms", "1h", "0s", "3600001ms"},
     {"disk-reserve", "0B", "1TiB", "-1B", "1099511627777B"},
-    {"memory-limit", "0B", "8GiB", "-1B", "8589934593B"},
+    {"memory-limit", "0B", "1TiB", "-1B", "1099511627777B"},
     {"connections-max", "16", "65536", "15", "65537"},
     {"handshake-timeout", "10ms", "1m", "9ms", "60001ms"},
     {"link-heartbeat", "10ms", "1m", "9ms", "60001ms"},

@@ -12,6 +12,7 @@ namespace quorate::sim {
 namespace {
 
 constexpr std::uint64_t seeds_per_shard = 750;
+constexpr auto first_paged_situation = static_cast<std::size_t>(situation::crash_while_loading);
 constexpr auto first_durable_situation = static_cast<std::size_t>(situation::durable_unknown_type);
 
 void run_shard(std::uint64_t shard) {
@@ -26,7 +27,9 @@ void run_shard(std::uint64_t shard) {
   EXPECT_GE(result.fewest_operations, 100U);
   EXPECT_GE(result.simulated, result.seeds * seconds(10));
   // A farm whose situations never come up proves nothing. (A part of its seeds may miss some.)
-  for (std::size_t i = 0; base::seeds_percent() >= 100 && i < first_durable_situation; ++i) {
+  const auto reachable = order.first < first_paged_seed ? first_paged_situation
+                                                        : first_durable_situation;
+  for (std::size_t i = 0; base::seeds_percent() >= 100 && i < reachable; ++i) {
     const auto x = static_cast<situation>(i);
     if (x == situation::lost_member_replaced)
       continue; // One seed in 240: the long run in docs/testing.md has it.

@@ -29,7 +29,7 @@ class Caps:
 
     @property
     def memory(self) -> int:
-        return 3 * self.memory_limit + 256 * MIB
+        return self.memory_limit + 256 * MIB
 
 
 @dataclass

@@ -168,7 +168,7 @@ class Soak:
     def write_again(self, round_number: int) -> None:
         """Writes data that accounts for half of the memory limit."""
         writer = Workload(self.cluster, self.arguments.seed, round_number, MIB)
-        for number in range(self.cluster.caps.memory_limit // 4 // MIB):
+        for number in range(self.cluster.caps.memory_limit // 2 // MIB):
             key, value = writer.prefix + b"%d" % number, writer.value(MIB)
             retry(lambda: writer.put(key, value), "writing to the emptied store")
         writer.clean_up()

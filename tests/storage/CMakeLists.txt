@@ -1,6 +1,6 @@
 set(rocksdb_sources)
 if(QUORATE_BUILD_ROCKSDB)
-  set(rocksdb_sources format_test.cpp host_files_test.cpp lost_files_test.cpp
+  set(rocksdb_sources format_test.cpp host_files_test.cpp lost_files_test.cpp paged_disk_test.cpp
                       rocksdb_snapshots_test.cpp rocksdb_store_test.cpp)
 endif()
 

@@ -19,8 +19,8 @@ namespace {
 /// Makes a hello with any content one that may be said.
 void settle(hello& x) {
   auto& versions = x.versions;
-  // The two highest bits of `protocol_max` are the node's kind.
-  versions.protocol_min = std::max<std::uint16_t>(versions.protocol_min % (1U << 14), 1);
+  // The three highest bits of `protocol_max` describe the node.
+  versions.protocol_min = std::max<std::uint16_t>(versions.protocol_min % (1U << 13), 1);
   versions.protocol_max = std::max(versions.protocol_min, versions.protocol_max);
   x.limits.frame_bytes = limits::frame_payload_bytes_min + x.limits.frame_bytes % 1'000;
   x.limits.window_bytes = x.limits.frame_bytes + x.limits.window_bytes % 1'000;

@@ -55,6 +55,19 @@ std::string format_backup_metadata(const backup::contents& contents) {
 
 // -- save, verify, show ---------------------------------------------------------------------------
 
+/// Returns a callback that prints progress at most once per second, so a short run prints nothing.
+auto make_progress_printer(std::ostream& out, const char* verb, const char* action) {
+  using clock = std::chrono::steady_clock;
+  constexpr std::chrono::seconds interval{1};
+  return [&out, verb, action, interval, next = clock::now() + interval](std::uint64_t done,
+                                                                        std::uint64_t all) mutable {
+    if (const auto now = clock::now(); now >= next) {
+      next = now + interval;
+      out << "quorate backup " << verb << ": " << done * 100 / all << " % " << action << std::endl;
+    }
+  };
+}
+
 /// Streams the backup to standard output. A failed write fails the backup.
 result<backup::contents> save_backup_to_stdout(call& context, const client& from,
                                                const backup::save_options& options) {
@@ -96,6 +109,8 @@ int save_backup(call& context) {
   options.node = given.value("from").value_or("");
   if (given.value("timeout"))
     options.at_most = connection->deadline;
+  if (::isatty(STDERR_FILENO) == 1) // A scheduled backup prints only its problems.
+    options.progress = make_progress_printer(context.around().err, "save", "written");
   options.warning = [&context](const std::string& message) {
     context.around().err << "quorate backup save: warning: " << printable(message) << '\n';
   };
@@ -188,19 +203,6 @@ std::string restore_summary(const backup::outcome& outcome, const std::string& d
               : "Start " + name + " there.\n");
 }
 
-/// Returns a callback that prints progress at most once per second, so a short run prints nothing.
-auto make_progress_printer(std::ostream& out) {
-  using clock = std::chrono::steady_clock;
-  constexpr std::chrono::seconds interval{1};
-  return [&out, interval, next = clock::now() + interval](std::uint64_t done,
-                                                          std::uint64_t all) mutable {
-    if (const auto now = clock::now(); now >= next) {
-      next = now + interval;
-      out << "quorate backup restore: " << done * 100 / all << " % read" << std::endl;
-    }
-  };
-}
-
 int restore_backup(call& context) {
   const auto& given = context.given();
   const auto node = resolve_node_options(context);
@@ -212,7 +214,7 @@ int restore_backup(call& context) {
   auto options = make_restore_options(*node);
   options.nothing_followed = given.has("nothing-followed");
   options.without_checksum = given.has("without-checksum");
-  options.progress = make_progress_printer(context.around().err);
+  options.progress = make_progress_printer(context.around().err, "restore", "read");
   options.warning = [&context](const std::string& message) {
     context.around().err << "quorate backup restore: warning: " << printable(message) << '\n';
   };

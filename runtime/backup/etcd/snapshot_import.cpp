@@ -114,7 +114,7 @@ private:
       store_.free_compacted_events(std::numeric_limits<std::size_t>::max());
     }
     const auto limit = options_.memory_limit_bytes;
-    if (limit == 0 || machine::memory_bytes(store_) <= limit)
+    if (limit == 0 || store_.allocated_bytes() <= limit)
       return {};
     return error_at_revision(errc::memory_full, store_.current_revision(),
                              "Its " + std::to_string(store_.size())

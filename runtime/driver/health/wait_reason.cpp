@@ -76,6 +76,8 @@ error wait_reason::explain(const driver& node, const options& settings,
                            const connection_results& links) const {
   if (node.halt_reason().code != errc::none || node.stopping())
     return {};
+  if (auto snapshot = node.describe_snapshot_wait(); snapshot.code != errc::none)
+    return snapshot;
   if (node.pending_restoration() != nullptr)
     return node.pending_restoration()->describe_awaited_peers();
   if (!node.identity().id)

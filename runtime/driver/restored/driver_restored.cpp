@@ -94,7 +94,9 @@ void driver::advance_restoration() {
 /// The cluster at `address` was restored from the same backup, so this node discards its data and
 /// registers like an empty node.
 void driver::discard_restore_and_join(const std::string& address) {
+  node_.discarded.add(restored_cluster_->state.discard_data());
   restored_cluster_.reset();
+  node_.io.release_files_except({});
   node_.marker.id = {};
   node_.marker.cluster = {};
   saved_hard_state_.commit = {};

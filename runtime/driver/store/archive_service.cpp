@@ -33,7 +33,8 @@ constexpr std::uint64_t archive_write_bytes_per_ms = 40'000;
 
 void archive_service::on_log_started() {
   active_.emplace(kv::chunk_search{archive_, node_.cluster(), node_.election_timeout_ms()});
-  restart();
+  if (!node_.local_replica().loader) // An empty store would make the chunks look obsolete.
+    restart();
 }
 
 void archive_service::on_log_dropped() {

@@ -70,7 +70,7 @@ void housekeeper::propose() {
 /// Trims to three quarters of the limit, so that the next trim isn't due immediately.
 void housekeeper::trim_sessions() {
   const auto& state = node_.state();
-  const auto limit = machine::sessions_memory_limit(node_.settings().memory_limit_bytes);
+  const auto limit = machine::sessions_memory_limit(node_.memory_limit());
   if (state.sessions().memory_bytes() <= limit || last_session_trim_ > state.applied().index
       || state.nodes().feature_level() < machine::bounded_cost_feature_level)
     return;
@@ -113,8 +113,7 @@ bool housekeeper::take_local_history_demand() noexcept {
 }
 
 std::uint64_t housekeeper::bytes_to_retain(bool watched) const noexcept {
-  return machine::history_bytes_to_retain(node_.state(), node_.settings().memory_limit_bytes,
-                                          watched);
+  return machine::history_bytes_to_retain(node_.state(), node_.memory_limit(), watched);
 }
 
 bool housekeeper::has_large_surplus(bool watched) const {

@@ -11,7 +11,7 @@ namespace quorate::driver {
 
 void proposer::on_elected() {
   inherited_memory_growth_ = 0;
-  const auto limit = node_.settings().memory_limit_bytes;
+  const auto limit = node_.memory_limit();
   const auto& log = node_.core().entries();
   for (auto index = log.last().index;
        index > node_.state().applied().index && inherited_memory_growth_ < limit; --index.value)
@@ -29,7 +29,9 @@ result<machine::memory_reserve> proposer::check_resources(const shared_bytes& co
     return refusal;
   if (node_.local_replica().is_apply_backlog_full())
     return make_error(errc::overloaded, "The leader has too many entries to apply.");
-  const auto limit = node_.settings().memory_limit_bytes;
+  if (node_.local_replica().snapshots.is_behind())
+    return make_error(errc::overloaded, "The writes are faster than the leader's snapshot.");
+  const auto limit = node_.memory_limit();
   if (limit == 0)
     return machine::memory_reserve::none;
   // The limit is checked against the applied state, so the pending writes may overshoot it.
@@ -52,9 +54,8 @@ result<log_index> proposer::append(request_token token, const std::optional<kv::
     node_.count_refusal(reserve.error().code);
     return reserve.error();
   }
-  const auto memory_growth_max = node_.settings().memory_limit_bytes != 0
-                                   ? machine::memory_growth_max(command)
-                                   : 0;
+  const auto memory_growth_max = node_.memory_limit() != 0 ? machine::memory_growth_max(command)
+                                                           : 0;
   const bool changes_auth = kv::is_auth_change(command);
   if (!is_trusted(caller) && state.auth_registry().revision() != 0)
     command = kv::prepend_principal(caller, command);

@@ -54,7 +54,7 @@ bool queue_service::ensure_dispatcher() {
 queues::leader_state queue_service::dispatcher_view() const {
   const auto& state = node_.state();
   queues::leader_state out{state.store(), state.applied().index, node_.now_ms(), node_.wall_ms()};
-  if (const auto limit = node_.settings().memory_limit_bytes; limit != 0) {
+  if (const auto limit = node_.memory_limit(); limit != 0) {
     const auto used = machine::memory_bytes(state);
     // Job results may exceed the limit by half the size of the reserve for internal keys.
     const auto output_limit = limit + machine::internal_keys_reserve_bytes(limit) / 2;

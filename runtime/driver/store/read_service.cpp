@@ -85,9 +85,10 @@ void read_service::submit(request_token token, kv::store_request&& request,
 
 void read_service::serve(const store_read& read) {
   if (const auto* download = std::get_if<kv::image_request>(&read.request)) {
-    const auto started = node_.local_replica().backup_download.begin(download->id, node_.now_ms());
-    return node_.respond(read.token,
-                         started ? snapshot_part(*download) : to_store_refusal(started.error()));
+    const auto started = node_.local_replica().snapshots.download().begin(download->id,
+                                                                          node_.now_ms());
+    return started ? read_snapshot_part(read.token, *download)
+                   : node_.respond(read.token, to_store_refusal(started.error()));
   }
   if (!node_.local_replica().is_readable())
     return node_.local_replica().reads.postpone(read);
@@ -150,18 +151,33 @@ kv::store_state read_service::store_status() const {
 /// A new download starts with a read-index round, so the snapshot includes every acknowledged write
 /// on any replica.
 void read_service::download_snapshot(request_token token, const kv::image_request& request) {
-  if (request.offset != 0 || node_.local_replica().backup_download.is_current_download(request.id))
-    return node_.respond(token, snapshot_part(request));
+  if (request.offset != 0
+      || node_.local_replica().snapshots.download().is_current_download(request.id))
+    return read_snapshot_part(token, request);
   if (!node_.local_replica().start_read(store_read{token, request}))
     node_.refuse(token, node_.not_leader());
 }
 
-kv::store_reply read_service::snapshot_part(const kv::image_request& request) {
-  auto part = node_.local_replica().backup_download.read_part(request, node_.now_ms());
+void read_service::read_snapshot_part(request_token token, const kv::image_request& request) {
+  auto& download = node_.local_replica().snapshots.download();
+  if (auto part = download.read_part(token, request, node_.now_ms()))
+    send_snapshot_part(token, std::move(*part));
+}
+
+void read_service::send_download_parts() {
+  auto& snapshots = node_.local_replica().snapshots;
+  std::uint64_t damaged_file = 0;
+  for (auto& [token, part] : snapshots.download().take_read_parts(damaged_file))
+    send_snapshot_part(token, std::move(part));
+  if (damaged_file != 0)
+    snapshots.on_file_damaged(damaged_file);
+}
+
+void read_service::send_snapshot_part(request_token token, result<kv::image_part> part) {
   if (!part)
-    return to_store_refusal(part.error());
+    return node_.respond(token, to_store_refusal(part.error()));
   part->node_address = node_.settings().address;
-  return std::move(*part);
+  node_.respond(token, kv::store_reply{std::move(*part)});
 }
 
 } // namespace quorate::driver

@@ -41,6 +41,9 @@ public:
   void serve(const single_key_read& read);
   void serve(const store_read& read);
 
+  /// Replies with the parts of a snapshot download that the disk has read.
+  void send_download_parts();
+
 private:
   kv::reply get(const std::string& key, const principal& caller) const;
   result<void> authorize(const kv::store_request& request, const principal& caller) const;
@@ -49,7 +52,8 @@ private:
   kv::store_reply evaluate_query(const kv::store_request& request);
   kv::store_state store_status() const;
   void download_snapshot(request_token token, const kv::image_request& request);
-  kv::store_reply snapshot_part(const kv::image_request& request);
+  void read_snapshot_part(request_token token, const kv::image_request& request);
+  void send_snapshot_part(request_token token, result<kv::image_part> part);
 
   store_context node_;
   const auth_service& auth_;

@@ -11,6 +11,7 @@
 
 #include "runtime/driver/local_node.hpp"
 #include "runtime/driver/outbox.hpp"
+#include "runtime/machine/memory.hpp"
 
 #include <cstdint>
 #include <string>
@@ -93,6 +94,10 @@ public:
   }
   const kv::store& store() const noexcept {
     return state().store();
+  }
+  /// Returns the limit for `machine::memory_bytes`; zero means unlimited.
+  std::uint64_t memory_limit() const noexcept {
+    return machine::effective_memory_limit(state(), settings().memory_limit_bytes);
   }
   std::uint64_t log_time_ms() const {
     return node_.log_time_ms();

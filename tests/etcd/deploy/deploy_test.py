@@ -48,7 +48,7 @@ class Pod:
             variables[entry["name"]] = (expand(entry["value"]) if "value" in entry
                                         else fields.get(entry["valueFrom"]["fieldRef"]["fieldPath"], ""))
         mounts = {mount["mountPath"]: name if mount["name"] == "data" else "."
-                  for mount in self.container["volumeMounts"]}
+                  for mount in self.container["volumeMounts"] if mount["mountPath"] != "/tmp"}
         command = [expand(word) for word in self.container["command"] + self.container["args"]]
         self.process = network.start(name + DOMAIN, command, variables, mounts)
 

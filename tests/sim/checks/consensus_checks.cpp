@@ -74,6 +74,7 @@ void consensus_checks::observe_role(process& p, const raft::core& core) {
     return;
   p.seen.led_term = now.current_term;
   leads(now.current_term, core.self());
+  require(!p.node->is_loading(), "a node that is loading doesn't lead", p.options.name);
   require(has_votes(core), "a leader has the durable votes of a quorum", p.options.name, "term",
           now.current_term.value);
   // Whatever was committed before its term, a leader has.
@@ -225,6 +226,8 @@ void consensus_checks::check_on_quorum(const raft::core& core, raft::log_positio
 }
 
 void consensus_checks::observe_applied(process& p, const raft::core& core) {
+  if (p.node->is_loading_snapshot())
+    return;
   const auto applied = p.node->state_machine()->applied().index;
   // Whoever reads that it has no part any more stops there.
   require(core.current_status().applied == applied || p.node->has_pending_work()

@@ -34,6 +34,9 @@ void cost_checks::check_step(const process& node, const base::measured_work& wor
           work.schedule_steps);
   require(node.node->divergence().code == errc::none, "equal replicas raise no alarm",
           node.node->divergence().message);
+  // The newest snapshot, the next, one that is being loaded or downloaded, and one for each peer.
+  require(node.core() == nullptr || node.files.file_count() <= 16 + node.core()->peers().size(),
+          "a node releases its snapshot files", options.name);
   if (largest_.write_memory_bytes != 0 && node.node->state_machine() != nullptr)
     check_memory(node);
 }
@@ -45,7 +48,7 @@ void cost_checks::check_memory(const process& node) {
   const auto limit = node.options.memory_limit_bytes;
   const auto bound = limit + node.options.consensus.uncommitted_bytes_max / 4
                      + largest_.write_memory_bytes;
-  const auto used = machine::memory_bytes(state.store());
+  const auto used = machine::store_memory_bytes(state);
   require(used <= bound, "the data exceeds the memory limit only by the pending writes",
           node.options.name, "used", used, "limit", limit);
 }
@@ -65,8 +68,10 @@ void cost_checks::check_log(const process& node) const {
   const auto due = std::max(options.snapshot_log_bytes,
                             options.snapshot_log_ratio * largest_snapshot_bytes_);
   const auto meanwhile = largest_snapshot_bytes_ / 4 + 2 * options.consensus.uncommitted_bytes_max;
-  require(bytes <= retained + due + meanwhile, "the log is bounded in bytes", options.name, "has",
-          bytes, "retained", retained, "due at", due, "meanwhile", meanwhile);
+  // A paged disk also keeps the log since the previous snapshot for a lagging peer.
+  const std::uint64_t intervals = options.consensus.has_paged_disk ? 2 : 1;
+  require(bytes <= retained + intervals * (due + meanwhile), "the log is bounded in bytes",
+          options.name, "has", bytes, "retained", retained, "due at", due, "meanwhile", meanwhile);
 }
 
 } // namespace quorate::sim

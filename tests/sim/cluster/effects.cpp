@@ -67,6 +67,11 @@ void world::perform(process& p, driver::effects& e) {
       return;
     archive(p, order);
   }
+  for (const auto& request : e.io_requests) {
+    if (!spend(p))
+      return;
+    execute(p, request);
+  }
   for (auto& mail : e.messages) {
     if (!spend(p))
       return;
@@ -98,6 +103,8 @@ void world::perform(process& p, driver::effects& e) {
 // -- disk -----------------------------------------------------------------------------------------------------------
 
 void world::write(process& p, storage::write_batch batch) {
+  if (p.options.consensus.has_paged_disk)
+    p.files.resolve(batch);
   lines_.line(now(), p.index, "writes", [&] { return describe(batch); });
   if (!is_foreign(p))
     checks_.written(p, batch);
@@ -133,6 +140,41 @@ void world::archive(process& p, const kv::archive_io_request& order) {
           x.node->on_chunk_read(found);
           touch(x);
         });
+}
+
+void world::execute(process& p, const storage::io_request& request) {
+  const auto* piece = std::get_if<storage::append_piece>(&request.operation);
+  // Only a few operations are reads for a transfer, so those fail more often.
+  const auto* read = std::get_if<storage::read_piece>(&request.operation);
+  const std::uint64_t odds = read != nullptr && !read->is_for_loading ? 400 : 1'000;
+  auto fault = storage::io_fault_of(
+    p.disk_draw.below(odds) < conditions_.file_fault_permille ? p.disk_draw.between(1, 3) : 0);
+  if (piece != nullptr
+      && (conditions_.refuses_files
+          || (p.disk.room() == disk_room::none && p.disk_draw.chance(50))))
+    fault = storage::io_fault::transient;
+  auto done = p.files.execute(request, fault);
+  if (piece != nullptr && done.failure.code != errc::none)
+    situations_.hit(situation::snapshot_file_refused);
+  if (fault == storage::io_fault::damage && !done.bytes.empty())
+    situations_.hit(situation::snapshot_file_damaged);
+  if (const auto* page = std::get_if<storage::read_entries>(&request.operation))
+    situations_.hit(page->is_for_loading ? situation::log_replayed_from_disk
+                                         : situation::log_sent_from_disk);
+  // Most file operations don't wait for a sync.
+  const auto takes = p.disk_draw.between(
+    conditions_.disk_min, p.disk_draw.chance(10) ? conditions_.disk_max : conditions_.disk_min);
+  p.files_busy_until = std::max(p.files_busy_until, now()) + takes;
+  later(p, p.files_busy_until - now(),
+        [this, done = std::move(done)](process& x) { deliver(x, done); });
+}
+
+/// A stuck disk delays the result, which may then overtake others.
+void world::deliver(process& p, const storage::io_result& done) {
+  if (now() < p.stuck_until || p.hangs)
+    return later(p, ms(50), [this, done](process& x) { deliver(x, done); });
+  p.node->on_io_result(done);
+  touch(p);
 }
 
 void world::sync(process& p) {

@@ -8,6 +8,7 @@
 #include "runtime/base/random.hpp"
 #include "runtime/driver/driver.hpp"
 #include "runtime/membership/controller.hpp"
+#include "runtime/storage/emulated_files.hpp"
 #include "runtime/storage/memory_store.hpp"
 #include "tests/kv/archive_in_memory.hpp"
 #include "tests/sim/cluster/events.hpp"
@@ -56,6 +57,8 @@ struct process {
   driver::options options;
   std::shared_ptr<const std::string> name; ///< What its certificate would say.
   storage::memory_store disk;
+  storage::emulated_files files; ///< Used if its options say that the disk is paged.
+  micros files_busy_until = 0;   ///< The results of file operations arrive in order.
   kv::archive_in_memory archive;
   storage::image lost_disk; ///< What it promised counted when it was counted; it never speaks
                             ///< again.

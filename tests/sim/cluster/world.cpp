@@ -47,6 +47,10 @@ std::size_t world::add(driver::options with) {
   processes_.push_back(std::make_unique<process>(i, process_draw_.fork(i)));
   auto& p = *processes_.back();
   p.options = std::move(with);
+  if (i < 64 && (conditions_.unpaged_nodes >> i & 1) != 0) {
+    p.options.consensus.has_paged_disk = false;
+    p.options.versions.has_custom_storage = true;
+  }
   p.name = std::make_shared<const std::string>(p.options.name);
   const auto skew = conditions_.clock_skew_percent * 10'000;
   auto draw = node_draw_.fork(i);
@@ -80,8 +84,11 @@ void world::start(std::size_t i) {
   p.awake_ms = p.woke_ms = 0;
   auto disk = p.disk.load();
   require(static_cast<bool>(disk), "a disk can be read after a crash", i);
+  storage::paged_contents omitted;
+  if (p.options.consensus.has_paged_disk)
+    *disk = p.files.open(std::move(*disk), driver::driver::paging_options(p.options), omitted);
   auto node = driver::driver::start(p.options, *disk, node_draw_.fork(p.life * 64 + i), local_ms(p),
-                                    p.archive.list());
+                                    p.archive.list(), std::move(omitted));
   require(static_cast<bool>(node), "a node starts with its own disk", i);
   lines_.line(now(), i, "starts", "life ", p.life);
   p.node = std::move(node).value();
@@ -102,6 +109,8 @@ void world::crash(std::size_t i, bool forget) {
   if (!p.running())
     return;
   situations_.hit(situation::crash);
+  if (p.node->is_loading())
+    situations_.hit(situation::crash_while_loading);
   if (p.node->is_established_leader())
     situations_.hit(situation::leader_killed);
   const auto unsynced = p.disk.unsynced_write_count();

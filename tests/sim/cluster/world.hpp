@@ -45,7 +45,10 @@ struct world_conditions {
   std::uint64_t peer_down_percent = 0;  ///< How often a peer notices at once that a process died.
   bool watched = true; ///< Else no promise is checked: for tests of what callers notice.
   indivisible_work largest_work;
-  micros work_step_max = 100; ///< The longest time between two steps of pending work.
+  micros work_step_max = 100;            ///< The longest time between two steps of pending work.
+  std::uint64_t file_fault_permille = 0; ///< How often an operation of a paged disk fails.
+  bool refuses_files = false;            ///< No paged disk has space for a snapshot.
+  std::uint64_t unpaged_nodes = 0;       ///< Bit i: node i has a custom storage engine.
 };
 
 /// The wall clocks show this when the world begins, plus their skew.
@@ -202,6 +205,8 @@ private:
   void write(process& p, storage::write_batch batch);
   void sync(process& p);
   void archive(process& p, const kv::archive_io_request& order);
+  void execute(process& p, const storage::io_request& request);
+  void deliver(process& p, const storage::io_result& done);
   void receive(std::size_t to, const std::shared_ptr<const node_mail>& mail);
   void answer(process& p, driver::reply said);
   void say(kv::watcher_id client, on_process action);

@@ -96,6 +96,7 @@ void faults::heal() {
   net.duplicate_percent = 0;
   net.replay_permille = 0;
   net.tail_percent = 0;
+  world_.conditions().file_fault_permille = 0;
   for (std::size_t i = 0; i < world_.size(); ++i) {
     auto& p = world_.at(i);
     p.slow_until = 0;

@@ -163,6 +163,21 @@ void draw_scaled_limits(base::random draw, swarm& out) {
   out.world.largest_work = {bulk_puts_max + 2 * out.keys, 4'096, 20'000};
 }
 
+/// Small pieces and steps, so that a few keys take many.
+void draw_paged_disks(base::random draw, swarm& out) {
+  auto& options = out.options;
+  options.consensus.has_paged_disk = true;
+  if (draw.chance(15))
+    out.world.unpaged_nodes = draw.next() & draw.next();
+  if (draw.chance(50))
+    out.world.file_fault_permille = draw.between(1, 20);
+  if (out.large_values || out.limit_clients != 0 || draw.chance(20))
+    return;
+  options.disk_piece_bytes = draw.between(500, 8'000);
+  options.consensus.unstored_snapshot_bytes_max = draw.between(1, 4) * options.disk_piece_bytes;
+  options.loaded_keys_per_step = draw.between(4, 100);
+}
+
 /// Each has a stream of its own, so that the other draws of a seed stay what they were.
 void draw_additions(std::uint64_t seed, swarm& out) {
   const base::random draw{seed};
@@ -180,6 +195,9 @@ void draw_additions(std::uint64_t seed, swarm& out) {
   if (auto scaled = draw.fork(2'702); scaled.chance(15) && out.workers == 0 && !out.large_values
                                       && out.limit_clients == 0 && !out.upgrades)
     draw_scaled_limits(scaled, out);
+  if (auto paged = draw.fork(2'901);
+      seed % first_calls_seed >= first_paged_seed && paged.chance(75))
+    draw_paged_disks(paged, out);
 }
 
 /// Keeps the cluster's faults. Most seeds have few nodes and no other load, which makes them cheap.

@@ -72,6 +72,10 @@ constexpr std::uint64_t to_durable_seed(std::uint64_t seed) noexcept {
   return is_durable_seed(seed) ? seed : first_durable_seed + seed;
 }
 
+/// Within each workload, the seeds below this one have no paged disks. They include the seeds of
+/// known_seeds.txt, and model custom storage engines and nodes without a data directory.
+inline constexpr std::uint64_t first_paged_seed = 1'000'000;
+
 /// The seeds from here to `first_durable_seed` run the calls workload.
 inline constexpr std::uint64_t first_calls_seed = first_durable_seed / 2;
 

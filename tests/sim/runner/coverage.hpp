@@ -173,6 +173,12 @@ enum class situation : std::uint8_t {
   rollout_completed,
   rollout_empty_disk,
   rollout_new_name,
+  // These situations need a paged disk.
+  crash_while_loading,
+  snapshot_file_refused,
+  snapshot_file_damaged,
+  log_replayed_from_disk,
+  log_sent_from_disk,
   // Seeds of the durable workload reach the remaining situations.
   durable_unknown_type,
   durable_handler_crashed,

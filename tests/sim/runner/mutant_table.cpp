@@ -231,6 +231,7 @@ constexpr planted_bug mutant_table[] = {
   PLANTED(ready_once_registered, "A server is ready as soon as it is registered and knows a leader."),
   PLANTED(lost_vote_waits_for_budget, "The replacement of a voter whose disk is lost waits for the eviction budget."),
   PLANTED(rebalancing_spends_budget, "An exchange that spreads the voters over zones needs and spends the eviction budget."),
+  PLANTED(paged_log_forgets_configs, "A restart ignores the membership entries that stay on disk."),
   PLANTED(other_kind_takes_name, "A worker takes the name of a stopped server, whose disk is then invalid."),
 };
 // clang-format on
@@ -275,6 +276,7 @@ std::vector<base::mutant> quickly_found_mutants() {
     mutant::lost_storage_votes,
     mutant::lost_voter_counts_live,
     mutant::memory_limit_ignores_pending_writes,
+    mutant::paged_log_forgets_configs,
     mutant::sliced_read_pins_nothing,
     // Covered by tests/scenarios/mutants_test.cpp.
     mutant::commit_beyond_verified,
