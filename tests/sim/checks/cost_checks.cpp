@@ -48,7 +48,11 @@ void cost_checks::check_memory(const process& node) {
   const auto limit = node.options.memory_limit_bytes;
   const auto bound = limit + node.options.consensus.uncommitted_bytes_max / 4
                      + largest_.write_memory_bytes;
-  const auto used = machine::store_memory_bytes(state);
+  // The count doubles when a node with a custom storage engine joins nodes with paged disks.
+  const auto used = node.options.consensus.has_paged_disk
+                        || node.options.versions.has_custom_storage
+                      ? state.store().allocated_bytes()
+                      : machine::store_memory_bytes(state);
   require(used <= bound, "the data exceeds the memory limit only by the pending writes",
           node.options.name, "used", used, "limit", limit);
 }

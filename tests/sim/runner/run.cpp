@@ -113,7 +113,11 @@ public:
     require_streams_rest();
     if (swarm_.ends_with_a_hung_disk)
       require_progress_without_its_disk();
-    world_.require_answered(seconds(5));
+    // A read of a past revision may need hundreds of tiny chunks, each with a disk's latency.
+    const bool has_long_reads = swarm_.bulk_keys
+                                && swarm_.options.archive.chunk_bytes
+                                     < kv::archive_settings{}.chunk_bytes;
+    world_.require_answered(seconds(has_long_reads ? 30 : 5));
     if (swarm_.ends_with_copies)
       require_notices_copies(world_, world_.stream(copying));
   }
