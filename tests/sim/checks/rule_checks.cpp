@@ -274,7 +274,7 @@ void rule_checks::check_timer(const process& p, memory& m, const raft::core& cor
                      && (m.leader_heard_at == m.ticks
                          || (std::holds_alternative<raft::vote>(m.met.heard.content)
                              && core.hard_state().voted_for == m.met.heard.from));
-  if (!waits || !eligible || heard || p.syncing || !p.node->is_active()
+  if (!waits || !eligible || heard || p.syncing || !p.node->is_active() || p.node->is_loading()
       || now.current_term != m.last.current_term || now.role != m.last.role
       || now.leader != m.last.leader || now.campaign_suppressed != m.last.campaign_suppressed)
     m.idle_since = m.ticks;
