@@ -288,7 +288,8 @@ private:
     std::size_t fullest = 0;
     for (const auto& voter : voters)
       fullest = std::max(fullest, ++by_zone[nodes.labels_of(voter.id).zone]);
-    const bool rebalances = deployment_.has_zones && policy.warm_spares != 0;
+    const bool rebalances = deployment_.has_zones && policy.warm_spares != 0
+                            && nodes.feature_level() >= 5; // Lower levels record no zones.
     // A spare that never returns keeps its old level until `transition_timeout_ms` has passed.
     const auto learners = nodes.configuration().learners;
     const bool has_dead_spare = !std::all_of(learners.begin(), learners.end(),

@@ -108,10 +108,12 @@ public:
   bool has_durable_work() const {
     return is_alive_ && durable_ && !durable_->is_idle();
   }
-  /// Returns whether the process refuses a shard whose callback has recently failed.
-  bool has_shard_in_cooldown() const {
+  /// Returns whether a shard's callback is running, or the process refuses a shard whose callback
+  /// has recently failed.
+  bool has_unsettled_shard() const {
     const auto* shards = participant_.find_shard_owner(shard_set_id_);
-    return is_alive_ && shards != nullptr && !shards->stuck_shards().empty();
+    return is_alive_ && shards != nullptr
+           && (shards->has_pending_callbacks() || !shards->stuck_shards().empty());
   }
   bool is_old_release() const noexcept {
     return durable_ && durable_->is_old_release();

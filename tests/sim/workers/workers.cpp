@@ -385,11 +385,12 @@ void workers::require_convergence() {
   };
   require_in_time(run_until(are_done, seconds(30)), "calls end");
   // A shard that is assigned to a process in its cooldown stays without an owner for seconds.
-  const auto has_no_cooldown = [this] {
+  // A hand-off that started under the faults may still have to kill an entity.
+  const auto are_shards_settled = [this] {
     return std::none_of(incarnations_.begin(), incarnations_.end(),
-                        [](const auto& x) { return x->has_shard_in_cooldown(); });
+                        [](const auto& x) { return x->has_unsettled_shard(); });
   };
-  require_in_time(run_until(has_no_cooldown, seconds(30)), "cooldowns end");
+  require_in_time(run_until(are_shards_settled, seconds(30)), "hand-offs and cooldowns end");
   world_.run_for(seconds(1)); // Let all processes notice broken connections.
   environment_.call_checker.expect_success(true);
   for (int i = 0; i < healed_restart_count_; ++i) {
