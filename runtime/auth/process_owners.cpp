@@ -1,5 +1,6 @@
 #include "runtime/auth/process_owners.hpp"
 
+#include "runtime/base/debug_check.hpp"
 #include "runtime/base/hash.hpp"
 #include "runtime/kv/internal_keys.hpp"
 
@@ -34,6 +35,18 @@ void process_owners::record_owner(const kv::store& store, const std::string& key
   if (owners_.size() % cleanup_interval == cleanup_interval - 1)
     remove_owners_of_deleted_keys(store);
   set_owner(key, {user, store.find_content(key)->create_revision});
+  check_invariants();
+}
+
+void process_owners::check_invariants() const {
+  if (!base::should_scan_invariants(owners_.size()))
+    return;
+  std::uint64_t hash = 0;
+  for (const auto& [key, entry] : owners_) {
+    QUORATE_CHECK(kv::is_process_key(key), "key", key); // `load` would refuse the snapshot.
+    hash += hash_of(key, entry);
+  }
+  QUORATE_CHECK(hash == hash_sum_, "owners", owners_.size());
 }
 
 bool process_owners::is_owner(const kv::store& store, const std::string& key,

@@ -58,6 +58,7 @@ private:
   };
 
   static std::uint64_t hash_of(const std::string& key, const owner& entry);
+  void check_invariants() const;
   void set_owner(const std::string& key, owner entry);
   void remove_owners_of_deleted_keys(const kv::store& store);
 

@@ -1,6 +1,7 @@
 #include "runtime/auth/registry.hpp"
 
 #include "runtime/base/codec.hpp"
+#include "runtime/base/debug_check.hpp"
 #include "runtime/base/hash.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/kv/internal_keys.hpp"
@@ -43,6 +44,13 @@ std::uint64_t hash_of_record(const std::string& bytes) {
   return out.value();
 }
 
+bool are_disjoint_and_sorted(const std::vector<kv::key_range>& ranges) {
+  const auto touch = [](const kv::key_range& a, const kv::key_range& b) {
+    return a.to.empty() || a.to >= b.from;
+  };
+  return std::adjacent_find(ranges.begin(), ranges.end(), touch) == ranges.end();
+}
+
 template <class Map>
 std::vector<std::string> keys_of(const Map& all) {
   std::vector<std::string> out;
@@ -57,6 +65,20 @@ std::vector<std::string> keys_of(const Map& all) {
 // -- changes --------------------------------------------------------------------------------------
 
 errc registry::apply(const change& request, std::uint64_t log_time_ms) {
+  if (!base::has_debug_checks)
+    return apply_change(request, log_time_ms);
+  const auto hash_before = state_hash();
+  const auto revision_before = revision_;
+  const bool could_lock_out = enabled_ && check_can_enable() != errc::none;
+  const auto outcome = apply_change(request, log_time_ms);
+  QUORATE_CHECK(outcome == errc::none || state_hash() == hash_before, to_string(outcome));
+  QUORATE_CHECK(revision_ - revision_before <= 1, "revision", revision_before, "to", revision_);
+  QUORATE_CHECK(could_lock_out || !enabled_ || check_can_enable() == errc::none, "root is gone");
+  check_invariants();
+  return outcome;
+}
+
+errc registry::apply_change(const change& request, std::uint64_t log_time_ms) {
   auto outcome = errc::none;
   switch (request.op) {
   case operation::store_token:
@@ -330,6 +352,42 @@ std::uint64_t registry::state_hash() const {
   out.add(enabled_at_revision_);
   out.add(hash_sum_);
   return out.value();
+}
+
+// -- invariants -----------------------------------------------------------------------------------
+
+void registry::check_invariants() const {
+  QUORATE_CHECK(tokens_.size() == tokens_by_expiry_.size(), "tokens", tokens_.size());
+  QUORATE_CHECK(tokens_.size() <= limits::tokens_max, "tokens", tokens_.size());
+  QUORATE_CHECK(encoded_bytes_ <= limits::auth_state_bytes_max, "bytes", encoded_bytes_);
+  if (!base::should_scan_invariants(users_.size() + roles_.size() + tokens_.size()
+                                    + encoded_bytes_ / 256))
+    return;
+  std::size_t bytes = 0;
+  std::uint64_t hash = 0;
+  const auto add = [&](const std::string& encoded) {
+    bytes += encoded.size();
+    hash += hash_of_record(encoded) - hash_of_record({});
+  };
+  for (const auto& [name, account] : users_) {
+    add(encode_record(name, account));
+    auto resolved = account;
+    resolve_roles(resolved);
+    QUORATE_CHECK(std::is_sorted(account.roles.begin(), account.roles.end()), "user", name);
+    QUORATE_CHECK(account.is_root == resolved.is_root, "user", name);
+    QUORATE_CHECK(account.resolved_roles == resolved.resolved_roles, "user", name);
+  }
+  for (const auto& [name, each] : roles_) {
+    add(encode_record(name, each));
+    QUORATE_CHECK(are_disjoint_and_sorted(each.readable), "role", name);
+    QUORATE_CHECK(are_disjoint_and_sorted(each.writable), "role", name);
+  }
+  for (const auto& [token_hash, each] : tokens_) {
+    hash += hash_of_record(encode_record(token_hash, each));
+    QUORATE_CHECK(tokens_by_expiry_.count({each.expires_ms, token_hash}) == 1, "user", each.user);
+  }
+  QUORATE_CHECK(bytes == encoded_bytes_, "bytes", bytes, "counted", encoded_bytes_);
+  QUORATE_CHECK(hash == hash_sum_, "auth revision", revision_);
 }
 
 } // namespace quorate::auth

@@ -101,6 +101,8 @@ public:
   bool load(base::decoder& in);
 
 private:
+  errc apply_change(const change& request, std::uint64_t log_time_ms);
+  void check_invariants() const;
   errc set_enabled(bool on);
   errc change_user(const change& request);
   errc change_roles_of_user(const change& request);

@@ -1,6 +1,6 @@
 #include "runtime/queues/queue_index.hpp"
 
-#include "runtime/base/check.hpp"
+#include "runtime/base/debug_check.hpp"
 #include "runtime/queues/records.hpp"
 
 #include <algorithm>
@@ -31,7 +31,7 @@ void queue_index::on_job_changed(const std::string& name, const kv::key_version&
       total_name_bytes_ -= name.size();
       jobs_.erase(found);
     }
-    return;
+    return check_invariants();
   }
   if (!is_known) {
     total_name_bytes_ += name.size();
@@ -44,6 +44,7 @@ void queue_index::on_job_changed(const std::string& name, const kv::key_version&
   changed.has_delay = record->due_ms != 0;
   changed.due_ms = changed.has_delay ? record->due_ms : wall_ms;
   enqueue_job(*found, wall_ms);
+  check_invariants();
 }
 
 void queue_index::on_claim_changed(const std::string& name, const kv::key_version& now,
@@ -63,6 +64,7 @@ void queue_index::on_claim_changed(const std::string& name, const kv::key_versio
     dequeue_job(*found);
     enqueue_job(*found, wall_ms);
   }
+  check_invariants();
 }
 
 void queue_index::on_failed_job_changed(const std::string& name, const kv::key_version& now) {
@@ -125,6 +127,7 @@ void queue_index::postpone_job(const std::string& name) {
     return;
   listed.second.state = job_state::postponed;
   postponed_jobs_.insert(ready_jobs_.extract(&listed));
+  check_invariants();
 }
 
 const std::string* queue_index::next_postponed_job() const noexcept {
@@ -139,6 +142,7 @@ void queue_index::set_job_reserved(const std::string& name, bool is_reserved,
   dequeue_job(*found);
   found->second.is_reserved = is_reserved;
   enqueue_job(*found, wall_ms);
+  check_invariants();
 }
 
 // -- observers ------------------------------------------------------------------------------------
@@ -204,6 +208,44 @@ std::uint64_t queue_index::memory_bytes() const noexcept {
   constexpr std::uint64_t failed_bytes = 80;
   return jobs_.size() * job_bytes + claims_.size() * claim_bytes
          + failed_job_names_.size() * failed_bytes + total_name_bytes_;
+}
+
+// -- invariants -----------------------------------------------------------------------------------
+
+void queue_index::check_invariants() {
+  if (!base::should_scan_invariants(jobs_.size() + claims_.size() + failed_job_names_.size()))
+    return;
+  std::uint64_t name_bytes = 0;
+  std::size_t queued = 0;
+  std::map<std::uint64_t, std::size_t> ready_by_second;
+  for (auto& listed : jobs_) {
+    const auto& name = listed.first;
+    const auto state = listed.second.state;
+    const bool is_taken = listed.second.is_reserved || claims_.count(name) != 0;
+    // A claimed or reserved job is never dispatched, and no other job is forgotten.
+    QUORATE_CHECK(is_taken == (state == job_state::not_queued), "job", name);
+    QUORATE_CHECK((ready_jobs_.count(&listed) != 0) == (state == job_state::ready), "job", name);
+    QUORATE_CHECK((postponed_jobs_.count(&listed) != 0) == (state == job_state::postponed), name);
+    QUORATE_CHECK((delayed_jobs_.count(&listed) != 0) == (state == job_state::delayed), name);
+    if (state == job_state::ready || state == job_state::postponed)
+      ++ready_by_second[listed.second.due_ms / 1'000];
+    queued += is_taken ? 0 : 1;
+    name_bytes += name.size();
+  }
+  QUORATE_CHECK(queued == ready_jobs_.size() + postponed_jobs_.size() + delayed_jobs_.size(),
+                "queued", queued);
+  QUORATE_CHECK(ready_by_second == ready_count_by_second_, "ready", ready_jobs_.size());
+  for (const auto& name : failed_job_names_)
+    name_bytes += name.size();
+  QUORATE_CHECK(name_bytes == total_name_bytes_, name_bytes, "counted", total_name_bytes_);
+  std::size_t claims = 0;
+  for (const auto& [lease, of_lease] : claims_by_lease_) {
+    QUORATE_CHECK(!of_lease.empty(), "lease", lease.value);
+    for (const auto& [token, name] : of_lease)
+      QUORATE_CHECK(has_claim({std::string{name}, token}, lease), "job", name);
+    claims += of_lease.size();
+  }
+  QUORATE_CHECK(claims == claims_.size(), claims, "of", claims_.size());
 }
 
 } // namespace quorate::queues

@@ -112,6 +112,7 @@ private:
 
   void enqueue_job(entry& listed, std::uint64_t wall_ms);
   void dequeue_job(entry& listed);
+  void check_invariants();
 
   job_map jobs_;
   std::set<entry*, by_priority> ready_jobs_;

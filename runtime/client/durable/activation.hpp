@@ -111,4 +111,10 @@ struct activation {
   std::size_t cached_bytes = 0;
 };
 
+/// Estimates the memory of a request, without its reply.
+inline std::size_t request_size(const activation& entity, const task& request) {
+  return sizeof(task) + entity.location.second.size() + request.idempotency_key.size()
+         + request.content.message.size();
+}
+
 } // namespace quorate::durable

@@ -16,11 +16,6 @@ constexpr std::size_t mailbox_window_bytes = std::size_t{1} << 20;
 /// Bounds how long a step of the wall clock goes unnoticed.
 constexpr std::uint64_t clock_check_ms = 10'000;
 
-std::size_t request_size(const activation& entity, const task& request) {
-  return sizeof(task) + entity.location.second.size() + request.idempotency_key.size()
-         + request.content.message.size();
-}
-
 error shard_not_owned() {
   return make_error(errc::unreachable, "The entity's shard moved before the request was handled.");
 }
@@ -257,6 +252,7 @@ effects engine::take_effects() {
     effects_.requests.emplace_back(scan_request_ = request_id{++last_request_}, std::move(*page));
   send_reads();
   counts_.problems_total += effects_.problems.size();
+  check_invariants();
   return std::exchange(effects_, {});
 }
 

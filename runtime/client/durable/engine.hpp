@@ -195,6 +195,9 @@ private:
   void take_guard_effects();
   void release_guard(const ownership& shard);
 
+  // -- invariants.cpp
+  void check_invariants() const;
+
   const engine_options options_;
   const set_keys keys_;
   delivery_clock clock_;

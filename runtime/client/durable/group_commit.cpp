@@ -1,5 +1,6 @@
 #include "runtime/client/durable/group_commit.hpp"
 
+#include "runtime/base/debug_check.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/kv/key_ranges.hpp"
@@ -155,6 +156,7 @@ void group_commit::discard(const ownership& shard) {
 }
 
 void group_commit::accept_control(revision modified, const std::set<activation_id>& discarded) {
+  QUORATE_DEBUG_CHECK(is_idle(), "batch", batch_size_);
   control_revision_ = modified;
   discard_if([&discarded](const change_set& x) { return discarded.count(x.activation) != 0; });
 }
@@ -242,6 +244,7 @@ kv::txn_block group_commit::fenced_block(const char* marker_value) const {
 // -- replies --------------------------------------------------------------------------------------
 
 commit_result group_commit::on_reply(store_response reply, std::uint64_t now_ms) {
+  QUORATE_DEBUG_CHECK(is_in_flight_, "batch", batch_size_);
   is_in_flight_ = false;
   const auto changed = sharding::to_change_result(std::move(reply));
   if (phase_ == phase::revoking) {         // If this request fails, the lease still expires.

@@ -98,6 +98,7 @@ public:
   std::size_t staged_bytes() const noexcept {
     return staged_bytes_;
   }
+  void check_invariants() const; ///< Defined in invariants.cpp.
 
 private:
   enum class phase : std::uint8_t {

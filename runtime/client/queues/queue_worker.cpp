@@ -190,6 +190,7 @@ queue_worker::effects queue_worker::take_effects(std::uint64_t now_ms, std::uint
   if (backoff_.may_send(now_ms) && next_fallback_poll_ms_ == 0 && batch_results_until_ms_ == 0
       && should_poll())
     send_poll(now_ms, wall_ms);
+  check_invariants();
   return std::exchange(effects_, {});
 }
 

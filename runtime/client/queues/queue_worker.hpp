@@ -160,6 +160,9 @@ private:
   void release_claim(kv::job_claim claim);
   void end_attempt(pending_result ended, bool is_recorded);
 
+  // -- invariants.cpp
+  void check_invariants() const;
+
   // -- queue_worker_commits.cpp
   void start_commit(attempt_id id, pending_result done, kv::txn writes);
   void send_commits(std::uint64_t now_ms);

@@ -1,5 +1,6 @@
 #include "runtime/client/sharding/shard_owner.hpp"
 
+#include "runtime/base/debug_check.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/kv/key_ranges.hpp"
 
@@ -121,6 +122,10 @@ void shard_owner::reconcile_all_shards(std::uint64_t now_ms) {
 
 void shard_owner::start_callback(std::uint32_t number, shard& entry, bool is_start,
                                  std::uint64_t now_ms) {
+  // `on_begin` and `on_end` alternate, and each `on_begin` has a new fencing token.
+  QUORATE_DEBUG_CHECK(
+    entry.run_state == (is_start ? shard_run_state::idle : shard_run_state::running), number);
+  QUORATE_DEBUG_CHECK(!is_start || (entry.token && entry.token != entry.token_at_start), number);
   entry.run_state = is_start ? shard_run_state::starting : shard_run_state::stopping;
   if (is_start)
     entry.token_at_start = entry.token;

@@ -206,6 +206,7 @@ private:
   void on_callback_failure(std::uint32_t number, shard& failed, std::uint64_t now_ms);
   void report_shard_quota();
   bool has_no_shards() const;
+  void check_invariants() const; ///< Defined in invariants.cpp.
 
   request start_request(request_kind kind, kv::txn content);
   member_txn_factory txn_factory() const;

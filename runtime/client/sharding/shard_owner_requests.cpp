@@ -27,6 +27,7 @@ const kv::record* first_record_of(const kv::txn_step_result& x) {
 
 std::optional<request> shard_owner::next_request(std::uint64_t now_ms) {
   process_timers(now_ms);
+  check_invariants();
   const bool can_send = backoff_.may_send(now_ms) && request_in_flight_ == request_kind::none;
   if (!can_send || !lease_ || layout_mismatch_error_.code != errc::none)
     return std::nullopt;

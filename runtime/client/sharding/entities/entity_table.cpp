@@ -65,6 +65,7 @@ entity_table::effects entity_table::step(calls::entity_input input, std::uint64_
                                 + options_.idle_timeout_ms);
   counts_.active = entities_.size() - count_in_phase(phase::waiting_for_slot)
                    - count_in_phase(phase::slot_reserved);
+  check_invariants();
   return std::exchange(effects_, {});
 }
 

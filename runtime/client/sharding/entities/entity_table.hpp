@@ -194,6 +194,7 @@ private:
   void fail_buffered_calls(entity& target, const error& reason);
 
   void remove_terminated(entity& target);
+  void check_invariants() const; ///< Defined in ../invariants.cpp.
 
   // -- defined in entity_passivation.cpp
   void passivate(entity& target, stop_reason reason, std::uint64_t now_ms);
