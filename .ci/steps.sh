@@ -45,6 +45,7 @@ release              long        build                    the steps demo and pac
 simulation-targets   long        release                  the figures of docs/simulation.md
 bare-system          long        release                  the Debian packages on a minimal system
 fetch                long        .                        a service compiles quorate through FetchContent
+pinned               long        build                    the tutorial, with FetchContent from the commit that it pins
 gcc-build-1          long        .                        all programs and tests, optimized by GCC: first half
 gcc-build-2          long        .                        second half
 gcc-tests            long        gcc-build-1,gcc-build-2  the tests of the gate in that build
@@ -167,6 +168,7 @@ step_release() {
 step_simulation_targets() { scripts/simulation-targets build/package-test/prefix-static; }
 step_bare_system() { scripts/bare-system; }
 step_fetch() { scripts/package-test --fetch; }
+step_pinned() { scripts/package-test --pinned; }
 
 # compile_part DIRECTORY PART PARTS: compiles a share of a build's objects.
 compile_part() {

@@ -217,9 +217,8 @@ result<membership_change> remote_cluster::provision(const std::string& address,
 result<membership_change> remote_cluster::provision(const std::string& address,
                                                     const membership_policy& policy, bool force) {
   if (address.empty())
-    return make_error(
-      errc::invalid_argument,
-      "provision: give the address of the one node that should bootstrap the cluster.");
+    return make_error(errc::invalid_argument,
+                      "Give the address of the one node that should bootstrap the cluster.");
   const membership::provision_request request{state_->options().cluster_name, policy};
   const auto timeout = state_->options().deadline;
   const auto reply = force ? state_->request<ops::provision_reply>(

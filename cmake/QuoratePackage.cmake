@@ -91,18 +91,25 @@ function(quorate_install)
   install(DIRECTORY "${documents}/" DESTINATION "${CMAKE_INSTALL_DOCDIR}" COMPONENT command)
 endfunction()
 
-# With its manual page, and what bash completes.
+# Installs the output of the command with the remaining arguments as the file `name`.
+function(quorate_install_output name destination)
+  set(file "${PROJECT_BINARY_DIR}/package/generated/${name}")
+  file(MAKE_DIRECTORY "${PROJECT_BINARY_DIR}/package/generated")
+  list(JOIN ARGN " " arguments)
+  install(CODE "execute_process(COMMAND ${CMAKE_CROSSCOMPILING_EMULATOR} \"$<TARGET_FILE:quorate_app>\" ${arguments}
+                  OUTPUT_FILE \"${file}\" COMMAND_ERROR_IS_FATAL ANY)" COMPONENT command)
+  install(FILES "${file}" DESTINATION "${destination}" COMPONENT command)
+endfunction()
+
+# The command, with its manual page and its completion for bash.
 function(quorate_install_command)
   install(TARGETS quorate_app COMPONENT command)
-  install(FILES "${PROJECT_SOURCE_DIR}/docs/quorate.1" DESTINATION "${CMAKE_INSTALL_MANDIR}/man1" COMPONENT command)
-  if(QUORATE_SANITIZE OR CMAKE_CROSSCOMPILING)
+  if(CMAKE_CROSSCOMPILING AND NOT CMAKE_CROSSCOMPILING_EMULATOR)
+    message(WARNING "Without CMAKE_CROSSCOMPILING_EMULATOR, the manual page and the completion aren't installed.")
     return()
   endif()
-  set(completion "${PROJECT_BINARY_DIR}/package/completion/quorate")
-  file(MAKE_DIRECTORY "${PROJECT_BINARY_DIR}/package/completion")
-  install(CODE "execute_process(COMMAND \"$<TARGET_FILE:quorate_app>\" completion bash
-                  OUTPUT_FILE \"${completion}\" COMMAND_ERROR_IS_FATAL ANY)" COMPONENT command)
-  install(FILES "${completion}" DESTINATION "${CMAKE_INSTALL_DATADIR}/bash-completion/completions" COMPONENT command)
+  quorate_install_output(quorate.1 "${CMAKE_INSTALL_MANDIR}/man1" manual man)
+  quorate_install_output(quorate "${CMAKE_INSTALL_DATADIR}/bash-completion/completions" completion bash)
 endfunction()
 
 # Health, metrics and logs: what a service includes of them, as it does in quorate's own tree.

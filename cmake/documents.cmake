@@ -11,7 +11,6 @@ list(JOIN elsewhere "|" elsewhere)
 string(REPLACE "." "\\." elsewhere "${elsewhere}")
 
 file(GLOB_RECURSE documents RELATIVE "${FROM}" "${FROM}/docs/*")
-list(REMOVE_ITEM documents docs/quorate.1)
 file(REMOVE_RECURSE "${TO}")
 foreach(document README.md CHANGELOG.md LICENSE ${documents})
   if(NOT document MATCHES "\\.md$")

@@ -127,7 +127,7 @@ public:
     auto signer = signed_tokens::open(options_.tokens);
     if (!signer)
       return signer.error();
-    auto made = web::server::start(server_options());
+    auto made = web::server::start(make_web_options());
     if (!made)
       return made.error();
     server_.emplace(std::move(*made));
@@ -174,7 +174,7 @@ public:
   }
 
 private:
-  web::server_options server_options() {
+  web::server_options make_web_options() {
     web::server_options out;
     out.listen = options_.listen;
     out.limits = make_server_limits(options_.request_bytes_max);
@@ -205,7 +205,7 @@ private:
   }
 
   result<void> open_metrics_servers() {
-    const auto client_port = server_options();
+    const auto client_port = make_web_options();
     for (const auto& url : options_.metrics_urls) {
       web::server_options options;
       options.listen = without_url_scheme(url);

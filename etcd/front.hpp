@@ -1,9 +1,9 @@
 // Serves etcd's v3 API for a quorate node, over gRPC and as JSON over HTTP.
 //
 //   auto node = quorate::node::start(options);
-//   quorate::etcd::front_options etcd_options;
+//   quorate::etcd::server_options etcd_options;
 //   etcd_options.listen = "127.0.0.1:2379";
-//   auto front = quorate::etcd::front::start(*node, etcd_options);
+//   auto server = quorate::etcd::server::start(*node, etcd_options);
 //
 //   $ etcdctl put greeting hello
 #pragma once
@@ -119,5 +119,8 @@ private:
 
   std::unique_ptr<state> state_;
 };
+
+using server = front;
+using server_options = front_options;
 
 } // namespace quorate::etcd

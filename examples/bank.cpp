@@ -5,8 +5,7 @@
 //
 //   quorate kv put account/ann 500
 //   quorate kv call transfer 'ann bob 450'
-#include "service/application.hpp"
-
+#include <quorate/application.hpp>
 #include <quorate/quorate.hpp>
 
 #include <cstdint>
@@ -34,7 +33,7 @@ quorate::result<std::string> transfer(quorate::procedure_call& call) {
 }
 
 quorate::result<void> stay_open(quorate::service::application& self) {
-  self.wait_for_end();
+  self.wait_for_shutdown();
   return {};
 }
 

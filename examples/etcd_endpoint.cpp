@@ -3,8 +3,7 @@
 //   etcd_endpoint DATA_DIR [ADDRESS]
 //
 //   etcdctl --endpoints ADDRESS put greeting hello
-#include "etcd/front.hpp"
-
+#include <quorate/etcd.hpp>
 #include <quorate/quorate.hpp>
 
 #include <csignal>
@@ -39,16 +38,16 @@ int main(int argc, char** argv) {
   if (auto founded = node->provision(); !founded) // Idempotent across restarts.
     return fail(founded.error());
 
-  quorate::etcd::front_options at;
+  quorate::etcd::server_options at;
   if (argc > 2)
     at.listen = argv[2];
-  auto front = quorate::etcd::front::start(*node, at);
-  if (!front)
-    return fail(front.error());
-  std::cout << front->url() << std::endl;
+  auto server = quorate::etcd::server::start(*node, at);
+  if (!server)
+    return fail(server.error());
+  std::cout << server->url() << std::endl;
 
   int signal = 0;
   sigwait(&ending, &signal);
-  front->stop();
+  server->stop();
   return node->stop() ? 0 : 1;
 }

@@ -20,15 +20,15 @@ int main() {
   callbacks.on_end = [](const quorate::shard&) { /* Stop its work, and drop its state. */ };
   callbacks.on_call = [&store](quorate::incoming_call call) {
     quorate::txn write;
-    write.when = {call.held().still_held}; // Fencing: false once another process owns the shard.
+    write.when = {call.owned_shard().still_held}; // Fencing: false once the shard has moved.
     const auto key = "status/" + std::string{call.key()};
     write.then = {quorate::put_request{key, std::string{call.input()}}};
     const auto done = store.run(write);
     if (!done)
-      return call.answer(done.error());
+      return call.reply(done.error());
     if (!done->succeeded)
-      return call.answer(make_error(quorate::errc::precondition_failed, "The shard has moved."));
-    call.answer("saved by the owner of shard " + std::to_string(call.held().number));
+      return call.reply(make_error(quorate::errc::precondition_failed, "The shard has moved."));
+    call.reply("saved by the owner of shard " + std::to_string(call.owned_shard().number));
   };
 
   quorate::shards_options options;

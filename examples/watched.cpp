@@ -1,9 +1,8 @@
 // A node of its own cluster, with health, metrics and a log beside it, until it is told to end:
 //
 //   watched DATA_DIR [HTTP_ADDRESS]
-#include "service/node_service.hpp"
-
 #include <quorate/quorate.hpp>
+#include <quorate/service.hpp>
 
 #include <csignal>
 #include <iostream>

@@ -4,7 +4,7 @@
 // bounded encoder and decoder of `runtime/base/codec.hpp`, the describer of traces, and those of
 // CAF 0.18 and later. CAF 0.17's own inspectors have no `object`, so `inspected` takes these
 // functions out of their sight; there messages pass between actors of one process as they are, and
-// are never serialized by CAF (docs/adr/0004).
+// are never serialized by CAF (docs/internals/adr/0004).
 #pragma once
 
 #include "quorate/membership.hpp"

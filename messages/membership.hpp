@@ -26,7 +26,7 @@ using digest = strong<struct digest_tag, std::uint64_t>;
 ///   they come back (`node_forgotten`). Messages on a connection have late fields
 ///   (runtime/wire/late_fields.hpp). The log has calls of procedures (messages/procedure.hpp),
 ///   users and their rights (messages/auth.hpp).
-/// - Feature level 5: the additions of release 0.4.0 (docs/operating.md lists them).
+/// - Feature level 5: the additions of release 0.4.0 (docs/compatibility.md lists them).
 /// - Feature level 6: the additions of release 0.5.0.
 inline constexpr node_versions this_build{1, 1, 6, 6};
 

@@ -1,5 +1,5 @@
 // Job queues: requests from workers and operators to the leader's dispatcher
-// (docs/adr/0035-workers-pull-and-the-leader-dispatches.md).
+// (docs/internals/adr/0035-workers-pull-and-the-leader-dispatches.md).
 #pragma once
 
 #include "messages/enum_bounds.hpp"

@@ -32,7 +32,7 @@ struct link_limits {
 
 /// The first frame of whoever connects. Answered by `hello_ack`.
 struct hello {
-  node_versions versions; ///< The protocol is the wire's major version (docs/wire.md).
+  node_versions versions; ///< The protocol is the wire's major version (docs/internals/wire.md).
   std::string cluster_name;
   fingerprint cluster; ///< None: a node that isn't registered, or a client that takes any.
   peer_role role = peer_role::client;

@@ -29,7 +29,7 @@ protected:
 
 /// Replaces CAF's scribe, which sends every piece as a message of its own, zeroes its buffer for
 /// each read, waits at its end for a peer that doesn't read, and can't tell a reset from an end
-/// (docs/adr/0017).
+/// (docs/internals/adr/0017).
 ///
 /// Output goes to the system at once, unless some waits already. `close` deletes the object, and
 /// nothing else may.

@@ -6,7 +6,7 @@
 //       argc, argv, {{"web", "127.0.0.1:8080", "The web server's address."}},
 //       [](quorate::service::application& self) -> quorate::result<void> {
 //         server web{self.option("web"), self.client()};
-//         self.on_end([&] { web.stop(); });
+//         self.on_shutdown([&] { web.stop(); });
 //         return web.run();
 //       });
 //   }
@@ -28,6 +28,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace quorate::service {
@@ -62,11 +63,25 @@ public:
   const std::string& option(const std::string& name) const;
 
   /// Blocks until shutdown is requested by SIGTERM or SIGINT, or because the node has halted.
-  void wait_for_end();
-  bool is_to_end();
+  void wait_for_shutdown() {
+    wait_for_end();
+  }
+  /// Returns whether shutdown has been requested.
+  bool shutdown_requested() {
+    return is_to_end();
+  }
   /// Registers a function that stops the service's loop. It is called once, on a separate thread,
   /// when shutdown is requested. Register at most one function.
+  void on_shutdown(std::function<void()> stop) {
+    on_end(std::move(stop));
+  }
+
+  // Released spellings, which the API reference omits (docs/compatibility.md).
+  /// @cond
+  void wait_for_end();
+  bool is_to_end();
   void on_end(std::function<void()> stop);
+  /// @endcond
 
 private:
   state& state_;

@@ -8,6 +8,7 @@
 #include <fstream>
 #include <iterator>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -39,11 +40,19 @@ error unknown_option_error(const std::string& name,
     names.push_back(each.name);
   for (const auto* all : {&option_list<node_options>::all(), &option_list<process_options>::all()})
     for (const auto& each : *all)
-      names.push_back(each.name);
+      names.push_back(each.standard_name);
   const auto nearest = nearest_option(name, names);
   return make_error(errc::invalid_argument,
                     "There is no option '--" + name + "'"
                       + (nearest.empty() ? "." : "; did you mean '--" + nearest + "'?"));
+}
+
+/// Returns whether the service has its own option with the standard name of `option`, such as
+/// `max-connections`. Such a service predates that name, and keeps it.
+bool is_shadowed(const option_info& option, const std::vector<application_option>& custom_options) {
+  return option.standard_name != option.name
+         && std::any_of(custom_options.begin(), custom_options.end(),
+                        [&](const auto& x) { return x.name == option.standard_name; });
 }
 
 bool needs_value(const std::string& name) {
@@ -54,19 +63,27 @@ bool needs_value(const std::string& name) {
 template <class Options>
 result<Options> resolve_option_values(const std::vector<parsed_argument>& given,
                                       const std::string& text, const std::string& file,
-                                      Options presets, const environment_lookup& lookup) {
+                                      Options presets, const environment_lookup& lookup,
+                                      const std::vector<application_option>& custom_options) {
   option_list<Options> list{std::move(presets)};
+  std::set<std::string> shadowed_variables;
   for (const auto& known : option_list<Options>::all()) {
+    const bool has_alias = !known.alias.empty() && !is_shadowed(known, custom_options);
+    if (is_shadowed(known, custom_options))
+      shadowed_variables.insert(known.standard_environment);
     std::vector<std::string> values;
     for (const auto& each : given)
-      if (each.name == known.name || (!known.alias.empty() && each.name == known.alias))
+      if (each.name == known.name || (has_alias && each.name == known.alias))
         values.push_back(each.value.value_or("true"));
     if (values.empty())
       continue;
     if (auto set = list.set_from_command_line(known.name, values); !set)
       return set.error();
   }
-  if (auto read = list.read_environment(lookup); !read)
+  const auto visible = [&](const std::string& variable) {
+    return shadowed_variables.count(variable) == 0 ? lookup(variable) : std::nullopt;
+  };
+  if (auto read = list.read_environment(visible); !read)
     return read.error();
   if (!file.empty())
     if (auto read = list.read_text(text, file); !read)
@@ -154,11 +171,11 @@ result<application_settings> read_application_options(
       return make_error(errc::invalid_argument,
                         "--" + option.name + " is required: " + option.help);
   }
-  auto node = resolve_option_values<node_options>(given, text, file, {}, lookup);
+  auto node = resolve_option_values<node_options>(given, text, file, {}, lookup, custom_options);
   if (!node)
     return node.error();
   auto process = resolve_option_values<process_options>(given, text, file, presets_beside(*node),
-                                                        lookup);
+                                                        lookup, custom_options);
   if (!process)
     return process.error();
   if (process->etcd != "off")
@@ -184,7 +201,10 @@ std::string describe_application_options(const std::vector<application_option>& 
   add("config", "A configuration file with lines of the form name = value. [QUORATE_CONFIG]");
   for (const auto* all : {&option_list<node_options>::all(), &option_list<process_options>::all()})
     for (const auto& each : *all)
-      add(each.name, each.help + " [" + each.environment + ']');
+      if (!is_shadowed(each, custom_options))
+        add(each.standard_name, each.help + " [" + each.standard_environment + ']');
+      else
+        add(each.name, each.help + " [" + each.environment + ']');
   return out;
 }
 

@@ -1,6 +1,8 @@
 #include "service/metrics.hpp"
 
+#include "platform/hex_digits.hpp"
 #include "service/json.hpp"
+#include "service/metric_names.hpp"
 
 #include <prometheus/metric_family.h>
 #include <prometheus/text_serializer.h>
@@ -34,7 +36,6 @@ constexpr std::string_view total_suffix = "_total";
 /// different names never share a series.
 ClientMetric::Label label(std::string_view name, std::string_view value) {
   constexpr std::string_view replacement = "\xEF\xBF\xBD";
-  constexpr std::string_view digits = "0123456789abcdef";
   if (fits_json_string(value) && value.find(replacement) == std::string_view::npos)
     return {text_of(name), text_of(value)};
   std::string escaped;
@@ -42,7 +43,7 @@ ClientMetric::Label label(std::string_view name, std::string_view value) {
     if (const auto byte = static_cast<unsigned char>(c); byte < 0x80)
       escaped += c;
     else
-      escaped.append(replacement).append({digits[byte >> 4U], digits[byte & 0xFU]});
+      escaped.append(replacement).append(platform::hex_digits(byte));
   return {text_of(name), escaped};
 }
 
@@ -130,6 +131,28 @@ void add_counters(families& out, const std::vector<counter>& counters) {
       else
         add(made, value, {label(info.label.empty() ? "label" : info.label, each->label)});
     }
+  }
+}
+
+/// Copies each family that has a standard name under that name, with times in seconds.
+void add_standard_names(families& out) {
+  for (const auto& renamed : renamed_metrics) {
+    const auto released = std::find_if(
+      out.begin(), out.end(), [&](const MetricFamily& x) { return x.name == renamed.released; });
+    if (released == out.end())
+      continue;
+    auto copy = *released;
+    copy.name = renamed.standard;
+    if (!renamed.help.empty())
+      copy.help = renamed.help;
+    for (auto& series : copy.metric) {
+      series.counter.value /= renamed.divisor;
+      series.gauge.value /= renamed.divisor;
+      series.histogram.sample_sum /= renamed.divisor;
+      for (auto& bucket : series.histogram.bucket)
+        bucket.upper_bound /= renamed.divisor;
+    }
+    out.push_back(std::move(copy));
   }
 }
 
@@ -305,6 +328,7 @@ std::string metrics_text(const node_status* status, const nodes_view* nodes,
   if (status != nullptr) {
     add_status(out, *status);
     add_counters(out, status->counters);
+    add_standard_names(out);
     add_join_refusals(out, status->counters);
     add_certificates(out, *status);
   }

@@ -12,7 +12,7 @@
 // | /live/now | what the page shows |
 // | /metrics | for Prometheus |
 //
-// All but the last are JSON (docs/schemas); docs/operating.md has more of them.
+// All but the last are JSON (docs/schemas); docs/monitoring.md has more of them.
 #pragma once
 
 #include "service/http_server.hpp"

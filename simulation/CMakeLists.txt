@@ -1,4 +1,4 @@
-# quorate::simulation (docs/adr/0040). Always static: its definitions of the C library's functions must be in the
+# quorate::simulation (docs/internals/adr/0040). Always static: its definitions of the C library's functions must be in the
 # executable.
 include(CheckCXXSymbolExists)
 check_cxx_symbol_exists(_Fork unistd.h QUORATE_HAS_GLIBC_2_34_FUNCTIONS)

@@ -22,7 +22,7 @@ using enqueue_result = bool;
 
 /// Any event-based actor, but run by the thread of CAF's multiplexer instead of a worker, as
 /// brokers are: between it and a connection nothing is handed over from thread to thread, which is
-/// what a small request costs most (docs/adr/0018).
+/// what a small request costs most (docs/internals/adr/0018).
 template <class Actor>
 class in_loop final : public Actor {
 public:

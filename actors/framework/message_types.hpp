@@ -10,7 +10,7 @@
 // One source file, which is always linked, has QUORATE_REGISTER_MESSAGES(vegetables).
 //
 // The types are deliberately "unsafe", CAF's term for not serializable: CAF's transport is never
-// used (docs/adr/0004), and this way CAF cannot send them to another host.
+// used (docs/internals/adr/0004), and this way CAF cannot send them to another host.
 #pragma once
 
 #include <caf/allowed_unsafe_message_type.hpp>

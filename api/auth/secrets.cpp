@@ -1,6 +1,7 @@
 #include "api/auth/secrets.hpp"
 
 #include "quorate/access_control.hpp"
+#include "platform/hex_digits.hpp"
 
 #include <crypt.h>
 #include <openssl/crypto.h>
@@ -84,10 +85,9 @@ result<std::string> generate_token() {
   std::array<unsigned char, 24> bits{};
   if (RAND_bytes(bits.data(), bits.size()) != 1)
     return make_error(errc::tls_unusable, "OpenSSL can't generate random numbers.");
-  constexpr std::string_view digits = "0123456789abcdef";
   std::string out;
   for (const auto each : bits)
-    out += {digits[each >> 4U], digits[each & 15U]};
+    out += platform::hex_digits(each);
   return out;
 }
 

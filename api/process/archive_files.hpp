@@ -1,4 +1,5 @@
-// Stores archived key history on a node's disk, one file per chunk (docs/storage_format.md).
+// Stores archived key history on a node's disk, one file per chunk
+// (docs/internals/storage_format.md).
 #pragma once
 
 #include "runtime/storage/archive_disk.hpp"

@@ -19,7 +19,7 @@ error check_file_limit(const node_options& options) {
     "The process may open " + std::to_string(limit) + " files, but " + std::to_string(wanted)
       + " are needed for " + std::to_string(options.connections_max)
       + " clients (connections_max). Raise the limit (ulimit -n, LimitNOFILE), or lower "
-        "connections_max.");
+        "connections_max (--max-connections).");
 }
 
 void report_low_file_limit(const node_options& options, const std::function<void(notice)>& report) {

@@ -1,6 +1,8 @@
 // Makes untrusted text safe for one line of standard error.
 #pragma once
 
+#include "platform/hex_digits.hpp"
+
 #include <cstddef>
 #include <string>
 #include <string_view>
@@ -10,14 +12,13 @@ namespace quorate::api {
 /// Escapes backslashes and all bytes but printable ASCII, and truncates long text.
 inline std::string escape_to_single_line(std::string_view text) {
   constexpr std::size_t bytes_max = 2'048;
-  constexpr std::string_view digits = "0123456789abcdef";
   std::string line;
   for (const char character : text.substr(0, bytes_max)) {
     const auto byte = static_cast<unsigned char>(character);
     if (character == '\\' || character == '\n')
       line += {'\\', character == '\n' ? 'n' : '\\'};
     else if (byte < ' ' || byte > '~')
-      line += {'\\', 'x', digits[byte >> 4U], digits[byte & 0xFU]};
+      line += "\\x" + platform::hex_digits(byte);
     else
       line += character;
   }

@@ -163,7 +163,7 @@ void tell_pair(const cert_settings& settings, std::string_view stem,
             << ", valid until " << utc_text(made.not_after_s) << ".\n";
 }
 
-int make_ca(const cert_settings& settings) {
+int create_ca_files(const cert_settings& settings) {
   const auto made = make_authority(*settings.cluster, validity(settings, authority_days));
   if (!made)
     return refuse(made.error());
@@ -264,7 +264,7 @@ std::optional<std::string> objection(const cert_settings& settings, const po::va
 int run(const cert_settings& settings, const kind& chosen) {
   if (chosen.role)
     return make_owner(settings, *chosen.role);
-  return settings.what == authority_stem ? make_ca(settings) : show(settings);
+  return settings.what == authority_stem ? create_ca_files(settings) : show(settings);
 }
 
 } // namespace

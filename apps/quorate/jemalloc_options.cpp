@@ -1,4 +1,4 @@
-// Default jemalloc options (docs/adr/0019). The MALLOC_CONF variable overrides them.
+// Default jemalloc options (docs/internals/adr/0019). The MALLOC_CONF variable overrides them.
 //
 // There is one arena, because message payloads are long-lived and freed by other threads: with
 // several arenas a node uses 10 % more memory. Thread caches are small and dirty pages are released

@@ -1,4 +1,5 @@
-// Replaces RocksDB's checksum function in programs that link RocksDB statically (docs/adr/0019).
+// Replaces RocksDB's checksum function in programs that link RocksDB statically
+// (docs/internals/adr/0019).
 #include "apps/quorate/crc32c.hpp"
 
 namespace quorate::app {

@@ -193,7 +193,7 @@ int serve(int argc, const char* const* argv, const etcd_server_starter& etcd,
   if (!line)
     return report(line.error());
   if (line->count("help") > 0) {
-    std::cout << (subcommand == "dev" ? dev::usage : usage) << known;
+    std::cout << (subcommand == "dev" ? dev::usage : usage) << format_help(known);
     return exit_ok;
   }
   const auto options = parse_serve_options(*line, subcommand == "dev");

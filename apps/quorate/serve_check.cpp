@@ -91,7 +91,7 @@ void print_effective_options(const Options& options, std::ostream& out) {
   for (const auto& option : option_list<Options>::all())
     if (const auto text = actual.text(option.name);
         text != defaults.text(option.name) || option.name == "listen")
-      out << option.name << " = " << text << '\n';
+      out << option.standard_name << " = " << text << '\n';
 }
 
 } // namespace

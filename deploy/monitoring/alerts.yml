@@ -82,14 +82,14 @@ groups:
           summary: Memory is low
           description: "Delete keys, or add memory (docs/troubleshooting.md#memory_full). At 1, writes that add data are refused."
       - alert: QuorateDiskSlow
-        expr: histogram_quantile(0.99, rate(quorate_storage_sync_us_bucket[5m])) > 1e5
+        expr: histogram_quantile(0.99, rate(quorate_storage_sync_duration_seconds_bucket[5m])) > 0.1
         labels:
           severity: warning
         annotations:
           summary: A disk is slow
           description: "Check the disk; every write waits for it."
       - alert: QuorateDiskStuck
-        expr: quorate_storage_hangs_total > quorate_storage_hangs_ended_total
+        expr: quorate_storage_stalls_total > quorate_storage_stalls_ended_total
         for: 1m
         labels:
           severity: critical
@@ -138,7 +138,7 @@ groups:
           summary: Automation is paused
           description: "Run `quorate controller resume`, unless the pause is intended."
       - alert: QuorateQueueStuck
-        expr: quorate_queue_oldest_ready_ms > 3e5 or quorate_queue_schedule_problem == 1
+        expr: quorate_queue_oldest_ready_seconds > 300 or quorate_queue_schedule_problem == 1
         labels:
           severity: warning
         annotations:
@@ -152,7 +152,7 @@ groups:
           summary: Connections are rejected
           description: "See the label `code`, and the peer's log."
       - alert: QuorateWritesSlow
-        expr: histogram_quantile(0.99, rate(quorate_kv_write_us_bucket[5m])) > 2.5e5
+        expr: histogram_quantile(0.99, rate(quorate_kv_write_duration_seconds_bucket[5m])) > 0.25
         for: 10m
         labels:
           severity: warning

@@ -9,11 +9,10 @@
 //   GET /carts/CUSTOMER        all items, as JSON
 //
 // run.sh starts three processes, restarts each while customers shop, and verifies the carts.
-#include "service/application.hpp"
-
 #include <caf/all.hpp>
 #include <httplib.h>
 #include <nlohmann/json.hpp>
+#include <quorate/application.hpp>
 #include <quorate/entities.hpp>
 #include <quorate/in_actor.hpp>
 #include <quorate/quorate.hpp>
@@ -107,7 +106,7 @@ private:
 
   void save(caf::response_promise reply) {
     quorate::txn write;
-    write.when = {me_.held().still_held}; // Another process may have the cart by now.
+    write.when = {me_.owned_shard().still_held}; // Another process may have the cart by now.
     write.then = {quorate::put_request{"cart/" + me_.key(), nlohmann::json(items_->count).dump()}};
     auto on_saved = [=](const quorate::result<quorate::txn_result>& done) mutable {
       if (done && done->succeeded)
@@ -181,7 +180,7 @@ quorate::result<void> run(quorate::service::application& self) {
   if (!server.bind_to_port(api->host.c_str(), api->port))
     return make_error(quorate::errc::address_unusable, to_string(*api) + " is in use.");
   std::thread serving{[&server] { server.listen_after_bind(); }};
-  self.wait_for_end();
+  self.wait_for_shutdown();
   server.stop();
   serving.join();
   return {}; // The destructor of `carts` hands the carts off to the other processes.

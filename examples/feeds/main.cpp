@@ -95,9 +95,10 @@ private:
 void poll_feeds(feed_cache& cache, const quorate::shards& all, const quorate::watched_map& feeds,
                 const std::atomic<bool>& is_stopping) {
   for (; !is_stopping; std::this_thread::sleep_for(1s))
-    for (const auto& shard : all.mine())
+    for (const auto& shard : all.owned())
       for (const auto& [key, feed] : feeds.all())
-        if (const auto name = key.substr(std::string{"feed/"}.size()); all.of(name) == shard.number)
+        if (const auto name = key.substr(std::string{"feed/"}.size());
+            all.shard_of(name) == shard.number)
           cache.publish(shard, name, fetch(feed.value));
 }
 
@@ -126,8 +127,8 @@ void add_routes(httplib::Server& server, quorate::client store, const quorate::s
   server.Get("/state", [&all](const httplib::Request&, httplib::Response& response) {
     nlohmann::ordered_json state;
     for (std::uint32_t number = 0; number < shard_count; ++number) {
-      const auto holder = all.holder(number);
-      state[std::to_string(number)] = holder ? holder->process : "";
+      const auto owner = all.owner(number);
+      state[std::to_string(number)] = owner ? owner->process : "";
     }
     response.set_content(state.dump() + '\n', "application/json");
   });
@@ -152,7 +153,7 @@ int run(const quorate::node_options& options, const quorate::endpoint& http,
   feed_cache news{store};
   quorate::shard_callbacks callbacks;
   callbacks.on_call = [&news](quorate::incoming_call x) {
-    x.answer(news.latest(x.held(), std::string{x.key()}));
+    x.reply(news.latest(x.owned_shard(), std::string{x.key()}));
   };
   quorate::shards_options layout;
   layout.count = shard_count;
@@ -196,7 +197,7 @@ int main(int argc, char** argv) {
   if (!line)
     return fail(line.error());
   if (line->count("help") > 0)
-    return std::cout << description, 0;
+    return std::cout << quorate::format_help(description), 0;
   const auto options = quorate::read_options<quorate::node_options>(*line);
   const auto http = quorate::parse_endpoint((*line)["http"].as<std::string>());
   if (!options || !http)

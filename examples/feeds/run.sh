@@ -14,7 +14,7 @@ cd "$where"
 nodes=n1=127.0.0.1:$((base + 1)),n2=127.0.0.1:$((base + 2)),n3=127.0.0.1:$((base + 3))
 start() { # NUMBER
   local n=$1
-  "$program" --name "n$n" --cluster-name feeds --initial-nodes "$nodes" --data-dir "n$n" --work-lease 3s \
+  "$program" --name "n$n" --cluster-name feeds --initial-nodes "$nodes" --data-dir "n$n" --process-ttl 3s \
     --http "127.0.0.1:$((base + 10 + n))" 2>"n$n.log" &
   process[$n]=$!
 }

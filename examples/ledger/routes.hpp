@@ -9,11 +9,11 @@
 //   POST /accounts/KEY/release   name=RESERVATION
 #pragma once
 
-#include "service/application.hpp"
 #include "examples/ledger/account.hpp"
 
 #include <httplib.h>
 #include <nlohmann/json.hpp>
+#include <quorate/application.hpp>
 #include <quorate/endpoint.hpp>
 
 #include <atomic>
@@ -86,7 +86,7 @@ inline quorate::result<void> serve(quorate::service::application& app,
   }};
   while (!server.is_running() && !has_stopped) // Until then, `stop` would have no effect.
     std::this_thread::sleep_for(std::chrono::milliseconds{1});
-  app.wait_for_end();
+  app.wait_for_shutdown();
   server.stop();
   serving.join();
   return {};

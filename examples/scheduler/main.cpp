@@ -9,9 +9,8 @@
 //   DELETE /jobs/NAME
 //
 // run.sh starts three processes, kills a busy one, and shows that its job still completes.
-#include "service/application.hpp"
-
 #include <httplib.h>
+#include <quorate/application.hpp>
 #include <quorate/quorate.hpp>
 
 #include <array>
@@ -46,7 +45,7 @@ quorate::result<void> schedule(quorate::service::application& self) {
 
   httplib::Server server;
   add_routes(server, jobs);
-  self.on_end([&server] { server.stop(); });
+  self.on_shutdown([&server] { server.stop(); });
   const auto at = quorate::parse_endpoint(self.option("web"));
   if (!at || !server.listen(at->host.c_str(), at->port))
     return make_error(quorate::errc::address_unusable, "--web: " + self.option("web"));

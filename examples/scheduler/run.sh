@@ -12,7 +12,7 @@ cd "$where"
 
 nodes=n1=127.0.0.1:$((base + 1)),n2=127.0.0.1:$((base + 2)),n3=127.0.0.1:$((base + 3))
 for n in 1 2 3; do
-  "$program" --name "n$n" --initial-nodes "$nodes" --data-dir "n$n" --work-lease 3s --http off \
+  "$program" --name "n$n" --initial-nodes "$nodes" --data-dir "n$n" --process-ttl 3s --http off \
     --web "127.0.0.1:$((base + 10 + n))" 2>"n$n.log" &
   process[$n]=$!
 done

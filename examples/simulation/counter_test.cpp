@@ -35,7 +35,7 @@ void count_under_faults(simulation& world, bool is_fenced) {
     if (!counters)
       return; // The simulation restarts the process.
     for (;; std::this_thread::sleep_for(500ms))
-      for (const auto& owned : counters->mine())
+      for (const auto& owned : counters->owned())
         confirmed += increment(store, owned, is_fenced);
   };
   for (const auto* name : {"n1", "n2", "n3"})

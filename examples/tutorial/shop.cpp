@@ -1,6 +1,5 @@
 // The service of docs/tutorial.md: three equal processes that take orders from a queue.
-#include "service/application.hpp"
-
+#include <quorate/application.hpp>
 #include <quorate/quorate.hpp>
 
 #include <sstream>
@@ -34,7 +33,7 @@ quorate::result<void> take_orders(quorate::service::application& app) {
   });
   if (!workers)
     return workers.error();
-  app.wait_for_end(); // Until SIGTERM or SIGINT.
+  app.wait_for_shutdown(); // Until SIGTERM or SIGINT.
   return {};
 }
 

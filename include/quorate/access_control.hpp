@@ -88,8 +88,8 @@ struct token_state {
 ///
 /// Thread safety: all methods may be called from any thread. Methods without a callback block.
 ///
-/// Errors: those of `client`; `not_authorised`; `unknown_user`, `unknown_role`; `too_many_rights`;
-/// `feature_level_too_low` for changes while a member runs an older release.
+/// Errors: those of `client`; `permission_denied`; `unknown_user`, `unknown_role`;
+/// `too_many_rights`; `feature_level_too_low` for changes while a member runs an older release.
 class QUORATE_EXPORT access_control {
 public:
   template <class T>
@@ -142,7 +142,7 @@ public:
   // -- for servers in a node's process, which use `client::on_behalf_of` --------------------------
 
   /// Authenticates a user. Takes as long as `password_hash::of`, even if the user doesn't exist.
-  /// Errors: `wrong_password`, `rights_disabled`.
+  /// Errors: `wrong_password`, `auth_disabled`.
   result<principal> check_password(std::string user, std::string_view password) const;
   /// Issues a simple token for a result of `check_password`, valid for `ttl` (up to 30 days). The
   /// cluster stores only the token's hash.

@@ -1,5 +1,5 @@
 // Backup and restore: saves the store of a running cluster to one file, and starts a new cluster
-// from it (docs/backup.md, docs/adr/0024). Also reads and writes etcd snapshots.
+// from it (docs/backup.md, docs/internals/adr/0024). Also reads and writes etcd snapshots.
 //
 //   auto kept = quorate::backup::save(cluster.client(), "monday.backup");
 //   // Later, on any machine. Then start that node as usual.
@@ -72,8 +72,8 @@ using sink = std::function<result<void>(std::string_view bytes)>;
 /// if it has none or the disk is full.
 ///
 /// Errors: those of the client; `overloaded` while another backup reads from that node;
-/// `feature_level_too_low` below level 3; `not_authorised` without an operator certificate; those
-/// of the sink.
+/// `feature_level_too_low` below level 3; `permission_denied` without an operator certificate;
+/// those of the sink.
 QUORATE_EXPORT result<contents> save(const client& store, const sink& output,
                                      const save_options& options = {});
 /// Saves a backup to `file`, which only its owner can read. The file gets its name once it is

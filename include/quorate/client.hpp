@@ -20,6 +20,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace quorate {
@@ -128,13 +129,14 @@ public:
   std::future<result<put_result>> async_put(put_request request);
   void put(put_request request, callback<put_result> done);
 
-  /// All keys of a range: 100,000 at most.
+  /// Deletes a range of any size atomically. With the previous values, or below feature level 4,
+  /// the limit is 100,000 keys.
   result<erase_result> erase(erase_request request);
   std::future<result<erase_result>> async_erase(erase_request request);
   void erase(erase_request request, callback<erase_result> done);
 
-  /// Errors: `duplicate_key`, `key_absent`, `lease_unknown`, `too_many_keys`, `answer_too_long`,
-  /// `value_too_large` (about 16 MiB of keys and values): nothing happened. `answer_forgotten`: it
+  /// Errors: `duplicate_key`, `key_absent`, `lease_unknown`, `too_many_keys`, `response_too_large`,
+  /// `value_too_large` (about 16 MiB of keys and values): nothing happened. `response_lost`: it
   /// took effect at the error's `at`, after an answer was lost that was too long to be kept.
   result<txn_result> run(txn request);
   std::future<result<txn_result>> async_run(txn request);
@@ -179,7 +181,7 @@ public:
                                                   on_lease_lost told = {});
   void lease(std::chrono::milliseconds ttl, on_lease_lost told, callback<quorate::lease> done);
 
-  /// Waits for its turn, `how.wait` at most: then `deadline_exceeded`.
+  /// Waits for its turn, `options.wait` at most: then `deadline_exceeded`.
   result<quorate::lock> lock(std::string name, lock_options options = {});
   /// Nothing: somebody else holds it, or waits for it.
   result<std::optional<quorate::lock>> try_lock(std::string name, lock_options options = {});
@@ -194,7 +196,7 @@ public:
   std::future<result<lease_state>> async_grant(std::chrono::milliseconds ttl, lease_id id = {});
   void grant(std::chrono::milliseconds ttl, lease_id id, callback<lease_state> done);
 
-  /// Gives them their full time again; all of them together, in the order of `which`. One that is
+  /// Gives them their full time again; all of them together, in the order of `ids`. One that is
   /// gone has no time.
   result<std::vector<lease_state>> keep_alive(std::vector<lease_id> ids);
   std::future<result<std::vector<lease_state>>> async_keep_alive(std::vector<lease_id> ids);
@@ -228,9 +230,16 @@ public:
   /// joined by the process, whichever copy asks.
   client on_behalf_of(principal who) const;
 
-  /// A copy whose single calls end as these limits say, as if their deadline had come: for a server
-  /// whose own caller may give up. Watches, and leases that are kept alive, go on.
+  /// Returns a copy whose requests time out or are cancelled as `limits` specifies, for a server
+  /// whose caller may give up. Watches and the keep-alives of leases aren't affected.
+  client with_limits(call_limits limits) const {
+    return within(std::move(limits));
+  }
+
+  // Released spellings, which the API reference omits (docs/compatibility.md).
+  /// @cond
   client within(call_limits limits) const;
+  /// @endcond
 
 private:
   std::shared_ptr<state> state_;

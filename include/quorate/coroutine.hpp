@@ -18,7 +18,7 @@ namespace quorate {
 /// Returns an awaitable for the operation that `start` begins. `post(handle)` must schedule the
 /// coroutine on a thread of the service instead of resuming it inline, because in a process with a
 /// node `post` runs on the consensus thread. Don't destroy a suspended coroutine; use
-/// `client::within` to cancel an operation.
+/// `client::with_limits` to cancel an operation.
 template <class T, class Post, class Start>
 [[nodiscard]] auto awaitable(Post post, Start start) {
   struct awaiter {

@@ -115,7 +115,14 @@ public:
   }
 
   /// Returns the underlying shard set, for queries about ownership.
+  const quorate::shards& sharding() const noexcept {
+    return processes();
+  }
+
+  // Released spellings, which the API reference omits (docs/compatibility.md).
+  /// @cond
   const quorate::shards& processes() const noexcept;
+  /// @endcond
 
 private:
   class QUORATE_LOCAL request_type;

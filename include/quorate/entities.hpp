@@ -37,7 +37,9 @@ public:
     return key_;
   }
   /// Returns the entity's shard. Use its `still_held` condition to fence writes.
-  const shard& held() const noexcept;
+  const shard& owned_shard() const noexcept {
+    return held();
+  }
   /// Returns a handle to another entity of the same entity set.
   caf::actor at(std::string key) const;
 
@@ -53,6 +55,11 @@ public:
       context_(std::move(within)) {
     // nop
   }
+
+  // Released spellings, which the API reference omits (docs/compatibility.md).
+  /// @cond
+  const shard& held() const noexcept;
+  /// @endcond
 
 private:
   std::string key_;
@@ -128,7 +135,14 @@ public:
   caf::actor at(std::string key) const;
 
   /// Returns the underlying shard set, for queries about ownership.
+  const quorate::shards& sharding() const noexcept {
+    return processes();
+  }
+
+  // Released spellings, which the API reference omits (docs/compatibility.md).
+  /// @cond
   const quorate::shards& processes() const noexcept;
+  /// @endcond
 
 private:
   std::shared_ptr<state> state_;

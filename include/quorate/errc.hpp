@@ -9,9 +9,14 @@
 
 namespace quorate {
 
-/// Numbers are part of the protocol: never renumber, only add. All codes but two promise that
-/// nothing was changed: `outcome_unknown` says that it may have been and may be still,
-/// `answer_forgotten` that it was.
+/// Numbers are part of the protocol: never renumber, only add.
+///
+/// A request that fails has had no effect, with these exceptions:
+///
+/// - `outcome_unknown`: the request may have taken effect, or may still take effect.
+/// - `response_lost`: the write took effect.
+/// - `response_too_large` from a shard call or an entity: the handler ran, and its effects stay.
+///   The same holds for any error that such a handler returns.
 enum class errc : std::uint16_t {
   none = 0,
 
@@ -52,10 +57,10 @@ enum class errc : std::uint16_t {
   malformed = 54,       ///< Bytes that don't decode: truncated, oversized or of an unknown version.
   session_expired = 55, ///< The session is unknown or expired; the write was not executed.
   precondition_failed = 56, ///< The key's revision isn't the expected one; nothing was written.
-  answer_too_long = 57, ///< What was asked for doesn't fit into one answer; ask for a part of it.
+  response_too_large = 57,  ///< The response is too large. A shard's or entity's handler has run.
   compacted = 58, ///< That revision is history no more; the error's `at` is the first that is.
   future_revision = 59,   ///< The store hasn't reached that revision.
-  answer_forgotten = 60,  ///< The write took effect at the error's `at`; its answer was too long to
+  response_lost = 60,     ///< The write took effect at the error's `at`; its answer was too long to
                           ///< be sent or kept. Of a transaction, the sentence says which of its
                           ///< branches did.
   key_absent = 61,        ///< The key has no value that could be kept.
@@ -81,10 +86,10 @@ enum class errc : std::uint16_t {
   node_removed = 108,         ///< The node was removed; its id is never used again.
   already_provisioned = 109,  ///< This node belongs to a cluster already.
   storage_in_use = 110,       ///< Another process runs on a copy of this node's storage.
-  storage_lost = 111,   ///< The node came back under a new id; this storage never votes again.
-  not_authorised = 112, ///< The certificate or the rights of whoever asks don't allow it.
-  untrusted_peer = 113, ///< The other end's certificate isn't one of this cluster, or of another
-                        ///< name.
+  storage_lost = 111,      ///< The node came back under a new id; this storage never votes again.
+  permission_denied = 112, ///< The certificate or the rights of whoever asks don't allow it.
+  untrusted_peer = 113,    ///< The other end's certificate isn't one of this cluster, or of another
+                           ///< name.
   initial_nodes_missing = 114, ///< The cluster is founded by several nodes together, and some
                                ///< haven't answered yet.
   initial_nodes_differ = 115, ///< The nodes that are to found a cluster together don't agree on it.
@@ -92,11 +97,11 @@ enum class errc : std::uint16_t {
                                  ///< at the addresses in its options.
   node_forgotten = 117,  ///< The node was silent for so long that its row has gone; it joins again
                          ///< by itself.
-  no_user = 118,         ///< Rights are switched on, and nobody has said who asks.
+  unauthenticated = 118, ///< Rights are switched on, and nobody has said who asks.
   invalid_token = 119,   ///< The token isn't one, or has ended.
   outdated_token = 120,  ///< Rights have changed since the signed token was made.
   wrong_password = 121,  ///< There is no user of that name with that password.
-  rights_disabled = 122, ///< Rights are switched off, so nobody logs in.
+  auth_disabled = 122,   ///< Rights are switched off, so nobody logs in.
   user_exists = 123,     ///< Another user has this name.
   unknown_user = 124,    ///< There is no such user.
   role_exists = 125,     ///< Another role has this name.
@@ -143,13 +148,30 @@ enum class errc : std::uint16_t {
   too_many_nodes = 188,      ///< The cluster has as many nodes as it takes (`limits::nodes_max`).
   is_worker = 189,   ///< The node has the role `worker`, so it never becomes a learner or voter.
   not_durable = 190, ///< Automation doesn't give a durable voter's place to an in-memory node.
+
+  // Released spellings, which the API reference omits (docs/compatibility.md).
+  /// @cond
+  answer_too_long = response_too_large,
+  answer_forgotten = response_lost,
+  no_user = unauthenticated,
+  not_authorised = permission_denied,
+  rights_disabled = auth_disabled,
+  /// @endcond
 };
 
-/// The enumerator's own name, as it stands in JSON and metrics.
+/// Returns the code's name in JSON, logs and metrics. For five codes, that is the released spelling
+/// of the enumerator (docs/errors.md).
 QUORATE_EXPORT std::string_view to_string(errc code) noexcept;
 
-/// One sentence that says what the code means.
+// Released spellings, which the API reference omits (docs/compatibility.md).
+/// @cond
 QUORATE_EXPORT std::string_view sentence(errc code) noexcept;
+/// @endcond
+
+/// Returns the default message of a code.
+inline std::string_view message_of(errc code) noexcept {
+  return sentence(code);
+}
 
 /// Every code, in ascending order: for documentation and tests.
 QUORATE_EXPORT const std::vector<errc>& all_errcs();

@@ -43,8 +43,16 @@ public:
   membership_subscription& operator=(membership_subscription&&) noexcept;
   ~membership_subscription();
 
-  /// As the destructor: waits for the callback (docs/embedding.md, Callbacks). Idempotent.
+  /// Cancels the subscription like the destructor, and waits for a running callback
+  /// (docs/embedding.md, Callbacks). Idempotent.
+  void cancel() {
+    end();
+  }
+
+  // Released spellings, which the API reference omits (docs/compatibility.md).
+  /// @cond
   void end();
+  /// @endcond
 
 private:
   std::shared_ptr<state> state_;
@@ -61,8 +69,16 @@ public:
   refusal_subscription& operator=(refusal_subscription&&) noexcept;
   ~refusal_subscription();
 
-  /// As the destructor: waits for the callback (docs/embedding.md, Callbacks). Idempotent.
+  /// Cancels the subscription like the destructor, and waits for a running callback
+  /// (docs/embedding.md, Callbacks). Idempotent.
+  void cancel() {
+    end();
+  }
+
+  // Released spellings, which the API reference omits (docs/compatibility.md).
+  /// @cond
   void end();
+  /// @endcond
 
 private:
   std::shared_ptr<state> state_;

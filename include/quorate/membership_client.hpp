@@ -45,7 +45,7 @@ class membership_dry_run;
 /// Errors: the refusal of the guard that fails, one code each (`errc`, 150 to 249),
 /// `deadline_exceeded` (nothing happened), `outcome_unknown` (it may have happened; asking again
 /// tells). Whoever wants to ask later what became of an intent that was answered so draws its op id
-/// first (`draw_op`) and hands it over; without one, an intent gets one of its own.
+/// first (`new_op_id`) and hands it over; without one, an intent gets one of its own.
 class QUORATE_EXPORT membership_client {
 public:
   class QUORATE_LOCAL state;
@@ -93,8 +93,10 @@ public:
   /// a member, doesn't answer or doesn't take over, and everything stays as it was.
   result<leadership_change> transfer_leadership(node_id to = {});
 
-  /// A new op id, for one intent.
-  op_id draw_op();
+  /// Returns a random op id, which makes the retries of one membership change idempotent.
+  op_id new_op_id() {
+    return draw_op();
+  }
 
   /// The leader's table, as applied. It is read in several parts where it is too long for one
   /// answer: `version_differs` if it changed again and again meanwhile.
@@ -131,6 +133,11 @@ public:
   result<std::vector<transition>> history(const history_filter& wanted = {});
   /// What the present leader has refused, and to whom.
   result<refusal_log> refusals();
+
+  // Released spellings, which the API reference omits (docs/compatibility.md).
+  /// @cond
+  op_id draw_op();
+  /// @endcond
 
 private:
   std::shared_ptr<state> state_;

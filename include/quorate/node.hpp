@@ -44,8 +44,10 @@ namespace quorate {
 /// from it then answer `shutting_down`. Both wait, so neither is for an actor; docs/embedding.md,
 /// Callbacks, has what that means for functions that are handed over.
 ///
-/// **The process stays the service's.** quorate handles no signal, and its threads hold all of them
-/// back; so do threads and processes that a callback begins, unless it changes that. Relative paths
+/// **The process stays the service's.** quorate handles no termination signal. The first run of a
+/// stored procedure installs handlers for six fatal signals, which then call the program's earlier
+/// handlers (docs/procedures.md). quorate's threads block signals; so do threads and processes that
+/// a callback starts, unless it changes that. Relative paths
 /// are those of the moment of `start`. After the destructor, no thread and no open file is left.
 /// `exit` ends a running node first. Don't make a `node` a static object: what it uses goes before
 /// it does. Let `main` have it.
@@ -78,8 +80,10 @@ public:
   const std::string& name() const noexcept;
   /// Where other nodes reach it: as advertised, with the real port.
   const std::string& address() const noexcept;
-  /// Where it listens, in numbers: what `node_options::listen` stood for when it started.
-  const std::string& listens_at() const noexcept;
+  /// Returns the numeric address to which `node_options::listen` resolved at the start.
+  const std::string& listen_address() const noexcept {
+    return listens_at();
+  }
 
   /// When others begin to refuse its certificate, in seconds since 1970, UTC; none: connections are
   /// plain.
@@ -128,8 +132,10 @@ public:
   /// callbacks too, and after the node has ended.
   std::function<term()> term_source() const;
 
-  /// What keeps it from its work. Errors: as `status`.
-  result<node_troubles> troubles();
+  /// Returns what the node waits for, its slow requests and other problems. Errors: as `status`.
+  result<node_diagnostics> diagnostics() {
+    return troubles();
+  }
 
   /// What another node says of itself, asked at its address. Errors: `unreachable` with the reason,
   /// `deadline_exceeded`, `shutting_down`.
@@ -164,6 +170,12 @@ public:
 
   /// Runs work here while this node leads.
   result<leader_task> run_on_leader(leader_callbacks callbacks);
+
+  // Released spellings, which the API reference omits (docs/compatibility.md).
+  /// @cond
+  const std::string& listens_at() const noexcept;
+  result<node_troubles> troubles();
+  /// @endcond
 
 private:
   class QUORATE_LOCAL state;

@@ -85,7 +85,7 @@ struct node_options {
   /// Threads that run actors; 0: two, which is all that a node has work for. Up to 1,024.
   std::size_t worker_threads = 0;
 
-  /// Requests of clients that take longer are told by `node::troubles`, and so stand in the log;
+  /// Requests of clients that take longer are told by `node::diagnostics`, and so stand in the log;
   /// 0 to 1 h, 0: none. As exact as `tick`.
   std::chrono::milliseconds slow_request{500};
 

@@ -5,7 +5,7 @@
 //   known.add_options()("help", "Show this.");
 //   auto line = quorate::parse_command_line({argv + 1, argv + argc}, known);
 //   if (line && line->count("help") > 0)
-//     return std::cout << known, 0;
+//     return std::cout << quorate::format_help(known), 0;
 //   auto options = line ? quorate::read_options<quorate::node_options>(*line)
 //                       : quorate::result<quorate::node_options>{line.error()};
 //
@@ -15,6 +15,8 @@
 #include <boost/program_options.hpp>
 #include <quorate/option_list.hpp>
 
+#include <algorithm>
+#include <sstream>
 #include <string>
 #include <type_traits>
 #include <vector>
@@ -32,7 +34,7 @@ inline std::string help_of(const option_info& x) {
     out += " Required.";
   else if (!x.preset.empty() && x.kind != option_kind::flag)
     out += " Default: " + x.preset + '.';
-  return out + " [" + x.environment + ']';
+  return out + " [" + x.standard_environment + ']';
 }
 
 /// All options of `Options`, under `caption`. Their values stay text until `read_options`.
@@ -53,6 +55,27 @@ boost::program_options::options_description describe_options(const std::string& 
       help[variable] = '\n';
     out.add_options()(names.c_str(), value, help.c_str());
   }
+  return out;
+}
+
+/// Returns the help text of `known`, with the standard name of each option. Printing `known` itself
+/// shows the released spelling of a few names, which Boost also uses as the key of their values.
+inline std::string format_help(const boost::program_options::options_description& known) {
+  std::ostringstream printed;
+  printed << known;
+  auto out = printed.str();
+  for (const auto* all : {&option_list<node_options>::all(), &option_list<remote_options>::all()})
+    for (const auto& x : *all) {
+      const auto released = "\n  --" + x.name + ' ' + x.placeholder;
+      auto standard = "\n  --" + x.standard_name + ' ' + x.placeholder;
+      const auto at = out.find(released);
+      if (at == std::string::npos || x.name == x.standard_name)
+        continue;
+      const auto width = std::min(out.find_first_not_of(' ', at + released.size()), out.size())
+                         - at;
+      standard.resize(std::max(width, standard.size() + 1), ' ');
+      out.replace(at, width, standard);
+    }
   return out;
 }
 

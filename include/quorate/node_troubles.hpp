@@ -85,7 +85,7 @@ struct audit_record {
   std::uint64_t suppressed = 0;
 };
 
-/// The result of `node::troubles`. Thread safety: plain values.
+/// The result of `node::diagnostics`. Thread safety: plain values.
 struct node_troubles {
   /// Set if the node is unregistered, has no leader, or has halted and is retrying. Describes what
   /// the node tried and how that failed. The code is `none` if the node isn't waiting.
@@ -126,5 +126,6 @@ struct node_troubles {
   /// `on_call` were waiting for other calls (`shards_options::handler_threads_max`).
   std::uint64_t refused_nested_calls = 0;
 };
+using node_diagnostics = node_troubles;
 
 } // namespace quorate

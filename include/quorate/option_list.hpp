@@ -52,6 +52,10 @@ struct option_info {
   std::string preset{};      ///< The default as `set` takes it; empty: none.
   bool required = false;     ///< There is no default, and it has to be given.
   std::string help{};        ///< One sentence.
+  /// The name and the variable to show to users. For a few options these are the alias and its
+  /// variable, because `name` keeps its released spelling (docs/compatibility.md).
+  std::string standard_name{};
+  std::string standard_environment{};
 };
 
 /// Where a value comes from. A later source wins, whatever order they are read in.
@@ -144,16 +148,28 @@ struct policy_knob {
   std::string_view help{};   ///< One sentence.
   option_kind kind = option_kind::count; ///< Or `duration`, or `flag`.
   std::uint64_t value = 0;               ///< In ms if it is a duration; 1 for `true`.
-  std::string text{};                    ///< The value as `turn` takes it: `10m`.
+  std::string text{};                    ///< The value as `set_policy_value` takes it: `10m`.
 };
+using policy_setting = policy_knob;
 
-/// All knobs as they are in `policy`, in the order in which they are shown to people.
+// Released spellings, which the API reference omits (docs/compatibility.md).
+/// @cond
 QUORATE_EXPORT std::vector<policy_knob> knobs_of(const membership_policy& policy);
-
-/// Turns one knob. Errors: `invalid_argument`, with the nearest name there is, or with how its
-/// values are written. Whether a value is in its range is for the cluster to say.
 QUORATE_EXPORT result<void> turn(policy_change& change, std::string_view setting,
                                  std::string_view value);
+/// @endcond
+
+/// Returns all settings with their values in `policy`, in display order.
+inline std::vector<policy_setting> settings_of(const membership_policy& policy) {
+  return knobs_of(policy);
+}
+
+/// Adds one setting to `change`. Errors: `invalid_argument` for an unknown name or a malformed
+/// value. The cluster checks the value's range.
+inline result<void> set_policy_value(policy_change& change, std::string_view setting,
+                                     std::string_view value) {
+  return turn(change, setting, value);
+}
 
 extern template class QUORATE_EXPORT option_list<node_options>;
 extern template class QUORATE_EXPORT option_list<process_options>;

@@ -313,7 +313,7 @@ public:
   /// destroyed. `handler` may block. It returns the result to record, or an error, after which the
   /// job is retried; the error `job_rejected` dead-letters the job immediately. Errors:
   /// `invalid_argument`, including when this process already works on the queue;
-  /// `deadline_exceeded`; and refusals of the cluster, such as `not_authorised`.
+  /// `deadline_exceeded`; and refusals of the cluster, such as `permission_denied`.
   result<queue_workers> work(std::size_t concurrency,
                              std::function<result<std::string>(const job&)> handler,
                              const work_options& options = {});

@@ -43,16 +43,22 @@ public:
                              std::chrono::milliseconds timeout = {});
 
   /// Founds a cluster on the node at this address. Idempotent. Errors: as `node::provision`;
-  /// `not_authorised` for whoever isn't an operator.
+  /// `permission_denied` for whoever isn't an operator.
   result<membership_change> provision(const std::string& address,
                                       const membership_policy& policy = {});
   result<membership_change> provision(const std::string& address, const membership_policy& policy,
                                       bool force);
 
-  /// One deadline for several calls: all that begin from now on end by then, each within
-  /// `remote_options::deadline` as before. What goes on by itself, as a lock does, needs the
-  /// maximum, which means that there is none.
+  /// Sets one deadline for all requests that start from now on, in addition to the timeout of each
+  /// request. `time_point::max()` removes the deadline, which background work such as a lock needs.
+  void set_deadline(std::chrono::steady_clock::time_point deadline) {
+    end_calls_by(deadline);
+  }
+
+  // Released spellings, which the API reference omits (docs/compatibility.md).
+  /// @cond
   void end_calls_by(std::chrono::steady_clock::time_point end);
+  /// @endcond
 
 private:
   class QUORATE_LOCAL state;

@@ -6,6 +6,7 @@
 #include <quorate/types.hpp>
 
 #include <cstdlib>
+#include <iosfwd>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -32,7 +33,15 @@ QUORATE_EXPORT error make_error(errc code, std::string message);
 /// `code_name: message`.
 QUORATE_EXPORT std::string to_string(const error& err);
 
-/// A value or an error. Ask before you take: `value()` of an error aborts with the error's text.
+/// Writes `to_string(err)`. A program's own overload takes precedence over this template.
+template <class Traits>
+std::basic_ostream<char, Traits>& operator<<(std::basic_ostream<char, Traits>& out,
+                                             const error& err) {
+  return out << to_string(err);
+}
+
+/// A value or an error. Check it first: for an error, `value()`, `*` and `->` abort the process
+/// with the error's text.
 template <class T>
 class [[nodiscard]] result {
 public:
@@ -53,6 +62,10 @@ public:
   }
 
   explicit operator bool() const noexcept {
+    return content_.index() == 0;
+  }
+  /// Returns whether this is a value instead of an error.
+  bool has_value() const noexcept {
     return content_.index() == 0;
   }
   T& operator*() & {
@@ -123,6 +136,15 @@ public:
   }
   explicit operator bool() const noexcept {
     return error_.code == errc::none;
+  }
+  /// Returns whether this is a success.
+  bool has_value() const noexcept {
+    return error_.code == errc::none;
+  }
+  /// Aborts the process with the error's text, unless this is a success.
+  void value() const {
+    if (!has_value())
+      abort_with(error_);
   }
   const quorate::error& error() const noexcept {
     return error_;

@@ -24,7 +24,7 @@ struct shard {
 
 /// A call to the owner of a key's shard (`shard_callbacks::on_call`).
 ///
-/// Thread safety: `answer` and `let_next_begin` may be called from any thread.
+/// Thread safety: `reply` and `allow_next_call` may be called from any thread.
 class QUORATE_EXPORT incoming_call {
 public:
   class QUORATE_LOCAL state;
@@ -41,14 +41,27 @@ public:
   /// Returns the name of the calling process.
   std::string_view caller() const noexcept;
   /// Returns the key's shard. Use its `still_held` condition to fence writes.
-  const shard& held() const noexcept;
+  const shard& owned_shard() const noexcept {
+    return held();
+  }
 
   /// Sends the reply, immediately or later. Further replies are ignored. An error reaches the
   /// caller unchanged.
-  void answer(result<std::string> reply);
+  void reply(result<std::string> output) {
+    answer(std::move(output));
+  }
   /// Lets the next call for this key start before this call is answered. By default, calls for one
   /// key run one at a time.
+  void allow_next_call() {
+    let_next_begin();
+  }
+
+  // Released spellings, which the API reference omits (docs/compatibility.md).
+  /// @cond
+  const shard& held() const noexcept;
+  void answer(result<std::string> output);
   void let_next_begin();
+  /// @endcond
 
 private:
   std::shared_ptr<state> state_;

@@ -2,7 +2,7 @@
 // running processes.
 //
 //   auto feeds = quorate::shards::join(client, "feeds", {on_begin, on_end});
-//   auto answer = feeds->call("customer/17", "what's new?");
+//   auto reply = feeds->call("customer/17", "what's new?");
 #pragma once
 
 #include <quorate/client.hpp>
@@ -69,6 +69,7 @@ struct shard_holder {
   std::string value{};
   fencing_token token{};
 };
+using shard_owner = shard_holder;
 
 /// This process's membership in a shard set. As few shards as possible move when processes join and
 /// leave. Ownership is attached to the process's lease (`node_options::work_lease`): after a crash,
@@ -97,21 +98,29 @@ public:
   ~shards();
 
   /// Returns the shard of a key, which is the same on all machines and in every build.
-  std::uint32_t of(std::string_view key) const noexcept;
+  std::uint32_t shard_of(std::string_view key) const noexcept {
+    return of(key);
+  }
   /// Returns a shard's owner from a watched cache, which the first call loads. Returns `nullopt`
   /// while the shard moves, or if the cluster is unreachable.
-  std::optional<shard_holder> holder(std::uint32_t number) const;
+  std::optional<shard_owner> owner(std::uint32_t number) const {
+    return holder(number);
+  }
   /// Returns the shards that this process owns, judging lease expiry by the local clock.
-  std::vector<shard> mine() const;
+  std::vector<shard> owned() const {
+    return mine();
+  }
   /// Succeeds if the process is currently a member of the set; otherwise returns the reason.
-  result<void> takes_part() const;
+  result<void> check_joined() const {
+    return takes_part();
+  }
 
   /// Calls the owner of the key's shard, at most once. If the shard is moving, the call waits for
   /// the new owner. A zero `timeout` means the client's request timeout.
   ///
   /// Errors: those that `on_call` replies with; `deadline_exceeded`, `unreachable` and `overloaded`
-  /// if no handler ran; `outcome_unknown` if a handler may have run; `shutting_down` if this
-  /// process is stopping.
+  /// if no handler ran; `outcome_unknown` if a handler may have run; `response_too_large` if the
+  /// handler ran, and its reply exceeded 4 MiB; `shutting_down` if this process is stopping.
   result<std::string> call(std::string key, std::string input,
                            std::chrono::milliseconds timeout = {}) const;
   std::future<result<std::string>> async_call(std::string key, std::string input,
@@ -122,6 +131,14 @@ public:
   /// Hands off all shards, and acquires no more. Returns when that is done or, without a quorum,
   /// when the lease expires. `node::stop` drains first.
   void drain();
+
+  // Released spellings, which the API reference omits (docs/compatibility.md).
+  /// @cond
+  std::uint32_t of(std::string_view key) const noexcept;
+  std::optional<shard_holder> holder(std::uint32_t number) const;
+  std::vector<shard> mine() const;
+  result<void> takes_part() const;
+  /// @endcond
 
 private:
   std::shared_ptr<state> state_;
@@ -159,13 +176,14 @@ struct shard_place {
     return !waits() && holder != assigned;
   }
 };
+using shard_placement = shard_place;
 
 /// The state of a shard set.
 struct shard_set {
   std::string name{};
   /// The processes in the order in which they joined; the first process is the coordinator.
   std::vector<shard_member> members{};
-  std::vector<shard_place> shards{}; ///< Indexed by shard number.
+  std::vector<shard_placement> shards{}; ///< Indexed by shard number.
   shard_hash hash = shard_hash::fnv1a;
   std::vector<std::string> evicted{}; ///< The evicted processes, whether or not they are running.
 };

@@ -76,7 +76,7 @@ struct entry {
   shared_bytes payload{};
   std::shared_ptr<const configuration> config{}; ///< Set exactly if `kind` is `membership`.
   /// For the machine: stamped by the leader that proposed a command. Beside the payload, so that
-  /// those bytes stay the client's (docs/adr/0007).
+  /// those bytes stay the client's (docs/internals/adr/0007).
   std::uint64_t log_time_ms = 0;
 };
 
@@ -139,7 +139,7 @@ struct hard_state {
 };
 
 /// Left behind by a node that dropped its log, on a leader's confirmed answer that it is out
-/// (docs/adr/0003): below it, it takes no part in consensus.
+/// (docs/internals/adr/0003): below it, it takes no part in consensus.
 struct floor {
   config_version version{};
   raft::log_position at{};

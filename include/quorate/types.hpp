@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <iosfwd>
 #include <string>
 
 namespace quorate {
@@ -96,6 +97,12 @@ using term = strong<struct term_tag, std::uint64_t>;
 
 /// A position in the Raft log. The first entry has index 1; zero is before it.
 using log_index = strong<struct log_index_tag, std::uint64_t>;
+
+/// Writes the revision's number. A program's own overload takes precedence over this template.
+template <class Traits>
+std::basic_ostream<char, Traits>& operator<<(std::basic_ostream<char, Traits>& out, revision x) {
+  return out << x.value;
+}
 
 /// `n3`, or `-` for none.
 QUORATE_EXPORT std::string to_string(node_id id);

@@ -49,7 +49,7 @@ public:
   revision at() const;
   /// Succeeds while changes reach the cache. Otherwise the cache may be stale, and the error has
   /// the cause. `unreachable` and similar errors are transient. After `shutting_down`,
-  /// `not_authorised` and other permanent errors, the cache is no longer updated.
+  /// `permission_denied` and other permanent errors, the cache is no longer updated.
   result<void> is_current() const;
   /// Blocks until the cache shows revision `at` or later, for example to read your own write.
   /// Errors: `deadline_exceeded`, and the permanent errors of `is_current`.

@@ -1,5 +1,5 @@
 // The backup file format: a line of text, a header, and one replica's snapshot image, split into
-// parts with chained checksums (docs/storage_format.md).
+// parts with chained checksums (docs/internals/storage_format.md).
 //
 //   part_writer out;
 //   file << out.encode_header(head) << out.encode_part(bytes) << out.encode_end_marker();

@@ -1,7 +1,7 @@
 // Builds the storage of a new cluster's first node from a backup.
 //
 // The new cluster has the old cluster's keys, leases and policy, but isn't its successor: both
-// clusters may run at the same time (docs/adr/0024).
+// clusters may run at the same time (docs/internals/adr/0024).
 //
 // Thread safety: pure functions. Complexity: O(state).
 #pragma once

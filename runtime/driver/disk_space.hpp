@@ -1,4 +1,4 @@
-// Tracks the free disk space of this node and of its peers (docs/adr/0015).
+// Tracks the free disk space of this node and of its peers (docs/internals/adr/0015).
 //
 // Peers report their free space in every Raft message, so a value is as old as the peer's last
 // message. A peer that has never reported is assumed to have enough.

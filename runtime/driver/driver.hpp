@@ -14,7 +14,7 @@
 // A replica drops its log only on a *confirmed* reply from a leader: a linearizable read, requested
 // since the node's last start, which shows that the node is no longer a replica. Applying its own
 // demotion is not enough, because a re-admitted node that replays its log would then drop entries
-// that the leader relies on (docs/adr/0003).
+// that the leader relies on (docs/internals/adr/0003).
 //
 // The driver implements the node's lifecycle and routes events. Each phase has a class for its
 // state and decisions: `solo_bootstrap`, `bootstrapper`, `restoration`, `outsider`, `replica` and

@@ -217,8 +217,8 @@ void driver::on(const std::string& from, membership::join_request& m) {
     if (membership::is_row_outdated(nodes, *row, reported))
       outbox_.pending().controller_inputs.push_back(reported);
     // A node that still has a log must not be re-admitted: it would drop the log later, including
-    // entries that the leader relies on (docs/adr/0003). Reporting config version 0 for the node
-    // keeps the controller from admitting it.
+    // entries that the leader relies on (docs/internals/adr/0003). Reporting config version 0 for
+    // the node keeps the controller from admitting it.
     const auto known = m.has_log ? config_version{} : m.known;
     node_.leadership->record_outsider_heartbeat({m.from.id, known, m.wants_join, every_ms},
                                                 node_.now_ms);

@@ -30,13 +30,10 @@ struct options {
   /// How often `tick` is called; the unit of all election timing.
   std::uint64_t tick_ms = 20;
   raft::settings consensus;
-  /// Whether followers serve linearizable reads, using the leader's read index. Otherwise they
-  /// reply with a leader hint.
-  bool follower_reads = false;
   /// The heartbeat interval of a node without a log, with 25 % jitter in both directions.
   std::uint64_t heartbeat_ms = 1'000;
   /// The maximum total heartbeat rate at the leader. In larger clusters the leader lengthens the
-  /// interval (docs/adr/0008).
+  /// interval (docs/internals/adr/0008).
   std::uint64_t heartbeats_per_second_max = 1'000;
   /// The backoff between registration attempts. It is jittered, and doubles up to the maximum.
   std::uint64_t join_backoff_ms_min = 100;

@@ -1,6 +1,6 @@
 // Finds the nodes that were added with `etcdctl member add --learner`, which must not be promoted
 // automatically. The etcd API records each such node in the store before the node starts, so the
-// leader has the record when it admits the node (docs/adr/0037).
+// leader has the record when it admits the node (docs/internals/adr/0037).
 //
 // Thread safety: a pure function.
 #pragma once

@@ -1,5 +1,5 @@
 // Node labels: the zone and client URL that each node reports and the leader records
-// (docs/adr/0037).
+// (docs/internals/adr/0037).
 //
 // Thread safety: pure functions.
 #pragma once

@@ -41,7 +41,7 @@ node_option_specs identity_option_specs() {
     option<&node_options::seeds>(
       {"seeds", "seeds",
        "Addresses of cluster nodes to join through, which may include this node; without seeds, "
-       "the node uses its data directory or waits to be provisioned.",
+       "the node uses its data directory or waits for 'quorate bootstrap'.",
        "seed"},
       address_list_rule(0, limits::seeds_max)),
     option<&node_options::parked>(
@@ -123,7 +123,8 @@ node_option_specs connection_option_specs() {
     option<&node_options::connections_max>(
       {"connections-max", "connections_max",
        "The maximum number of client connections; lower if the limit of open files "
-       "requires it."},
+       "requires it.",
+       "max-connections", true},
       count_range_rule(16, 65'536)),
     handshake_timeout_option<node_options>("The timeout of the connection handshake."),
     link_heartbeat_option<node_options>(),

@@ -56,6 +56,9 @@ option_info make_option_info(const option_spec<Options>& r) {
   out.preset = options::format_value(out.kind, preset);
   out.required = options::validation_error(r.validation_rule, preset).has_value();
   out.help = r.labels.help;
+  out.standard_name = r.labels.standard_name();
+  out.standard_environment = environment_variable_of(options::environment_prefix<Options>,
+                                                     out.standard_name);
   return out;
 }
 
@@ -281,7 +284,11 @@ result<void> option_list<Options>::set(std::string_view name, std::string_view v
 template <class Options>
 result<void> option_list<Options>::set_from_command_line(std::string_view name,
                                                          const std::vector<std::string>& values) {
-  return set_from(option_source::command_line, name, values, flag_name_of(name));
+  // The caller passes the values of both spellings under one name, so errors use the standard name.
+  const auto position = find_option_index<Options>(name);
+  const bool is_renamed = position != not_found && table<Options>()[position].labels.prefers_alias;
+  return set_from(option_source::command_line, name, values,
+                  flag_name_of(is_renamed ? all()[position].standard_name : name));
 }
 
 template <class Options>

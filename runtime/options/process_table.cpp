@@ -16,7 +16,7 @@ void add_monitoring_options(process_option_specs& out) {
     {
       option<&process_options::http>(
         {"http", "http",
-         "The address of the dashboard, health checks and metrics (docs/operating.md); off: "
+         "The address of the dashboard, health checks and metrics (docs/monitoring.md); off: "
          "disabled."},
         address_rule(text_syntax::listen_address_or_off)),
       option<&process_options::log_format>(

@@ -50,7 +50,8 @@ remote_option_specs remote_timing_options() {
     work_lease_option<remote_options>(),
     option<&remote_options::work_name>(
       {"work-name", "work_name",
-       "This process's name in shard sets and queues; by default a new random name at each start."},
+       "This process's name in shard sets and queues; by default a new random name at each start.",
+       "process-name", true},
       text_length_rule(0, limits::name_bytes_max)),
   };
 }

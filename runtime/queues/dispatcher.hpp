@@ -1,5 +1,5 @@
-// The leader's job dispatcher for all queues (docs/adr/0035). It exists only while its node leads,
-// and derives all its knowledge of jobs from the store.
+// The leader's job dispatcher for all queues (docs/internals/adr/0035). It exists only while its
+// node leads, and derives all its knowledge of jobs from the store.
 //
 // Thread safety: not thread-safe. Complexity: O(changed keys) per applied entry, and O(queues +
 // open polls) per tick. Ticks and changed queues are worked off in bounded steps.

@@ -121,10 +121,6 @@ const configuration& configurations::config_at(log_index index) const {
   return *config_entries_[static_cast<std::size_t>(list_offset_for(index))].config;
 }
 
-std::shared_ptr<const configuration> configurations::shared_config_at(log_index index) const {
-  return config_entries_[static_cast<std::size_t>(list_offset_for(index))].config;
-}
-
 std::vector<replica> configurations::replicas_since(log_index from) const {
   std::vector<replica> replicas;
   for (auto i = config_entries_.begin() + list_offset_for(from); i != config_entries_.end(); ++i)

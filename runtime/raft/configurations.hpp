@@ -67,7 +67,6 @@ public:
   }
   /// Returns the configuration in effect at `index`.
   const configuration& config_at(log_index index) const;
-  std::shared_ptr<const configuration> shared_config_at(log_index index) const;
   std::size_t size() const noexcept {
     return config_entries_.size();
   }

@@ -52,7 +52,7 @@ bool is_node_kept_in_recovery(const node_record& row, node_id survivor_id) {
 
 /// Returns the config version after the recovery. A node rejects configs from before it last
 /// dropped its log, so the result also exceeds the version recorded at that time in `log_floor`
-/// (docs/adr/0003). The versions of dropped entries aren't reused.
+/// (docs/internals/adr/0003). The versions of dropped entries aren't reused.
 config_version version_after_recovery(const examined_disk& from) {
   const auto last_in_log = from.replayed_state->nodes().version().value
                            + from.dropped.membership_changes;

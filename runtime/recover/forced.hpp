@@ -3,7 +3,7 @@
 //
 // No quorum has agreed to this reconfiguration, so it isn't appended to the old log, which other
 // nodes may share. It is written as the new cluster's snapshot, at the next index and term
-// (docs/adr/0016).
+// (docs/internals/adr/0016).
 //
 // Thread safety: pure functions. Complexity: O(state).
 #pragma once

@@ -80,7 +80,7 @@ std::vector<std::string> describe_recovery_losses(const examined_disk& from) {
 std::vector<std::string> describe_export_losses(const examined_disk& from) {
   auto out = describe_log_losses(from, "other nodes");
   out.emplace_back("Clients may have seen later revisions and lock tokens, so don't restore this"
-                   " file with --nothing-followed. As after any restore, node ids and leadership"
+                   " file with --keep-revision. As after any restore, node ids and leadership"
                    " tokens start again.");
   return out;
 }

@@ -1,4 +1,4 @@
-// The keys and checksummed records in a node's database (docs/storage_format.md).
+// The keys and checksummed records in a node's database (docs/internals/storage_format.md).
 //
 // A sealed record is a format byte, the encoded content (runtime/base/encoder.hpp), and an 8-byte
 // XXH3 of the key and the preceding bytes. Hashing the key detects records that the engine returns

@@ -1,5 +1,5 @@
-// etcd's rules for the names in a peer's certificate (docs/adr/0042). They apply after the
-// certificate's chain has been verified.
+// etcd's rules for the names in a peer's certificate (docs/internals/adr/0042). They apply after
+// the certificate's chain has been verified.
 //
 // Thread safety: pure functions.
 #pragma once

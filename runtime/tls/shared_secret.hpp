@@ -1,4 +1,4 @@
-// TLS credentials from a secret that all processes of a cluster share (docs/adr/0038).
+// TLS credentials from a secret that all processes of a cluster share (docs/internals/adr/0038).
 //
 // Thread safety: stateless, except for OpenSSL's thread-safe random generator.
 #pragma once

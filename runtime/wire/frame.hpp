@@ -1,4 +1,5 @@
-// Splits a connection's byte stream into frames, and writes frames (docs/wire.md). Performs no I/O.
+// Splits a connection's byte stream into frames, and writes frames (docs/internals/wire.md).
+// Performs no I/O.
 //
 // A frame is an 8-byte header and a payload. Headers are untrusted, so they are fully validated
 // before any allocation.

@@ -1,5 +1,5 @@
 // The checks that each side of a connection applies to the peer's `hello` and later messages
-// (docs/wire.md).
+// (docs/internals/wire.md).
 //
 // Thread safety: free functions without shared state.
 #pragma once

@@ -1,6 +1,6 @@
 // Late fields are fields added to a message after its release. They form the tail of a frame, in
 // ascending order and each with a number and a length, so that a build can skip unknown fields
-// (docs/wire.md).
+// (docs/internals/wire.md).
 //
 // A message declares its late fields next to its `inspect`, with numbers that are never reused:
 //

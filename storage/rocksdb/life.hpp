@@ -139,7 +139,7 @@ private:
   std::vector<std::uint64_t> stale_files_; ///< Named by nothing once what is gathered is durable.
   /// A file that nothing names, for the next image. To write over it costs no space and no
   /// bookkeeping of the file system; to remove a large one can hold up its syncs for tens of
-  /// milliseconds (docs/adr/0013).
+  /// milliseconds (docs/internals/adr/0013).
   std::uint64_t spare_file_ = 0;
   std::uint64_t spare_bytes_ = 0;
 };

@@ -1,5 +1,5 @@
 // A node's storage on a disk: its log, term and vote, snapshot and identity, in one directory
-// (docs/storage_format.md).
+// (docs/internals/storage_format.md).
 //
 // - All that was accepted becomes durable by one write and one sync.
 // - A snapshot is a file beside the table. One that the node took itself is written in pieces,

@@ -2,7 +2,7 @@
 // refusals. Real threads and real time, so these tests wait for conditions only.
 #include "quorate/quorate.hpp"
 #include "tests/actors/real_time.hpp"
-#include "tests/base/wait_until.hpp"
+#include "tests/support/wait_until.hpp"
 
 #include <gtest/gtest.h>
 

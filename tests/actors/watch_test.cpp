@@ -1,7 +1,7 @@
 // The callback API of watches, for callers that can't block a thread.
 #include "quorate/local_cluster.hpp"
 #include "quorate/watched_map.hpp"
-#include "tests/base/wait_until.hpp"
+#include "tests/support/wait_until.hpp"
 
 #include <gtest/gtest.h>
 

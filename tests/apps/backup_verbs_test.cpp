@@ -1,6 +1,6 @@
 // Tests the subcommands `backup save`, `verify`, `show` and `restore`.
 #include "tests/apps/command_cluster.hpp"
-#include "tests/storage/temporary_directory.hpp"
+#include "tests/support/temporary_directory.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,8 +1,8 @@
 #include "tests/apps/command_cluster.hpp"
 
 #include "apps/quorate/command/command.hpp"
-#include "tests/apps/json_schema.hpp"
-#include "tests/base/wait_until.hpp"
+#include "tests/support/json_schema.hpp"
+#include "tests/support/wait_until.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 // Tests the `entity` subcommands.
 #include "quorate/durable.hpp"
 #include "tests/apps/command_cluster.hpp"
-#include "tests/base/wait_until.hpp"
+#include "tests/support/wait_until.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -74,7 +74,7 @@ TEST(txn_lines, report_syntax_errors) {
   refused("value(a) = b c\n", "quote a value that contains spaces");
   refused("value(a) =\n", "the line is incomplete");
   refused("lease(a) = x\n", "hexadecimal");
-  refused("\nputt a b\n", "line 2: a step must be put, get, erase or enqueue, not 'putt'");
+  refused("\nputt a b\n", "line 2: a step must be put, get, del or enqueue, not 'putt'");
   refused("\nput a\n", "an argument is missing; usage: quorate kv put KEY");
   refused("\nput a b --json\n", "--json isn't allowed in a step");
   refused("\nput a b --cas 7\n", "--cas isn't allowed in a step");

@@ -1,8 +1,8 @@
 // Tests `kv lease`, `kv lock` and `kv elect`.
 #include "apps/quorate/kv/guarded.hpp"
 #include "tests/apps/command_cluster.hpp"
-#include "tests/base/wait_until.hpp"
-#include "tests/storage/temporary_directory.hpp"
+#include "tests/support/temporary_directory.hpp"
+#include "tests/support/wait_until.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -35,8 +35,6 @@ TEST(manual, in_docs_is_up_to_date) {
   command_line quorate;
   EXPECT_TRUE(quorate.run({"manual", "markdown"}).out == read("docs/command.md"))
     << "run: quorate manual markdown >docs/command.md";
-  EXPECT_TRUE(quorate.run({"manual", "man"}).out == read("docs/quorate.1"))
-    << "run: quorate manual man >docs/quorate.1";
   EXPECT_TRUE(quorate.run({"manual", "errors"}).out == read("docs/errors.md"))
     << "run: quorate manual errors >docs/errors.md";
 }

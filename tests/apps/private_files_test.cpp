@@ -1,7 +1,7 @@
 // Tests the location and ownership of written certificates and keys.
 #include "apps/quorate/private_files.hpp"
 
-#include "tests/storage/temporary_directory.hpp"
+#include "tests/support/temporary_directory.hpp"
 
 #include <gtest/gtest.h>
 #include <sys/stat.h>

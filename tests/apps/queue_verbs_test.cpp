@@ -4,7 +4,7 @@
 #include "apps/quorate/verbs/queue_arguments.hpp"
 #include "apps/quorate/verbs/queue_text.hpp"
 #include "tests/apps/command_cluster.hpp"
-#include "tests/storage/temporary_directory.hpp"
+#include "tests/support/temporary_directory.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -2,7 +2,7 @@
 #include "quorate/shards.hpp"
 #include "apps/quorate/verbs/health.hpp"
 #include "tests/apps/command_cluster.hpp"
-#include "tests/base/wait_until.hpp"
+#include "tests/support/wait_until.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

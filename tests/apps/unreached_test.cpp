@@ -16,7 +16,7 @@ using testing::HasSubstr;
 using words_list = std::vector<std::string>;
 
 /// One of each kind of verb, with operands that could be right.
-const std::vector<words_list> all_kinds{{"provision", "a:1"},
+const std::vector<words_list> all_kinds{{"bootstrap", "a:1"},
                                         {"status"},
                                         {"node", "ls"},
                                         {"node", "status"},
@@ -36,7 +36,7 @@ const std::vector<words_list> all_kinds{{"provision", "a:1"},
                                         {"controller", "pause"},
                                         {"controller", "resume"},
                                         {"leader", "transfer"},
-                                        {"shards"},
+                                        {"shard", "ls"},
                                         {"shard", "locate", "s", "k"},
                                         {"shard", "evict", "s", "p"},
                                         {"shard", "readmit", "s", "p"},
@@ -79,7 +79,7 @@ const std::vector<words_list> all_kinds{{"provision", "a:1"},
                                         {"backup", "save", "no-such-folder/file"},
                                         {"kv", "get", "k"},
                                         {"kv", "put", "k", "v"},
-                                        {"kv", "erase", "k"},
+                                        {"kv", "del", "k"},
                                         {"kv", "ls"},
                                         {"kv", "txn"},
                                         {"kv", "call", "p"},
@@ -142,7 +142,7 @@ TEST(every_verb, ends_with_5_where_no_node_runs) {
   command_cluster quorate{1, {false, std::chrono::milliseconds{300}}};
   ASSERT_TRUE(quorate.nodes().kill("alpha"));
   for (const auto& words : all_kinds) {
-    if (words[0] == "provision" || words == words_list{"node", "status"})
+    if (words[0] == "bootstrap" || words == words_list{"node", "status"})
       continue; // They are for one node.
     const auto ended = quorate.run(words);
     EXPECT_EQ(ended.code, exit_unreachable) << words[0] << ended;

@@ -2,7 +2,7 @@
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
 #include "tests/auth/auth_store.hpp"
-#include "tests/base/hexadecimal.hpp"
+#include "tests/support/hexadecimal.hpp"
 
 #include <gtest/gtest.h>
 

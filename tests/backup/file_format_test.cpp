@@ -2,7 +2,7 @@
 #include "runtime/backup/file_format.hpp"
 
 #include "tests/backup/sample_backup.hpp"
-#include "tests/base/hexadecimal.hpp"
+#include "tests/support/hexadecimal.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

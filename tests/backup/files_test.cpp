@@ -1,6 +1,6 @@
 // Backs up a cluster under load, destroys it, and restores it from the file.
 #include "quorate/quorate.hpp"
-#include "tests/storage/temporary_directory.hpp"
+#include "tests/support/temporary_directory.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

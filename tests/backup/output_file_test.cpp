@@ -1,7 +1,7 @@
 // Tests that backup output follows links, and never replaces a complete file with a partial file.
 #include "api/backup/output_file.hpp"
 
-#include "tests/storage/temporary_directory.hpp"
+#include "tests/support/temporary_directory.hpp"
 
 #include <fcntl.h>
 #include <gmock/gmock.h>

@@ -6,8 +6,8 @@
 #include "messages/ops.hpp"
 #include "messages/raft.hpp"
 #include "messages/store.hpp"
-#include "tests/base/describer.hpp"
 #include "tests/base/randomizer.hpp"
+#include "tests/support/describer.hpp"
 
 #include <gtest/gtest.h>
 

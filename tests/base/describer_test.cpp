@@ -1,4 +1,4 @@
-#include "tests/base/describer.hpp"
+#include "tests/support/describer.hpp"
 
 #include "messages/raft.hpp"
 #include "messages/store.hpp"

@@ -184,20 +184,6 @@ TEST_F(a_hung_disk, of_a_learner_keeps_it_from_becoming_a_voter) {
     EXPECT_FALSE(peer.caught_up) << "it answers, and stores nothing";
 }
 
-TEST_F(a_hung_disk, of_a_follower_sends_its_readers_to_the_leader) {
-  sim_cluster.defaults.follower_reads = true;
-  bootstrap(3);
-  const auto hung = sim_cluster.follower();
-  stall_disk(hung);
-  sim_cluster.put("after", "2");
-  sim_cluster.world.run_for(election_timeouts(3));
-  const auto response = sim_cluster.ask<kv::reply>(
-    hung, kv::request{kv::read_request{"after", kv::consistency::linearizable}});
-  ASSERT_TRUE(response) << "it would wait for its disk";
-  ASSERT_TRUE(std::holds_alternative<error>(*response));
-  EXPECT_EQ(std::get<error>(*response).code, errc::not_leader);
-}
-
 TEST_F(a_hung_disk, causes_a_handover_without_waiting_for_the_read_lease) {
   sim_cluster.policy.lease_ms = 1'000;
   bootstrap(3);

@@ -87,18 +87,27 @@ raft::envelope make_first_read_index_reply(const cluster& c, std::size_t leader,
   return out;
 }
 
-/// A follower reads, is parked and re-admitted, misses a write, and reads again. Then the reply to
-/// its first read-index request arrives again. Returns the value read, or none if the read failed.
-std::optional<std::string> read_with_stale_read_index_reply() {
+/// A follower starts a backup, is parked and re-admitted, misses a write, and starts another
+/// backup. Then the reply to its first read-index request arrives again. Returns whether that
+/// backup starts.
+bool starts_backup_after_stale_read_index_reply() {
   cluster c;
-  c.defaults.follower_reads = true;
   c.policy.warm_spares = 0;
   c.found(3);
   const auto f = c.follower();
   const auto leader = c.leader();
-  const kv::request read{kv::read_request{"key"}};
+  const auto starts_backup = [&](std::uint64_t id) {
+    std::optional<bool> has_started;
+    c.world.ask(f, kv::store_request{kv::image_request{kv::image_id{id}, "", 0}},
+                [&](const reply_body& body) {
+                  const auto* reply = std::get_if<kv::store_reply>(&body);
+                  has_started = reply != nullptr && std::holds_alternative<kv::image_part>(*reply);
+                });
+    c.world.run_until([&] { return has_started.has_value(); }, sim::seconds(5));
+    return has_started.value();
+  };
   c.put("key", "old");
-  EXPECT_TRUE(c.ask<kv::reply>(f, read));
+  EXPECT_TRUE(starts_backup(1));
   const auto late = make_first_read_index_reply(c, leader, f);
   EXPECT_TRUE(c.intend(park_intent{c.id(f), true}).changed);
   EXPECT_TRUE(c.comes_true([&] { return !c.has_log(f); }));
@@ -108,18 +117,16 @@ std::optional<std::string> read_with_stale_read_index_reply() {
   c.put("key", "new");
   c.world.time().after(
     sim::ms(10), [&] { deliver_delayed_message(c, f, c.world.at(leader).options.address, late); });
-  const auto response = c.ask<kv::reply>(f, read).value();
-  const auto* found = std::get_if<kv::read_result>(&response);
-  return found != nullptr ? std::optional{std::string{found->value.value().view()}} : std::nullopt;
+  return starts_backup(2);
 }
 
 TEST(a_stale_read_index_reply, confirms_no_read) {
-  EXPECT_EQ(read_with_stale_read_index_reply(), std::nullopt);
+  EXPECT_FALSE(starts_backup_after_stale_read_index_reply());
 }
 
 TEST(a_stale_read_index_reply, detects_the_mutant_that_confirms_a_read) {
   planted bug{base::mutant::read_requests_count_anew};
-  EXPECT_EQ(read_with_stale_read_index_reply(), "old");
+  EXPECT_TRUE(starts_backup_after_stale_read_index_reply());
 }
 
 // -- a message from a previous incarnation --------------------------------------------------------

@@ -17,24 +17,6 @@ TEST(a_follower, names_the_leader_to_whoever_reads) {
   EXPECT_EQ(refusal->leader, c.id(c.leader()));
 }
 
-TEST(a_follower, answers_with_all_that_was_acknowledged_before) {
-  cluster c;
-  c.defaults.follower_reads = true;
-  c.found(3);
-  for (int i = 1; i <= 5; ++i) {
-    const auto value = "v" + std::to_string(i);
-    const auto written = c.put("k", value);
-    const auto reply = c.ask<kv::reply>(c.follower(), kv::request{kv::read_request{"k"}});
-    ASSERT_TRUE(reply);
-    const auto* found = std::get_if<kv::read_result>(&*reply);
-    ASSERT_NE(found, nullptr);
-    ASSERT_TRUE(found->value);
-    EXPECT_EQ(*found->value, shared_bytes{value});
-    EXPECT_EQ(found->at, written.at);
-  }
-  EXPECT_GT(c.times(sim::situation::follower_read), 0U);
-}
-
 TEST(a_leader_with_a_lease, answers_at_once) {
   cluster c;
   c.policy.lease_ms = 400;

@@ -1,6 +1,6 @@
 // A backlog of messages between durable entities, in a store with little memory.
 #include "quorate/quorate.hpp"
-#include "tests/base/wait_until.hpp"
+#include "tests/support/wait_until.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

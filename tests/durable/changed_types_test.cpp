@@ -1,7 +1,7 @@
 // Releases with different types on one set, through the public interface.
 #include "quorate/quorate.hpp"
 #include "runtime/client/durable/records.hpp"
-#include "tests/base/wait_until.hpp"
+#include "tests/support/wait_until.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,6 +1,6 @@
 // Callers whose shard count differs from that of the hosts. Each client counts as a process.
 #include "quorate/quorate.hpp"
-#include "tests/base/wait_until.hpp"
+#include "tests/support/wait_until.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

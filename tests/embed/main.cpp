@@ -1,20 +1,9 @@
 #include "tests/embed/program.hpp"
 
 #include <cstdlib>
-#include <filesystem>
 #include <iostream>
 
 namespace quorate::embed {
-
-directory::directory() {
-  path_ = (std::filesystem::temp_directory_path() / "quorate-embed-XXXXXX").string();
-  EXPECT(::mkdtemp(path_.data()) != nullptr);
-}
-
-directory::~directory() {
-  std::error_code ignored;
-  std::filesystem::remove_all(path_, ignored);
-}
 
 namespace {
 

@@ -1,7 +1,8 @@
 // Support for test programs that use only the public headers, each in a separate process.
 #pragma once
 
-#include "tests/base/wait_until.hpp"
+#include "tests/support/temporary_directory.hpp"
+#include "tests/support/wait_until.hpp"
 
 #include <quorate/quorate.hpp>
 
@@ -79,20 +80,6 @@ inline node start_single_node(const node_options& options = fast_node_options())
   return out;
 }
 
-/// A temporary directory that the destructor removes.
-class directory {
-public:
-  directory();
-  directory(const directory&) = delete;
-  directory& operator=(const directory&) = delete;
-  ~directory();
-
-  const std::string& path() const noexcept {
-    return path_;
-  }
-
-private:
-  std::string path_;
-};
+using directory = temporary_directory;
 
 } // namespace quorate::embed

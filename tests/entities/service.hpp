@@ -7,8 +7,8 @@
 #include "actors/framework/actor.hpp"
 #include "actors/framework/mail.hpp"
 #include "actors/framework/scheduling.hpp"
-#include "tests/base/wait_until.hpp"
 #include "tests/entities/messages.hpp"
+#include "tests/support/wait_until.hpp"
 
 #include <caf/all.hpp>
 

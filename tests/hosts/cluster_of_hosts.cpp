@@ -1,9 +1,9 @@
 #include "tests/hosts/cluster_of_hosts.hpp"
 
 #include "tests/base/seeds.hpp"
-#include "tests/base/wait_until.hpp"
 #include "tests/history/checker.hpp"
 #include "tests/history/reader.hpp"
+#include "tests/support/wait_until.hpp"
 
 #include <gtest/gtest.h>
 #include <signal.h>

@@ -3,8 +3,8 @@
 #include "runtime/base/limits.hpp"
 #include "runtime/kv/sessions.hpp"
 #include "runtime/kv/store.hpp"
-#include "tests/base/describer.hpp"
 #include "tests/kv/situations.hpp"
+#include "tests/support/describer.hpp"
 
 #include <gtest/gtest.h>
 

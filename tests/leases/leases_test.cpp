@@ -1,7 +1,7 @@
 // Tests the public API of leases, locks and elections on an in-process cluster.
 #include "quorate/election.hpp"
 #include "quorate/local_cluster.hpp"
-#include "tests/base/wait_until.hpp"
+#include "tests/support/wait_until.hpp"
 
 #include <gtest/gtest.h>
 

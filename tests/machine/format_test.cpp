@@ -5,7 +5,7 @@
 #include "runtime/machine/machine.hpp"
 #include "runtime/membership/feature_levels.hpp"
 #include "runtime/membership/plan.hpp"
-#include "tests/base/hexadecimal.hpp"
+#include "tests/support/hexadecimal.hpp"
 
 #include <gtest/gtest.h>
 

@@ -10,7 +10,7 @@ quorate_test(
   SOURCES lifecycle_model_test.cpp ${lifecycle_model_sources})
 target_include_directories(model_tests PRIVATE "${PROJECT_SOURCE_DIR}")
 
-# By hand, for larger bounds: docs/model/README.md has the results.
+# By hand, for larger bounds: docs/internals/model/README.md has the results.
 add_executable(lifecycle_search EXCLUDE_FROM_ALL lifecycle_search.cpp ${lifecycle_model_sources})
 quorate_compile_settings(lifecycle_search)
 target_include_directories(lifecycle_search PRIVATE "${PROJECT_SOURCE_DIR}")

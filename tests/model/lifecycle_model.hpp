@@ -2,7 +2,8 @@
 //
 // Four nodes run an abstract Raft whose steps are atomic: one node hears one entry, one vote, or
 // one commit mark. Everything a step needs and nothing more is kept, so that all states within
-// small bounds can be visited. The page docs/model/README.md says what is abstracted away.
+// small bounds can be visited. The page docs/internals/model/README.md says what is abstracted
+// away.
 #pragma once
 
 #include <array>

@@ -1,5 +1,5 @@
 // The lifecycle's rules, by complete search of small bounds: with all of them nothing is lost, and
-// without any one of them something is. Larger searches: docs/model/README.md.
+// without any one of them something is. Larger searches: docs/internals/model/README.md.
 #include "tests/model/lifecycle_model.hpp"
 
 #include <gtest/gtest.h>

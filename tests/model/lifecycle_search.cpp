@@ -1,4 +1,5 @@
-// Searches the lifecycle model from the command line; docs/model/README.md has its results.
+// Searches the lifecycle model from the command line; docs/internals/model/README.md has its
+// results.
 #include "tests/model/lifecycle_model.hpp"
 
 #include <ctime>

@@ -28,7 +28,7 @@ int write_all(const std::string& project) {
     return 1;
   }
   if (write_file(page, after)
-      && write_file(project + "/docs/model/transitions.pml", promela_of({})))
+      && write_file(project + "/docs/internals/model/transitions.pml", promela_of({})))
     return 0;
   std::cerr << "Something in " << project << "/docs can't be written.\n";
   return 1;

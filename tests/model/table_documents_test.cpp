@@ -28,14 +28,15 @@ std::set<std::string> words(const std::string& text, const char* pattern) {
   return found;
 }
 
-/// Events that the model leaves out, each for the reason that stands in docs/model/promela.md.
+/// Events that the model leaves out, each for the reason that stands in
+/// docs/internals/model/promela.md.
 const std::set<std::string> not_modelled{"PROVISION",  "RE_REGISTER", "UPDATE",
                                          "SET_POLICY", "PAUSE",       "RESUME"};
 
 } // namespace
 
 TEST(table_documents, stand_in_the_models_include) {
-  EXPECT_EQ(read("docs/model/transitions.pml"), promela_of({})) << how_to_repair;
+  EXPECT_EQ(read("docs/internals/model/transitions.pml"), promela_of({})) << how_to_repair;
 }
 
 TEST(table_documents, stand_in_the_page_about_membership) {
@@ -47,7 +48,8 @@ TEST(table_documents, are_all_asked_by_the_model) {
   auto expected = words(promela_of({}), "#define LEGAL_([A-Z_]+)");
   for (const auto& event : not_modelled)
     EXPECT_EQ(expected.erase(event), 1U) << event;
-  const auto model = read("docs/model/lifecycle.pml") + read("docs/model/operators.pml");
+  const auto model = read("docs/internals/model/lifecycle.pml")
+                     + read("docs/internals/model/operators.pml");
   EXPECT_EQ(words(model, "LEGAL_([A-Z_]+)"), expected);
 }
 

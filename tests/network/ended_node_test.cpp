@@ -1,6 +1,6 @@
 // A node that halts on an internal failure.
 #include "tests/network/network.hpp"
-#include "tests/network/throwing_store.hpp"
+#include "tests/support/throwing_store.hpp"
 
 #include <gtest/gtest.h>
 

@@ -3,7 +3,7 @@
 
 #include "quorate/node.hpp"
 #include "quorate/remote_cluster.hpp"
-#include "tests/base/wait_until.hpp"
+#include "tests/support/wait_until.hpp"
 
 #include <string>
 #include <vector>

@@ -51,7 +51,11 @@ TEST(command_lines, take_every_option_by_its_name) {
     ASSERT_TRUE(line) << line.error().message;
     EXPECT_EQ(line->count(x.option), 1U);
     const auto refused = error_of({"--name=n1", "--" + x.option, "\n"});
-    EXPECT_EQ(refused.substr(0, x.option.size() + 3), "--" + x.option + ":") << refused;
+    const auto& all = option_list<node_options>::all();
+    const auto shown = std::find_if(all.begin(), all.end(), [&](const option_info& info) {
+                         return info.name == x.option;
+                       })->standard_name;
+    EXPECT_EQ(refused.substr(0, shown.size() + 3), "--" + shown + ":") << refused;
   }
 }
 
@@ -120,6 +124,26 @@ TEST(command_lines, of_operators_have_the_connection_and_the_policy_side_by_side
   EXPECT_TRUE(policy->allow_even);
 }
 
+TEST(command_lines, accept_standard_names_and_keep_the_released_key) {
+  for (const auto* name : {"--process-ttl", "--work-lease"}) {
+    const auto line = parse_command_line({name, "3s"}, node_options_description());
+    ASSERT_TRUE(line) << line.error();
+    EXPECT_EQ((*line)["work-lease"].as<words>(), words{"3s"});
+  }
+  EXPECT_EQ(error_of({"--name=n1", "--max-connections=1"}, {}),
+            "--max-connections: '1' is out of range; allowed is 16 to 65,536.");
+  EXPECT_EQ(
+    error_of({"--name=n1"}, {{"QUORATE_REQUEST_TIMEOUT", "2s"}, {"QUORATE_DEADLINE", "3s"}}),
+    "QUORATE_REQUEST_TIMEOUT: it is given more than once, and only lists may be.");
+}
+
+TEST(helps, show_no_released_spelling) {
+  const auto text = format_help(node_options_description())
+                    + format_help(remote_options_description());
+  for (const auto* released : {"--deadline", "--work-", "--connections-max", "WORK_", "DEADLINE"})
+    EXPECT_EQ(text.find(released), std::string::npos) << released;
+}
+
 TEST(helps, say_what_is_allowed_and_what_holds_otherwise) {
   const auto help_of_option = [](const std::string& name) {
     for (const auto& x : option_list<node_options>::all())
@@ -137,13 +161,12 @@ TEST(helps, say_what_is_allowed_and_what_holds_otherwise) {
 }
 
 TEST(helps, name_every_option_and_its_variable) {
-  std::ostringstream out;
-  out << node_options_description();
+  const auto out = format_help(node_options_description());
   for (const auto& x : option_list<node_options>::all()) {
-    EXPECT_NE(out.str().find("--" + x.name), std::string::npos) << x.name;
-    EXPECT_NE(out.str().find("[" + x.environment + "]"), std::string::npos) << x.environment;
+    EXPECT_NE(out.find("--" + x.standard_name), std::string::npos) << x.name;
+    EXPECT_NE(out.find("[" + x.standard_environment + "]"), std::string::npos) << x.environment;
   }
-  EXPECT_NE(out.str().find("--config FILE"), std::string::npos);
+  EXPECT_NE(out.find("--config FILE"), std::string::npos);
 }
 
 } // namespace

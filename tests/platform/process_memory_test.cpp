@@ -1,6 +1,6 @@
 #include "platform/process_memory.hpp"
 
-#include "tests/storage/temporary_directory.hpp"
+#include "tests/support/temporary_directory.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 // Clusters on real file systems that fill up, and that turn read-only.
 #include "quorate/quorate.hpp"
-#include "tests/base/wait_until.hpp"
 #include "tests/processes/small_file_system.hpp"
+#include "tests/support/wait_until.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

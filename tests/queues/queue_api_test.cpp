@@ -1,6 +1,6 @@
 // Tests the public queue and schedule API.
-#include "tests/base/wait_until.hpp"
 #include "tests/queues/queue_of_jobs.hpp"
+#include "tests/support/wait_until.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // Tests batches, settings, the status of a job, and completions with writes, in the public API.
-#include "tests/base/wait_until.hpp"
 #include "tests/queues/queue_of_jobs.hpp"
+#include "tests/support/wait_until.hpp"
 
 #include <gmock/gmock.h>
 

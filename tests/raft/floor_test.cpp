@@ -1,6 +1,6 @@
-// Leaving consensus safely (docs/model): a node that applied its own removal and dropped its
-// log takes no part below its floor. Both halves of the rule are needed: each has a schedule that
-// loses a committed entry without it.
+// Leaving consensus safely (docs/internals/model): a node that applied its own removal and dropped
+// its log takes no part below its floor. Both halves of the rule are needed: each has a schedule
+// that loses a committed entry without it.
 
 #include "tests/raft/group.hpp"
 

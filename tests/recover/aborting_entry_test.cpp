@@ -2,8 +2,8 @@
 #include "quorate/quorate.hpp"
 #include "runtime/kv/commands.hpp"
 #include "storage/rocksdb/store.hpp"
-#include "tests/base/wait_until.hpp"
-#include "tests/storage/temporary_directory.hpp"
+#include "tests/support/temporary_directory.hpp"
+#include "tests/support/wait_until.hpp"
 
 #include <gtest/gtest.h>
 

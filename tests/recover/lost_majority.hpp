@@ -2,8 +2,8 @@
 #pragma once
 
 #include "quorate/quorate.hpp"
-#include "tests/base/wait_until.hpp"
 #include "tests/storage/temporary_directory.hpp"
+#include "tests/support/wait_until.hpp"
 
 #include <gtest/gtest.h>
 

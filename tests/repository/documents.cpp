@@ -159,7 +159,7 @@ findings check_code_spans(const std::string& path, std::string_view text,
 
 findings check_doc_references(const std::string& path, std::string_view text,
                               const source_tree_names& known) {
-  static const std::regex page{R"(\b(docs/(?:adr/\d{4}|[\w/.-]*\w)))"};
+  static const std::regex page{R"(\b(docs/(?:internals/adr/\d{4}|[\w/.-]*\w)))"};
   findings result;
   int number = 0;
   for (const auto& line : lines_of(text)) {
@@ -170,7 +170,8 @@ findings check_doc_references(const std::string& path, std::string_view text,
       const auto found = known.files.lower_bound(name); // An ADR is referenced by its number only.
       const bool is_there = found != known.files.end()
                             && (*found == name
-                                || (starts_with(name, "docs/adr/") && starts_with(*found, name)));
+                                || (starts_with(name, "docs/internals/adr/")
+                                    && starts_with(*found, name)));
       if (!is_there)
         result.push_back({path, number, "no such page: " + name});
     }

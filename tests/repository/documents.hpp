@@ -32,7 +32,7 @@ findings check_code_spans(const std::string& path, std::string_view text,
                           const source_tree_names& known);
 
 /// Checks that every documentation path in a source file, such as `docs/membership.md` or
-/// `docs/adr/0003`, exists.
+/// `docs/internals/adr/0003`, exists.
 findings check_doc_references(const std::string& path, std::string_view text,
                               const source_tree_names& known);
 

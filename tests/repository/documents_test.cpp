@@ -29,7 +29,7 @@ source_tree_names make_sample_source_names() {
   collect_names("scripts/test", "case $1 in\n--long) long ;;\nesac\n", known);
   collect_names("docs/command.md", "# C\n\n## quorate status\n\n## quorate node explain\n", known);
   collect_names("docs/raft.md", "`gone_option`\n", known);
-  collect_names("docs/adr/0003-a-log.md", "", known);
+  collect_names("docs/internals/adr/0003-a-log.md", "", known);
   return known;
 }
 
@@ -84,9 +84,9 @@ TEST(pages, that_code_references_must_exist) {
   const auto found = [](const std::string& text) {
     return check_doc_references("a.cpp", text, make_sample_source_names()).size();
   };
-  EXPECT_EQ(found("// See docs/raft.md. And (docs/adr/0003), docs/.\n"), 0U);
+  EXPECT_EQ(found("// See docs/raft.md. And (docs/internals/adr/0003), docs/.\n"), 0U);
   EXPECT_EQ(found("// See docs/kv.md.\n"), 1U);
-  EXPECT_EQ(found("// See docs/adr/0004.\n"), 1U);
+  EXPECT_EQ(found("// See docs/internals/adr/0004.\n"), 1U);
 }
 
 TEST(anchors, are_made_of_headings) {

@@ -1,7 +1,7 @@
 // Tests that the installed documentation has no links to files that aren't installed.
 #include "tests/repository/documents.hpp"
 #include "tests/repository/tree.hpp"
-#include "tests/storage/temporary_directory.hpp"
+#include "tests/support/temporary_directory.hpp"
 
 #include <gtest/gtest.h>
 
@@ -59,7 +59,7 @@ TEST(installed_documents, turn_links_to_source_files_into_plain_text) {
   const temporary_directory project;
   const temporary_directory installed;
   const fs::path from{project.path()};
-  for (const auto* name : {"CHANGELOG.md", "LICENSE", "src/x.hpp", "docs/quorate.1"})
+  for (const auto* name : {"CHANGELOG.md", "LICENSE", "src/x.hpp"})
     write_file(from / name, "x\n");
   write_file(from / "README.md", "[a](docs/a.md#a) [x](src/x.hpp) [gone](docs/gone.md)\n");
   write_file(from / "docs/a.md",

@@ -74,7 +74,7 @@ const std::map<std::string, names> modules_seen_by{
   {"etcd", {"quorate", "platform", "web", "etcd"}},
   {"apps", {"quorate", "platform", "web", "service", "etcd", "apps"}},
   {"bench", {"quorate", "messages", "runtime", "actors", "network", "api", "etcd", "bench"}},
-  {"examples", {"quorate", "service", "etcd", "examples"}},
+  {"examples", {"quorate", "examples"}},
   {"tests",
    {"quorate", "messages", "runtime", "storage", "platform", "actors", "network", "api", "web",
     "service", "etcd", "tests"}},
@@ -102,6 +102,10 @@ const std::map<std::string, names> runtime_modules_seen_by{
    {"base", "raft", "membership", "kv", "auth", "procedures", "storage", "wire", "machine",
     "queues"}},
 };
+
+/// The public names of the headers of the optional components.
+const names forwarding_headers{"include/quorate/application.hpp", "include/quorate/etcd.hpp",
+                               "include/quorate/service.hpp"};
 
 const names thread_headers{"thread", "mutex", "shared_mutex", "condition_variable", "future"};
 
@@ -168,6 +172,8 @@ std::optional<std::string> wrong_module(const std::string& path, const std::stri
   // The pure parts of the command and of the load programs have tests of their own; nobody else
   // knows them.
   if ((to == "apps" || to == "bench") && starts_with(path, "tests/" + to + "/"))
+    return std::nullopt;
+  if (forwarding_headers.count(path) != 0 && (to == "service" || to == "etcd"))
     return std::nullopt;
   // A shared library exports nothing else of api/.
   if (starts_with(path, "simulation/") && header == "api/simulation_hooks.hpp")
@@ -333,7 +339,8 @@ findings check_purity(const std::string& path, std::string_view text) {
 
 findings check_one_layout(const std::string& path, std::string_view text) {
   // These headers define no type that differs in checked builds, and only sources may include them.
-  static constexpr std::array source_only{"runtime/base/mutants.hpp", "runtime/base/work_meter.hpp",
+  static constexpr std::array source_only{"runtime/base/debug_check.hpp",
+                                          "runtime/base/mutants.hpp", "runtime/base/work_meter.hpp",
                                           "runtime/kv/key_walk.hpp"};
   if (!is_header(path) || first_folder(path) == "tests"
       || std::find(source_only.begin(), source_only.end(), path) != source_only.end())

@@ -156,7 +156,7 @@ std::set<std::string> described_folders(const std::string& architecture) {
 }
 
 TEST(tree, has_each_folder_of_sources_in_the_table_of_modules) {
-  const auto architecture = text_of("docs/architecture.md");
+  const auto architecture = text_of("docs/internals/architecture.md");
   ASSERT_TRUE(architecture);
   const auto described = described_folders(*architecture);
   const std::set<std::string> others{"bench", "examples", "tests"};
@@ -166,7 +166,7 @@ TEST(tree, has_each_folder_of_sources_in_the_table_of_modules) {
       folders.insert(fs::path{file.path}.parent_path().generic_string());
   for (const auto& folder : folders)
     EXPECT_EQ(described.count(folder), 1U)
-      << "docs/architecture.md, Modules, doesn't say what " << folder << " is for.";
+      << "docs/internals/architecture.md, Modules, doesn't say what " << folder << " is for.";
 }
 
 /// All that a document may name.

@@ -12,7 +12,7 @@ quorate_test(
           monitor_test.cpp node_service_test.cpp readiness_test.cpp render_test.cpp
           sampler_test.cpp situations.cpp log_filters_test.cpp diagnostics_log_test.cpp health_test.cpp
           field_reader_test.cpp queue_server_test.cpp
-          ../apps/json_schema.cpp ../network/network.cpp ../network/raw_peer.cpp ../web/http_client.cpp
+          ../support/json_schema.cpp ../network/network.cpp ../network/raw_peer.cpp ../support/http_client.cpp
   ACTORS
   LIBRARIES quorate_service nlohmann_json::nlohmann_json)
 quorate_even_parts(service_tests 1)

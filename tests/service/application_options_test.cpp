@@ -45,6 +45,30 @@ TEST_F(application_options, combine_with_node_options) {
   EXPECT_EQ(settings->custom_option_values.at("team-name"), "a");
 }
 
+TEST_F(application_options, accept_standard_names) {
+  environment_ = {{"QUORATE_MAX_CONNECTIONS", "100"}};
+  const auto settings = read({"--name", "n1", "--process-ttl", "3s", "--request-timeout", "4s"});
+  ASSERT_TRUE(settings) << settings.error();
+  EXPECT_EQ(settings->node.work_lease, std::chrono::seconds{3});
+  EXPECT_EQ(settings->node.deadline, std::chrono::seconds{4});
+  EXPECT_EQ(settings->node.connections_max, 100U);
+}
+
+TEST(application_option, keeps_a_name_that_has_become_a_standard_name) {
+  const std::vector<application_option> own{{"max-connections", "8", "The web server's limit."},
+                                            {"request-timeout", "1", "In seconds."}};
+  const auto settings = read_application_options(
+    {"--name=n1", "--max-connections=2", "--connections-max=99"}, own, [](const std::string& name) {
+      return name == "QUORATE_REQUEST_TIMEOUT" ? std::optional<std::string>{"5"} : std::nullopt;
+    });
+  ASSERT_TRUE(settings) << settings.error();
+  EXPECT_EQ(settings->custom_option_values.at("max-connections"), "2");
+  EXPECT_EQ(settings->custom_option_values.at("request-timeout"), "5");
+  EXPECT_EQ(settings->node.connections_max, 99U);
+  EXPECT_EQ(settings->node.deadline, node_options{}.deadline);
+  EXPECT_NE(describe_application_options(own).find("--connections-max"), std::string::npos);
+}
+
 TEST_F(application_options, prefer_arguments_to_variables_to_files) {
   std::ofstream{file_} << "name = n1\n web = in file\nteam-name = in file\nhttp = 127.0.0.1:1\n";
   environment_ = {

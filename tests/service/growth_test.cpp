@@ -3,7 +3,7 @@
 
 #include "service/monitor.hpp"
 #include "tests/service/situations.hpp"
-#include "tests/web/http_client.hpp"
+#include "tests/support/http_client.hpp"
 
 #include <gtest/gtest.h>
 

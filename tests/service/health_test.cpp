@@ -10,9 +10,9 @@
 #include "runtime/health/readings.hpp"
 #include "service/live/live_json.hpp"
 #include "service/metrics.hpp"
-#include "tests/apps/json_schema.hpp"
-#include "tests/base/wait_until.hpp"
 #include "tests/service/situations.hpp"
+#include "tests/support/json_schema.hpp"
+#include "tests/support/wait_until.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

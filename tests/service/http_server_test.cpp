@@ -1,9 +1,9 @@
 // The HTTP server over loopback, with clients as they should be.
 #include "service/http_server.hpp"
 
-#include "tests/base/wait_until.hpp"
 #include "tests/service/situations.hpp"
-#include "tests/web/http_client.hpp"
+#include "tests/support/http_client.hpp"
+#include "tests/support/wait_until.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -3,9 +3,9 @@
 #include "service/live/live_json.hpp"
 #include "service/live/sample_history.hpp"
 #include "service/monitor.hpp"
-#include "tests/apps/json_schema.hpp"
 #include "tests/service/situations.hpp"
-#include "tests/web/http_client.hpp"
+#include "tests/support/http_client.hpp"
+#include "tests/support/json_schema.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

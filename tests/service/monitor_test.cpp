@@ -1,9 +1,9 @@
 // HTTP about a node that says whatever the test lets it say.
 #include "service/monitor.hpp"
 
-#include "tests/apps/json_schema.hpp"
 #include "tests/service/situations.hpp"
-#include "tests/web/http_client.hpp"
+#include "tests/support/http_client.hpp"
+#include "tests/support/json_schema.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

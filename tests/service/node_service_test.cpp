@@ -4,11 +4,11 @@
 #include "quorate/local_cluster.hpp"
 #include "quorate/storage.hpp"
 #include "runtime/storage/memory_store.hpp"
-#include "tests/apps/json_schema.hpp"
 #include "tests/network/network.hpp"
-#include "tests/network/throwing_store.hpp"
 #include "tests/service/situations.hpp"
-#include "tests/web/http_client.hpp"
+#include "tests/support/http_client.hpp"
+#include "tests/support/json_schema.hpp"
+#include "tests/support/throwing_store.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -101,7 +101,9 @@ TEST_F(a_node_with_a_service, shows_itself_and_its_table) {
 TEST_F(a_node_with_a_service, has_no_metric_that_is_not_documented) {
   found();
   std::ifstream in{"docs/metrics.md"};
-  const std::string documented{std::istreambuf_iterator<char>{in}, {}};
+  std::ifstream released{"docs/compatibility.md"};
+  const auto documented = std::string{std::istreambuf_iterator<char>{in}, {}}
+                          + std::string{std::istreambuf_iterator<char>{released}, {}};
   ASSERT_TRUE(wait_until(
     [&] { return get("/metrics")->body.find("quorate_voters 1\n") != std::string::npos; }));
   std::istringstream page{get("/metrics")->body};

@@ -6,8 +6,8 @@
 #include "quorate/queue.hpp"
 #include "service/json.hpp"
 #include "web/base64.hpp"
-#include "tests/base/wait_until.hpp"
-#include "tests/web/http_client.hpp"
+#include "tests/support/http_client.hpp"
+#include "tests/support/wait_until.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

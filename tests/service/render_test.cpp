@@ -2,8 +2,8 @@
 #include "service/render.hpp"
 
 #include "service/readiness.hpp"
-#include "tests/apps/json_schema.hpp"
 #include "tests/service/situations.hpp"
+#include "tests/support/json_schema.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

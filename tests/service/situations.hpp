@@ -4,7 +4,7 @@
 #include "quorate/events.hpp"
 #include "quorate/history.hpp"
 #include "quorate/status.hpp"
-#include "tests/base/wait_until.hpp"
+#include "tests/support/wait_until.hpp"
 
 #include <string>
 

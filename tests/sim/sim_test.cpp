@@ -32,7 +32,7 @@ void run_shard(std::uint64_t shard) {
   for (std::size_t i = 0; base::seeds_percent() >= 100 && i < reachable; ++i) {
     const auto x = static_cast<situation>(i);
     if (x == situation::lost_member_replaced)
-      continue; // One seed in 240: the long run in docs/testing.md has it.
+      continue; // One seed in 240: the long run in docs/internals/testing.md has it.
     EXPECT_GT(result.situations.of(x), 0U) << to_string(x);
   }
 }

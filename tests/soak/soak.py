@@ -1,4 +1,4 @@
-"""Runs three members with capped memory and small disks under load and kills. docs/testing.md says what fails it.
+"""Runs three members with capped memory and small disks under load and kills. docs/internals/testing.md says what fails it.
 
 The seed decides the requests and the victims, but not their timing.
 """

@@ -2,7 +2,7 @@
 #include "quorate/testing/storage_batches.hpp"
 #include "runtime/storage/records.hpp"
 #include "storage/rocksdb/durable_mark.hpp"
-#include "tests/base/hexadecimal.hpp"
+#include "tests/support/hexadecimal.hpp"
 
 #include <gtest/gtest.h>
 

@@ -5,7 +5,7 @@ endif()
 quorate_test(
   NAME web_tests
   SOURCES http1_test.cpp http2_test.cpp connection_slots_test.cpp misbehaving_clients_test.cpp port_memory_test.cpp secure_test.cpp server_test.cpp
-          served.cpp http_client.cpp ../network/files.cpp
+          served.cpp ../support/http_client.cpp ../network/files.cpp
   ACTORS EXPOSED
   LIBRARIES quorate_web)
 quorate_even_parts(web_tests 1)

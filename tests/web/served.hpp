@@ -2,8 +2,8 @@
 #pragma once
 
 #include "web/server.hpp"
-#include "tests/base/wait_until.hpp"
-#include "tests/web/http_client.hpp"
+#include "tests/support/http_client.hpp"
+#include "tests/support/wait_until.hpp"
 
 #include <string>
 

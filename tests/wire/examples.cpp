@@ -3,8 +3,8 @@
 #include "runtime/base/check.hpp"
 #include "runtime/base/codec.hpp"
 #include "runtime/wire/late_fields.hpp"
-#include "tests/base/describer.hpp"
 #include "tests/base/randomizer.hpp"
+#include "tests/support/describer.hpp"
 #include "tests/wire/numbered.hpp"
 
 #include <algorithm>

@@ -11,7 +11,7 @@
 #include "runtime/base/enums.hpp"
 #include "runtime/base/fields.hpp"
 #include "runtime/base/variants.hpp"
-#include "tests/base/describer.hpp"
+#include "tests/support/describer.hpp"
 
 #include <cstddef>
 #include <memory>

@@ -1,7 +1,7 @@
 // Frames of wire version 1.0, which every later build of major version 1 has to read and write.
 #include "runtime/base/codec.hpp"
 #include "runtime/wire/late_fields.hpp"
-#include "tests/base/hexadecimal.hpp"
+#include "tests/support/hexadecimal.hpp"
 #include "tests/wire/examples.hpp"
 
 #include <gtest/gtest.h>
@@ -57,10 +57,10 @@ TEST(version_1, means_what_it_meant) {
   }
 }
 
-/// The first two columns of the rows in docs/wire.md that look like that.
+/// The first two columns of the rows in docs/internals/wire.md that look like that.
 std::set<std::pair<std::string, std::string>> described(const std::string& row) {
-  std::ifstream from{QUORATE_WIRE_TESTS "/../../docs/wire.md"};
-  EXPECT_TRUE(from) << "docs/wire.md isn't there";
+  std::ifstream from{QUORATE_WIRE_TESTS "/../../docs/internals/wire.md"};
+  EXPECT_TRUE(from) << "docs/internals/wire.md isn't there";
   std::set<std::pair<std::string, std::string>> out;
   const std::regex wanted{row};
   for (std::string line; std::getline(from, line);) {

@@ -18,18 +18,37 @@ struct synonym {
 
 /// Alternative subcommand names. An alias applies within a command group only if the group has the
 /// canonical subcommand. A real subcommand with the alias's name takes precedence.
-constexpr synonym subcommand_synonyms[] = {
-  {"list", "ls"},         {"set", "put"},          {"del", "erase"},
-  {"delete", "erase"},    {"delete", "rm"},        {"delete", "remove"},
-  {"rm", "erase"},        {"rm", "remove"},        {"remove", "erase"},
-  {"remove", "rm"},       {"get", "show"},         {"timetolive", "show"},
-  {"passwd", "password"}, {"grant-role", "grant"}, {"revoke-role", "revoke"},
-  {"member", "node"},     {"snapshot", "backup"},  {"compaction", "compact"}};
+constexpr synonym subcommand_synonyms[] = {{"list", "ls"},           {"set", "put"},
+                                           {"delete", "del"},        {"delete", "rm"},
+                                           {"delete", "remove"},     {"rm", "del"},
+                                           {"rm", "remove"},         {"remove", "del"},
+                                           {"remove", "rm"},         {"get", "show"},
+                                           {"timetolive", "show"},   {"passwd", "password"},
+                                           {"grant-role", "grant"},  {"revoke-role", "revoke"},
+                                           {"member", "node"},       {"snapshot", "backup"},
+                                           {"compaction", "compact"}};
 
-constexpr synonym option_synonyms[] = {{"endpoints", "address"},     {"endpoint", "address"},
-                                       {"cacert", "tls-ca"},         {"cert", "tls-cert"},
-                                       {"key", "tls-key"},           {"command-timeout", "timeout"},
-                                       {"concurrency", "at-a-time"}, {"prev-kv", "previous"}};
+/// The released spellings of subcommands. They are aliases, and stay the field `verb` in JSON.
+constexpr synonym released_subcommands[] = {
+  {"kv erase", "kv del"}, {"provision", "bootstrap"}, {"shards", "shard ls"}};
+
+constexpr synonym option_synonyms[] = {
+  // The names of etcdctl.
+  {"endpoints", "address"},
+  {"endpoint", "address"},
+  {"cacert", "tls-ca"},
+  {"cert", "tls-cert"},
+  {"key", "tls-key"},
+  {"command-timeout", "timeout"},
+  {"prev-kv", "previous"},
+  // The name of `quorate serve`.
+  {"request-timeout", "timeout"},
+  // Released spellings.
+  {"all-missed", "catch-up"},
+  {"at-a-time", "concurrency"},
+  {"attempts", "max-attempts"},
+  {"crashes", "max-crashes"},
+  {"nothing-followed", "keep-revision"}};
 
 bool is_subcommand_or_group(const verb_table& table, const std::string& path) {
   return !path.empty()
@@ -47,6 +66,10 @@ std::string resolve_subcommand_in_group(const verb_table& table, const std::stri
     return {};
   if (is_subcommand_or_group(table, prefix + typed))
     return prefix + typed;
+  for (const auto& each : released_subcommands)
+    if (auto path = std::string{each.canonical};
+        each.alias == prefix + typed && is_subcommand_or_group(table, path))
+      return path;
   for (const auto& each : subcommand_synonyms)
     if (auto path = prefix + std::string{each.canonical};
         each.alias == typed && is_subcommand_or_group(table, path))
@@ -82,6 +105,13 @@ argument_list split_subcommand_path(const std::string& path) {
 }
 
 } // namespace
+
+std::string released_name_of(const std::string& subcommand) {
+  for (const auto& each : released_subcommands)
+    if (each.canonical == subcommand)
+      return std::string{each.alias};
+  return subcommand;
+}
 
 const option* find_option(const verb& subcommand, const std::string& name) {
   const auto named = [&subcommand](std::string_view wanted) -> const option* {

@@ -2,6 +2,7 @@
 
 #include "quorate/endpoint.hpp"
 #include "quorate/error_kind.hpp"
+#include "apps/quorate/command/aliases.hpp"
 #include "apps/quorate/command/options.hpp"
 #include "apps/quorate/command/words.hpp"
 
@@ -21,7 +22,7 @@ std::string line_of_json(const json_object& x) {
 json_object head(const std::string& schema, const std::string& path) {
   json_object x;
   x["schema"] = schema + "/1";
-  x["verb"] = path;
+  x["verb"] = released_name_of(path);
   return x;
 }
 

@@ -15,7 +15,7 @@ std::string help_text(const verb& which);
 /// docs/command.md.
 std::string manual_markdown(const verb_table& table);
 
-/// docs/quorate.1, in the macros of man(7).
+/// The manual page, in the macros of man(7).
 std::string manual_page(const verb_table& table);
 
 /// docs/errors.md: every code with its meaning, what to do next, and the exit code.

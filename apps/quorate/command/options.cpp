@@ -7,6 +7,7 @@
 #include <array>
 #include <cctype>
 #include <string_view>
+#include <type_traits>
 
 namespace quorate::app {
 
@@ -30,11 +31,11 @@ constexpr std::array<own_name, 7> own_names{
    {"deadline", "timeout", "QUORATE_TIMEOUT",
     "The timeout of the whole command, including connecting."}}};
 
-own_name own_name_of(std::string_view option) {
+own_name own_name_of(const option_info& option) {
   for (const auto& x : own_names)
-    if (x.option == option)
+    if (x.option == option.name)
       return x;
-  return {option, option, ""};
+  return {option.name, option.standard_name, ""};
 }
 
 remote_options preset_connection() {
@@ -65,15 +66,16 @@ std::vector<option> options_of(const Options& presets) {
   const option_list<Options> values{presets};
   std::vector<option> all;
   for (auto info : values.all()) {
-    const auto own = own_name_of(info.name);
+    const auto own = own_name_of(info);
     if (!own.help.empty())
       info.help = own.help;
     auto one = with_value(std::string{own.typed}, info.placeholder,
                           phrase_of(info, values.text(info.name)));
     if (own.typed != info.name)
       one.alias = info.name;
-    one.environment = info.environment
+    one.environment = info.standard_environment
                       + (own.variable.empty() ? "" : " or " + std::string{own.variable});
+    one.seldom = std::is_same_v<Options, remote_options> && own.variable.empty();
     one.repeatable = info.kind == option_kind::list;
     one.value_optional = info.kind == option_kind::flag;
     all.push_back(std::move(one));
@@ -84,7 +86,7 @@ std::vector<option> options_of(const Options& presets) {
 template <class Options>
 result<void> read_typed(const invocation& given, option_list<Options>& to) {
   for (const auto& x : to.all()) {
-    const std::string typed{own_name_of(x.name).typed};
+    const std::string typed{own_name_of(x).typed};
     auto values = given.values(typed);
     for (auto& value : values)
       if (value.empty() && x.kind == option_kind::flag)
@@ -129,8 +131,6 @@ std::vector<option> with_connection(std::vector<option> own) {
   // Made once: most verbs have them, and each start of the command makes all verbs.
   static const auto shared = [] {
     auto all = options_of(preset_connection());
-    for (auto& each : all)
-      each.seldom = own_name_of(each.alias.empty() ? each.name : each.alias).variable.empty();
     all.push_back(plain("json", "print one JSON object, as described in docs/schemas"));
     for (auto& each : all)
       each.shared = true;

@@ -105,7 +105,7 @@ void print_non_default_options(const Options& options) {
   const option_list<Options> actual{options};
   for (const auto& option : option_list<Options>::all())
     if (actual.text(option.name) != defaults.text(option.name))
-      std::cout << option.name << " = " << actual.text(option.name) << '\n';
+      std::cout << option.standard_name << " = " << actual.text(option.name) << '\n';
 }
 
 void print_options(const serve_options& options) {

@@ -1,4 +1,4 @@
-// Translates etcd's peer TLS settings into quorate's options (docs/adr/0042).
+// Translates etcd's peer TLS settings into quorate's options (docs/internals/adr/0042).
 #include "apps/quorate/etcd_config/flags.hpp"
 #include "apps/quorate/etcd_config/translation.hpp"
 

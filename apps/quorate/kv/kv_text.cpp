@@ -1,5 +1,6 @@
 #include "apps/quorate/kv/kv_text.hpp"
 
+#include "platform/hex_digits.hpp"
 #include "apps/quorate/command/words.hpp"
 
 #include <charconv>
@@ -12,7 +13,6 @@ namespace {
 constexpr std::string_view blanks = " \t";
 
 std::string quote_and_escape(std::string_view bytes) {
-  static constexpr char digits[] = "0123456789abcdef";
   std::string quoted = "\"";
   // Escape non-ASCII bytes if the input is invalid UTF-8, or contains 0xC2, which may start a C1
   // control character.
@@ -24,7 +24,7 @@ std::string quote_and_escape(std::string_view bytes) {
     else if (c == '\n')
       quoted += "\\n";
     else if (byte < 0x20 || byte == 0x7F || (byte >= 0x80 && !is_text))
-      ((quoted += "\\x") += digits[byte >> 4U]) += digits[byte & 0xFU];
+      quoted += "\\x" + platform::hex_digits(byte);
     else
       quoted += c;
   }

@@ -266,15 +266,15 @@ void add_kv_subcommands(verb_table& table) {
        flags_for_put())),
      run_kv_put});
   table.push_back(
-    {"kv erase",
+    {"kv del",
      "KEY",
      1,
      1,
      "delete a key, or a range of keys",
      "Deleting a missing key succeeds. With --previous, at most 100,000 keys can be deleted at "
      "once.",
-     {{"kv erase greeting", "delete unconditionally"},
-      {"kv erase job/ --prefix", "all keys with the prefix job/"}},
+     {{"kv del greeting", "delete unconditionally"},
+      {"kv del job/ --prefix", "all keys with the prefix job/"}},
      with_connection(concat_options(
        concat_options({cas_option("delete only if the key was last written at this revision")},
                       key_range_flags()),

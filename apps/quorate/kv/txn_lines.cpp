@@ -139,10 +139,10 @@ result<txn_step> parse_txn_step(line_reader in, const verb_table& table) {
   }
   if (args[1] == "enqueue")
     return parse_enqueue_step(args);
-  if (args[1] == "del") // Accept etcdctl's name for `erase`.
-    args[1] = "erase";
-  if (args[1] != "put" && args[1] != "get" && args[1] != "erase")
-    return txn_syntax_error("a step must be put, get, erase or enqueue, not '" + printable(args[1])
+  if (args[1] == "erase") // The released spelling.
+    args[1] = "del";
+  if (args[1] != "put" && args[1] != "get" && args[1] != "del")
+    return txn_syntax_error("a step must be put, get, del or enqueue, not '" + printable(args[1])
                             + "'.");
   const auto given = parse(table, args);
   if (!given)

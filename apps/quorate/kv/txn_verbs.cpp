@@ -129,7 +129,7 @@ void add_txn_subcommand(verb_table& table) {
      "run an atomic transaction over several keys",
      "Reads a file or standard input in etcdctl's format: three parts, each ended by an empty "
      "line. They are the comparisons, the steps to run if all comparisons hold, and the steps to "
-     "run otherwise. Steps are put, get and erase (or del), with the arguments and options of "
+     "run otherwise. Steps are put, get and del, with the arguments and options of "
      "those subcommands, and 'enqueue QUEUE NAME VALUE', which adds a job. Each step sees the effects of earlier steps. A key may be changed only "
      "once. Exits with code 1 if a comparison fails.\n"
      "Spaces separate words, and quotes group them. Within double quotes, '\\' starts a JSON "

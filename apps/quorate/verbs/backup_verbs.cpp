@@ -212,7 +212,7 @@ int restore_backup(call& context) {
   if (node->values().name.empty() || directory.empty())
     return context.misuse("restore needs --data-dir, or --config with a file that sets data-dir.");
   auto options = make_restore_options(*node);
-  options.nothing_followed = given.has("nothing-followed");
+  options.nothing_followed = given.has("keep-revision");
   options.without_checksum = given.has("without-checksum");
   options.progress = make_progress_printer(context.around().err, "restore", "read");
   options.warning = [&context](const std::string& message) {
@@ -249,7 +249,7 @@ std::vector<option> restore_command_flags() {
                "the node's advertised address, if it differs from --listen"),
     with_value("initial-nodes", "LIST",
                "the nodes of the new cluster, as for 'quorate serve'; all of them become voters"),
-    with_value("nothing-followed", "",
+    with_value("keep-revision", "",
                "assert that nothing was written after the backup: revisions continue without a "
                "jump, and history is kept"),
     with_value("memory-limit", "SIZE",
@@ -311,7 +311,7 @@ void add_backup_subcommands(verb_table& table) {
      "cluster first.",
      {{"backup restore monday.backup --config /etc/quorate/node.conf", "then start that node"},
       {"backup restore monday.backup --name n1 --data-dir data/n1", "without a configuration file"},
-      {"backup restore etcd.db --name n1 --data-dir data/n1 --nothing-followed",
+      {"backup restore etcd.db --name n1 --data-dir data/n1 --keep-revision",
        "migrate from etcd, keeping the revisions"}},
      restore_command_flags(),
      restore_backup});

@@ -175,7 +175,7 @@ int fail_entity_change(call& context, const error& reason, const char* listed_it
     return context.fail_with_advice(reason, "'quorate entity ls' lists the sets.");
   case errc::feature_level_too_low:
   case errc::precondition_failed:
-    return context.fail_with_advice(reason, "'quorate shards SET' lists the set's hosts.");
+    return context.fail_with_advice(reason, "'quorate shard ls SET' lists the set's hosts.");
   case errc::too_many_keys:
     return context.fail_with_advice(reason, "'quorate entity ls SET dead' lists the dead letters.");
   default:

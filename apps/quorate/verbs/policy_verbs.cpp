@@ -153,7 +153,7 @@ void add_policy_verbs(verb_table& table) {
                    show});
   table.push_back(
     {"policy set",
-     "KNOB=VALUE...",
+     "SETTING=VALUE...",
      1,
      32,
      "change settings of the membership policy",
@@ -166,26 +166,26 @@ void add_policy_verbs(verb_table& table) {
 
 void add_provision(verb_table& table) {
   auto own = policy_options();
-  own.push_back(with_value("set", "KNOB=VALUE", "a policy setting, as in 'policy set'"));
+  own.push_back(with_value("set", "SETTING=VALUE", "a policy setting, as in 'policy set'"));
   own.back().repeatable = true;
   own.push_back(with_value("dry-run", "",
                            "check whether the node can bootstrap a cluster, and change nothing"));
   own.push_back(with_value(
     "force", "", "assert that unresponsive initial nodes are permanently lost and hold no data"));
   table.push_back(
-    {"provision",
+    {"bootstrap",
      "[ADDRESS]",
      0,
      1,
      "bootstrap a cluster on one node",
      "Run it once, on one node; the other nodes join through their seeds. Repeating it on the "
-     "same node changes nothing. Two nodes that are provisioned separately form two clusters, "
+     "same node changes nothing. Two nodes that are bootstrapped separately form two clusters, "
      "which never merge. Nodes with --initial-nodes bootstrap automatically. If one of them is "
      "permanently lost before the bootstrap, --force bootstraps with the others, which must be a "
      "majority.",
-     {{"provision db1:7400", "bootstrap on db1"},
-      {"provision db1:7400 --target 5", "with a target of five members"},
-      {"provision db2:7400 --force", "db1 of --initial-nodes is lost"}},
+     {{"bootstrap db1:7400", "bootstrap on db1"},
+      {"bootstrap db1:7400 --target 5", "with a target of five members"},
+      {"bootstrap db2:7400 --force", "db1 of --initial-nodes is lost"}},
      with_connection(std::move(own)),
      provision});
 }

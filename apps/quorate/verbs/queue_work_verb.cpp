@@ -210,8 +210,8 @@ result<std::uint64_t> parse_count_option(const invocation& given, const std::str
 
 result<work_options> parse_worker_options(const invocation& given) {
   work_options out;
-  const auto attempts = parse_count_option(given, "attempts", out.attempts_max, 1'000);
-  const auto crashes = parse_count_option(given, "crashes", out.crashes_max, 1'000);
+  const auto attempts = parse_count_option(given, "max-attempts", out.attempts_max, 1'000);
+  const auto crashes = parse_count_option(given, "max-crashes", out.crashes_max, 1'000);
   if (!attempts || !crashes)
     return attempts ? crashes.error() : attempts.error();
   const auto timeout = parse_duration_option(given, "job-timeout", out.timeout);
@@ -226,7 +226,7 @@ result<work_options> parse_worker_options(const invocation& given) {
 }
 
 int run_queue_worker(call& context) {
-  const auto concurrency = parse_count_option(context.given(), "at-a-time", 1,
+  const auto concurrency = parse_count_option(context.given(), "concurrency", 1,
                                               concurrent_commands_max);
   if (!concurrency)
     return context.fail(concurrency.error());
@@ -276,7 +276,7 @@ void add_queue_work_subcommand(verb_table& to) {
      "second. After the last attempt it moves to the failed (dead-letter) list, with the end of "
      "its standard error as the reason.\n"
      "Execution is at-least-once: if a worker crashes, stalls or is partitioned, another worker "
-     "takes its jobs when its --work-lease expires. docs/queues.md shows how to guard against "
+     "takes its jobs when its --process-ttl expires. docs/queues.md shows how to guard against "
      "duplicates.\n"
      "SIGTERM or Ctrl-C shuts down gracefully: the worker takes no more jobs, and exits when the "
      "running jobs finish. A second signal terminates their commands, which counts as an "
@@ -286,14 +286,13 @@ void add_queue_work_subcommand(verb_table& to) {
      "lost if the job was cancelled or the lease expired before that. Put '--' before a "
      "COMMAND that has options.",
      {{"queue work mails -- ./send_mail --fast", "one job at a time, until a signal arrives"},
-      {"queue work images --at-a-time 4 ./make_thumbnail", "four at a time"},
+      {"queue work images --concurrency 4 ./make_thumbnail", "four at a time"},
       {"queue work mails --once ./send_mail", "exit when the queue is empty"}},
      with_connection(
-       {with_value("at-a-time", "N",
-                   "the number of concurrent jobs, up to 100; default 1; also --concurrency"),
-        with_value("attempts", "N",
+       {with_value("concurrency", "N", "the number of concurrent jobs, up to 100; default 1"),
+        with_value("max-attempts", "N",
                    "attempts before a job moves to the failed list, up to 1,000; default 10"),
-        with_value("crashes", "N",
+        with_value("max-crashes", "N",
                    "worker crashes before a job moves to the failed list, up to 1,000; default 5"),
         with_value("job-timeout", "DURATION",
                    "the time limit of an attempt, unless the job has its own; default none"),

@@ -18,7 +18,7 @@ int add_schedule(call& context) {
   if (!priority)
     return context.misuse("--priority: " + priority.error().message);
   options.priority = *priority;
-  options.all_missed = context.given().has("all-missed");
+  options.all_missed = context.given().has("catch-up");
   options.skip_overlap = context.given().has("skip-overlap");
   auto value = read_value_argument(context, operands[3]);
   if (!value)
@@ -74,7 +74,7 @@ void add_schedule_subcommands(verb_table& table) {
       {"schedule add feeds fetch 'every 15m' all", "four times an hour"}},
      with_connection(
        {priority_option(),
-        with_value("all-missed", "", "catch up on every missed occurrence, not only the last"),
+        with_value("catch-up", "", "catch up on every missed occurrence, not only the last"),
         with_value("skip-overlap", "",
                    "skip an occurrence while an earlier occurrence's job is waiting or running")}),
      add_schedule});

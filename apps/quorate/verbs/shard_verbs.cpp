@@ -118,7 +118,7 @@ std::string format_shard_set_details(const shard_set& set) {
 int report_unknown_shard_set(call& context) {
   return context.fail_with_advice(
     make_error(errc::key_absent, "There is no shard set of that name."),
-    "'quorate shards' lists the shard sets.");
+    "'quorate shard ls' lists the shard sets.");
 }
 
 int show_shards(call& context) {
@@ -179,7 +179,7 @@ int evict_or_readmit_process(call& context) {
                           Evicts ? "evicted.\n" : "readmitted.\n");
   if (done.error().code == errc::key_absent)
     return context.fail_with_advice(done.error(),
-                                    "'quorate shards NAME' lists the set's processes.");
+                                    "'quorate shard ls NAME' lists the set's processes.");
   if (done.error().code == errc::precondition_failed)
     return context.fail_with_advice(done.error(), "Start another process first, or add --force.");
   return context.fail(done.error());
@@ -189,7 +189,7 @@ int evict_or_readmit_process(call& context) {
 
 void add_shard_subcommands(verb_table& table) {
   table.push_back(
-    {"shards",
+    {"shard ls",
      "[NAME]",
      0,
      1,
@@ -197,7 +197,7 @@ void add_shard_subcommands(verb_table& table) {
      "Without a name, prints one line per shard set (docs/shards.md). With a name, prints one "
      "line per process, the coordinator first, and one line per shard that is moving or "
      "unassigned.",
-     {{"shards", "check whether shards are moving"}, {"shards feeds", "show the owners"}},
+     {{"shard ls", "check whether shards are moving"}, {"shard ls feeds", "show the owners"}},
      with_connection(),
      show_shards});
   table.push_back(

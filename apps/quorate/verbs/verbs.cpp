@@ -54,9 +54,9 @@ void add_dev_subcommand(verb_table& to, own_main entry_point) {
 void add_serve_subcommand(verb_table& to, own_main entry_point) {
   add_local_subcommand(
     to, "serve", entry_point, "run a node",
-    "'quorate serve --help' and docs/options.md list its options. docs/operating.md covers "
+    "'quorate serve --help' and docs/options.md list its options. docs/monitoring.md covers "
     "health checks, metrics and the log.",
-    {{"serve --name n1 --data-dir /var/lib/n1", "a node that waits to be provisioned"},
+    {{"serve --name n1 --data-dir /var/lib/n1", "a node that waits for 'quorate bootstrap'"},
      {"serve --config /etc/quorate/node.conf --name n1", "with options from a file"},
      {"serve --config /etc/quorate/node.conf --name n1 --check-config",
       "validate, and start nothing"},

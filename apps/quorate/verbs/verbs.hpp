@@ -14,7 +14,7 @@ struct own_verbs {
   own_main serve = nullptr;
 };
 
-/// Whoever adds a verb adds a line there, and regenerates docs/command.md and docs/quorate.1.
+/// Whoever adds a verb adds a line there, and regenerates docs/command.md.
 verb_table all_verbs(const own_verbs& entry_points);
 
 void add_status_subcommand(verb_table& to);

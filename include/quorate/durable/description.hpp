@@ -1,6 +1,6 @@
 // Describes at run time what the fields of a durable entity's types mean: their widths and units,
 // and the names of fields, alternatives and enumerators. A set records these descriptions, and
-// compares them with those of later releases. docs/storage_format.md has the grammar.
+// compares them with those of later releases. docs/internals/storage_format.md has the grammar.
 //
 // Services don't use this header directly.
 #pragma once

@@ -49,7 +49,7 @@ std::tuple<Fields&...> tie_fields(std::uint32_t /*version*/, Fields&... members)
   return {members...};
 }
 
-// -- layouts (docs/storage_format.md) -------------------------------------------------------------
+// -- layouts (docs/internals/storage_format.md) -------------------------------------------------------------
 
 /// Describes the encoding of `T`, without its meaning (description.hpp). `Outer` are the enclosing
 /// structs, which detect recursive types.

@@ -1,5 +1,5 @@
 // The page layout of a little-endian bbolt database, version 2
-// (docs/storage_format.md#snapshots-of-etcd).
+// (docs/internals/storage_format.md#snapshots-of-etcd).
 //
 // Thread safety: pure functions.
 #pragma once

@@ -1,4 +1,5 @@
-// Encodes and decodes the records in etcd's buckets (docs/storage_format.md#snapshots-of-etcd).
+// Encodes and decodes the records in etcd's buckets
+// (docs/internals/storage_format.md#snapshots-of-etcd).
 //
 // Thread safety: pure functions. Decoders accept untrusted input, and return views into it.
 #pragma once

@@ -1,4 +1,4 @@
-// Converts an etcd database into the initial state of a cluster (docs/adr/0031).
+// Converts an etcd database into the initial state of a cluster (docs/internals/adr/0031).
 //
 // Thread safety: a pure function. Complexity: O(records * log keys). Memory: O(state).
 #pragma once

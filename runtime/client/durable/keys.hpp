@@ -1,5 +1,5 @@
 // The store keys of a set of durable entities. records.hpp has the values, and
-// docs/storage_format.md describes both.
+// docs/internals/storage_format.md describes both.
 //
 // Thread safety: immutable values, and functions without shared state.
 #pragma once

@@ -1,6 +1,6 @@
 // Layouts describe the fields of a service's types, so that a set can detect a changed type, and
 // tools can show stored values without the service's code. quorate/durable/description.hpp writes
-// them, and docs/storage_format.md has the grammar.
+// them, and docs/internals/storage_format.md has the grammar.
 //
 // Thread safety: values, and functions without shared state. All functions accept any input.
 #pragma once

@@ -1,4 +1,5 @@
-// Decides whether a node that was restored from a backup may start its cluster (docs/adr/0024).
+// Decides whether a node that was restored from a backup may start its cluster
+// (docs/internals/adr/0024).
 //
 // Before it serves requests, the node probes the addresses in its options. If a cluster is running
 // there, the node must not start a second one. If several nodes were restored, one of them starts,

@@ -1,5 +1,5 @@
-// Runs the archive, which is the store's history on disk (docs/adr/0032): decides whether the
-// cluster keeps one, paces the writing of chunks, and fetches chunks for reads and watches.
+// Runs the archive, which is the store's history on disk (docs/internals/adr/0032): decides whether
+// the cluster keeps one, paces the writing of chunks, and fetches chunks for reads and watches.
 //
 // Thread safety: none; owned by the driver.
 #pragma once

@@ -1,6 +1,6 @@
-// Enforces auth on a node (docs/adr/0030). `auth::authorizer` evaluates permissions; this service
-// decides when the node's auth state can be trusted, and keeps exposed ports out of a cluster with
-// auth. A port is exposed if it has no TLS and other machines can reach it.
+// Enforces auth on a node (docs/internals/adr/0030). `auth::authorizer` evaluates permissions; this
+// service decides when the node's auth state can be trusted, and keeps exposed ports out of a
+// cluster with auth. A port is exposed if it has no TLS and other machines can reach it.
 //
 // Thread safety: none; owned by the driver.
 #pragma once

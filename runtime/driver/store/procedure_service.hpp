@@ -1,4 +1,5 @@
-// Procedure calls: the leader runs the procedure and replicates its writes (docs/adr/0029).
+// Procedure calls: the leader runs the procedure and replicates its writes
+// (docs/internals/adr/0029).
 //
 // Thread safety: none; owned by the driver.
 #pragma once

@@ -1,4 +1,4 @@
-// Connects the leader's job dispatcher to requests, auth and the log (docs/adr/0035).
+// Connects the leader's job dispatcher to requests, auth and the log (docs/internals/adr/0035).
 //
 // Thread safety: none; owned by the driver.
 #pragma once

@@ -33,7 +33,7 @@ bool store_context::has_applied_admission() const {
 }
 
 void store_context::await_read_index(request_token token, pending_read&& read) {
-  if (!settings().follower_reads && core().current_status().role != raft::role_kind::leader)
+  if (core().current_status().role != raft::role_kind::leader)
     return refuse(token, not_leader());
   if (const auto started = local_replica().start_read(std::move(read)); !started)
     refuse(token, started.error().code == errc::not_leader ? not_leader() : started.error());

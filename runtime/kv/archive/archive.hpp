@@ -3,7 +3,7 @@
 //
 // The cluster agrees only on where history starts (`store::oldest_retained_revision`). A node that
 // lacks a chunk fetches it from other members (chunk_search.hpp). The archive is therefore never
-// synced, and its failures never stop a node (docs/adr/0032).
+// synced, and its failures never stop a node (docs/internals/adr/0032).
 #pragma once
 
 #include "messages/archive.hpp"

@@ -1,5 +1,5 @@
 // A chunk: a run of history events, as stored on disk and sent between members
-// (docs/storage_format.md).
+// (docs/internals/storage_format.md).
 //
 // Thread safety: not thread-safe, but a parsed chunk is immutable. Complexity: O(bytes).
 #pragma once

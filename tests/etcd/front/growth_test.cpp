@@ -6,7 +6,7 @@
 #include "etcd/proto/rpc.pb.h"
 #include "tests/etcd/front/grpc_client.hpp"
 #include "tests/network/network.hpp"
-#include "tests/web/http_client.hpp"
+#include "tests/support/http_client.hpp"
 
 #include <gtest/gtest.h>
 

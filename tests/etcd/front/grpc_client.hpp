@@ -1,7 +1,7 @@
 // A gRPC client for tests, with one connection and one RPC at a time.
 #pragma once
 
-#include "tests/web/http_client.hpp"
+#include "tests/support/http_client.hpp"
 
 #include <google/protobuf/message_lite.h>
 

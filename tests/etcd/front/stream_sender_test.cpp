@@ -1,7 +1,7 @@
 // Tests that `stream_sender` delivers responses one at a time.
 #include "etcd/stream_sender.hpp"
 
-#include "tests/base/wait_until.hpp"
+#include "tests/support/wait_until.hpp"
 
 #include <gtest/gtest.h>
 

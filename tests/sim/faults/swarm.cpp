@@ -249,7 +249,6 @@ swarm draw_swarm(std::uint64_t seed) {
   // With their history, images have some ten kilobytes.
   out.options.consensus.snapshot_chunk_bytes = draw.fork(3).between(500, 30'000);
   out.options.consensus.snapshot_chunks_in_flight_max = draw.fork(4).between(1, 4);
-  out.options.follower_reads = draw.fork(5).chance(50);
   if (draw.fork(6).chance(40))
     draw_leases(draw.fork(7), out);
   out.options.consensus.inflight_bytes_max = draw.fork(8).chance(50) ? draw.fork(9).between(50, 500)

@@ -14,7 +14,7 @@ namespace quorate::sim {
 std::vector<base::mutant> all_mutants();
 /// Returns the mutants that random runs find within seconds, even when code changes reshuffle the
 /// seeds. The rest need a situation that at most one seed in 1,000 produces, and have dedicated
-/// tests (docs/testing.md).
+/// tests (docs/internals/testing.md).
 std::vector<base::mutant> quickly_found_mutants();
 
 /// Returns whether the mutant is hunted with seeds of the durable workload.
