@@ -16,7 +16,7 @@ namespace quorate {
 /// - `outcome_unknown`: the request may have taken effect, or may still take effect.
 /// - `response_lost`: the write took effect.
 /// - `response_too_large` from a shard call or an entity: the handler ran, and its effects stay.
-///   The same holds for any error that such a handler returns.
+///   The same holds if such a handler returns an error, unless the entity is durable.
 enum class errc : std::uint16_t {
   none = 0,
 

@@ -47,8 +47,8 @@ namespace quorate {
 /// **The process stays the service's.** quorate handles no termination signal. The first run of a
 /// stored procedure installs handlers for six fatal signals, which then call the program's earlier
 /// handlers (docs/procedures.md). quorate's threads block signals; so do threads and processes that
-/// a callback starts, unless it changes that. Relative paths
-/// are those of the moment of `start`. After the destructor, no thread and no open file is left.
+/// a callback starts, unless it changes that. Relative paths are those of the moment of `start`.
+/// After the destructor, no thread and no open file is left.
 /// `exit` ends a running node first. Don't make a `node` a static object: what it uses goes before
 /// it does. Let `main` have it.
 ///
