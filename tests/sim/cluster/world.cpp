@@ -200,7 +200,8 @@ void world::tell_peers_down(const process& dead, base::random draw) {
 void world::pause(std::size_t i, micros duration) {
   situations_.hit(situation::pause);
   lines_.line(now(), i, "pauses");
-  at(i).paused_until = now() + duration;
+  // Events that an earlier pause has postponed already wait for the end of that pause.
+  at(i).paused_until = std::max(at(i).paused_until, now() + duration);
 }
 
 void world::stop_clock(std::size_t i, micros duration) {
