@@ -62,6 +62,13 @@ if(Python3_FOUND)
                              --only start,put-1 --binaries "${PROJECT_BINARY_DIR}" --directory "${CMAKE_CURRENT_BINARY_DIR}")
     # It measures time, so it gets the processors for itself.
     set_tests_properties(compare.measures_quorate_alone PROPERTIES TIMEOUT 180 RUN_SERIAL TRUE LABELS slow)
+    if(TARGET etcd_load)
+      quorate_add_test(NAME large_store.measures_every_phase
+                       COMMAND "${Python3_EXECUTABLE}" "${compare}/large_store.py" --keys 20000
+                               --binaries "${PROJECT_BINARY_DIR}" --directory "${CMAKE_CURRENT_BINARY_DIR}")
+      set_tests_properties(large_store.measures_every_phase PROPERTIES TIMEOUT 300 LABELS long
+                                                                       PASS_REGULAR_EXPRESSION "restore +[0-9]+ MB")
+    endif()
   endif()
 endif()
 
