@@ -1,6 +1,6 @@
-"""Runs three members with capped memory and small disks under load and kills. docs/internals/testing.md says what fails it.
+"""Runs three members with capped memory and small disks under load and kills.
 
-The seed decides the requests and the victims, but not their timing.
+docs/internals/testing.md says what fails it. The seed decides the requests and the victims, but not their timing.
 """
 
 import argparse
