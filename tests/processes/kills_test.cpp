@@ -6,8 +6,8 @@
 #include "runtime/base/random.hpp"
 #include "tests/history/checker.hpp"
 #include "tests/history/reader.hpp"
-#include "tests/processes/child_process.hpp"
 #include "tests/processes/lives.hpp"
+#include "tests/support/child_process.hpp"
 
 #include <gtest/gtest.h>
 #include <signal.h>
