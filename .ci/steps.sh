@@ -29,9 +29,11 @@ etcd-clients         long        build                    Patroni, Restate, Node
 differential         long        build                    100 seeds of random requests to etcd and to quorate
 soak                 long        build                    20 minutes of load and kills under caps on memory and disk
 ledger               long        build                    durable entities under 20 minutes of faults
+saga                 long        build                    the saga under 20 minutes of faults; a client generated from OpenAPI
 leases               long        build                    leases under 50 leader failures
 simulated-stack      long        build                    quorate::simulation: many seeds of the API's tests
 simulated-examples   long        build                    quorate::simulation: many seeds of the examples
+simulated-saga       long        build                    quorate::simulation: 500 seeds of the saga
 simulated-hour       long        build                    quorate::simulation: an hour of virtual time
 long-tests           long        build                    all other tests with the label `long`
 released             long        build                    upgrades from releases that are built from their commits
@@ -120,7 +122,8 @@ step_slow_tests() { QUORATE_SEEDS_PERCENT=500 unity_tests --label-regex slow; }
 # The tests with the label `long` that have a step of their own. The step long-tests runs all others.
 declare -A long_tests=(
   [etcd-clients]='^etcd_clients\.' [ledger]='^ledger\.' [leases]='^leases\.' [simulated-hour]='^simulation\.whole_hour'
-  [simulated-stack]='^simulation\.(failover|jobs|reports|shutdown|stack)_' [simulated-examples]='^simulation\.examples_')
+  [simulated-stack]='^simulation\.(failover|jobs|reports|shutdown|stack)_' [simulated-examples]='^simulation\.examples_'
+  [saga]='^saga\.' [simulated-saga]='^simulation\.saga_')
 long_tests_of() { unity_tests --label-regex '^long$' --tests-regex "${long_tests[$1]}"; }
 
 step_etcd_clients() {
@@ -129,9 +132,15 @@ step_etcd_clients() {
   long_tests_of etcd-clients
 }
 step_ledger() { long_tests_of ledger; }
+step_saga() {
+  command -v npm >/dev/null || scripts/install-packages nodejs npm
+  quietly npm install --prefix build/openapi --no-audit --no-fund swagger-typescript-api@13.2.7 @apidevtools/swagger-cli@4.0.4
+  QUORATE_NPM_TOOLS=$PWD/build/openapi/node_modules long_tests_of saga
+}
 step_leases() { long_tests_of leases; }
 step_simulated_stack() { long_tests_of simulated-stack; }
 step_simulated_examples() { long_tests_of simulated-examples; }
+step_simulated_saga() { long_tests_of simulated-saga; }
 step_simulated_hour() { long_tests_of simulated-hour; }
 step_long_tests() { unity_tests --label-regex '^long$' --exclude-regex "$(IFS='|' && echo "${long_tests[*]}")"; }
 

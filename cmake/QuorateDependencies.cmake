@@ -90,9 +90,10 @@ if(QUORATE_JEMALLOC)
   endif()
 endif()
 
+find_package(nlohmann_json QUIET CONFIG)
+quorate_require(nlohmann_json "${nlohmann_json_VERSION}" 3.11 nlohmann-json3-dev)
+
 if(QUORATE_BUILD_ACTORS AND QUORATE_BUILD_SERVICE)
-  find_package(nlohmann_json QUIET CONFIG)
-  quorate_require(nlohmann_json "${nlohmann_json_VERSION}" 3.11 nlohmann-json3-dev)
   find_package(prometheus-cpp QUIET CONFIG)
   if(NOT prometheus-cpp_FOUND) # Debian's package has no version.
     quorate_require(prometheus-cpp "" 1.0 prometheus-cpp-dev)

@@ -1,7 +1,4 @@
-#include <quorate/durable.hpp>
-#include <quorate/local_cluster.hpp>
-
-#include <iostream>
+#include <quorate/application.hpp>
 
 struct counter {
   int value = 0;
@@ -12,18 +9,10 @@ struct add {
   int amount = 0;
   QUORATE_SCHEMA("add", 1, amount)
 };
+constexpr quorate::entity_set<counter, add> counters{"counters"};
 
-int main() {
-  auto cluster = quorate::local_cluster::start();
-  if (!cluster)
-    return std::cerr << to_string(cluster.error()) << '\n', 1;
+int main(int argc, char** argv) {
   quorate::durable_behavior<counter> behavior;
-  behavior.on<add>([](auto& self, const add& x) { return self.state().value += x.amount; });
-  auto counters = quorate::durable_entities::join(cluster->client(), "counters", behavior);
-  if (!counters)
-    return std::cerr << to_string(counters.error()) << '\n', 1;
-  for (const char* idempotency_key : {"first", "first", "second"}) {
-    auto value = counters->request("visits", add{5}, {idempotency_key});
-    std::cout << (value ? std::to_string(*value) : to_string(value.error())) << '\n';
-  }
+  behavior.on<add>([](auto& self, const add& x) { return self->value += x.amount; }).expose<add>();
+  return quorate::service::durable_service{}.host(counters, behavior).run(argc, argv);
 }

@@ -40,11 +40,11 @@ bool wait_until_joined(quorate::node& node, shutdown_request& shutdown) {
 class application::state {
 public:
   state(quorate::node& node, node_service& services, shutdown_request& shutdown,
-        const std::map<std::string, std::string>& custom_options)
+        const application_settings& settings)
     : node_(node),
       services_(services),
       shutdown_(shutdown),
-      custom_options_(custom_options) {
+      settings_(settings) {
     // nop
   }
   ~state() {
@@ -58,8 +58,8 @@ public:
   service_log& log() noexcept {
     return services_.log();
   }
-  const std::string& option(const std::string& name) const {
-    return custom_options_.at(name);
+  const application_settings& settings() const noexcept {
+    return settings_;
   }
   shutdown_request& shutdown_state() noexcept {
     return shutdown_;
@@ -92,7 +92,7 @@ private:
   quorate::node& node_;
   node_service& services_;
   shutdown_request& shutdown_;
-  const std::map<std::string, std::string>& custom_options_;
+  const application_settings& settings_;
   std::mutex mutex_; ///< Guards `has_finished_`.
   bool has_finished_ = false;
   std::thread shutdown_waiter_;
@@ -117,7 +117,11 @@ caf::actor_system& application::actor_system() {
 }
 
 const std::string& application::option(const std::string& name) const {
-  return state_.option(name);
+  return state_.settings().custom_option_values.at(name);
+}
+
+const node_options& application::settings() const noexcept {
+  return state_.settings().node;
 }
 
 void application::wait_for_end() {
@@ -160,7 +164,7 @@ int run_application(int argc, const char* const* argv,
   process.main_function = [&](quorate::node& node, node_service& services) -> result<void> {
     if (!wait_until_joined(node, shutdown))
       return {};
-    application::state impl{node, services, shutdown, settings->custom_option_values};
+    application::state impl{node, services, shutdown, *settings};
     application self{impl};
     auto done = service_main(self);
     impl.finish();

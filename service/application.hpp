@@ -59,6 +59,8 @@ public:
   /// Starts on first use. After the service's function returns, `run_application` waits for all of
   /// these actors to terminate.
   caf::actor_system& actor_system();
+  /// Returns the options with which the node was started.
+  const node_options& settings() const noexcept;
   /// Returns the value of a service-specific option.
   const std::string& option(const std::string& name) const;
 

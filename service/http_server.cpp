@@ -95,7 +95,13 @@ public:
     options.limits.idle_timeout = {};
     options.limits.linger = limits.linger;
     options.make_error_response = error_response;
-    options.on_request = [this](const web::exchange_ptr& exchange) { enqueue(exchange); };
+    if (!extra.unguarded_routes.empty())
+      options.limits.body_bytes_max = std::size_t{64} << 10;
+    options.on_request =
+      [this, unguarded = std::move(extra.unguarded_routes)](const web::exchange_ptr& exchange) {
+        const auto found = unguarded.find(exchange->request().path);
+        found != unguarded.end() ? found->second(exchange) : enqueue(exchange);
+      };
     auto started = web::server::start(std::move(options));
     if (!started)
       return started.error();

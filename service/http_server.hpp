@@ -47,6 +47,9 @@ struct http_server_options {
   std::set<std::string> health_paths{};
   /// Reports that the budget for unsent responses was exhausted. Must not block.
   std::function<void(const error&)> on_overload{};
+  /// Paths whose handlers get every method, and a body of up to 64 KiB. They bypass the guard, and
+  /// run on the server's thread, so they must not block.
+  std::map<std::string, http_stream> unguarded_routes{};
 };
 
 struct http_limits {

@@ -314,6 +314,23 @@ void service_log::serves_queues(const std::string& url) {
   state_->write(level::info, {{"event", "queue_http"}, {"url", url}});
 }
 
+void service_log::serves_entities(const std::string& url) {
+  state_->write(level::info, {{"event", "entity_http"}, {"url", url}});
+}
+
+void service_log::dashboard_changed(const dashboard_change& change,
+                                    const result<std::uint64_t>& count) {
+  json fields{{"event", "dashboard_change"}, {"operation", change.action}, {"by", change.user},
+              {"name", change.name},         {"key", change.key},          {"item", change.item}};
+  if (count) {
+    fields["count"] = *count;
+  } else {
+    fields["code"] = text_of(to_string(count.error().code));
+    fields["why"] = count.error().message;
+  }
+  state_->write(count ? level::info : level::warn, std::move(fields));
+}
+
 void service_log::setting(const std::string& name, const std::string& message) {
   state_->write(level::warn, {{"event", "setting"}, {"name", name}, {"why", message}});
 }

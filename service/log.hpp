@@ -61,6 +61,15 @@ struct start_facts {
   bool tls = false;
 };
 
+/// A change of jobs or durable entities that a viewer of the dashboard has requested.
+struct dashboard_change {
+  std::string user; ///< Empty while auth is disabled.
+  std::string action;
+  std::string name; ///< The queue or the set.
+  std::string key;  ///< The job's name, or the entity's key.
+  std::string item; ///< A reminder's name, or a message's id.
+};
+
 /// Thread safety: all methods may be called from any thread, except the destructor and moves. None
 /// of them waits for whoever reads the lines; the destructor does.
 class service_log {
@@ -80,6 +89,10 @@ public:
   void serves_etcd(const std::string& url, const std::string& why_refused);
   /// `queue_http`: where the HTTP API of the job queues listens.
   void serves_queues(const std::string& url);
+  /// `entity_http`: where the HTTP API of the durable entities listens.
+  void serves_entities(const std::string& url);
+  /// `dashboard_change`: the audit record of a change, with its number of items or its error.
+  void dashboard_changed(const dashboard_change& change, const result<std::uint64_t>& count);
   /// `setting`: a warning that a setting is ignored, or has an unexpected effect.
   void setting(const std::string& name, const std::string& message);
   void stopping(const std::string& why);

@@ -3,6 +3,7 @@
 #include "platform/signal_blocker.hpp"
 #include "platform/sockets.hpp"
 #include "service/health_monitor.hpp"
+#include "service/live/data_browser.hpp"
 #include "service/live/feed.hpp"
 #include "service/live/page_files.hpp"
 #include "service/metrics.hpp"
@@ -51,12 +52,21 @@ std::string_view type_of(std::string_view file) {
   return kind == "svg" ? "image/svg+xml" : "text/html; charset=utf-8";
 }
 
-/// The page is at `/`, its other files below `/page/`.
-void add_page(std::map<std::string, http_handler>& routes) {
-  for (const auto& file : page_files())
-    routes[file.name == "index.html" ? "/" : "/page/" + std::string{file.name}] = [&file] {
-      return http_response{200, std::string{type_of(file.name)}, std::string{file.text}};
-    };
+/// The page is at `/`, that of jobs and entities at `/data`, and their other files below `/page/`.
+void add_page(std::map<std::string, http_handler>& routes, bool has_data_page) {
+  for (const auto& file : page_files()) {
+    http_response response{200, std::string{type_of(file.name)}, std::string{file.text}};
+    const auto path = file.name == "index.html"  ? "/"
+                      : file.name == "data.html" ? "/data"
+                                                 : "/page/" + std::string{file.name};
+    constexpr std::string_view hidden_link = R"(href="data" hidden)";
+    if (path == "/" && has_data_page)
+      response.body.replace(response.body.find(hidden_link), hidden_link.size(), R"(href="data")");
+    if (path == "/data") // Another site could trick the viewer into clicking a button.
+      response.fields.emplace_back("X-Frame-Options", "DENY");
+    if (path != "/data" || has_data_page)
+      routes[path] = [response] { return response; };
+  }
 }
 
 double seconds_since_1970() {
@@ -139,6 +149,8 @@ public:
       health_checks_.emplace(sources_, options_.table_age_max, options_.patience);
     if (sources_.rights && !options_.http.empty())
       authorizer_.emplace(*sources_.rights);
+    if (options_.dashboard_data && authorizer_ && sources_.store)
+      data_.emplace(*sources_.store, *authorizer_, log_);
     if (!options_.http.empty())
       live_.emplace(sources_of_page());
     status_.emplace([this] { return sample_status(); },
@@ -154,6 +166,9 @@ public:
     extra.health_paths = {"/livez", "/readyz"};
     if (log_ != nullptr)
       extra.on_overload = [this](const error& cause) { log_->failed("http", cause); };
+    for (const auto* path : {"/data/names", "/data/list", "/data/change"})
+      if (data_)
+        extra.unguarded_routes[path] = [this](const auto& exchange) { data_->accept(exchange); };
     auto made = http_server::start(
       options_.http, routes(),
       {{"/live", [this](const auto& exchange) { live_->open_event_stream(exchange); }}},
@@ -269,7 +284,10 @@ private:
       if (options_.metrics_without_auth && x.path == "/metrics")
         return std::nullopt;
       const bool is_own = x.path == "/status" || x.path == "/metrics";
-      return authorizer_->check_access(x, is_own ? clearance::any_user : clearance::root);
+      // These files contain no data, and the store authorizes the page's requests.
+      const bool is_data_page = data_ && (x.path == "/data" || x.path.rfind("/page/", 0) == 0);
+      return authorizer_->check_access(x, is_own || is_data_page ? clearance::any_user
+                                                                 : clearance::root);
     };
   }
 
@@ -282,7 +300,7 @@ private:
                                             {"/metrics", [this] {
                                                return http_response{200, metrics_type, metrics()};
                                              }}};
-    add_page(out);
+    add_page(out, data_.has_value());
     return out;
   }
 
@@ -404,6 +422,7 @@ private:
   readiness_tracker readiness_;
   std::atomic<node_id> own_id_{};
   std::optional<web::http_authorizer> authorizer_;
+  std::optional<data_browser> data_;
   std::chrono::steady_clock::time_point next_auth_refresh_at_; ///< Used by the sampler's thread
                                                                ///< only.
   bool halt_reported_ = false; ///< Used by the sampler's thread only, as the next one.

@@ -51,6 +51,9 @@ struct monitor_options {
   std::function<void(const error& why)> on_halt;
   /// Serves `/metrics` without credentials, even when auth is enabled.
   bool metrics_without_auth = false;
+  /// Serves the page `/data`, which lists and changes jobs and durable entities with the viewer's
+  /// permissions. Needs `service_sources::store` and `rights`.
+  bool dashboard_data = false;
 
   /// `invalid_argument`, naming the option and its range.
   result<void> validate() const;

@@ -2,10 +2,10 @@
 
 #include "platform/file_limit.hpp"
 #include "platform/sockets.hpp"
+#include "service/json_port.hpp"
 #include "service/queues/queue_server.hpp"
 
 #include <quorate/certificates.hpp>
-#include <quorate/endpoint.hpp>
 
 #include <algorithm>
 #include <chrono>
@@ -40,6 +40,7 @@ service_options make_service_options(const node_process& config, shutdown_reques
     out.monitor.http.clear();
   out.monitor.waits_for_address = true;
   out.monitor.metrics_without_auth = config.process.metrics_without_auth;
+  out.monitor.dashboard_data = config.process.dashboard_data;
   if (config.process.exit_on_halt)
     out.monitor.on_halt = [&shutdown](const error& cause) { shutdown.notify_halted(cause); };
   out.log = log_options_of(config.process);
@@ -162,15 +163,8 @@ result<std::shared_ptr<void>> start_queue_server(const node_process& config, nod
   const auto& address = config.process.queue_http;
   if (address == "off")
     return std::shared_ptr<void>{};
-  const auto listen = parse_endpoint(address);
-  if (listen && !is_loopback(*listen) && !config.node.tls.wanted() && !config.node.insecure) {
-    const auto* cause = config.node.tls_secret_file.empty()
-                          ? "that port has no TLS"
-                          : "--tls-secret doesn't secure that port";
-    return make_error(errc::invalid_argument,
-                      "--queue-http is '" + address + "', and " + cause
-                        + "; use certificates, or listen on 127.0.0.1, or add --insecure.");
-  }
+  if (const auto secure = check_port_security("--queue-http", address, config.node); !secure)
+    return secure.error();
   return start_server("queue_http", address, log, shutdown, [&]() -> result<std::shared_ptr<void>> {
     auto started = queue_server::start(
       address, config.node.tls, self.client(),
@@ -187,6 +181,8 @@ result<std::shared_ptr<void>> start_queue_server(const node_process& config, nod
 
 node_process_outcome run(const node_process& config, shutdown_request& shutdown) {
   using kind = node_process_outcome::kind;
+  if (const auto secure = check_dashboard_security(config.process, config.node); !secure)
+    return {kind::start_failed, secure.error()};
   platform::raise_file_limit();
   auto found = start_node_with_retry(config, shutdown);
   if (!found)

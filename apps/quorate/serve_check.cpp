@@ -1,6 +1,7 @@
 #include "apps/quorate/serve_check.hpp"
 
 #include "platform/sockets.hpp"
+#include "service/json_port.hpp"
 
 #include <quorate/endpoint.hpp>
 #include <quorate/node.hpp>
@@ -103,6 +104,7 @@ result<void> check_config(const serve_options& options, const etcd_server_checke
   auto valid = check_secret_files_exist(options);
   valid = valid ? check_ports_differ(addresses) : valid;
   valid = valid ? check_queue_port_security(options) : valid;
+  valid = valid ? service::check_dashboard_security(options.process, options.node) : valid;
   valid = valid ? node::check(options.node) : valid;
   auto warnings = !valid     ? valid.error()
                   : has_etcd ? check_etcd(options)

@@ -1,4 +1,5 @@
-// The application framework, `quorate::service::run_application`. Link `quorate::service`.
+// The application framework, `quorate::service::run_application` and `durable_service`. Link
+// `quorate::service`.
 #pragma once
 
 #if !__has_include("service/application.hpp")
@@ -6,3 +7,4 @@
 #endif
 
 #include "service/application.hpp"
+#include "service/durable_service.hpp"

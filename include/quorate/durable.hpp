@@ -6,11 +6,12 @@
 //   auto counters = quorate::durable_entities::join(client, "counters", behavior);
 //   auto value = counters->request("visits", add{1}, {"request-17"});
 //
-// examples/ledger is a complete service, and docs/durable.md states the guarantees.
+// examples/saga is a complete service, and docs/durable.md states the guarantees.
 #pragma once
 
 #include <quorate/client.hpp>
 #include <quorate/durable/behavior.hpp>
+#include <quorate/durable/names.hpp>
 #include <quorate/export.hpp>
 #include <quorate/result.hpp>
 #include <quorate/shards.hpp>
@@ -21,8 +22,10 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 namespace quorate {
 
@@ -62,6 +65,19 @@ struct request_options {
   std::chrono::milliseconds timeout{}; ///< Zero: the client's request timeout.
 };
 
+/// A handler's answer to `durable_entities::request_json`.
+struct json_reply {
+  std::string json{}; ///< The reply; `{}` for a message without a reply. Empty after a `failure`.
+  error failure{};    ///< The error or refusal that the handler has returned, or `handler_failed`.
+};
+
+/// A message that callers may send as JSON.
+struct exposed_message {
+  std::string name{};
+  std::string request_schema{}; ///< A schema object of OpenAPI 3.0, as JSON text.
+  std::string reply_schema{};
+};
+
 /// A set of durable entities. All processes that join under the same name share the keys, and each
 /// process runs the handlers for its shards.
 ///
@@ -76,6 +92,15 @@ public:
                                        const durable_behavior<State>& behavior,
                                        const durable_options& options = {}) {
     return join_program(store, name, behavior.to_program(), options);
+  }
+  /// Also fails with `invalid_argument` unless the behavior handles each of the set's messages.
+  template <class State, class... Messages>
+  static result<durable_entities> join(const client& store,
+                                       const entity_set<State, Messages...>& set,
+                                       const durable_behavior<State>& behavior,
+                                       const durable_options& options = {}) {
+    return join_program(store, std::string{set.name}, behavior.template to_program<Messages...>(),
+                        options);
   }
   /// Joins only to send requests, which also works with a remote client. The process uses the
   /// hosts' shard count, and follows when it changes; `shard_count` applies only while the set has
@@ -99,7 +124,7 @@ public:
   template <class Message>
   result<reply_to<Message>> request(const std::string& key, const Message& message,
                                     const request_options& options = {}) const {
-    return read_reply<reply_to<Message>>(
+    return detail::read_reply<reply_to<Message>>(
       send_and_wait(key, request_type_of<Message>(), detail::write_message(message), options));
   }
   /// Calls `done` with the reply instead of blocking. `done` must not block; in a CAF actor, pass
@@ -110,9 +135,33 @@ public:
     send(key, request_type_of<Message>(), detail::write_message(message), options,
          [callback = std::move(done)](const result<std::string>& reply) {
            if (callback)
-             callback(read_reply<reply_to<Message>>(reply));
+             callback(detail::read_reply<reply_to<Message>>(reply));
          });
   }
+
+  /// Sends a request to an entity of an `entity_set`, which must be this set.
+  template <class Message, class... Listed>
+  result<reply_to<Message>> request(const entity_ref<Listed...>& receiver, const Message& message,
+                                    const request_options& options = {}) const {
+    detail::require_listed<Message, Listed...>();
+    return detail::read_reply<reply_to<Message>>(
+      send_and_wait(receiver.key, request_type_of<Message>(),
+                    for_set(receiver.set, detail::write_message(message)), options));
+  }
+
+  /// Sends an exposed message by its name, as JSON. The entity's owner converts the message and the
+  /// reply, so the caller needs no types. Errors: `invalid_argument`, which names the field;
+  /// `malformed` if the owner doesn't expose the message; those of `request`, except the handler's.
+  result<json_reply> request_json(const std::string& key, const std::string& message,
+                                  std::string_view json, const request_options& options = {}) const;
+  /// Calls `done` instead of blocking. `done` must not block.
+  void request_json(const std::string& key, const std::string& message, std::string_view json,
+                    const request_options& options, client::callback<json_reply> done) const;
+  /// Returns the messages that this host's behavior exposes; none after `connect`.
+  std::vector<exposed_message> exposed_messages() const;
+
+  /// Returns the set's name.
+  const std::string& name() const noexcept;
 
   /// Returns the underlying shard set, for queries about ownership.
   const quorate::shards& sharding() const noexcept {
@@ -143,22 +192,8 @@ private:
   result<std::string> send_and_wait(std::string key, const request_type& type,
                                     result<std::string> message,
                                     const request_options& options) const;
-
-  template <class Reply>
-  static result<Reply> read_reply(const result<std::string>& bytes) {
-    if (!bytes)
-      return bytes.error();
-    if constexpr (std::is_void_v<Reply>) {
-      return {};
-    } else {
-      Reply reply{};
-      if (!fields::read_tagged(*bytes, reply))
-        return make_error(
-          errc::outcome_unknown,
-          "The request was handled, but its reply has another type or version. A new reply type needs a new version of the message.");
-      return reply;
-    }
-  }
+  /// Returns `message`, unless `set` is another set's name.
+  result<std::string> for_set(std::string_view set, result<std::string> message) const;
 
   std::shared_ptr<state> state_;
 };

@@ -73,6 +73,7 @@ enum class errc : std::uint16_t {
   procedure_failed = 68,  ///< The procedure has refused the call, or thrown; nothing was written.
   job_rejected = 69,      ///< A job handler's error that dead-letters the job without a retry.
   handler_failed = 70,    ///< A durable entity's handler threw; nothing was changed.
+  refused = 71,           ///< A durable entity has refused the message for a reason of its service.
 
   // -- 100 to 149: identity -----------------------------------------------------------------------
   storage_not_empty = 100,    ///< Provisioning needs empty storage.

@@ -36,4 +36,15 @@ std::optional<std::string> unescape_name(std::string_view part) {
   return out.empty() ? std::nullopt : std::optional{std::move(out)};
 }
 
+std::string fixed_hex(std::uint64_t number, std::size_t digits) {
+  std::string out(digits, '0');
+  for (; digits > 0; number >>= 4)
+    out[--digits] = "0123456789abcdef"[number & 15];
+  return out;
+}
+
+std::string message_id(revision clock, std::uint64_t writer, std::uint64_t sequence) {
+  return fixed_hex(clock.value, 16) + fixed_hex(writer, 16) + fixed_hex(sequence, 16);
+}
+
 } // namespace quorate::kv

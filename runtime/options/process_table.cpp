@@ -29,6 +29,11 @@ void add_monitoring_options(process_option_specs& out) {
         {"metrics-without-auth", "metrics_without_auth",
          "Serve /metrics without credentials, even when auth is enabled."},
         boolean_rule()),
+      option<&process_options::dashboard_data>(
+        {"dashboard-data", "dashboard_data",
+         "Let the dashboard show and change jobs and durable entities, with the viewer's "
+         "permissions."},
+        boolean_rule()),
       option<&process_options::exit_on_halt>(
         {"exit-on-halt", "exit_on_halt",
          "Exit when the node halts, so that a supervisor notices; by default the process stays "

@@ -7,7 +7,17 @@
 
 namespace quorate::queues {
 
-static_assert(kv::job_claim_key_prefix < kv::job_key_prefix, "the scan starts with the claims");
+static_assert(kv::job_claim_key_prefix < kv::entity_keys && kv::entity_keys < kv::job_key_prefix,
+              "the scan starts with the claims, and ends with the jobs");
+
+namespace {
+
+std::optional<parsed_key> parse_indexed_key(std::string_view key) {
+  auto out = parse_key(key);
+  return out ? std::move(out) : parse_asked_key(key);
+}
+
+} // namespace
 
 key_feed::key_feed(const kv::store& store)
   : next_event_(store.events_end_number()),
@@ -22,7 +32,7 @@ bool key_feed::feed_events(const kv::store& store, std::size_t count_max,
     return false;
   for (; count_max > 0 && next_event_ < store.events_end_number(); --count_max, ++next_event_) {
     const auto& event = events.event_at(next_event_);
-    const auto key = parse_key(event.key->first);
+    const auto key = parse_indexed_key(event.key->first);
     if (key && key->kind != key_kind::done)
       receive(*key, event.key->second.current, &event.previous_content);
   }
@@ -41,7 +51,7 @@ void key_feed::scan(const kv::store& store, std::size_t count_max, const key_rec
         return false;
       }
       --count_max;
-      const auto key = parse_key(entry.first);
+      const auto key = parse_indexed_key(entry.first);
       if (key && key->kind == key_kind::done) // The index needs no completed jobs.
         next_scan_key_ = queue_keys{key->queue}.done_jobs_range().to;
       else if (key)

@@ -6,6 +6,7 @@
 #include "runtime/kv/key_names.hpp"
 #include "runtime/kv/key_ranges.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace quorate::queues {
@@ -159,6 +160,29 @@ std::optional<parsed_key> parse_key(std::string_view key) {
   if (!kind)
     return std::nullopt;
   return parsed_key{*kind, std::move(*queue), is_setting ? "" : std::move(*name)};
+}
+
+std::string asked_key(std::string_view set_prefix, std::string_view queue, std::string_view name) {
+  return std::string{set_prefix} + "asked/" + kv::escape_name(queue) + '/' + kv::escape_name(name);
+}
+
+std::optional<parsed_key> parse_asked_key(std::string_view key) {
+  auto rest = key;
+  if (!remove_prefix(rest, kv::entity_keys))
+    return std::nullopt;
+  rest.remove_prefix(std::min(rest.find('/'), rest.size()));
+  if (!remove_prefix(rest, "/asked/") || rest.find('/') == std::string_view::npos)
+    return std::nullopt;
+  auto queue = kv::unescape_name(rest.substr(0, rest.find('/')));
+  auto name = kv::unescape_name(rest.substr(rest.find('/') + 1));
+  if (!queue || !name || queue->size() > limits::name_bytes_max
+      || name->size() > limits::name_bytes_max)
+    return std::nullopt;
+  return parsed_key{key_kind::asked, std::move(*queue), std::move(*name), std::string{key}};
+}
+
+std::string inboxes_beside(std::string_view key) {
+  return std::string{key.substr(0, key.find('/', kv::entity_keys.size()))} + "/inbox/";
 }
 
 std::string legacy_shard_set_name(std::string_view queue) {

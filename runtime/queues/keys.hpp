@@ -65,17 +65,27 @@ enum class key_kind : std::uint8_t {
   details,
   paused,
   concurrency_limit,
-  result_retention
+  result_retention,
+  asked, ///< A key of the asking entity's set (job_replies.hpp).
 };
 
 struct parsed_key {
   key_kind kind{};
   std::string queue;
-  std::string name; ///< The name of the job or schedule; empty for the queue's own keys.
+  std::string name;        ///< The name of the job or schedule; empty for the queue's own keys.
+  std::string asked_key{}; ///< The whole key, for `key_kind::asked`.
 };
 
 /// Parses a queue key. Returns `nullopt` for a key that `queue_keys` doesn't produce.
 std::optional<parsed_key> parse_key(std::string_view key);
+
+/// Returns the key that makes the leader send a job's outcome to an entity. `set_prefix` is the
+/// prefix of the keys of the entity's set.
+std::string asked_key(std::string_view set_prefix, std::string_view queue, std::string_view name);
+/// Returns `nullopt` for a key that `asked_key` doesn't produce.
+std::optional<parsed_key> parse_asked_key(std::string_view key);
+/// Returns the prefix of the inboxes in the set of an `asked_key`.
+std::string inboxes_beside(std::string_view key);
 
 /// Returns the name of the shard set that workers of release 0.3.0 join for this queue.
 std::string legacy_shard_set_name(std::string_view queue);

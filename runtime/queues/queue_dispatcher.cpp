@@ -141,17 +141,32 @@ void queue_dispatcher::record_job_results(const leader_state& leader, base::rand
       batch.add(fail_job(state_.make_write_context(leader, rng), *job, attempt, request.worker,
                          request.policy));
     } else {
-      const auto& output = attempt.output_or_error;
-      const auto free_bytes = std::max(job->record.value.size(), dropped_result.size());
-      const bool keeps_output = entry.reserve_job_result_bytes(
-        output.size() - std::min(output.size(), free_bytes));
-      batch.add(complete_job(
-        keys, attempt.claim, keeps_output ? output : shared_bytes::copy_of(dropped_result),
-        entry.lease_for_completed_job(), state_.has_job_details(attempt.claim.name)));
+      batch.add(record_completion(leader, rng, *job, attempt, entry));
     }
   }
   poll.has_results_in_entry = !batch.empty();
   entry.add(std::move(batch));
+}
+
+/// In a full store, the asker's copy of the result takes precedence over the retained copy.
+kv::txn_block queue_dispatcher::record_completion(const leader_state& leader, base::random& rng,
+                                                  const stored_job& job,
+                                                  const kv::attempt_result& attempt,
+                                                  dispatch_entry& entry) const {
+  const auto& output = attempt.output_or_error;
+  const auto free_bytes = std::max(job.record.value.size(), dropped_result.size());
+  const bool has_room = entry.reserve_job_result_bytes(output.size()
+                                                       - std::min(output.size(), free_bytes));
+  const bool keeps_output = has_room
+                            && (!job.asker || output.size() <= dropped_result.size()
+                                || entry.reserve_job_result_bytes(output.size()));
+  auto out = complete_job(
+    state_.keys(), attempt.claim, keeps_output ? output : shared_bytes::copy_of(dropped_result),
+    entry.lease_for_completed_job(), state_.has_job_details(attempt.claim.name));
+  if (job.asker)
+    add_reply_steps(out, state_.make_write_context(leader, rng), *job.asker,
+                    has_room ? result<std::string_view>{output.view()} : lost_result_error());
+  return out;
 }
 
 void queue_dispatcher::fail_timed_out_attempts(const leader_state& leader, base::random& rng,

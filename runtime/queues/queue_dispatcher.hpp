@@ -105,6 +105,9 @@ private:
   void release_reservation(const entry_reservation& ended, std::uint64_t wall_ms);
   void record_job_results(const leader_state& leader, base::random& rng, open_poll& poll,
                           dispatch_entry& entry);
+  kv::txn_block record_completion(const leader_state& leader, base::random& rng,
+                                  const stored_job& job, const kv::attempt_result& attempt,
+                                  dispatch_entry& entry) const;
   void fail_timed_out_attempts(const leader_state& leader, base::random& rng,
                                dispatch_entry& entry);
 

@@ -35,7 +35,10 @@ void queue_state::on_key_changed(const parsed_key& key, const kv::key_version& n
   switch (key.kind) {
   case key_kind::waiting:
     index_.on_job_changed(name, now, leader.wall_ms);
+    replies_.on_job_changed(name);
     break;
+  case key_kind::asked:
+    return replies_.on_asked_key_changed(key, static_cast<bool>(now));
   case key_kind::failed:
     index_.on_failed_job_changed(name, now);
     break;
@@ -87,7 +90,7 @@ void queue_state::update_watched_attempt(const std::string& name, const leader_s
 
 bool queue_state::is_maintenance_due(std::uint64_t wall_ms, bool has_worker) const noexcept {
   return !unrecorded_crashes_.empty() || index_.is_delayed_job_due(wall_ms)
-         || details_check_times_.has_due_entry(wall_ms)
+         || replies_.is_check_due(wall_ms) || details_check_times_.has_due_entry(wall_ms)
          || (has_worker && schedule_check_times_.has_due_entry(wall_ms));
 }
 
@@ -107,6 +110,13 @@ void queue_state::run_maintenance(const leader_state& leader, base::random& rng,
       batch.add(record_worker_crash(make_write_context(leader, rng), *job, crash.mapped()));
     index_.set_job_reserved(crash.key(), true, leader.wall_ms);
     reserved.push_back(std::move(crash.key()));
+  }
+  entry.add(std::exchange(batch, txn_builder{}));
+  for (std::size_t i = 0; i < limits::jobs_per_batch_max && replies_.is_check_due(leader.wall_ms)
+                          && entry.has_capacity(batch.estimated_bytes());
+       ++i) {
+    entry.add_work(work_per_job);
+    replies_.check_next(leader.store, make_write_context(leader, rng), batch);
   }
   entry.add(std::exchange(batch, txn_builder{}));
   for (std::size_t i = 0;
@@ -185,7 +195,11 @@ std::optional<stored_job> queue_state::find_job(const kv::store& store,
   const auto record = waiting != nullptr ? parse_job_record(waiting->value.view()) : std::nullopt;
   if (!record)
     return std::nullopt;
-  stored_job out{name, *record, waiting->mod_revision, {}};
+  stored_job out{name,
+                 *record,
+                 waiting->mod_revision,
+                 {},
+                 replies_.find_asker(store, name, waiting->create_revision)};
   const auto* details = has_job_details(name) ? store.find_content(keys_.details_key(name))
                                               : nullptr;
   if (details != nullptr && details->mod_revision >= waiting->create_revision)
@@ -195,16 +209,17 @@ std::optional<stored_job> queue_state::find_job(const kv::store& store,
 
 job_write_context queue_state::make_write_context(const leader_state& leader,
                                                   base::random& rng) const {
-  if (!leader.is_store_full)
-    return {keys_, rng, leader.wall_ms, limits::job_error_text_bytes_max};
-  return {keys_, rng, leader.wall_ms,
-          leader.job_result_budget_bytes != 0 ? full_store_error_bytes_max : 0};
+  const auto error_text_bytes_max = !leader.is_store_full ? limits::job_error_text_bytes_max
+                                    : leader.job_result_budget_bytes != 0
+                                      ? full_store_error_bytes_max
+                                      : 0;
+  return {keys_, rng, leader.wall_ms, error_text_bytes_max, leader.store.current_revision()};
 }
 
 bool queue_state::empty() const noexcept {
   return index_.empty() && schedule_check_times_.size() == 0 && details_check_times_.size() == 0
-         && unrecorded_crashes_.empty() && !is_paused_ && concurrency_limit_ == 0
-         && result_retention_ms_ == 0;
+         && unrecorded_crashes_.empty() && replies_.empty() && !is_paused_
+         && concurrency_limit_ == 0 && result_retention_ms_ == 0;
 }
 
 void queue_state::summarize(kv::queue_summary& summary, std::uint64_t wall_ms) const {

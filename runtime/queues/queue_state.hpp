@@ -1,11 +1,12 @@
 // The state that the leader derives from one queue's keys, and the resulting maintenance writes:
-// schedule occurrences, crash counts, and the expiry of failed and completed jobs.
+// schedule occurrences, crash counts, replies, and the expiry of failed and completed jobs.
 //
 // Thread safety: not thread-safe. Complexity: O(log jobs) per changed key or written block.
 #pragma once
 
 #include "runtime/queues/agenda.hpp"
 #include "runtime/queues/dispatch_entry.hpp"
+#include "runtime/queues/job_replies.hpp"
 #include "runtime/queues/queue_index.hpp"
 #include "runtime/queues/schedule_firing.hpp"
 #include "runtime/queues/watched_attempts.hpp"
@@ -86,6 +87,7 @@ private:
   queue_keys keys_;
   queue_index index_;
   watched_attempts attempts_;
+  job_replies replies_;
   agenda schedule_check_times_;
   schedule_firing schedule_firing_;
   agenda details_check_times_; ///< When to check whether a job's details are orphaned or expired.

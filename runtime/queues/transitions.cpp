@@ -3,6 +3,7 @@
 #include "runtime/base/backoff.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
+#include "runtime/kv/key_names.hpp"
 #include "runtime/kv/key_ranges.hpp"
 
 #include <algorithm>
@@ -47,6 +48,12 @@ void add_dead_letter_steps(kv::txn_block& block, const job_write_context& contex
   if (policy.failed_retention_ms != 0)
     job.details.expires_ms = context.wall_ms + policy.failed_retention_ms;
   put_job_details(block, context, job.name, job.details);
+  if (job.asker)
+    add_reply_steps(
+      block, context, *job.asker,
+      error{errc::job_rejected, std::string{truncate_utf8(job.details.failure_cause,
+                                                          std::max(context.error_text_bytes_max,
+                                                                   full_store_error_bytes_max))}});
 }
 
 kv::txn_block make_block_if_unclaimed(const queue_keys& keys, std::string_view name,
@@ -185,6 +192,37 @@ kv::txn_block add_job(const queue_keys& keys, std::string_view name, const job_r
     out.then.push_back(put(keys.details_key(name), to_text(details)));
   }
   return out;
+}
+
+// -- replies --------------------------------------------------------------------------------------
+
+void add_asker(kv::txn_block& job, std::string key, const kv::envelope& reply) {
+  job.conditions.clear();
+  job.then.push_back(put(std::move(key), kv::write_envelope(reply)));
+}
+
+void add_reply_steps(kv::txn_block& block, const job_write_context& context, const job_asker& asker,
+                     const result<std::string_view>& outcome) {
+  // Several times the largest record of a host, with an escaped entity key.
+  constexpr std::size_t record_bytes_max = 16 * limits::durable_key_bytes_max;
+  block.conditions.push_back(mod_revision_equals(asker.key, asker.mod_revision));
+  block.then.push_back(erase(asker.key));
+  auto reply = asker.record.size() <= record_bytes_max ? kv::read_envelope(asker.record)
+                                                       : std::nullopt;
+  if (!reply)
+    return;
+  const auto writer = context.rng.next();
+  auto key = inboxes_beside(asker.key).append(reply->content.view())
+             + kv::message_id(context.store_revision, writer, context.rng.next());
+  reply->code = static_cast<std::uint16_t>(outcome ? errc::none : outcome.error().code);
+  reply->content = shared_bytes::copy_of(outcome ? outcome->substr(0, limits::job_bytes_max)
+                                                 : outcome.error().message);
+  block.then.push_back(put(std::move(key), kv::write_envelope(*reply)));
+}
+
+error lost_result_error() {
+  return make_error(errc::response_lost,
+                    "The job is done, but the store was too full for its result.");
 }
 
 std::string_view truncate_utf8(std::string_view text, std::size_t bytes_max) {

@@ -14,6 +14,7 @@
 #include "messages/queue.hpp"
 #include "messages/txn.hpp"
 #include "runtime/base/random.hpp"
+#include "runtime/kv/envelope.hpp"
 #include "runtime/kv/txn_builder.hpp"
 #include "runtime/queues/keys.hpp"
 #include "runtime/queues/records.hpp"
@@ -35,12 +36,20 @@ using txns::txn_builder;
 /// Starts a transaction whose blocks don't run while the queue is paused.
 txn_builder make_txn_unless_paused(const queue_keys& keys);
 
+/// The `asked_key` of a job, and its content.
+struct job_asker {
+  std::string_view key;
+  std::string_view record;
+  revision mod_revision{};
+};
+
 /// A waiting job as read from the store. Its string views point into the stored values.
 struct stored_job {
   std::string_view name;
   job_record record;
   revision mod_revision{};
   job_details details;
+  std::optional<job_asker> asker{};
 };
 
 /// While the store is full, a failed job's error text is truncated to this size.
@@ -54,6 +63,7 @@ struct job_write_context {
   /// Maximum stored size of a failed job's error text. If zero, no job details are written for
   /// failures.
   std::size_t error_text_bytes_max = 0;
+  revision store_revision{}; ///< Orders a reply after the earlier messages in its inbox.
 };
 
 kv::txn_block claim_job(const queue_keys& keys, std::string_view name, revision modified,
@@ -94,6 +104,16 @@ kv::txn_block dead_letter_poison_job(const job_write_context& context, const sto
 /// Adds a job, unless a job of that name is waiting, failed or recently done.
 kv::txn_block add_job(const queue_keys& keys, std::string_view name, const job_record& record,
                       std::uint64_t timeout_ms);
+
+/// Makes a block from `add_job` also write `key`, an `asked_key`. `reply` lacks only the outcome,
+/// and its content is the path of the asker's inbox within the set's inboxes. The job's name must
+/// be unique, because the block loses its conditions.
+void add_asker(kv::txn_block& job, std::string key, const kv::envelope& reply);
+/// Replaces the asker's key by a message with the job's outcome.
+void add_reply_steps(kv::txn_block& block, const job_write_context& context, const job_asker& asker,
+                     const result<std::string_view>& outcome);
+/// Returns the outcome of a job whose result a full store has dropped.
+error lost_result_error();
 
 /// Returns at most the first `bytes_max` bytes of `text`, without splitting a UTF-8 character.
 std::string_view truncate_utf8(std::string_view text, std::size_t bytes_max);

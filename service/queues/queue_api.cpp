@@ -1,12 +1,12 @@
 #include "service/queues/queue_api.hpp"
 
 #include "service/json.hpp"
+#include "service/json_port.hpp"
 #include "service/queues/field_reader.hpp"
 #include "service/queues/json_text.hpp"
 #include "service/render.hpp"
 #include "web/base64.hpp"
 
-#include <quorate/error_kind.hpp>
 #include <quorate/queue.hpp>
 
 #include <algorithm>
@@ -156,15 +156,6 @@ queue queue_for_batch(const client& store, const std::string& name) {
 }
 
 // -- responses ------------------------------------------------------------------------------------
-
-int http_status_of(const error& failure) {
-  const auto kind = kind_of(failure.code);
-  return failure.code == errc::value_too_large       ? 413
-         : failure.code == errc::precondition_failed ? 409
-         : kind == error_kind::misuse                ? 400
-         : kind == error_kind::unauthorised          ? 403
-                                                     : 503;
-}
 
 /// Serializes a job. With `parse_json`, a value or a result that is JSON text appears as that text
 /// instead of as a string. The text isn't converted, so its numbers stay exact.

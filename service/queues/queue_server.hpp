@@ -1,5 +1,5 @@
 // The HTTP port for job producers and workers written in other programming languages. It is
-// separate from the monitoring port, so that the monitoring port stays read-only.
+// separate from the monitoring port, which has no TLS.
 #pragma once
 
 #include <quorate/certificates.hpp>

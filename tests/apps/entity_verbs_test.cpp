@@ -60,6 +60,42 @@ TEST(entity_verbs, inspect_entities_and_resolve_dead_letters_without_a_host) {
   EXPECT_EQ(counts()["dead_letters"], 0);
 }
 
+struct relabel {
+  using reply = label_text;
+  std::string suffix;
+  QUORATE_SCHEMA("relabel", 1, suffix)
+};
+
+TEST(entity_verbs, call_sends_an_exposed_message_as_json) {
+  command_cluster quorate{1};
+  durable_behavior<label_text> behavior;
+  behavior.on<label_text>(set_label)
+    .on<relabel>([](auto& self, const relabel& x) -> result<label_text> {
+      if (x.suffix.empty())
+        return refuse("no_suffix");
+      self->text += x.suffix;
+      return self.state();
+    })
+    .expose<relabel>();
+  const auto labels = durable_entities::join(quorate.nodes().client(), "labels", behavior);
+  const std::vector<std::string> call{
+    "entity", "call", "labels", "a", "relabel", R"({"suffix":"\u009b"})", "--idempotency-key",
+    "id"};
+  EXPECT_EQ(quorate.run(call).out, "{\"text\":\"\\u009b\"}\n");
+  auto as_json = call;
+  as_json.emplace_back("--json");
+  EXPECT_EQ(quorate.run(as_json).object()["reply"]["text"], "\u009b");
+  const auto refused = quorate.run({"entity", "call", "labels", "a", "relabel"});
+  EXPECT_EQ(refused.code, exit_refused);
+  EXPECT_THAT(refused.err, HasSubstr("no_suffix"));
+  EXPECT_THAT(quorate.run({"entity", "call", "labels", "a", "relabel", R"({"sufix":""})"}).err,
+              HasSubstr("'sufix' doesn't exist"));
+  EXPECT_THAT(quorate.run({"entity", "call", "labels", "a", "label"}).err,
+              HasSubstr("it exposes relabel."));
+  EXPECT_THAT(quorate.run({"entity", "call", "typo", "a", "relabel"}).err,
+              HasSubstr("No process hosts"));
+}
+
 /// Stores entities with a state, a reminder, and a message that has failed once.
 void store_labels(command_cluster& quorate, std::initializer_list<const char*> keys) {
   durable_options options;

@@ -1,26 +1,32 @@
 quorate_test(NAME durable_tests SOURCES crash_test.cpp delivery_test.cpp edits_test.cpp engine_test.cpp
                                         evolution_test.cpp format_test.cpp)
 quorate_test(NAME durable_api_tests SOURCES backlog_test.cpp changed_types_test.cpp connect_test.cpp
-                                            durable_api_test.cpp operations_test.cpp ACTORS)
-
-if(TARGET quorate_counter)
-  quorate_add_test(NAME example.counter_applies_a_repeated_request_once COMMAND quorate_counter)
-  set_tests_properties(example.counter_applies_a_repeated_request_once
-                       PROPERTIES TIMEOUT 60 PASS_REGULAR_EXPRESSION "^5\n5\n10\n$")
-endif()
+                                            durable_api_test.cpp operations_test.cpp replies_test.cpp ACTORS)
+# A program of its own, because `quorate::testing` would hide GoogleTest's namespace from the other tests.
+quorate_test(NAME durable_handler_tests SOURCES handler_actions_test.cpp ../../examples/saga/saga_test.cpp ACTORS)
+quorate_add_test(NAME durable.an_unlisted_message_is_one_compile_error
+                 COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/unlisted_message_test" "${CMAKE_CXX_COMPILER}")
 
 # The remaining tests start real processes.
 find_package(Python3 COMPONENTS Interpreter)
 if(NOT TARGET quorate_ledger OR NOT TARGET quorate_app OR NOT QUORATE_BUILD_ROCKSDB OR NOT Python3_FOUND)
   return()
 endif()
-set(programs $<TARGET_FILE:quorate_app> $<TARGET_FILE:quorate_ledger>)
-quorate_add_test(NAME manual.durable_guide_prints_what_it_shows FIXED_PORTS
-                 COMMAND bash "${PROJECT_SOURCE_DIR}/tests/apps/transcript_test" "${PROJECT_SOURCE_DIR}/docs/durable.md"
-                         -- ${programs})
-set(ledger_faults "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/ledger_faults.py" ${programs})
-quorate_add_test(NAME ledger.survives_a_kill_a_pause_and_restarts FIXED_PORTS COMMAND ${ledger_faults} --seconds 0)
-quorate_add_test(NAME ledger.survives_twenty_minutes_of_faults FIXED_PORTS COMMAND ${ledger_faults} --seconds 1200)
-set_tests_properties(manual.durable_guide_prints_what_it_shows ledger.survives_a_kill_a_pause_and_restarts
-                     PROPERTIES TIMEOUT 400)
-set_tests_properties(ledger.survives_twenty_minutes_of_faults PROPERTIES TIMEOUT 1800 RUN_SERIAL TRUE LABELS long)
+foreach(page durable durable-http)
+  quorate_add_test(NAME manual.${page}_guide_prints_what_it_shows FIXED_PORTS
+                   COMMAND bash "${PROJECT_SOURCE_DIR}/tests/apps/transcript_test" "${PROJECT_SOURCE_DIR}/docs/${page}.md"
+                           -- $<TARGET_FILE:quorate_app> $<TARGET_FILE:quorate_ledger> $<TARGET_FILE:quorate_saga>
+                           "${PROJECT_SOURCE_DIR}/examples/saga/payments.py")
+  set_tests_properties(manual.${page}_guide_prints_what_it_shows PROPERTIES TIMEOUT 400)
+endforeach()
+foreach(name ledger saga)
+  set(faults "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/${name}_faults.py" $<TARGET_FILE:quorate_app>
+             $<TARGET_FILE:quorate_${name}>)
+  quorate_add_test(NAME ${name}.survives_a_kill_a_pause_and_restarts FIXED_PORTS COMMAND ${faults} --seconds 0)
+  quorate_add_test(NAME ${name}.survives_twenty_minutes_of_faults FIXED_PORTS COMMAND ${faults} --seconds 1200)
+  set_tests_properties(${name}.survives_a_kill_a_pause_and_restarts PROPERTIES TIMEOUT 400)
+  set_tests_properties(${name}.survives_twenty_minutes_of_faults PROPERTIES TIMEOUT 1800 RUN_SERIAL TRUE LABELS long)
+endforeach()
+quorate_add_test(NAME saga.serves_a_generated_client COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/openapi_client_case"
+                                                             $<TARGET_FILE:quorate_app> $<TARGET_FILE:quorate_saga>)
+set_tests_properties(saga.serves_a_generated_client PROPERTIES TIMEOUT 300 LABELS long)

@@ -7,6 +7,22 @@ namespace {
 
 // -- commits --------------------------------------------------------------------------------------
 
+TEST_F(durable_engine, trusts_no_replica_that_may_lack_a_stored_reply) {
+  const auto before = store.current_revision();
+  request("k", "a", "id");
+  settle();
+  subject->request(call_id{100}, "k", {"id", "a", sharding::fnv1a("a")}, never);
+  const auto [id, probe] = subject->take_effects().requests.at(0);
+  auto stale = std::get<kv::txn_read_reply>(read(std::get<kv::store_request>(probe.content)));
+  std::get<kv::range_result>(stale.results.blocks.at(0).steps.at(0)).records.clear();
+  stale.store_revision = before;
+  subject->on_reply(id, kv::store_reply{stale});
+  run();
+  settle();
+  EXPECT_EQ(replies[call_id{100}], "a");
+  EXPECT_EQ(state_of("k"), "a");
+}
+
 TEST_F(durable_engine, holds_replies_and_reads_until_the_commit) {
   const auto first = request("k", "a");
   const auto reader = request("k", "?");

@@ -360,13 +360,10 @@ private:
     draw_.change_schema(schema);
     const auto& layout = description_of(schema).layout;
     const auto sent = draw_.make_value(schema);
-    const auto peer = owner.type->check_peer(layout);
-    if (!peer)
+    if (!owner.type->check_peer(layout))
       return;
-    const auto bytes = encoded(schema, sent, tag_);
-    read(owner,
-         peer->is_stored_unchanged ? bytes : owner.type->write_for_peer(bytes, *peer).value(),
-         sent);
+    const auto stored = owner.type->from_sender(encoded(schema, sent, tag_), layout).value();
+    read(owner, std::string{stored.view()}, sent);
   }
 
   const std::string tag_ = "\1t\1";

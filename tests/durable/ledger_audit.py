@@ -7,6 +7,8 @@ from collections import defaultdict, deque
 from dataclasses import dataclass
 from typing import Any
 
+from fault_cluster import require
+
 
 @dataclass
 class Order:
@@ -15,15 +17,6 @@ class Order:
     amount: int
     name: str
     reply: Any = None  # The account after the order; None if the ledger refused the order.
-
-
-class AuditError(Exception):
-    pass
-
-
-def require(holds: bool, problem: str) -> None:
-    if not holds:
-        raise AuditError(problem)
 
 
 def audit(orders: dict[str, Order], journal: dict[str, str], accounts: dict[str, Any]) -> int:

@@ -26,6 +26,7 @@ const std::vector<target>& targets() {
     {"established", run_established, established_corpus, 2'000},
     {"request", run_request, request_corpus, 50'000},
     {"fields", run_fields, fields_corpus},
+    {"json", run_json, json_corpus, 20'000},
   };
   return all;
 }

@@ -38,5 +38,6 @@ std::vector<std::string> handshake_corpus();
 std::vector<std::string> established_corpus();
 std::vector<std::string> request_corpus();
 std::vector<std::string> fields_corpus();
+std::vector<std::string> json_corpus();
 
 } // namespace quorate::fuzz

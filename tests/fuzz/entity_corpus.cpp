@@ -1,5 +1,6 @@
 // Seed corpus of encoded entity messages.
 #include "quorate/entities/fields.hpp"
+#include "tests/durable/json_sample.hpp"
 #include "tests/entities/order.hpp"
 #include "tests/fuzz/corpora.hpp"
 
@@ -12,6 +13,11 @@ std::vector<std::string> fields_corpus() {
     fields::write(x, out.back(), std::size_t{1} << 20);
   }
   return out;
+}
+
+std::vector<std::string> json_corpus() {
+  const std::string full = json_tests::full_sample_json;
+  return {"{}", full, R"({"parts":[)" + full + R"(,{"count":5e0,"box":5,"text":"\ud83d\ude00"}]})"};
 }
 
 } // namespace quorate::fuzz

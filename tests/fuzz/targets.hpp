@@ -30,6 +30,7 @@ void run_acceptor(std::string_view bytes);
 void run_established(std::string_view bytes);
 void run_request(std::string_view bytes);
 void run_fields(std::string_view bytes);
+void run_json(std::string_view bytes);
 
 /// A target whose inputs all find a session in the same state, which may take long to reach.
 struct session_target {

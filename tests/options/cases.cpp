@@ -79,6 +79,7 @@ const std::vector<range_case>& process_ranges() {
     {"log-format", "text", "json", "JSON", "xml"},
     {"log-level", "info", "error", "debug", "fatal"},
     {"metrics-without-auth", "false", "true", "0", "1"},
+    {"dashboard-data", "false", "true", "0", "1"},
     {"exit-on-halt", "false", "true", "0", "1"},
     {"etcd", "off", "127.0.0.1:65535", "of", "127.0.0.1:65536"},
     {"queue-http", "off", "127.0.0.1:65535", "of", "127.0.0.1:65536"},

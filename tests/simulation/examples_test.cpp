@@ -2,6 +2,7 @@
 #include "tests/simulation/helpers.hpp"
 
 #include <httplib.h>
+#include <nlohmann/json.hpp>
 
 #include <set>
 
@@ -87,18 +88,28 @@ public:
       world.start(name, ledger_main, {"--api", "0.0.0.0:8080"});
   }
 
-  void post(const std::string& account, const std::string& action, const std::string& form) {
-    const httplib::Headers headers{{"Content-Type", "application/x-www-form-urlencoded"},
+  void post(const std::string& account, const std::string& action, int amount,
+            const std::string& name = {}, int expires_ms = 0) {
+    const httplib::Headers headers{{"Content-Type", "application/json"},
                                    {"Idempotency-Key", std::to_string(++requests_)}};
-    const auto path = "/accounts/" + account + '/' + action;
-    world_.eventually([&] { return http(world_, "POST", path, form, headers).has_value(); },
+    const auto path = "/accounts/" + account + "/order";
+    const auto body = nlohmann::json{
+      {"kind", action},
+      {"amount", amount},
+      {"name", name},
+      {"expires_in",
+       expires_ms}}.dump();
+    world_.eventually([&] { return http(world_, "POST", path, body, headers).has_value(); },
                       "A request to the ledger keeps failing.");
   }
 
   void await_balance(const std::string& account, int balance) {
-    const auto expected = "\"balance\":" + std::to_string(balance) + ',';
+    const auto expected = R"("balance":")" + std::to_string(balance) + '"';
     const auto matches = [&] {
-      return http(world_, "GET", "/accounts/" + account).value_or("").find(expected)
+      return http(world_, "POST", "/accounts/" + account + "/order", "{}",
+                  {{"Content-Type", "application/json"}})
+               .value_or("")
+               .find(expected)
              != std::string::npos;
     };
     world_.eventually(matches, "Account " + account + " doesn't reach " + expected);
@@ -114,7 +125,7 @@ TEST(examples, ledger_books_each_transfer_and_expiry_once) {
     ledger_cluster ledger{world};
     std::map<std::string, int> balances;
     for (const auto* account : {"0", "1", "2", "3"}) {
-      ledger.post(account, "deposit", "amount=100000");
+      ledger.post(account, "deposit", 100'000);
       balances[account] = 100'000;
     }
     int amount = 0;
@@ -123,8 +134,8 @@ TEST(examples, ledger_books_each_transfer_and_expiry_once) {
       const auto receiver = std::to_string(world.random(4));
       const auto text = std::to_string(++amount);
       if (sender == receiver)
-        return ledger.post(sender, "reserve", "expires_ms=3000&amount=" + text + "&name=" + text);
-      ledger.post(sender, "transfer", "amount=" + text + "&name=" + receiver);
+        return ledger.post(sender, "reserve", amount, text, 3'000);
+      ledger.post(sender, "transfer", amount, receiver);
       balances[sender] -= amount;
       balances[receiver] += amount;
     });
@@ -135,8 +146,8 @@ TEST(examples, ledger_books_each_transfer_and_expiry_once) {
 
 void expire_after_an_hour(simulation& world, bool skips_ahead) {
   ledger_cluster ledger{world};
-  ledger.post("ada", "deposit", "amount=100");
-  ledger.post("ada", "reserve", "amount=30&name=hotel&expires_ms=3600000");
+  ledger.post("ada", "deposit", 100);
+  ledger.post("ada", "reserve", 30, "hotel", 3'600'000);
   world.power_off(three_names, 1s);
   if (skips_ahead)
     world.step_wall_clock(59min);

@@ -25,6 +25,10 @@ public:
       host->close();
   }
 
+  const std::string& name() const noexcept {
+    return set->calls()->options().shard_set_name;
+  }
+
   const std::shared_ptr<client::state> process;
   const std::shared_ptr<api::durable_host> host; ///< Null: the process only sends requests.
   const std::shared_ptr<shards::state> set;
@@ -87,16 +91,23 @@ result<void> check_durable_options(const durable_options& options) {
   return {};
 }
 
-/// Returns the handler's reply as a local value of `type`, or the handler's error.
-result<std::string> to_local_reply(const durable::stored_type& type,
-                                   const result<std::string>& response) {
+result<durable::reply_record> to_reply_record(const result<std::string>& response) {
   if (!response)
-    return response;
-  const auto record = durable::read_record<durable::reply_record>(*response);
+    return response.error();
+  auto record = durable::read_record<durable::reply_record>(*response);
   if (!record)
     return make_error(
       errc::outcome_unknown,
       "The reply is not from a durable entity. All processes that join under this name must use quorate::durable_entities.");
+  return record;
+}
+
+/// Returns the handler's reply as a local value of `type`, or the handler's error.
+result<std::string> to_local_reply(const durable::stored_type& type,
+                                   const result<std::string>& response) {
+  const auto record = to_reply_record(response);
+  if (!record)
+    return record.error();
   std::string content{record->content.view()};
   if (record->code != 0)
     return error{static_cast<errc>(record->code), std::move(content)};
@@ -104,17 +115,27 @@ result<std::string> to_local_reply(const durable::stored_type& type,
   return local && !local->bytes.empty() ? std::move(local->bytes) : std::move(content);
 }
 
+result<json_reply> to_json_reply(const result<std::string>& response) {
+  const auto record = to_reply_record(response);
+  if (!record)
+    return record.error();
+  std::string content{record->content.view()};
+  if (record->code != 0)
+    return json_reply{{}, {static_cast<errc>(record->code), std::move(content)}};
+  return json_reply{std::move(content)};
+}
+
 /// Repeats a request with an idempotency key until it has a definite outcome, or times out.
 class idempotent_request : public std::enable_shared_from_this<idempotent_request> {
 public:
   idempotent_request(const durable_entities::state& target, std::string key, std::string input,
-                     const api::caller_types& types, std::uint64_t timeout_ms,
+                     shared_bytes metadata, std::uint64_t timeout_ms,
                      client::callback<std::string> done)
     : set_(target.set),
       timers_(target.process->sharding().shard_call_host()),
       key_(std::move(key)),
       input_(std::move(input)),
-      types_(types),
+      metadata_(std::move(metadata)),
       deadline_ms_(actors::boottime_ms() + timeout_ms),
       done_(std::move(done)) {
     // nop
@@ -133,13 +154,13 @@ public:
       set->call_shard_owner(
         key_, input_, std::chrono::milliseconds{left_ms},
         [self = shared_from_this()](const result<std::string>& reply) { self->on_reply(reply); },
-        types_.metadata);
+        metadata_);
   }
 
 private:
   void on_reply(const result<std::string>& reply) {
     if (reply)
-      return std::exchange(done_, nullptr)(to_local_reply(types_.reply, reply));
+      return std::exchange(done_, nullptr)(reply);
     const auto code = reply.error().code;
     is_in_doubt_ = is_in_doubt_ || code == errc::outcome_unknown;
     backoff_ms_ = sharding::request_backoff.next_delay_ms(backoff_ms_);
@@ -163,12 +184,44 @@ private:
   const std::shared_ptr<api::call_host> timers_;
   const std::string key_;
   const std::string input_;
-  const api::caller_types& types_;
+  const shared_bytes metadata_;
   const std::uint64_t deadline_ms_;
   client::callback<std::string> done_;
   std::uint64_t backoff_ms_ = 0;
   bool is_in_doubt_ = false;
 };
+
+/// Passes the owner's encoded `reply_record` to `done`.
+void start_request(const durable_entities::state& target, std::string key,
+                   result<std::string> message, const shared_bytes& metadata,
+                   const request_options& options, client::callback<std::string> done) {
+  const auto scope = target.set->enter_request();
+  if (const auto valid = message ? durable::check_request_keys(key, options.idempotency_key)
+                                 : message.error();
+      !valid)
+    return api::run_completion<std::string>(std::move(done), valid.error());
+  api::report_request_in_handler(target.name());
+  auto input = durable::write_record(
+    durable::request_record{options.idempotency_key, std::move(*message)});
+  if (options.idempotency_key.empty())
+    return target.set->call_shard_owner(std::move(key), std::move(input), options.timeout,
+                                        std::move(done), metadata);
+  const auto timeout = options.timeout.count() > 0
+                         ? options.timeout
+                         : target.process->sharding().options().request_timeout;
+  std::make_shared<idempotent_request>(target, std::move(key), std::move(input), metadata,
+                                       static_cast<std::uint64_t>(clamp_timeout(timeout).count()),
+                                       std::move(done))
+    ->attempt();
+}
+
+result<void> check_may_wait_for(const std::string& set, const std::string& key) {
+  if (!api::is_in_handler_of(set, key))
+    return {};
+  api::report_request_in_handler(set);
+  return make_error(errc::invalid_argument,
+                    "A handler can't wait for a request to its own entity.");
+}
 
 } // namespace
 
@@ -233,45 +286,61 @@ const durable_entities::request_type& durable_entities::make_request_type(
 void durable_entities::send(std::string key, const request_type& type, result<std::string> message,
                             const request_options& options,
                             client::callback<std::string> done) const {
-  const auto scope = state_->set->enter_request();
-  if (const auto valid = message ? durable::check_request_keys(key, options.idempotency_key)
-                                 : message.error();
-      !valid)
-    return api::run_completion<std::string>(std::move(done), valid.error());
-  const auto& set_name = state_->set->calls()->options().shard_set_name;
-  type.report_schema_problems(set_name);
-  api::report_request_in_handler(set_name);
-  const bool is_idempotent = !options.idempotency_key.empty();
-  auto input = durable::write_record(durable::request_record{
-    options.idempotency_key,
-    is_idempotent ? type.message.canonical(std::move(*message)) : std::move(*message)});
-  if (!is_idempotent)
-    return state_->set->call_shard_owner(
-      std::move(key), std::move(input), options.timeout,
-      [&type, callback = std::move(done)](const result<std::string>& reply) {
-        callback(to_local_reply(type.reply, reply));
-      },
-      type.metadata);
-  const auto timeout = options.timeout.count() > 0
-                         ? options.timeout
-                         : state_->process->sharding().options().request_timeout;
-  std::make_shared<idempotent_request>(*state_, std::move(key), std::move(input), type,
-                                       static_cast<std::uint64_t>(clamp_timeout(timeout).count()),
-                                       std::move(done))
-    ->attempt();
+  type.report_schema_problems(name());
+  if (message && !options.idempotency_key.empty())
+    message = type.message.canonical(std::move(*message));
+  start_request(*state_, std::move(key), std::move(message), type.metadata, options,
+                [&type, callback = std::move(done)](const result<std::string>& reply) {
+                  callback(to_local_reply(type.reply, reply));
+                });
 }
 
 result<std::string> durable_entities::send_and_wait(std::string key, const request_type& type,
                                                     result<std::string> message,
                                                     const request_options& options) const {
-  if (const auto& set_name = state_->set->calls()->options().shard_set_name;
-      api::is_in_handler_of(set_name, key)) {
-    api::report_request_in_handler(set_name);
-    return make_error(errc::invalid_argument,
-                      "A handler can't wait for a request to its own entity.");
-  }
+  if (const auto allowed = check_may_wait_for(name(), key); !allowed)
+    return allowed.error();
   return api::call_and_wait<std::string>(
     [&](auto done) { send(std::move(key), type, std::move(message), options, std::move(done)); });
+}
+
+result<std::string> durable_entities::for_set(std::string_view set,
+                                              result<std::string> message) const {
+  if (set != name())
+    return make_error(errc::invalid_argument, "The request is for the set '" + std::string{set}
+                                                + "', but was sent through '" + name() + "'.");
+  return message;
+}
+
+void durable_entities::request_json(const std::string& key, const std::string& message,
+                                    std::string_view json, const request_options& options,
+                                    client::callback<json_reply> done) const {
+  start_request(
+    *state_, key,
+    kv::write_envelope(
+      {kv::envelope_kind::json_request, {}, {}, {}, shared_bytes::copy_of(json), message}),
+    {}, options, [callback = std::move(done)](const result<std::string>& reply) {
+      if (callback)
+        callback(to_json_reply(reply));
+    });
+}
+
+result<json_reply> durable_entities::request_json(const std::string& key,
+                                                  const std::string& message, std::string_view json,
+                                                  const request_options& options) const {
+  if (const auto allowed = check_may_wait_for(name(), key); !allowed)
+    return allowed.error();
+  return api::call_and_wait<json_reply>(
+    [&](auto done) { request_json(key, message, json, options, std::move(done)); });
+}
+
+std::vector<exposed_message> durable_entities::exposed_messages() const {
+  return state_->host != nullptr ? state_->host->handlers().exposed_messages()
+                                 : std::vector<exposed_message>{};
+}
+
+const std::string& durable_entities::name() const noexcept {
+  return state_->name();
 }
 
 } // namespace quorate

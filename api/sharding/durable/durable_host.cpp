@@ -14,8 +14,6 @@
 
 namespace quorate::api {
 
-namespace {
-
 durable::engine_options engine_options_of(const std::string& set, const durable_options& options) {
   durable::engine_options out;
   out.set = set;
@@ -31,8 +29,6 @@ durable::engine_options engine_options_of(const std::string& set, const durable_
   out.handler_timeout_ms = clamp_job_duration_ms(options.shards.patience);
   return out;
 }
-
-} // namespace
 
 void log_durable_problem(const std::string& set, const durable::problem& problem) {
   std::cerr << "quorate: durable entity " + escape_to_single_line(set + '/' + problem.key) + ": "
@@ -192,13 +188,13 @@ void durable_host::report(durable::problem problem, std::uint64_t now_ms) {
 /// commit, so the requests of a hot entity share a transaction.
 void durable_host::on_call(incoming_call call) {
   durable::reply_form form;
-  auto request = handlers_.messages().accept(call.input(),
-                                             incoming_call::state::metadata(call).view(), form);
+  auto request = handlers_.accept(call.input(), incoming_call::state::metadata(call).view(), form);
   if (!request) {
-    update([&] {
-      engine_.report(std::string{call.key()}, request.error().code,
-                     "A request was refused: " + request.error().message);
-    });
+    if (form.wanted != durable::reply_form::kind::json) // Invalid JSON isn't the service's problem.
+      update([&] {
+        engine_.report(std::string{call.key()}, request.error().code,
+                       "A request was refused: " + request.error().message);
+      });
     return call.answer(request.error());
   }
   const auto pending = std::make_shared<incoming_call>(std::move(call));

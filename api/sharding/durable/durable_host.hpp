@@ -20,6 +20,8 @@
 
 namespace quorate::api {
 
+durable::engine_options engine_options_of(const std::string& set, const durable_options& options);
+
 /// Writes a problem to standard error.
 void log_durable_problem(const std::string& set, const durable::problem& problem);
 
@@ -33,6 +35,9 @@ public:
   result<void> register_types(const client& store);
   /// Returns the callbacks of the set's shards, which don't keep this host alive.
   shard_callbacks callbacks();
+  const handler_table& handlers() const noexcept {
+    return handlers_;
+  }
   void add_counters(std::vector<counter>& counters);
   /// Fails the remaining requests, and waits for running handlers. Call it after the hand-off.
   void close();

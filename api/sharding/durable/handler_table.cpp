@@ -1,103 +1,14 @@
 #include "api/sharding/durable/handler_table.hpp"
 
 #include "api/queues/queue_requests.hpp"
+#include "api/sharding/durable/handler_context.hpp"
 #include "api/sharding/durable/type_registry.hpp"
 
+#include <algorithm>
 #include <exception>
 #include <set>
 
-namespace quorate {
-
-// -- the handler's context ------------------------------------------------------------------------
-
-class durable_context::call {
-public:
-  /// Returns whether `action` is valid. The first invalid action fails the handler call.
-  template <class T>
-  bool accept(const result<T>& action) {
-    if (!action && output.failure.code == errc::none)
-      output.failure = action.error();
-    return static_cast<bool>(action);
-  }
-
-  /// Returns a message to an entity of this set in the stored form.
-  std::optional<shared_bytes> to_stored(const detail::type_description& type,
-                                        result<std::string> message) {
-    if (!accept(message))
-      return std::nullopt;
-    const auto index = handlers.messages().find(*message);
-    auto stored = index ? handlers.messages().to_stored(*index, std::move(*message), type.layout)
-                        : make_error(errc::invalid_argument, index.error().message);
-    return accept(stored) ? std::optional{std::move(*stored)} : std::nullopt;
-  }
-
-  const api::handler_table& handlers;
-  const durable::invocation& input;
-  durable::handler_result output{};
-};
-
-const std::string& durable_context::key() const noexcept {
-  return call_.input.key;
-}
-
-const std::string& durable_context::idempotency_key() const noexcept {
-  return call_.input.idempotency_key;
-}
-
-std::chrono::system_clock::time_point durable_context::now() const noexcept {
-  return std::chrono::system_clock::time_point{std::chrono::milliseconds{call_.input.wall_ms}};
-}
-
-void durable_context::add_reminder(std::string name, std::chrono::milliseconds delay,
-                                   const detail::type_description& type,
-                                   result<std::string> message) {
-  call_.handlers.reported().add_schema_problems(type, call_.output.problems);
-  const auto delay_ms = api::clamp_job_duration_ms(delay);
-  if (auto stored = call_.to_stored(type, std::move(message)))
-    call_.output.reminders.push_back({std::move(name), call_.input.wall_ms + delay_ms, 0,
-                                      std::move(*stored),
-                                      durable::make_notes({}, std::to_string(delay_ms))});
-}
-
-void durable_context::cancel_reminder(std::string name) {
-  call_.output.reminders.push_back({std::move(name), 0, 0, {}});
-}
-
-void durable_context::cancel_all_reminders() noexcept {
-  call_.output.reminders.clear();
-  call_.output.erases = true;
-}
-
-void durable_context::add_message(std::optional<std::string> set, std::string receiver,
-                                  const detail::type_description& type,
-                                  result<std::string> message) {
-  auto target = std::move(set).value_or(call_.handlers.set());
-  auto& output = call_.output;
-  call_.handlers.reported().add_schema_problems(type, call_.output.problems);
-  if (target != call_.handlers.set()) {
-    if (call_.accept(message))
-      output.messages.push_back(
-        {std::move(target), std::move(receiver), std::move(*message), type.layout});
-  } else if (auto stored = call_.to_stored(type, std::move(message))) {
-    output.messages.push_back({std::move(target), std::move(receiver), std::move(*stored)});
-  }
-}
-
-void durable_context::enqueue(const std::string& queue_name, const std::string& job_name,
-                              const std::string& value, const job_options& options) {
-  if (auto block = api::make_enqueue_block(queue_name, job_name, value, options,
-                                           call_.output.jobs.size());
-      call_.accept(block))
-    call_.output.jobs.push_back(std::move(*block));
-}
-
-void durable_context::passivate() noexcept {
-  call_.output.passivates = true;
-}
-
-// -- the table ------------------------------------------------------------------------------------
-
-namespace api {
+namespace quorate::api {
 
 namespace {
 
@@ -118,6 +29,18 @@ public:
     current_call = nullptr;
   }
 };
+
+void fail_handler_call(durable::handler_result& output, error reason, failure_kind kind) {
+  output.failure = std::move(reason);
+  output.kind = kind;
+}
+
+std::string subject_of(const durable::invocation& input) {
+  const auto kind = input.envelope.kind;
+  return kind == kv::envelope_kind::reply || kind == kv::envelope_kind::job_reply
+           ? "the reply to " + describe_tag(input.envelope.subject)
+           : describe_tag(input.message.view());
+}
 
 result<void> check_unique(const std::vector<const detail::type_description*>& types) {
   std::set<std::string_view> tags;
@@ -165,10 +88,35 @@ bool is_in_handler_of(const std::string& set, const std::string& key) {
 
 // -- types ----------------------------------------------------------------------------------------
 
+result<void> handler_table::check_program() const {
+  for (const auto* types : {&program_.states, &program_.messages, &program_.questions})
+    if (auto unique = check_unique(*types); !unique)
+      return unique;
+  for (const auto* listed : program_.required)
+    if (std::none_of(program_.messages.begin(), program_.messages.end(),
+                     [listed](const auto* handled) { return handled->tag == listed->tag; }))
+      return make_error(errc::invalid_argument, "The set '" + set_ + "' lists "
+                                                  + describe_tag(listed->tag)
+                                                  + ", but the behavior has no handler for it.");
+  return {};
+}
+
+result<std::vector<error>> handler_table::use_local_types() {
+  if (const auto valid = check_program(); !valid)
+    return valid.error();
+  for (const auto* type : program_.states)
+    states_.emplace_back(*type);
+  for (std::size_t index = 0; index < program_.messages.size(); ++index)
+    messages_.add(durable::stored_type{*program_.messages[index]},
+                  durable::stored_type{*program_.replies[index]});
+  has_job_replies_ = true;
+  return finish_types();
+}
+
 result<std::vector<error>> handler_table::register_types(const client& store) {
-  for (const auto* types : {&program_.states, &program_.messages})
-    if (const auto unique = check_unique(*types); !unique)
-      return unique.error();
+  if (const auto valid = check_program(); !valid)
+    return valid.error();
+  store_ = store;
   constexpr int attempts_max = 20; // Hosts that start together write the same records.
   for (int attempt = 1;; ++attempt) {
     auto registry = type_registry::read(store, set_);
@@ -181,6 +129,17 @@ result<std::vector<error>> handler_table::register_types(const client& store) {
     if (attempt == attempts_max)
       return make_error(errc::overloaded, "Other hosts keep changing the set's recorded layouts.");
   }
+  if (!program_.questions.empty()) // Usually spares a handler this request.
+    static_cast<void>(require_job_replies());
+  return finish_types();
+}
+
+result<std::vector<error>> handler_table::finish_types() {
+  for (const auto& each : program_.exposed)
+    if (const auto exposed = json_.expose(each, messages_); !exposed)
+      return exposed.error();
+  for (const auto& each : program_.answers)
+    answers_.emplace_back(*each.description);
   std::vector<error> problems;
   for (const auto* types : {&program_.states, &program_.messages, &program_.replies})
     for (const auto* type : *types)
@@ -206,6 +165,52 @@ result<void> handler_table::add_types(type_registry& registry) {
     messages_.add(std::move(*message), std::move(*reply));
   }
   return {};
+}
+
+std::string handler_table::layout_of(std::string_view stored) const {
+  for (const auto* types : {&program_.states, &program_.messages})
+    for (const auto* type : *types)
+      if (stored.substr(0, type->tag.size()) == type->tag)
+        return type->layout;
+  return {};
+}
+
+std::optional<std::size_t> handler_table::find_question(std::string_view tag) const {
+  for (std::size_t index = 0; index < program_.questions.size(); ++index)
+    if (program_.questions[index]->tag == tag)
+      return index;
+  return std::nullopt;
+}
+
+result<void> handler_table::require_job_replies() const {
+  if (has_job_replies_)
+    return {};
+  auto supported = require_queue_settings_level(*store_, "Asking a job queue");
+  if (supported)
+    has_job_replies_ = true;
+  return supported;
+}
+
+// -- requests -------------------------------------------------------------------------------------
+
+result<durable::incoming_request> handler_table::accept(std::string_view input,
+                                                        std::string_view metadata,
+                                                        durable::reply_form& form) const {
+  auto request = durable::read_record<durable::request_record>(input);
+  if (!request)
+    return make_error(
+      errc::malformed,
+      "The call is not a request to a durable entity. All processes that join under this name must use quorate::durable_entities.");
+  const auto wrapped = kv::read_envelope(request->message.view());
+  if (!wrapped || wrapped->kind != kv::envelope_kind::json_request)
+    return messages_.accept(std::move(*request), metadata, form);
+  auto converted = json_.read(*wrapped);
+  auto out = converted ? messages_.accept(
+               {std::move(request->idempotency_key), std::move(converted->first)},
+               converted->second, form)
+                       : converted.error();
+  form.wanted = durable::reply_form::kind::json;
+  return out;
 }
 
 // -- states ---------------------------------------------------------------------------------------
@@ -255,52 +260,107 @@ result<std::string> handler_table::write_state(std::string changed, const local_
 // -- handlers -------------------------------------------------------------------------------------
 
 durable::handler_result handler_table::run(const durable::invocation& input) const {
-  const auto index = input.type_index ? *input.type_index : messages_.find(input.message.view());
-  if (!index)
-    return {index.error(), failure_kind::unknown_type};
-  // No host with the sender's fields could join the set, so waiting wouldn't help.
-  const auto stored = messages_.to_stored(*index, input.message, input.sender_layout);
-  if (!stored)
-    return {stored.error(), failure_kind::permanent};
-  const auto message = to_local(messages_.message(*index), *index, *stored);
-  const auto state = message ? read_state(input.state) : message.error();
-  if (!state)
-    return {state.error(), failure_kind::unknown_type};
+  const auto kind = input.envelope.kind;
   durable_context::call current{*this, input};
-  if (message->had_unknown_fields && reported_.is_first_report(&messages_.message(*index)))
-    current.output.problems.push_back(make_error(
-      errc::malformed, "A newer release has added fields to the message "
-                         + describe_tag(stored->view()) + ", which this process ignores."));
+  if (kind == kv::envelope_kind::expiry) {
+    current.output.erases = true;
+    current.output.state.emplace();
+    return std::move(current.output);
+  }
+  const bool is_reply = kind == kv::envelope_kind::reply || kind == kv::envelope_kind::job_reply;
   try {
     const call_scope scope{current};
-    call_handler(current, *state, *message);
+    is_reply ? run_reply_handler(current) : run_message_handler(current);
   } catch (const std::exception& thrown) {
-    current.output.failure = make_error(errc::handler_failed, "The handler of "
-                                                                + describe_tag(stored->view())
+    current.output.failure = make_error(errc::handler_failed, "The handler of " + subject_of(input)
                                                                 + " threw: " + thrown.what());
   }
   return std::move(current.output);
 }
 
-void handler_table::call_handler(durable_context::call& current, const local_value& state,
-                                 const local_value& message) const {
+void handler_table::run_message_handler(durable_context::call& current) const {
+  const auto& input = current.input;
   auto& output = current.output;
-  auto returned = program_.run(current, {state.type_index, state.bytes.view()},
-                               {message.type_index, message.bytes.view()});
-  if (!returned.reply) {
-    output.failure = make_error(errc::malformed,
-                                "The message " + describe_tag(message.bytes.view())
-                                  + " or the entity's state doesn't have the fields of its type.");
-    output.kind = failure_kind::unknown_type;
-    return;
+  const auto index = input.type_index ? *input.type_index : messages_.find(input.message.view());
+  if (!index)
+    return fail_handler_call(output, index.error(), failure_kind::unknown_type);
+  const auto& type = messages_.message(*index);
+  // No host with the sender's fields could join the set, so waiting wouldn't help.
+  const auto stored = type.from_sender(input.message, input.envelope.layout);
+  if (!stored)
+    return fail_handler_call(output, stored.error(), failure_kind::permanent);
+  const auto message = to_local(type, *index, *stored);
+  const auto state = message ? read_state(input.state) : message.error();
+  if (!state)
+    return fail_handler_call(output, state.error(), failure_kind::unknown_type);
+  if (message->had_unknown_fields && reported_.is_first_report(&type))
+    output.problems.push_back(
+      make_error(errc::malformed, "A newer release has added fields to the message "
+                                    + subject_of(input) + ", which this process ignores."));
+  auto returned = program_.run(current, {state->type_index, state->bytes.view()},
+                               {*index, message->bytes.view()});
+  if (returned.reply && *returned.reply) {
+    // The asker's set converts a reply, like any message from another set.
+    const bool is_question = input.envelope.kind == kv::envelope_kind::question;
+    auto& local = **returned.reply;
+    auto reply = is_question ? std::move(local) : messages_.reply(*index).write(std::move(local));
+    if (current.accept(reply))
+      output.reply = std::move(*reply);
+    if (is_question)
+      output.reply_layout = program_.replies[*index]->layout;
   }
+  take_output(current, *state, std::move(returned));
+}
+
+void handler_table::run_reply_handler(durable_context::call& current) const {
+  const auto& reply = current.input.envelope;
+  auto& output = current.output;
+  const auto index = find_question(reply.subject);
+  const auto state = index ? read_state(current.input.state)
+                           : make_error(errc::malformed, "The entity's owner has no handler for "
+                                                           + subject_of(current.input) + '.');
+  if (!state)
+    return fail_handler_call(output, state.error(), failure_kind::unknown_type);
+  result<std::string> answer = std::string{};
+  if (reply.code != 0) {
+    answer = error{static_cast<errc>(reply.code), std::string{reply.content.view()}};
+  } else if (reply.kind == kv::envelope_kind::job_reply) {
+    answer = detail::from_job_text(program_.answers[*index], reply.content.view());
+    if (!answer)
+      answer = output.problems.emplace_back(make_error(
+        errc::response_lost, "The job '" + reply.sender + "' is done, but its result is invalid: "
+                               + answer.error().message));
+  } else if (const auto& type = answers_[*index]; !type.description().tag.empty()) {
+    const auto stored = type.matches(reply.content.view())
+                          ? type.from_sender(reply.content, reply.layout)
+                          : make_error(errc::malformed, "The asker expects another type for "
+                                                          + subject_of(current.input) + '.');
+    if (!stored)
+      return fail_handler_call(output, stored.error(), failure_kind::permanent);
+    const auto local = to_local(type, *index, *stored);
+    if (!local)
+      return fail_handler_call(output, local.error(), failure_kind::unknown_type);
+    answer = std::string{local->bytes.view()};
+  }
+  take_output(
+    current, *state,
+    program_.run_reply(current, {state->type_index, state->bytes.view()}, *index, answer));
+}
+
+/// Takes the handler's error, or the state that the handler has left.
+void handler_table::take_output(durable_context::call& current, const local_value& state,
+                                detail::durable_program::output returned) const {
+  auto& output = current.output;
+  if (!returned.reply)
+    return fail_handler_call(
+      output,
+      make_error(errc::malformed, "The entity's state, or " + subject_of(current.input)
+                                    + ", doesn't have the fields of its type."),
+      failure_kind::unknown_type);
   if (!current.accept(*returned.reply) && output.failure.code == errc::none)
     output.failure.code = errc::handler_failed; // An error without a code.
   if (output.failure.code != errc::none)
     return;
-  auto reply = messages_.reply(message.type_index).write(std::move(**returned.reply));
-  if (current.accept(reply))
-    output.reply = std::move(*reply);
   if (!returned.state)
     return;
   auto written = returned.state->empty()
@@ -313,6 +373,4 @@ void handler_table::call_handler(durable_context::call& current, const local_val
     output.kind = failure_kind::unknown_type;
 }
 
-} // namespace api
-
-} // namespace quorate
+} // namespace quorate::api

@@ -3,11 +3,14 @@
 
 #include "quorate/client.hpp"
 #include "quorate/durable/behavior.hpp"
+#include "api/sharding/durable/json_messages.hpp"
 #include "runtime/client/durable/handler.hpp"
 #include "runtime/client/durable/message_types.hpp"
 
+#include <atomic>
 #include <cstddef>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -56,6 +59,21 @@ public:
   /// Checks the types against each other and against their recorded layouts, and updates those
   /// records. Blocks. Returns the mistakes in the schemas.
   result<std::vector<error>> register_types(const client& store);
+  /// Replaces `register_types` where there is no store.
+  result<std::vector<error>> use_local_types();
+  /// Returns this process's layout of a state or message, or an empty string.
+  std::string layout_of(std::string_view stored) const;
+  std::vector<exposed_message> exposed_messages() const {
+    return json_.describe();
+  }
+  /// Returns the index of the handler for the reply to a message.
+  std::optional<std::size_t> find_question(std::string_view tag) const;
+  /// Fails unless every leader sends the replies of jobs. Blocks, until it has succeeded once.
+  result<void> require_job_replies() const;
+
+  /// Decodes and checks a request, and sets `form`.
+  result<durable::incoming_request> accept(std::string_view input, std::string_view metadata,
+                                           durable::reply_form& form) const;
   reported_problems& reported() const noexcept {
     return reported_;
   }
@@ -70,19 +88,27 @@ private:
     bool had_unknown_fields = false;
   };
 
+  result<void> check_program() const;
   result<void> add_types(type_registry& registry);
+  result<std::vector<error>> finish_types();
   static result<local_value> to_local(const durable::stored_type& type, std::size_t index,
                                       const shared_bytes& stored);
   result<local_value> read_state(const shared_bytes& stored) const;
   result<std::string> write_state(std::string changed, const local_value& previous,
                                   std::string_view stored) const;
-  void call_handler(durable_context::call& current, const local_value& state,
-                    const local_value& message) const;
+  void run_message_handler(durable_context::call& current) const;
+  void run_reply_handler(durable_context::call& current) const;
+  void take_output(durable_context::call& current, const local_value& state,
+                   detail::durable_program::output returned) const;
 
   const std::string set_;
   const detail::durable_program program_;
   std::vector<durable::stored_type> states_;
   durable::message_types messages_;
+  std::vector<durable::stored_type> answers_;
+  json_messages json_;
+  std::optional<client> store_;
+  mutable std::atomic<bool> has_job_replies_{false};
   mutable reported_problems reported_;
 };
 

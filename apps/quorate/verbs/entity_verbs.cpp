@@ -1,5 +1,6 @@
-// The `entity` subcommands, which inspect, pause and remove durable entities, and manage their dead
-// letters.
+// The `entity` subcommands, which call, inspect, pause and remove durable entities, and manage
+// their dead letters.
+#include "quorate/durable.hpp"
 #include "quorate/durable/inspection.hpp"
 #include "web/base64.hpp"
 #include "apps/quorate/command/call.hpp"
@@ -50,6 +51,8 @@ json_object object_of_item(const item_category& category, const durable_item& it
   set_bytes_field(out, "cause", item.cause);
   if (!item.id.empty())
     set_bytes_field(out, "id", item.id);
+  if (!item.note.empty())
+    set_bytes_field(out, "note", item.note);
   return out;
 }
 
@@ -61,6 +64,8 @@ std::string text_of_item(const item_category& category, const durable_item& item
     out += ", id " + quote_token(item.id);
   if (!item.reminder.empty())
     out += ", named " + quote_token(item.reminder);
+  if (!item.note.empty())
+    out += ", " + printable(item.note);
   if (item.time_ms != 0)
     out += (item.cause.empty() ? ", due " : ", failed ") + time_text(item.time_ms);
   if (item.attempts != 0)
@@ -165,6 +170,38 @@ int show_entity(call& context) {
   if (key.empty())
     return context.misuse("an entity's key can't be empty.");
   return print_items(context, {item_categories.begin(), item_categories.end()}, key);
+}
+
+int call_entity(call& context) {
+  const auto& operands = context.given().operands;
+  const auto body = read_value_argument(context, operands.size() > 3 ? operands[3] : "{}");
+  auto cluster = body ? context.cluster() : body.error();
+  if (!cluster)
+    return context.fail(cluster.error());
+  auto store = (*cluster)->client();
+  // Connecting to a mistyped name would create a shard set, and wait for its owners.
+  range_options first_key;
+  first_key.limit = 1;
+  const auto found = store.range(permissions_for_shards(operands[0]).back().keys, first_key);
+  if (found && found->entries.empty())
+    return context.fail_with_advice(make_error(errc::key_absent, "No process hosts that set."),
+                                    "'quorate shard ls' lists the sets.");
+  const auto set = found ? durable_entities::connect(store, operands[0]) : found.error();
+  const auto reply = set
+                       ? set->request_json(operands[1], operands[2], *body,
+                                           {context.given().value("idempotency-key").value_or("")})
+                       : set.error();
+  if (!reply)
+    return context.fail_with_advice(
+      reply.error(), reply.error().code == errc::outcome_unknown
+                       ? "Repeat the request only with the same --idempotency-key."
+                       : "The service's /openapi.json describes the messages that it exposes.");
+  if (reply->failure.code != errc::none)
+    return context.fail_with_advice(reply->failure,
+                                    "The entity's handler has returned this error.");
+  auto value = json_object::parse(reply->json);
+  const auto text = value.dump(-1, ' ', true) + '\n';
+  return context.answer("cli-entity-reply", {{"reply", std::move(value)}}, text);
 }
 
 /// Reports a failed change. The usual advice for these codes concerns nodes and single keys.
@@ -275,6 +312,19 @@ int resolve_dead_letters(call& context) {
 }
 
 void add_entity_control_verbs(verb_table& table) {
+  table.push_back(
+    {"entity call",
+     "SET KEY MESSAGE [JSON]",
+     3,
+     4,
+     "send a request to a durable entity",
+     "Sends a message that the service exposes, and prints the reply as JSON "
+     "(docs/durable-http.md). JSON defaults to {}; '-' reads it from standard input.",
+     {{"entity call orders 17 cancel", "a message without fields"},
+      {R"(entity call stock tea restock '{"count":5}' --idempotency-key d1)", "safe to repeat"}},
+     with_connection({with_value("idempotency-key", "KEY",
+                                 "requests to the entity with this key take effect once")}),
+     call_entity});
   table.push_back(
     {"entity pause",
      "SET",

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <quorate/durable/description.hpp>
+#include <quorate/durable/names.hpp>
 #include <quorate/durable/schema.hpp>
 #include <quorate/export.hpp>
 #include <quorate/queue.hpp>
@@ -10,6 +11,7 @@
 #include <chrono>
 #include <cstddef>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -19,29 +21,13 @@
 
 namespace quorate {
 
-namespace detail {
-
-template <class Message, class = void>
-struct reply_type {
-  using type = void;
-};
-template <class Message>
-struct reply_type<Message, std::void_t<typename Message::reply>> {
-  using type = typename Message::reply;
-};
-
-template <class Message>
-result<std::string> write_message(const Message& message) {
-  static_assert(fields::has_schema<Message>::value,
-                "quorate: a message to a durable entity needs QUORATE_SCHEMA.");
-  return fields::write_tagged(message);
+/// Returns a business refusal, for a handler that returns a `result`. Like any error, a refusal
+/// discards the handler's changes. But a refused message or reminder isn't retried, so it blocks no
+/// inbox and leaves no dead letter. A caller or asker gets `errc::refused`, with `reason` as the
+/// error's message.
+inline error refuse(std::string reason) {
+  return {errc::refused, std::move(reason)};
 }
-
-} // namespace detail
-
-/// The reply to a message: the type that the message declares with `using reply = ...`, or `void`.
-template <class Message>
-using reply_to = typename detail::reply_type<Message>::type;
 
 /// The actions of a handler. They are committed together with the state if the handler succeeds. An
 /// invalid argument, or an exceeded limit, fails the whole handler call.
@@ -60,6 +46,11 @@ public:
   const std::string& key() const noexcept;
   /// Returns the request's idempotency key, or an empty string.
   const std::string& idempotency_key() const noexcept;
+  /// Returns the key of the entity that has sent the message or the reply, or the name of the job
+  /// that has replied. Empty for a request, a reminder, and a message from a host of 0.4.0.
+  const std::string& sender() const noexcept;
+  /// Returns the set of the `sender`, or the job's queue.
+  const std::string& sender_set() const noexcept;
   /// Returns the time at which the handler call started.
   std::chrono::system_clock::time_point now() const noexcept;
 
@@ -68,22 +59,64 @@ public:
   template <class Message>
   void set_reminder(const std::string& name, std::chrono::milliseconds delay,
                     const Message& message) {
-    add_reminder(name, delay, detail::description_of<Message>(), detail::write_message(message));
+    add_reminder(name, delay, false, detail::description_of<Message>(),
+                 detail::write_message(message));
+  }
+  /// Like `set_reminder`, but repeats every `period` until it is cancelled, replaced or
+  /// dead-lettered. Occurrences that were missed are delivered as one.
+  template <class Message>
+  void set_periodic_reminder(const std::string& name, std::chrono::milliseconds period,
+                             const Message& message) {
+    add_reminder(name, period, true, detail::description_of<Message>(),
+                 detail::write_message(message));
   }
   /// Cancels a reminder if it exists, even if it is already due or dead-lettered.
   void cancel_reminder(std::string name);
+
+  /// Lets the entity expire: after `delay`, it is erased as by `durable_entity::erase`. Replaces
+  /// an earlier expiry, so calling it in each handler expires idle entities.
+  void erase_after(std::chrono::milliseconds delay);
+  /// Cancels `erase_after`.
+  void cancel_erase();
 
   /// Delivers `message` to an entity of the same set exactly once, after this entity's earlier
   /// messages to that entity. The reply is discarded.
   template <class Message>
   void send(const std::string& receiver, const Message& message) {
-    add_message(std::nullopt, receiver, detail::description_of<Message>(),
+    add_message(std::nullopt, receiver, false, detail::description_of<Message>(),
                 detail::write_message(message));
   }
   /// Sends to an entity of another set. The message waits in the store until a process hosts `set`.
   template <class Message>
   void send(const std::string& set, const std::string& receiver, const Message& message) {
-    add_message(set, receiver, detail::description_of<Message>(), detail::write_message(message));
+    add_message(set, receiver, false, detail::description_of<Message>(),
+                detail::write_message(message));
+  }
+  /// Sends to an entity of an `entity_set`, as in `send(stocks["tea"], restock{5})`.
+  template <class Message, class... Listed>
+  void send(const entity_ref<Listed...>& receiver, const Message& message) {
+    detail::require_listed<Message, Listed...>();
+    send(std::string{receiver.set}, receiver.key, message);
+  }
+
+  /// Like `send`, but the outcome comes back exactly once to the handler from `on_reply<Message>`:
+  /// the reply, a refusal, or the error with which the message was dead-lettered.
+  template <class Message, class... Listed>
+  void ask(const entity_ref<Listed...>& receiver, const Message& message) {
+    detail::require_listed<Message, Listed...>();
+    add_message(std::string{receiver.set}, receiver.key, true, detail::description_of<Message>(),
+                detail::write_message(message));
+  }
+  /// Adds a typed job, and returns its name. The outcome comes back exactly once to the handler
+  /// from `on_reply<Message>`: the result; `job_rejected` with the last error, if the job is
+  /// dead-lettered; `key_absent`, if the job is cancelled; or `response_lost`, if the job is done
+  /// but its result is unreadable or didn't fit into a full store. Needs feature level 6.
+  template <class Message, class... Listed>
+  std::string ask(const job_queue<Listed...>& jobs, const Message& message,
+                  const job_options& options = {}) {
+    detail::require_listed<Message, Listed...>();
+    return add_job(jobs.name, true, detail::description_of<Message>(),
+                   detail::write_message(message), options);
   }
 
   /// Adds a job like `queue::add`. Use jobs for side effects and for slow work. If the queue
@@ -91,6 +124,14 @@ public:
   /// called.
   void enqueue(const std::string& queue_name, const std::string& job_name, const std::string& value,
                const job_options& options = {});
+  /// Adds a typed job, and returns its name. The name is unique, so the job is never dropped.
+  template <class Message, class... Listed>
+  std::string enqueue(const job_queue<Listed...>& jobs, const Message& message,
+                      const job_options& options = {}) {
+    detail::require_listed<Message, Listed...>();
+    return add_job(jobs.name, false, detail::description_of<Message>(),
+                   detail::write_message(message), options);
+  }
 
   /// Removes the entity from this process's cache as soon as the entity is idle.
   void passivate() noexcept;
@@ -100,10 +141,13 @@ protected:
   void cancel_all_reminders() noexcept;
 
 private:
-  void add_reminder(std::string name, std::chrono::milliseconds delay,
+  void add_reminder(std::string name, std::chrono::milliseconds delay, bool is_periodic,
                     const detail::type_description& type, result<std::string> message);
-  void add_message(std::optional<std::string> set, std::string receiver,
+  void add_message(std::optional<std::string> set, std::string receiver, bool expects_reply,
                    const detail::type_description& type, result<std::string> message);
+  std::string add_job(std::string_view queue_name, bool expects_reply,
+                      const detail::type_description& type, const result<std::string>& message,
+                      const job_options& options);
 
   call& call_;
 };
@@ -122,6 +166,10 @@ public:
   State& state() noexcept {
     is_state_used_ = true;
     return state_;
+  }
+  /// `self->field` is short for `self.state().field`.
+  State* operator->() noexcept {
+    return &state();
   }
   /// Returns whether the entity had a stored state before this call, and hasn't been erased since.
   bool exists() const noexcept {
@@ -178,9 +226,32 @@ struct durable_program {
   std::vector<const type_description*> messages;
   std::vector<const type_description*> replies; ///< One for each message.
   std::function<output(durable_context::call&, value state, value message)> run;
+  std::vector<const type_description*> questions; ///< The messages with a handler for their reply.
+  std::vector<json_type> answers;                 ///< The reply to each question.
+  std::function<output(durable_context::call&, value state, std::size_t question_index,
+                       const result<std::string>& answer)>
+    run_reply;
+  std::vector<json_type> exposed;
+  std::vector<const type_description*> required; ///< The messages that the set's name lists.
   /// Returns a state in the type that is written, or nothing if it is unreadable.
   std::function<std::string(value state)> convert;
 };
+
+template <class Reply>
+result<Reply> read_reply(const result<std::string>& bytes) {
+  if (!bytes)
+    return bytes.error();
+  if constexpr (std::is_void_v<Reply>) {
+    return {};
+  } else {
+    Reply reply{};
+    if (!fields::read_tagged(*bytes, reply))
+      return make_error(
+        errc::outcome_unknown,
+        "The request was handled, but its reply has another type or version. A new reply type needs a new version of the message.");
+    return reply;
+  }
+}
 
 } // namespace detail
 
@@ -208,9 +279,34 @@ public:
     handlers_.emplace_back(
       [function = std::move(handler)](durable_entity<State>& self, std::string_view bytes) {
         Message message{};
-        return fields::read_tagged(bytes, message) ? encoded_reply{invoke(function, self, message)}
-                                                   : encoded_reply{};
+        return fields::read_tagged(bytes, message)
+                 ? encoded_reply{invoke<reply_to<Message>>(function, self, message)}
+                 : encoded_reply{};
       });
+    return *this;
+  }
+
+  /// Adds the handler for the outcome of `ask` with a `Message`.
+  /// `handler(durable_entity<State>&, const result<reply_to<Message>>&)` returns `void` or a
+  /// `result<void>`. It also runs if the entity has been erased since it asked.
+  template <class Message, class Handler>
+  durable_behavior& on_reply(Handler handler) {
+    program_.questions.push_back(program::type_of<Message>());
+    program_.answers.push_back(detail::json_type_of<reply_to<Message>>());
+    reply_handlers_.emplace_back([function = std::move(handler)](durable_entity<State>& self,
+                                                                 const result<std::string>& bytes) {
+      const auto outcome = detail::read_reply<reply_to<Message>>(bytes);
+      return outcome || !bytes ? encoded_reply{invoke<void>(function, self, outcome)}
+                               : encoded_reply{};
+    });
+    return *this;
+  }
+
+  /// Lets callers send these messages as JSON: by HTTP, `quorate entity call` and
+  /// `durable_entities::request_json`. Each message needs a handler and a name of its own.
+  template <class... Messages>
+  durable_behavior& expose() {
+    (program_.exposed.push_back(detail::json_type_of<Messages>()), ...);
     return *this;
   }
 
@@ -229,27 +325,48 @@ public:
     return *this;
   }
 
+  /// @cond
+  /// Erases the types, for `durable_entities` and for tests.
+  template <class... Required>
+  detail::durable_program to_program() const {
+    auto out = program_;
+    out.required = {program::type_of<Required>()...};
+    const auto self = std::make_shared<const durable_behavior>(*this);
+    out.run = [self](durable_context::call& current, program::value state, program::value message) {
+      return self->run(current, state, self->handlers_[message.type_index], message.bytes);
+    };
+    out.run_reply = [self](durable_context::call& current, program::value state, std::size_t index,
+                           const result<std::string>& answer) {
+      return self->run(current, state, self->reply_handlers_[index], answer);
+    };
+    out.convert = [readers = readers_](program::value stored) {
+      State state{};
+      const bool is_read = readers[stored.type_index](stored.bytes, state);
+      return is_read ? fields::write_tagged(state).value_or("") : "";
+    };
+    return out;
+  }
+  /// @endcond
+
 private:
-  friend class durable_entities;
   using program = detail::durable_program;
   using encoded_reply = std::optional<result<std::string>>;
 
-  template <class Handler, class Message>
+  template <class Reply, class Handler, class Message>
   static result<std::string> invoke(const Handler& handler, durable_entity<State>& self,
                                     const Message& message) {
-    using reply = reply_to<Message>;
     using returned = decltype(handler(self, message));
-    if constexpr (std::is_void_v<returned> && std::is_void_v<reply>) {
+    if constexpr (std::is_void_v<returned> && std::is_void_v<Reply>) {
       handler(self, message);
       return std::string{};
     } else {
       static_assert(
-        std::is_convertible_v<returned, result<reply>>,
+        std::is_convertible_v<returned, result<Reply>>,
         "quorate: a handler must return the type that its message declares with `using reply = ...`.");
-      const result<reply> outcome = handler(self, message);
+      const result<Reply> outcome = handler(self, message);
       if (!outcome)
         return outcome.error();
-      if constexpr (std::is_void_v<reply>)
+      if constexpr (std::is_void_v<Reply>)
         return std::string{};
       else
         return fields::write_tagged(*outcome);
@@ -257,15 +374,16 @@ private:
   }
 
   /// Each call decodes its own copy of the state, so a failed handler leaves nothing to undo.
-  program::output run(durable_context::call& current, program::value state,
-                      program::value message) const {
+  template <class Handler, class Input>
+  program::output run(durable_context::call& current, program::value state, const Handler& handler,
+                      const Input& input) const {
     durable_entity<State> self{current};
     if (!state.bytes.empty() && !readers_[state.type_index](state.bytes, self.state_))
       return {};
     self.exists_ = !state.bytes.empty();
     // The stored bytes may differ: by their version, or by the order of an unordered container.
     self.unchanged_ = fields::write_tagged(self.state_).value_or("");
-    program::output out{handlers_[message.type_index](self, message.bytes)};
+    program::output out{handler(self, input)};
     if (!out.reply || !*out.reply)
       return out;
     // A request without a reply isn't a read if its caller protects it from being repeated.
@@ -281,23 +399,11 @@ private:
     return out;
   }
 
-  program to_program() const {
-    auto out = program_;
-    out.run = [behavior = *this](durable_context::call& current, program::value state,
-                                 program::value message) {
-      return behavior.run(current, state, message);
-    };
-    out.convert = [readers = readers_](program::value stored) {
-      State state{};
-      const bool is_read = readers[stored.type_index](stored.bytes, state);
-      return is_read ? fields::write_tagged(state).value_or("") : "";
-    };
-    return out;
-  }
-
   program program_;
   std::vector<std::function<bool(std::string_view, State&)>> readers_;
   std::vector<std::function<encoded_reply(durable_entity<State>&, std::string_view)>> handlers_;
+  std::vector<std::function<encoded_reply(durable_entity<State>&, const result<std::string>&)>>
+    reply_handlers_;
 };
 
 } // namespace quorate

@@ -7,6 +7,7 @@
 #include <quorate/export.hpp>
 #include <quorate/result.hpp>
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -43,6 +44,11 @@ struct durable_item {
   std::uint32_t attempts = 0; ///< The number of failed attempts.
   std::string cause{};        ///< A dead letter's last error.
   std::string id{};           ///< Identifies a message or a dead letter within its entity.
+  /// Where a message comes from, or when a reminder repeats, such as `question from orders/17`. The
+  /// `type` of a reply is that of its question.
+  std::string note{};
+  /// Like `json`, in the form of the HTTP API, with the names of enumerators.
+  std::string api_json{};
 };
 
 /// A part of a listing.
@@ -56,6 +62,13 @@ QUORATE_EXPORT result<durable_page> list_durable_items(client store, const std::
                                                        durable_item_kind kind,
                                                        const std::string& key = {},
                                                        const std::string& cursor = {});
+/// Returns a page from up to `limit` keys of the store (1 to 1,000). An entity's reminders share a
+/// key.
+QUORATE_EXPORT result<durable_page> list_durable_items(client store, const std::string& set,
+                                                       durable_item_kind kind,
+                                                       const std::string& key,
+                                                       const std::string& cursor,
+                                                       std::size_t limit);
 
 /// Gives the dead letters of the entity `key`, or of all entities if `key` is empty, all attempts
 /// again, and returns their number. A message precedes the messages that wait in its inbox. A

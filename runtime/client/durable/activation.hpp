@@ -84,6 +84,7 @@ struct activation {
   activation_id id{};
   address location;
   revision token{};
+  revision written_by{}; ///< No decided write of the entity, by any owner, is newer.
 
   request_id load{}; ///< Set while the entity is being loaded.
   bool is_loaded = false;

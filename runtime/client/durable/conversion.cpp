@@ -141,17 +141,11 @@ struct converter {
   }
 
   bool append_defaults(const layout_cursor& type, std::size_t first, std::string& out) const {
-    const auto position = sharding::parse_decimal(type->detail);
-    if (defaults == nullptr || !position || *position >= defaults->size())
-      return false;
-    const auto whole = (*defaults)[*position]();
-    std::string_view rest = whole;
-    std::string skipped;
-    for (std::size_t i = 0; i < first; ++i)
-      if (!converter{}.copy(type.member(i), rest, skipped))
-        return false;
-    out += rest;
-    return !rest.empty();
+    const auto values = defaults != nullptr ? default_fields(type, *defaults)
+                                            : std::vector<std::string>{};
+    for (auto i = first; i < values.size(); ++i)
+      out += values[i];
+    return first < values.size();
   }
 
   std::optional<std::string> copy_all(const layout& type, std::string_view in) {
@@ -291,6 +285,19 @@ private:
 };
 
 } // namespace
+
+std::vector<std::string> default_fields(const layout_cursor& type, const default_values& defaults) {
+  const auto position = sharding::parse_decimal(type->detail);
+  if (!position || *position >= defaults.size())
+    return {};
+  const auto whole = defaults[*position]();
+  std::string_view rest = whole;
+  std::vector<std::string> out(type->members.size());
+  for (std::size_t i = 0; i < out.size(); ++i)
+    if (!converter{}.copy(type.member(i), rest, out[i]))
+      return {};
+  return out;
+}
 
 // NOLINTEND(misc-no-recursion)
 

@@ -44,6 +44,9 @@ std::optional<std::string> to_framed_preserving(const layout& type, std::string_
                                                 std::string_view previous,
                                                 const default_values& defaults);
 
+/// Returns the plain default value of each field of a struct, or nothing if it has no default.
+std::vector<std::string> default_fields(const layout_cursor& type, const default_values& defaults);
+
 /// Returns the same plain bytes for equal values: unordered containers are sorted, and negative
 /// zero is zero.
 std::optional<std::string> to_canonical(const layout& type, std::string_view plain);

@@ -40,7 +40,7 @@ shared_bytes as_inbox_record(const kv::record& stored) {
   const auto letter = read_record<delivery>(stored.value.view());
   if (!letter)
     return stored.value;
-  // An inbox's annotation is a layout, but a reminder's annotation is a delay.
+  // An inbox's annotation is an envelope, but a reminder's annotation is a delay.
   const auto annotation = letter->reminder.empty() ? letter->annotation() : std::string_view{};
   return write_record(
     delivery{letter->reminder, 0, 0, letter->message, make_notes({}, annotation)});

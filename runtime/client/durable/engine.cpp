@@ -130,7 +130,7 @@ bool engine::request(call_id call, std::string key, incoming_request content,
   request_bytes_ += size;
   if (!added.idempotency_key.empty())
     if (auto& lookup = entity.lookups[added.idempotency_key]; lookup.tasks++ == 0)
-      lookup.read = read({entity.id, folder::reply, added.idempotency_key});
+      lookup.read = probe(entity, added.idempotency_key);
   const auto waiting = entity.mailbox.size();
   advance(entity);
   return waiting < mailbox_window && waiting * size < mailbox_window_bytes;
@@ -165,6 +165,7 @@ activation& engine::activate(address location) {
     entity = &activations_[id];
     entity->id = id;
     entity->token = shards_.at(location.first).token;
+    entity->written_by = writer_.last_revision();
     entity->location = std::move(location);
   }
   leave_cache(*entity);
@@ -220,6 +221,8 @@ void engine::on_reply(request_id id, store_response reply) {
     on_commit(writer_.on_reply(std::move(reply), now().steady_ms));
   else if (id == scan_request_)
     on_records(scanner_.on_reply(reply));
+  else if (id == probe_request_)
+    on_probes(reply);
   else
     on_read(id, std::move(reply));
 }
@@ -251,6 +254,7 @@ effects engine::take_effects() {
   if (auto page = scanner_.next_request())
     effects_.requests.emplace_back(scan_request_ = request_id{++last_request_}, std::move(*page));
   send_reads();
+  send_probes();
   counts_.problems_total += effects_.problems.size();
   check_invariants();
   return std::exchange(effects_, {});

@@ -28,6 +28,8 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 namespace quorate::durable {
 
@@ -109,6 +111,7 @@ private:
     folder kind{};
     /// An idempotency key, the first key of a page of dead letters, or the name of another set.
     std::string argument{};
+    revision revision_min{}; ///< For a probe: an older replica may lack the stored reply.
   };
   struct owned_shard {
     revision token{};
@@ -144,6 +147,9 @@ private:
   kv::store_request to_request(const pending_read& query, const std::string& key) const;
   void send_reads();
   void on_read(request_id id, store_response reply);
+  request_id probe(const activation& entity, std::string idempotency_key);
+  void send_probes();
+  void on_probes(const store_response& reply);
   void on_dead_reminders(activation& entity, const result<kv::range_result>& page);
   void end_load(activation& entity, const result<void>& outcome);
   void check_receiver(const std::string& set);
@@ -154,7 +160,11 @@ private:
   bool prepare_request(activation& entity);
   void finish_request(activation& entity, const handler_result& outcome,
                       result<change_set> changes);
-  void finish_delivery(activation& entity, failure_kind kind, result<change_set> changes);
+  void finish_delivery(activation& entity, const handler_result& outcome,
+                       result<change_set> changes);
+  void add_reply(const activation& entity, const result<shared_bytes>& reply,
+                 const std::string& layout, change_set& changes);
+  key_write inbox_write(const std::string& set, const std::string& key, kv::envelope message);
   result<change_set> apply(activation& entity, handler_result& outcome);
   void stage(activation& entity, change_set changes);
   void report_stuck_handlers();
@@ -179,6 +189,7 @@ private:
   bool prepare_delivery(activation& entity);
 
   // -- engine_reminders.cpp
+  void repeat_periodic_reminder(const task& handled, handler_result& outcome) const;
   result<void> change_reminders(activation& entity, const handler_result& outcome,
                                 change_set& changes);
   result<void> cancel_dead_letters(const activation& entity, const handler_result& outcome,
@@ -228,6 +239,9 @@ private:
   request_id scan_request_{};
   std::map<request_id, pending_read> queued_reads_;
   std::map<request_id, pending_read> sent_reads_;
+  request_id probe_request_{};
+  std::deque<std::pair<request_id, pending_read>> queued_probes_;
+  std::vector<std::pair<request_id, pending_read>> sent_probes_;
 };
 
 } // namespace quorate::durable

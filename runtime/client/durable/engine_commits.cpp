@@ -22,6 +22,9 @@ void engine::on_commit(commit_result outcome) {
     return true;
   };
   decided.erase(std::remove_if(decided.begin(), decided.end(), belongs_to_guard), decided.end());
+  for (const auto id : decided)
+    if (auto* entity = find(id))
+      entity->written_by = writer_.last_revision();
   for (const auto& [id, key] : outcome.dropped_jobs) {
     const auto* entity = find(id);
     const auto job = queues::parse_key(key).value_or(queues::parsed_key{});

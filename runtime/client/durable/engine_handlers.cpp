@@ -60,13 +60,12 @@ std::optional<invocation> engine::next_invocation() {
       handler_deadlines_.emplace(entity->id, deadline_ms);
       stuck_check_ms_ = std::min(stuck_check_ms_, deadline_ms);
       const auto& next = entity->mailbox.front();
-      const bool is_message = next.origin == task::source::inbox && next.content.reminder.empty();
+      auto envelope = takes_delivery ? next.content.open() : kv::envelope{};
+      auto message = takes_delivery ? envelope.content : next.content.message;
       return invocation{
-        entity->id,           entity->location.second,
-        entity->token,        entity->state,
-        next.content.message, next.idempotency_key,
-        now().wall_ms,        std::string{is_message ? next.content.annotation() : ""},
-        next.type_index};
+        entity->id,         entity->location.second, entity->token, entity->state,
+        std::move(message), next.idempotency_key,    now().wall_ms, std::move(envelope),
+        next.type_index,    writer_.next_unique_id()};
     }
     advance(*entity);
   }
@@ -144,7 +143,7 @@ void engine::finished(activation_id id, handler_result outcome) {
   if (entity->mailbox.front().origin == task::source::request)
     finish_request(*entity, outcome, std::move(changes));
   else
-    finish_delivery(*entity, outcome.kind, std::move(changes));
+    finish_delivery(*entity, outcome, std::move(changes));
   advance(*entity);
 }
 
@@ -168,9 +167,16 @@ void engine::finish_request(activation& entity, const handler_result& outcome,
   stage(entity, std::move(staged));
 }
 
-void engine::finish_delivery(activation& entity, failure_kind kind, result<change_set> changes) {
-  if (changes)
+void engine::finish_delivery(activation& entity, const handler_result& outcome,
+                             result<change_set> changes) {
+  const auto reply = changes ? result<shared_bytes>{outcome.reply} : changes.error();
+  if (handler_result nothing; !changes && changes.error().code == errc::refused)
+    changes = apply(entity, nothing);
+  if (changes) {
+    add_reply(entity, reply, outcome.reply_layout, *changes);
     return stage(entity, std::move(*changes));
+  }
+  const auto kind = outcome.kind;
   if (kind != failure_kind::unknown_type || mutated(mutant::durable_unknown_type_uses_attempts))
     return stage_failed_attempt(entity, changes.error(), kind == failure_kind::permanent);
   const auto& waiting = entity.mailbox.front();
@@ -178,6 +184,25 @@ void engine::finish_delivery(activation& entity, failure_kind kind, result<chang
          changes.error());
   postpone(entity, waiting, options_.unknown_type_retry_ms);
   complete(entity, entity.mailbox, shared_bytes{});
+}
+
+/// Adds the outcome of the first task to the inbox of its sender, if the task is a question.
+void engine::add_reply(const activation& entity, const result<shared_bytes>& reply,
+                       const std::string& layout, change_set& changes) {
+  const auto question = kv::read_envelope(entity.mailbox.front().content.message.view());
+  if (!question || question->kind != kv::envelope_kind::question)
+    return;
+  changes.writes.push_back(
+    inbox_write(question->sender_set, question->sender,
+                {kv::envelope_kind::reply, options_.set, entity.location.second,
+                 reply ? layout : "", reply ? *reply : reply.error().message, question->subject,
+                 static_cast<std::uint16_t>(reply ? errc::none : reply.error().code)}));
+}
+
+key_write engine::inbox_write(const std::string& set, const std::string& key,
+                              kv::envelope message) {
+  return {set_keys{set}.key(folder::inbox, key, writer_.next_message_id()),
+          write_record(seal(std::move(message)))};
 }
 
 /// Applies a handler's result to the activation, and returns the writes. Changes nothing on error.
@@ -189,12 +214,14 @@ result<change_set> engine::apply(activation& entity, handler_result& outcome) {
   change_set changes;
   changes.jobs = std::move(outcome.jobs);
   for (const auto& each : outcome.messages)
-    changes.writes.push_back(
-      {set_keys{each.set}.key(folder::inbox, each.key, writer_.next_message_id()),
-       write_record(delivery{{}, 0, 0, each.message, make_notes({}, each.layout)})});
+    changes.writes.push_back(inbox_write(
+      each.set, each.key,
+      {each.question_tag.empty() ? kv::envelope_kind::message : kv::envelope_kind::question,
+       options_.set, entity.location.second, each.layout, each.message, each.question_tag}));
   if (changes.bytes() > limits::durable_output_bytes_max)
     return make_error(errc::value_too_large,
                       "The messages and jobs of a handler call are limited to 4 MiB together.");
+  repeat_periodic_reminder(entity.mailbox.front(), outcome);
   if (const auto cancelled = cancel_dead_letters(entity, outcome, changes); !cancelled)
     return cancelled.error();
   if (const auto changed = change_reminders(entity, outcome, changes); !changed)

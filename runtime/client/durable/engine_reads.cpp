@@ -1,4 +1,5 @@
 // The part of `engine` that reads entities, stored replies and inboxes from the store.
+#include "runtime/base/limits.hpp"
 #include "runtime/client/durable/engine.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
@@ -121,6 +122,57 @@ void engine::on_read(request_id id, store_response reply) {
     lookup->second.reply = found ? result<shared_bytes>{first_value(*found)} : found.error();
   }
   advance(*entity);
+}
+
+/// Finds out whether an idempotency key is unused, as most keys are. Many probes share one read of
+/// any replica. Only the entity's owner stores replies, so the read needs no quorum.
+request_id engine::probe(const activation& entity, std::string idempotency_key) {
+  const request_id id{++last_request_};
+  queued_probes_.emplace_back(
+    id, pending_read{entity.id, folder::reply, std::move(idempotency_key), entity.written_by});
+  return id;
+}
+
+void engine::send_probes() {
+  constexpr std::size_t key_bytes_target = std::size_t{256} << 10;
+  if (!sent_probes_.empty())
+    return;
+  kv::txn_block all;
+  for (std::size_t bytes = 0; !queued_probes_.empty() && all.then.size() < limits::txn_steps_max
+                              && bytes < key_bytes_target;
+       queued_probes_.pop_front())
+    if (const auto* entity = find(queued_probes_.front().second.activation)) {
+      const auto key = keys_.key(folder::reply, entity->location.second,
+                                 queued_probes_.front().second.argument);
+      bytes += key.size();
+      all.then.emplace_back(txns::keys_only_query(kv::single_key(key)));
+      sent_probes_.push_back(std::move(queued_probes_.front()));
+    }
+  if (!all.then.empty())
+    effects_.requests.emplace_back(
+      probe_request_ = request_id{++last_request_},
+      sharding::request{kv::store_request{
+        kv::txn_read_request{txns::single_block_txn(std::move(all)), kv::consistency::local}}});
+}
+
+void engine::on_probes(const store_response& reply) {
+  const auto* found = reply ? std::get_if<kv::txn_read_reply>(&*reply) : nullptr;
+  auto probes = std::exchange(sent_probes_, {});
+  for (std::size_t index = 0; index < probes.size(); ++index) {
+    auto& [id, query] = probes[index];
+    auto* entity = find(query.activation);
+    if (entity == nullptr)
+      continue;
+    const auto lookup = entity->lookups.find(query.argument);
+    if (lookup == entity->lookups.end() || lookup->second.read != id)
+      continue;
+    const bool is_unused = found != nullptr && found->store_revision >= query.revision_min
+                           && std::get<kv::range_result>(
+                                found->results.blocks.at(0).steps.at(index))
+                                .records.empty();
+    lookup->second.read = is_unused ? request_id{} : read(std::move(query));
+    advance(*entity);
+  }
 }
 
 void engine::on_dead_reminders(activation& entity, const result<kv::range_result>& page) {

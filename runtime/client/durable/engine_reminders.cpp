@@ -32,6 +32,21 @@ shared_bytes encode_reminders(const reminder_list& reminders) {
 
 } // namespace
 
+/// Sets the next occurrence before the handler's own changes, which may cancel or replace it.
+void engine::repeat_periodic_reminder(const task& handled, handler_result& outcome) const {
+  const auto& fired = handled.content;
+  if (fired.reminder.empty() || outcome.erases)
+    return;
+  const auto period_ms = std::min(fired.open().period_ms, limits::job_duration_ms_max);
+  if (period_ms == 0)
+    return;
+  const auto late_ms = fired.due_ms != 0 ? now().wall_ms - std::min(now().wall_ms, fired.due_ms)
+                                         : 0;
+  outcome.reminders.insert(outcome.reminders.begin(),
+                           {fired.reminder, now().wall_ms + period_ms - late_ms % period_ms, 0,
+                            fired.message, make_notes({}, std::to_string(period_ms))});
+}
+
 /// Removes the handled reminder, and applies the handler's changes. Changes nothing on error.
 result<void> engine::change_reminders(activation& entity, const handler_result& outcome,
                                       change_set& changes) {
@@ -97,6 +112,14 @@ void engine::stage_failed_attempt(activation& entity, error reason, bool is_fina
   const auto delay_ms = options_.retry_backoff.delay_after_failures(retry.attempts);
   retry.due_ms = now().wall_ms + delay_ms;
   if (failed.is_dead) {
+    add_reply(entity, reason, {}, changes);
+    if (auto question = retry.open(); question.kind == kv::envelope_kind::question) {
+      question.kind = kv::envelope_kind::message; // A retry must not send a second reply.
+      question.subject.clear();
+      auto plain = seal(std::move(question));
+      retry.message = std::move(plain.message);
+      retry.notes = std::move(plain.notes);
+    }
     // The letter of a reminder that release 0.4.0 has retried through the inbox is a reminder's,
     // too.
     const auto letter = keys_.key(folder::dead, key,

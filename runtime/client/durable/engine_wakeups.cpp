@@ -99,9 +99,7 @@ void engine::on_inbox(activation& entity, const result<kv::range_result>& page) 
     return block_inbox(entity, options_.store_retry_ms);
   }
   for (const auto& record : page->records) {
-    // An unreadable record has no known type, and waits for a release that can read it.
-    auto message = read_record<delivery>(record.value.view())
-                     .value_or(delivery{{}, 0, 0, record.value});
+    auto message = read_delivery(record.value);
     if (const auto due_ms = clock_.due_ms(message); due_ms > now().wall_ms) {
       wakeup.has_backlog = true;
       wakeup.is_complete = false;

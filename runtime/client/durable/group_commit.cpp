@@ -21,7 +21,7 @@ constexpr std::size_t batch_shards_max = 94;
 constexpr std::size_t block_steps_max = 28;
 constexpr std::size_t batch_steps_max = 790;
 constexpr std::size_t steps_per_job = 6;
-static_assert(limits::durable_outputs_max * steps_per_job + 5 <= batch_steps_max);
+static_assert(limits::durable_outputs_max * steps_per_job + 6 <= batch_steps_max);
 
 /// A batch is closed at this size, so that it doesn't delay other clients for long.
 constexpr std::size_t batch_bytes_target = std::size_t{1} << 20;
@@ -129,8 +129,10 @@ std::size_t change_set::bytes() const noexcept {
   for (const auto& write : writes)
     out += sizeof(key_write) + write.key.size() + write.value.size();
   for (const auto& job : jobs)
-    if (const auto* put = std::get_if<kv::put_step>(&job.then.front()))
-      out += steps_per_job * put->key.size() + put->value.size();
+    for (const auto& step : job.then)
+      if (const auto* put = std::get_if<kv::put_step>(&step))
+        out += (&step == &job.then.front() ? steps_per_job : 1) * put->key.size()
+               + put->value.size();
   return out;
 }
 

@@ -75,10 +75,18 @@ public:
   void observe(revision seen) noexcept {
     clock_ = std::max(clock_, seen);
   }
+  /// No decided commit, and no token, is newer than this revision.
+  revision last_revision() const noexcept {
+    return clock_;
+  }
   /// Returns an id that sorts after the ids of all messages that an owned entity has sent.
   std::string next_message_id() {
     return message_id(clock_, writer_id_, ++last_message_);
   }
+  std::pair<std::uint64_t, std::uint64_t> next_unique_id() noexcept {
+    return {writer_id_, ++last_message_};
+  }
+
   void stage(change_set changes);
   /// Discards the shard's change sets. Those in flight are still decided, but never sent again.
   void discard(const ownership& shard);

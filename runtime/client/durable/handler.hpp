@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace quorate::durable {
@@ -32,15 +33,18 @@ struct invocation {
   shared_bytes message;
   std::string idempotency_key;
   std::uint64_t wall_ms = 0;
-  std::string sender_layout{};             ///< Set for a message from another set.
+  kv::envelope envelope{}; ///< Of a reminder or message, whose content is `message`.
   std::optional<std::size_t> type_index{}; ///< That of the `incoming_request`, if any.
+  /// The pair is unique among all handler calls.
+  std::pair<std::uint64_t, std::uint64_t> unique_id{};
 };
 
 struct outgoing_message {
   std::string set;
   std::string key;
   shared_bytes message;
-  std::string layout{}; ///< Set for a message to another set.
+  std::string layout{};       ///< Set for a message to another set.
+  std::string question_tag{}; ///< The message's tag, if the sender expects a reply.
 };
 
 enum class failure_kind : std::uint8_t {
@@ -52,7 +56,8 @@ enum class failure_kind : std::uint8_t {
 };
 
 struct handler_result {
-  /// If set, all other members except `kind` and `problems` are ignored.
+  /// If set, all other members except `kind` and `problems` are ignored. `errc::refused` ends a
+  /// delivery without another attempt.
   error failure{};
   failure_kind kind = failure_kind::attempt;
   shared_bytes reply{};
@@ -63,6 +68,7 @@ struct handler_result {
   std::vector<kv::txn_block> jobs{}; ///< From `queues::add_job`.
   bool passivates = false;
   std::vector<error> problems{}; ///< Mistakes that don't fail the call.
+  std::string reply_layout{};    ///< For a question, whose `reply` is a local value.
 };
 
 } // namespace quorate::durable

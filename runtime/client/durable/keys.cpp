@@ -13,13 +13,6 @@ namespace {
 
 constexpr std::size_t position_digits = 8;
 
-std::string fixed_hex(std::uint64_t number, std::size_t digits) {
-  std::string out(digits, '0');
-  for (; digits > 0; number >>= 4)
-    out[--digits] = "0123456789abcdef"[number & 15];
-  return out;
-}
-
 bool has_position(folder kind) {
   return kind == folder::reminders || kind == folder::inbox;
 }
@@ -40,7 +33,7 @@ std::string set_keys::prefix(folder kind) const {
 std::string set_keys::key(folder kind, std::string_view entity) const {
   auto out = prefix(kind);
   if (has_position(kind))
-    out += fixed_hex(sharding::hash_position_of(entity), position_digits) + '/';
+    out += kv::fixed_hex(sharding::hash_position_of(entity), position_digits) + '/';
   out += kv::escape_name(entity);
   return out;
 }
@@ -63,7 +56,7 @@ kv::key_range set_keys::dead_reminders(std::string_view entity) const {
 
 kv::key_range set_keys::shard_range(folder kind, std::uint32_t shard, std::uint32_t count) const {
   const auto first_key = [&](std::uint64_t number) {
-    return prefix(kind) + fixed_hex(((number << 32) + count - 1) / count, position_digits);
+    return prefix(kind) + kv::fixed_hex(((number << 32) + count - 1) / count, position_digits);
   };
   return {first_key(shard),
           shard + 1 < count ? first_key(shard + 1) : kv::prefix_range(prefix(kind)).to};
@@ -76,10 +69,6 @@ std::optional<std::string> set_keys::entity_of(folder kind, std::string_view sto
   store_key = store_key.substr(0, store_key.find('/', start));
   auto entity = kv::unescape_name(store_key.substr(start));
   return entity && key(kind, *entity) == store_key ? entity : std::nullopt;
-}
-
-std::string message_id(revision clock, std::uint64_t writer, std::uint64_t sequence) {
-  return fixed_hex(clock.value, 16) + fixed_hex(writer, 16) + fixed_hex(sequence, 16);
 }
 
 std::string_view id_in(std::string_view store_key) {

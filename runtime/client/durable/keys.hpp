@@ -5,6 +5,7 @@
 #pragma once
 
 #include "messages/txn.hpp"
+#include "runtime/kv/key_names.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -67,8 +68,7 @@ private:
   std::string markers_;
 };
 
-/// Returns a unique id for a message. Ids sort by `clock`, and then by one writer's `sequence`.
-std::string message_id(revision clock, std::uint64_t writer, std::uint64_t sequence);
+using kv::message_id;
 
 /// Returns the id at the end of the key of a message or a dead letter.
 std::string_view id_in(std::string_view store_key);

@@ -1,10 +1,32 @@
 #include "runtime/client/durable/message_types.hpp"
 
 #include "runtime/base/shard_of.hpp"
+#include "runtime/client/durable/layout_json.hpp"
 
 #include <utility>
 
 namespace quorate::durable {
+
+namespace {
+
+result<std::string> reply_as_json(const stored_type& type, std::string_view record) {
+  auto decoded = read_record<reply_record>(record);
+  if (!decoded || decoded->code != 0)
+    return std::string{record};
+  std::optional<std::string> json = "{}";
+  if (const auto stored = decoded->content.view(); !type.description().tag.empty()) {
+    const auto local = type.matches(stored) ? type.read(stored) : make_error(errc::malformed);
+    json = local ? to_api_json(type.local_layout(), local->bytes.empty() ? stored : local->bytes)
+                 : std::nullopt;
+  }
+  if (!json)
+    return make_error(errc::response_lost,
+                      "The request was handled, but its reply can't be converted to JSON.");
+  decoded->content = std::move(*json);
+  return write_record(*decoded);
+}
+
+} // namespace
 
 std::string describe_request(const detail::type_description& message,
                              const detail::type_description& reply) {
@@ -22,21 +44,6 @@ result<std::size_t> message_types::find(std::string_view bytes) const {
       return index;
   return make_error(errc::malformed, "The entity's owner has no handler for the message "
                                        + describe_tag(bytes) + '.');
-}
-
-result<shared_bytes> message_types::to_stored(std::size_t index, shared_bytes bytes,
-                                              std::string_view sender_layout) const {
-  if (sender_layout.empty())
-    return bytes;
-  const auto sender = message(index).check_peer(sender_layout);
-  if (!sender)
-    return make_error(errc::malformed, "The sender's type conflicts with the set's: in "
-                                         + describe_tag(bytes.view()) + ", "
-                                         + sender.error().message + '.');
-  if (sender->is_stored_unchanged)
-    return bytes;
-  auto converted = message(index).write_for_peer(bytes.view(), *sender);
-  return converted ? result<shared_bytes>{std::move(*converted)} : converted.error();
 }
 
 /// Returns whether the caller can read the reply as it is stored.
@@ -57,14 +64,9 @@ result<bool> message_types::check_reply(std::size_t index, const request_metadat
                                        + checked.error().message + '.');
 }
 
-result<incoming_request> message_types::accept(std::string_view input, std::string_view metadata,
+result<incoming_request> message_types::accept(request_record request, std::string_view metadata,
                                                reply_form& form) const {
-  auto decoded = read_record<request_record>(input);
-  if (!decoded)
-    return make_error(
-      errc::malformed,
-      "The call is not a request to a durable entity. All processes that join under this name must use quorate::durable_entities.");
-  incoming_request out{std::move(decoded->idempotency_key), std::move(decoded->message)};
+  incoming_request out{std::move(request.idempotency_key), std::move(request.message)};
   const auto index = find(out.message.view());
   if (!index)
     return out;
@@ -75,7 +77,7 @@ result<incoming_request> message_types::accept(std::string_view input, std::stri
       && !(metadata == type.metadata && type.message.is_original() && type.reply.is_original())) {
     const auto caller = read_record<request_metadata>(metadata);
     const auto reads_stored = caller ? check_reply(*index, *caller) : caller.error();
-    auto stored = reads_stored ? to_stored(*index, out.message, caller->message_layout)
+    auto stored = reads_stored ? type.message.from_sender(out.message, caller->message_layout)
                                : reads_stored.error();
     if (!stored)
       return stored.error();
@@ -96,6 +98,8 @@ result<std::string> message_types::reply_in(const reply_form& form, std::string_
   if (form.wanted == reply_form::kind::stored)
     return std::string{record};
   const auto& type = reply(form.message_index);
+  if (form.wanted == reply_form::kind::json)
+    return reply_as_json(type, record);
   const bool wants_framed = form.wanted == reply_form::kind::framed;
   auto decoded = read_record<reply_record>(record);
   if (!decoded || decoded->code != 0 || decoded->content.empty() || type.description().tag.empty()

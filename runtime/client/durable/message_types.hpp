@@ -22,7 +22,7 @@ std::string describe_request(const detail::type_description& message,
 
 /// The form in which a caller can read its reply.
 struct reply_form {
-  enum class kind : std::uint8_t { stored, framed, original };
+  enum class kind : std::uint8_t { stored, framed, original, json };
 
   kind wanted = kind::stored;
   std::size_t message_index = 0;
@@ -42,16 +42,11 @@ public:
     return types_.at(index).reply;
   }
 
-  /// Converts a message of a known type from the sender's layout to the stored form. An empty
-  /// layout stands for a stored message. Errors: `malformed`, `value_too_large`.
-  result<shared_bytes> to_stored(std::size_t index, shared_bytes bytes,
-                                 std::string_view sender_layout) const;
-
-  /// Decodes and checks a request, and sets `form`. Callers of release 0.4.0 send no metadata. A
+  /// Checks a request, and sets `form`. Callers of release 0.4.0 send no metadata. A
   /// message of an unknown type is accepted, because its reply may be stored.
-  result<incoming_request> accept(std::string_view input, std::string_view metadata,
+  result<incoming_request> accept(request_record request, std::string_view metadata,
                                   reply_form& form) const;
-  /// Converts an encoded `reply_record`. Errors: `outcome_unknown`.
+  /// Converts an encoded `reply_record`. Errors: `outcome_unknown`, `response_lost`.
   result<std::string> reply_in(const reply_form& form, std::string_view record) const;
 
 private:

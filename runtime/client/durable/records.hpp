@@ -6,11 +6,13 @@
 #include "quorate/result.hpp"
 #include "messages/inspect.hpp"
 #include "runtime/base/codec.hpp"
+#include "runtime/kv/envelope.hpp"
 
 #include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace quorate::durable {
@@ -28,23 +30,41 @@ struct delivery {
   std::string notes{};
 
   std::string_view cause() const noexcept {
-    return std::string_view{notes}.substr(0, notes.rfind(annotation_mark));
+    return std::string_view{notes}.substr(0, notes.find(annotation_mark));
   }
-  /// Returns a reminder's delay in milliseconds, or the layout of a message from another set. Empty
+  /// Returns a reminder's delay in milliseconds, or a message's envelope without its content. Empty
   /// if the writer has recorded neither.
   std::string_view annotation() const noexcept {
-    const auto mark = notes.rfind(annotation_mark);
+    const auto mark = notes.find(annotation_mark);
     return mark != notes.npos ? std::string_view{notes}.substr(mark + annotation_mark.size())
                               : std::string_view{};
+  }
+  /// Returns the message with its sender and purpose. Only a plain message or reminder is stored
+  /// outside of its envelope, so that release 0.4.0 can deliver it.
+  kv::envelope open() const {
+    if (auto wrapped = kv::read_envelope(message.view()))
+      return std::move(*wrapped);
+    auto out = kv::read_envelope(annotation()).value_or(kv::envelope{});
+    out.content = message;
+    return out;
   }
 };
 
 /// Returns the `delivery::notes` with these parts.
 inline std::string make_notes(std::string_view cause, std::string_view annotation) {
   std::string out{cause};
-  if (!annotation.empty() || cause.find(annotation_mark) != cause.npos)
+  std::replace(out.begin(), out.end(), annotation_mark.front(), ' ');
+  if (!annotation.empty())
     out.append(annotation_mark).append(annotation);
   return out;
+}
+
+/// Returns the delivery that `delivery::open` turns into `message`.
+inline delivery seal(kv::envelope message) {
+  if (message.kind != kv::envelope_kind::message)
+    return {{}, 0, 0, kv::write_envelope(message)};
+  auto content = std::exchange(message.content, {});
+  return {{}, 0, 0, std::move(content), make_notes({}, kv::write_envelope(message))};
 }
 
 /// All reminders of one entity, the earliest first.
@@ -155,6 +175,12 @@ result<Record> read_record(std::string_view bytes) {
     return make_error(errc::malformed,
                       "The data is not in this release's format for durable entities.");
   return base::decode<Record>(bytes.substr(1));
+}
+
+/// Reads an inbox's record or a dead letter. Any other bytes count as the message itself: the bare
+/// envelope of a job's reply, or a record that waits for a release that can read it.
+inline delivery read_delivery(const shared_bytes& stored) {
+  return read_record<delivery>(stored.view()).value_or(delivery{{}, 0, 0, stored});
 }
 
 } // namespace quorate::durable

@@ -165,9 +165,20 @@ result<peer_type> stored_type::check_peer(std::string_view peer_layout) const {
   return peer_type{is_unchanged, std::move(peer)};
 }
 
-result<std::string> stored_type::write_for_peer(std::string_view value,
-                                                const peer_type& peer) const {
-  return with_framed_tag(to_framed(peer.fields ? *peer.fields : local_, split_tag(value).fields));
+result<shared_bytes> stored_type::from_sender(shared_bytes value,
+                                              std::string_view sender_layout) const {
+  if (sender_layout.empty())
+    return value;
+  const auto sender = check_peer(sender_layout);
+  if (!sender)
+    return make_error(errc::malformed, "The sender's type conflicts with the set's: in "
+                                         + describe_tag(value.view()) + ", "
+                                         + sender.error().message + '.');
+  if (sender->is_stored_unchanged)
+    return value;
+  auto converted = with_framed_tag(
+    to_framed(sender->fields ? *sender->fields : local_, split_tag(value.view()).fields));
+  return converted ? result<shared_bytes>{std::move(*converted)} : converted.error();
 }
 
 result<std::string> stored_type::as_framed(std::string_view stored) const {

@@ -7,6 +7,7 @@
 // Thread safety: immutable.
 #pragma once
 
+#include "quorate/bytes.hpp"
 #include "quorate/durable/description.hpp"
 #include "quorate/result.hpp"
 #include "runtime/client/durable/conversion.hpp"
@@ -51,6 +52,9 @@ public:
   const detail::type_description& description() const noexcept {
     return *description_;
   }
+  const layout& local_layout() const noexcept {
+    return local_;
+  }
   /// Returns whether local values are stored unchanged.
   bool is_original() const noexcept {
     return is_original_;
@@ -67,8 +71,9 @@ public:
 
   /// Checks the layout of a caller or sender. Errors: those of `merge_layout`.
   result<peer_type> check_peer(std::string_view peer_layout) const;
-  /// Converts a value of a peer whose values aren't stored unchanged.
-  result<std::string> write_for_peer(std::string_view value, const peer_type& peer) const;
+  /// Converts a value from the sender's layout to the stored form. An empty layout stands for a
+  /// stored value. Errors: also `value_too_large`.
+  result<shared_bytes> from_sender(shared_bytes value, std::string_view sender_layout) const;
   /// Returns a stored value in the framed form, or with only the original fields in the plain form.
   result<std::string> as_framed(std::string_view stored) const;
   result<std::string> as_original(std::string_view stored) const;

@@ -30,11 +30,5 @@ start_ledger() {
   process[$1]=$!
 }
 
-# post IDEMPOTENCY-KEY PATH FORM: prints the ledger's response.
-post() {
-  curl -sf --noproxy '*' --retry 60 --retry-delay 1 --retry-all-errors -H "Idempotency-Key: $1" \
-    "$(address 9)/accounts/$2" -d "$3"
-}
-
 # all_keys REVISION: prints every key and value at that revision, including internal keys.
 all_keys() { "$quorate" kv get '' --prefix --rev "$1" --json | jq -S '.entries'; }

@@ -1,0 +1,50 @@
+"""The saga's payment worker: payments.py DATABASE URL..., with the nodes' --queue-http URLs.
+
+A table in SQLite stands in for the payment provider. A job may run twice, and a refund may overtake its charge, so the
+order's key is the idempotency key of both.
+"""
+
+import json
+import random
+import sqlite3
+import sys
+import time
+from http.client import HTTPException
+from typing import Any
+from urllib.request import Request, urlopen
+
+CARD_LIMIT_CENTS = 100_000
+
+
+def post(path: str, **fields: Any) -> Any:
+    url = f"{random.choice(sys.argv[2:])}/v1/{path}"
+    with urlopen(Request(url, json.dumps(fields).encode(), {"Content-Type": "application/json"}), timeout=10) as reply:
+        return json.load(reply)
+
+
+def run(provider: sqlite3.Connection, job: dict[str, Any]) -> None:
+    order, cents = job["value"]["order"], job["value"].get("cents", 0)
+    if job["name"].startswith("refund/"):
+        provider.execute("REPLACE INTO charges VALUES (?, 0)", [order])
+    elif cents > CARD_LIMIT_CENTS:
+        post("fail", claim=job["claim"], error="The card was declined.", permanent=True)
+        return
+    else:
+        provider.execute("INSERT OR IGNORE INTO charges VALUES (?, ?)", [order, cents])
+    post("complete", claim=job["claim"], result=f"receipt for {order}")
+
+
+def main() -> None:
+    provider = sqlite3.connect(sys.argv[1], timeout=60, isolation_level=None)
+    provider.execute("CREATE TABLE IF NOT EXISTS charges (order_key TEXT PRIMARY KEY, cents INTEGER)")
+    while True:
+        try:
+            if job := post("claim", queue="payments", wait_ms=5_000, ttl_ms=5_000, parse_json=True)["job"]:
+                run(provider, job)
+        except (OSError, HTTPException) as failure:  # An unfinished job runs again when its claim expires.
+            print(failure, file=sys.stderr)
+            time.sleep(0.2)
+
+
+if __name__ == "__main__":
+    main()

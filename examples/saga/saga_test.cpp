@@ -1,0 +1,45 @@
+// Unit tests of the saga's handlers, which need no cluster.
+#include "examples/saga/saga.hpp"
+
+#include <gtest/gtest.h>
+#include <quorate/testing/durable_set.hpp>
+
+namespace saga {
+namespace {
+
+TEST(saga, refunds_an_order_that_expires_while_it_is_paid) {
+  quorate::testing::durable_set subject{orders, order_behavior()};
+  ASSERT_TRUE(subject.request("o1", place{{{"tea", 2}}, 100}));
+  EXPECT_EQ(subject.sent<reserve>().at(0).key, "tea");
+  subject.reply<reserve>("o1", {});
+  EXPECT_EQ(subject.sent<charge>().at(0).message.cents, 100);
+  subject.advance(std::chrono::minutes{1});
+  EXPECT_EQ(subject.state("o1")->status, phase::expired);
+  EXPECT_EQ(subject.sent<refund>().size(), 1U);
+  subject.reply<charge>("o1", "a late receipt");
+  EXPECT_EQ(subject.state("o1")->status, phase::expired);
+  EXPECT_FALSE(subject.sent<settle>().at(0).message.is_sold);
+}
+
+TEST(saga, forgets_a_confirmed_order_after_30_days) {
+  quorate::testing::durable_set subject{orders, order_behavior()};
+  ASSERT_TRUE(subject.request("o1", place{{{"tea", 2}}, 100}));
+  subject.reply<reserve>("o1", {});
+  subject.reply<charge>("o1", "receipt");
+  subject.advance(std::chrono::hours{29 * 24});
+  EXPECT_EQ(subject.state("o1")->receipt, "receipt");
+  subject.advance(std::chrono::hours{24});
+  EXPECT_FALSE(subject.state("o1"));
+}
+
+TEST(saga, refuses_a_reservation_beyond_the_stock) {
+  quorate::testing::durable_set subject{stocks, stock_behavior()};
+  ASSERT_TRUE(subject.request("tea", restock{3}));
+  EXPECT_TRUE(subject.deliver("tea", reserve{2}, "o1"));
+  EXPECT_EQ(subject.deliver("tea", reserve{2}, "o2").error().message, "sold_out");
+  EXPECT_TRUE(subject.deliver("tea", settle{false}, "o1"));
+  EXPECT_EQ(subject.state("tea")->available, 3);
+}
+
+} // namespace
+} // namespace saga

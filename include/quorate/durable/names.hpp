@@ -1,0 +1,156 @@
+// Typed names of entity sets and job queues. Sending a message that the receiver doesn't list is a
+// compile error.
+//
+//   constexpr quorate::entity_set<stock, restock, reserve> stocks{"stock"};
+//   constexpr quorate::job_queue<charge, refund> payments{"payments"};
+//
+//   self.send(stocks["tea"], restock{5});
+//   self.ask(payments, charge{self.key(), 100});
+#pragma once
+
+#include <quorate/client.hpp>
+#include <quorate/durable/description.hpp>
+#include <quorate/durable/schema.hpp>
+#include <quorate/export.hpp>
+#include <quorate/queue.hpp>
+#include <quorate/result.hpp>
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+
+namespace quorate {
+
+namespace detail {
+
+template <class Message, class = void>
+struct reply_type {
+  using type = void;
+};
+template <class Message>
+struct reply_type<Message, std::void_t<typename Message::reply>> {
+  using type = typename Message::reply;
+};
+
+template <class Message>
+result<std::string> write_message(const Message& message) {
+  static_assert(fields::has_schema<Message>::value,
+                "quorate: a message to a durable entity needs QUORATE_SCHEMA.");
+  return fields::write_tagged(message);
+}
+
+template <class Message, class... Listed>
+constexpr void require_listed() noexcept {
+  static_assert((std::is_same_v<Message, Listed> || ...),
+                "quorate: the entity_set or job_queue doesn't list this message.");
+}
+
+/// A type that can be read from JSON.
+struct json_type {
+  const type_description* description = nullptr;
+  /// Decodes and encodes a tagged value. Returns nothing if the type rejects the value.
+  std::optional<std::string> (*normalize)(std::string_view tagged) = nullptr;
+};
+
+template <class T>
+json_type json_type_of() {
+  if constexpr (std::is_void_v<T>) {
+    return {&description_of<T>()};
+  } else {
+    return {&description_of<T>(), [](std::string_view tagged) -> std::optional<std::string> {
+              T value{};
+              if (!fields::read_tagged(tagged, value))
+                return std::nullopt;
+              return fields::write_tagged(value).value_or(std::string{tagged});
+            }};
+  }
+}
+
+/// Converts a tagged value to a job's value or result: JSON, except that a string stays as it is.
+QUORATE_EXPORT result<std::string> to_job_text(const type_description& type,
+                                               const result<std::string>& tagged);
+/// The reverse of `to_job_text`, which ignores unknown fields. Errors: `invalid_argument`,
+/// `value_too_large`.
+QUORATE_EXPORT result<std::string> from_job_text(const json_type& type, std::string_view text);
+
+/// Returns nothing unless the job has the type `Message`.
+template <class Message>
+std::optional<result<Message>> read_job(std::string_view name, std::string_view value) {
+  if (name.substr(0, name.rfind('/')) != Message::quorate_schema().name)
+    return std::nullopt;
+  const auto tagged = from_job_text(json_type_of<Message>(), value);
+  if (!tagged)
+    return result<Message>{tagged.error()};
+  Message message{};
+  fields::read_tagged(*tagged, message);
+  return result<Message>{std::move(message)};
+}
+
+} // namespace detail
+
+/// The reply to a message: the type that the message declares with `using reply = ...`, or `void`.
+template <class Message>
+using reply_to = typename detail::reply_type<Message>::type;
+
+/// The address of an entity that takes `Messages`.
+template <class... Messages>
+struct entity_ref {
+  std::string_view set{};
+  std::string key{};
+};
+
+/// The name of a set of durable entities, with its state and the messages that others may send.
+template <class State, class... Messages>
+struct entity_set {
+  std::string_view name{};
+
+  /// Returns the address of the entity `key`.
+  entity_ref<Messages...> operator[](std::string key) const {
+    return {name, std::move(key)};
+  }
+};
+
+/// The name of a job queue, with the types of its jobs. A job's name is its type's name, a slash
+/// and a unique id. Its value is JSON, so a worker may use any language.
+template <class... Messages>
+struct job_queue {
+  std::string_view name{};
+
+  /// Like `queue::work`. `handler(const job&, const Message&)` must accept each of the `Messages`,
+  /// and return a `result<reply_to<Message>>`. A job of another type, or with an unreadable value,
+  /// fails its attempt, because a worker of another release may understand that job.
+  template <class Handler>
+  result<queue_workers> work(const client& store, std::size_t concurrency, Handler handler,
+                             const work_options& options = {}) const {
+    const auto run = [function = std::move(handler)](const job& claimed) {
+      result<std::string> out = make_error(errc::malformed,
+                                           "The worker has no handler for the job's type.");
+      (try_handler<Messages>(function, claimed, out) || ...);
+      return out;
+    };
+    return queue{store, std::string{name}}.work(concurrency, run, options);
+  }
+
+private:
+  template <class Message, class Handler>
+  static bool try_handler(const Handler& handler, const job& claimed, result<std::string>& out) {
+    using reply = reply_to<Message>;
+    const auto message = detail::read_job<Message>(claimed.name, claimed.value);
+    if (!message)
+      return false;
+    const result<reply> outcome = *message ? result<reply>{handler(claimed, **message)}
+                                           : result<reply>{message->error()};
+    if (!outcome)
+      out = outcome.error();
+    else if constexpr (std::is_void_v<reply>)
+      out = std::string{};
+    else
+      out = detail::to_job_text(detail::description_of<reply>(), fields::write_tagged(*outcome));
+    return true;
+  }
+};
+
+} // namespace quorate

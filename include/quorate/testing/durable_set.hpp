@@ -1,0 +1,143 @@
+// Tests the handlers of durable entities without a cluster, threads or real time. The handlers run
+// in the engine that a host uses, so limits, retries, reminders and dead letters work as usual.
+//
+//   quorate::testing::durable_set subject{orders, order_behavior()};
+//   subject.request("o1", place{{{"tea", 1}}, 100});
+//   subject.reply<reserve>("o1", {}, "tea");
+//   subject.advance(std::chrono::minutes{1});
+//   EXPECT_EQ(subject.state("o1")->status, phase::expired);
+//   EXPECT_EQ(subject.sent<settle>().size(), 1U);
+#pragma once
+
+#include <quorate/durable.hpp>
+#include <quorate/durable/inspection.hpp>
+#include <quorate/export.hpp>
+
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <string>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+namespace quorate::testing {
+
+/// A message or a typed job that a handler has sent.
+template <class Message>
+struct sent_message {
+  std::string set{}; ///< The receiver's set, or the job's queue.
+  std::string key{}; ///< The receiver's key, or the job's name.
+  Message message{};
+};
+
+/// The part of `durable_set` that doesn't depend on its types.
+///
+/// Thread safety: not thread-safe. Each method returns after the set has handled all due reminders
+/// and all messages to its own entities.
+class QUORATE_EXPORT durable_set_base {
+public:
+  durable_set_base(durable_set_base&&) noexcept;
+  durable_set_base& operator=(durable_set_base&&) noexcept;
+  ~durable_set_base();
+
+  /// Advances the clock, which starts at 2030-01-01 UTC. Each reminder and retry runs at its time.
+  void advance(std::chrono::milliseconds duration);
+
+  /// Returns the stored items of the entity `key`, or of all entities.
+  std::vector<durable_item> items(durable_item_kind kind, const std::string& key = {}) const;
+  /// Returns all jobs that handlers have added, each with its value as the message.
+  const std::vector<sent_message<std::string>>& jobs() const noexcept;
+  /// Returns what `durable_options::on_problem` would have received.
+  const std::vector<error>& problems() const noexcept;
+
+protected:
+  /// Aborts the process with the error for which `durable_entities::join` would refuse the types.
+  durable_set_base(const std::string& name, quorate::detail::durable_program program,
+                   const durable_options& options);
+
+  result<std::string> run_request(const std::string& key, const result<std::string>& message,
+                                  const std::string& idempotency_key);
+  result<std::string> run_question(const std::string& key, const result<std::string>& message,
+                                   const std::string& sender);
+  void run_reply(const std::string& key, const quorate::detail::type_description& question,
+                 const result<std::string>& reply, const std::string& sender);
+  std::string stored_state(const std::string& key) const;
+  const std::vector<sent_message<std::string>>& messages() const noexcept;
+
+private:
+  class QUORATE_LOCAL host;
+  std::unique_ptr<host> host_;
+};
+
+/// A set of durable entities for unit tests. Messages to other sets and jobs are only recorded.
+template <class State>
+class durable_set : public durable_set_base {
+public:
+  /// Of the options, only the retry policy and the retention apply.
+  durable_set(const std::string& name, const durable_behavior<State>& behavior,
+              const durable_options& options = {})
+    : durable_set_base(name, behavior.to_program(), options) {
+    // nop
+  }
+  /// Also checks that the behavior handles each of the set's messages.
+  template <class... Messages>
+  durable_set(const entity_set<State, Messages...>& set, const durable_behavior<State>& behavior,
+              const durable_options& options = {})
+    : durable_set_base(std::string{set.name}, behavior.template to_program<Messages...>(),
+                       options) {
+    // nop
+  }
+
+  /// Handles a request, like `durable_entities::request`.
+  template <class Message>
+  result<reply_to<Message>> request(const std::string& key, const Message& message,
+                                    const std::string& idempotency_key = {}) {
+    return quorate::detail::read_reply<reply_to<Message>>(
+      run_request(key, quorate::detail::write_message(message), idempotency_key));
+  }
+
+  /// Delivers a message from the entity `sender` of another set, and returns the reply that `ask`
+  /// would get. Fails with `deadline_exceeded` if the message still waits for another attempt.
+  template <class Message>
+  result<reply_to<Message>> deliver(const std::string& key, const Message& message,
+                                    const std::string& sender) {
+    return quorate::detail::read_reply<reply_to<Message>>(
+      run_question(key, quorate::detail::write_message(message), sender));
+  }
+
+  /// Delivers the outcome of an `ask` to the handler from `on_reply<Message>`.
+  template <class Message>
+  void reply(const std::string& key, const result<reply_to<Message>>& outcome,
+             const std::string& sender = {}) {
+    result<std::string> bytes = std::string{};
+    if (!outcome)
+      bytes = outcome.error();
+    else if constexpr (!std::is_void_v<reply_to<Message>>)
+      bytes = fields::write_tagged(*outcome);
+    run_reply(key, quorate::detail::description_of<Message>(), bytes, sender);
+  }
+
+  /// Returns the entity's stored state, if it has one.
+  std::optional<State> state(const std::string& key) const {
+    State out{};
+    return fields::read_tagged(stored_state(key), out) ? std::optional{std::move(out)}
+                                                       : std::nullopt;
+  }
+
+  /// Returns all messages, and then all jobs, of the type `Message` that handlers have sent.
+  template <class Message>
+  std::vector<sent_message<Message>> sent() const {
+    std::vector<sent_message<Message>> out;
+    for (const auto& each : messages())
+      if (Message message{}; fields::read_tagged(each.message, message))
+        out.push_back({each.set, each.key, std::move(message)});
+    for (const auto& each : jobs())
+      if (auto message = quorate::detail::read_job<Message>(each.key, each.message);
+          message && *message)
+        out.push_back({each.set, each.key, std::move(**message)});
+    return out;
+  }
+};
+
+} // namespace quorate::testing

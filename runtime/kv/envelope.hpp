@@ -1,0 +1,79 @@
+// Envelopes carry a durable entity's message together with its sender and purpose. Hosts and the
+// leader's job dispatcher write them.
+//
+// An envelope starts with a tag that no schema can have. A host of release 0.4.0 therefore fails
+// to deliver an envelope, instead of losing a reply or a repetition.
+//
+// Thread safety: values, and functions without shared state.
+#pragma once
+
+#include "quorate/bytes.hpp"
+#include "messages/enum_bounds.hpp"
+#include "messages/inspect.hpp"
+#include "runtime/base/codec.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace quorate::kv {
+
+enum class envelope_kind : std::uint8_t {
+  message = 1,
+  question, ///< A message whose outcome goes back to the sender.
+  reply,
+  job_reply, ///< The content is the job's result.
+  periodic_reminder,
+  expiry,
+  json_request, ///< The content is JSON text.
+};
+
+struct envelope {
+  envelope_kind kind = envelope_kind::message;
+  std::string sender_set{}; ///< For a `job_reply`, the queue.
+  std::string sender{};     ///< An entity's key, or a job's name.
+  std::string layout{};     ///< Of the content; empty if the content is in its set's stored form.
+  shared_bytes content{};
+  /// For a reply, the tag of its question. For a `json_request`, the message's name.
+  std::string subject{};
+  std::uint16_t code = 0; ///< A reply's `errc`. Unless it is zero, the content is the error's text.
+  std::uint64_t period_ms = 0;
+};
+
+template <class Inspector>
+inspected<Inspector, envelope> inspect(Inspector& f, envelope& x) {
+  return f.object(x).fields(f.field("kind", x.kind), f.field("sender_set", x.sender_set),
+                            f.field("sender", x.sender), f.field("layout", x.layout),
+                            f.field("content", x.content), f.field("subject", x.subject),
+                            f.field("code", x.code), f.field("period_ms", x.period_ms));
+}
+
+} // namespace quorate::kv
+
+namespace quorate::base {
+
+template <>
+struct enum_bounds<kv::envelope_kind>
+  : contiguous_enum_range<kv::envelope_kind, kv::envelope_kind::message,
+                          kv::envelope_kind::json_request> {};
+
+} // namespace quorate::base
+
+namespace quorate::kv {
+
+inline constexpr std::string_view envelope_tag{"\0\1", 2};
+
+inline std::string write_envelope(const envelope& x) {
+  return std::string{envelope_tag} + base::encode(x);
+}
+
+/// Accepts any input, and returns nothing unless it is an envelope of this release.
+inline std::optional<envelope> read_envelope(std::string_view bytes) {
+  if (bytes.substr(0, envelope_tag.size()) != envelope_tag)
+    return std::nullopt;
+  auto out = base::decode<envelope>(bytes.substr(envelope_tag.size()));
+  return out ? std::optional{std::move(*out)} : std::nullopt;
+}
+
+} // namespace quorate::kv

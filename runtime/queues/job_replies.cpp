@@ -1,0 +1,75 @@
+#include "runtime/queues/job_replies.hpp"
+
+namespace quorate::queues {
+
+namespace {
+
+/// After this time, a reply whose write was lost is proposed again.
+constexpr std::uint64_t reply_retry_ms = 1'000;
+
+/// Returns the outcome of a job that was added at the revision `created`, and has ended.
+result<std::string_view> outcome_in(const kv::store& store, const queue_keys& keys,
+                                    const std::string& name, revision created) {
+  if (const auto* done = store.find_content(keys.done_key(name));
+      done != nullptr && done->create_revision > created)
+    return done->value.view() != dropped_result ? result<std::string_view>{done->value.view()}
+                                                : lost_result_error();
+  const auto* failed = store.find_content(keys.failed_key(name));
+  if (failed == nullptr || failed->create_revision <= created)
+    return make_error(errc::key_absent, "The job was cancelled.");
+  return error{errc::job_rejected,
+               std::string{parse_failed_job_record(failed->value.view()).error_summary}};
+}
+
+} // namespace
+
+std::pair<job_replies::asked_set::const_iterator, job_replies::asked_set::const_iterator>
+job_replies::keys_of(const std::string& name) const {
+  if (asked_.empty())
+    return {asked_.end(), asked_.end()};
+  return {asked_.lower_bound({name, {}}), asked_.lower_bound({name + '\0', {}})};
+}
+
+void job_replies::on_asked_key_changed(const parsed_key& key, bool exists) {
+  if (exists)
+    asked_.emplace(key.name, key.asked_key);
+  else
+    asked_.erase({key.name, key.asked_key});
+  check_times_.erase(key.name);
+  on_job_changed(key.name);
+}
+
+void job_replies::on_job_changed(const std::string& name) {
+  if (const auto [first, end] = keys_of(name); first != end)
+    check_times_.set_due_time(name, 0);
+}
+
+std::optional<job_asker> job_replies::find_asker(const kv::store& store, const std::string& name,
+                                                 revision created) const {
+  for (auto [next, end] = keys_of(name); next != end; ++next)
+    if (const auto* asked = store.find_content(next->second);
+        asked != nullptr && asked->create_revision == created)
+      return job_asker{next->second, asked->value.view(), asked->mod_revision};
+  return std::nullopt;
+}
+
+void job_replies::check_next(const kv::store& store, const job_write_context& context,
+                             txn_builder& batch) {
+  const auto name = check_times_.earliest_name();
+  check_times_.erase(name);
+  const auto* waiting = store.find_content(context.keys.waiting_key(name));
+  for (auto [next, end] = keys_of(name); next != end; ++next) {
+    const auto* asked = store.find_content(next->second);
+    if (asked == nullptr
+        || (waiting != nullptr && waiting->create_revision == asked->create_revision))
+      continue;
+    kv::txn_block block;
+    add_reply_steps(block, context, {next->second, asked->value.view(), asked->mod_revision},
+                    outcome_in(store, context.keys, name, asked->create_revision));
+    batch.add(std::move(block));
+    // The key's deletion makes the job due again, if the job has further keys.
+    return check_times_.set_due_time(name, context.wall_ms + reply_retry_ms);
+  }
+}
+
+} // namespace quorate::queues

@@ -1,0 +1,158 @@
+"""Runs three processes of an example with durable entities, and kills, pauses and restarts them under load."""
+
+import argparse
+import http.client
+import itertools
+import json
+import random
+import signal
+import subprocess
+import tempfile
+import threading
+import time
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from pathlib import Path
+from typing import Any, Callable, Optional
+from urllib.parse import quote
+
+NODES = (1, 2, 3)
+NODE_PORT, API_PORT, MONITOR_PORT, QUEUE_PORT = 7640, 7650, 7660, 7670
+LEASE_SECONDS = 2
+TIMEOUT_SECONDS = 180
+
+
+class AuditError(Exception):
+    pass
+
+
+def require(holds: bool, problem: str) -> None:
+    if not holds:
+        raise AuditError(problem)
+
+
+def fetch(port: int, path: str, body: Optional[str] = None, key: str = "") -> tuple[int, str]:
+    """Returns the status and the body; the status is 503 without a response."""
+    headers = {"Idempotency-Key": key, "Content-Type": "application/json"}
+    try:
+        with closing(http.client.HTTPConnection("127.0.0.1", port, timeout=2)) as connection:
+            connection.request("POST" if body else "GET", path, body, headers)
+            response = connection.getresponse()
+            return response.status, response.read().decode()
+    except (OSError, http.client.HTTPException) as error:
+        return 503, str(error)
+
+
+def request(entity_set: str, entity: str, message: str, fields: Any, key: str = "") -> Any:
+    """Retries at random processes. Returns the reply, or None if the entity refuses the message."""
+    path = f"/{entity_set}/{quote(entity, safe='')}/{message}"
+    deadline = time.monotonic() + TIMEOUT_SECONDS
+    while True:
+        status, body = fetch(API_PORT + random.choice(NODES), path, json.dumps(fields), key)
+        if status in (200, 409):
+            return json.loads(body) if status == 200 else None
+        require(status in (503, 504) and time.monotonic() < deadline, f"{path} fails with {status}: {body}")
+        time.sleep(0.05)
+
+
+def wait_until(holds: Callable[[], bool], goal: str) -> None:
+    deadline = time.monotonic() + TIMEOUT_SECONDS
+    while not holds():
+        require(time.monotonic() < deadline, f"timed out waiting until {goal}")
+        time.sleep(0.2)
+
+
+class Cluster:
+    def __init__(self, quorate: str, program: str, directory: Path) -> None:
+        self.quorate, self.program, self.directory = quorate, program, directory
+        self.processes: dict[int, subprocess.Popen[bytes]] = {}
+
+    def start(self, *nodes: int) -> None:
+        initial = ",".join(f"n{node}=127.0.0.1:{NODE_PORT + node}" for node in NODES)
+        for node in nodes:
+            with open(self.directory / f"n{node}.log", "ab") as log:
+                self.processes[node] = subprocess.Popen(
+                    [self.program, "--name", f"n{node}", "--initial-nodes", initial,
+                     "--process-ttl", f"{LEASE_SECONDS}s", "--data-dir", str(self.directory / f"n{node}"),
+                     "--api", f"127.0.0.1:{API_PORT + node}", "--http", f"127.0.0.1:{MONITOR_PORT + node}",
+                     "--queue-http", f"127.0.0.1:{QUEUE_PORT + node}"], stderr=log)
+        wait_until(lambda: all(self.serves(node) for node in nodes), f"the processes {nodes} serve")
+
+    def serves(self, node: int) -> bool:
+        require(self.processes[node].poll() is None, f"n{node} has exited by itself")
+        return fetch(API_PORT + node, "/")[0] == 404
+
+    def stop(self, node: int, signal_number: int) -> None:
+        process = self.processes[node]
+        process.send_signal(signal_number)
+        code = process.wait(TIMEOUT_SECONDS)
+        require(code == (0 if signal_number == signal.SIGTERM else -signal_number), f"n{node} exits with {code}")
+
+    def kill(self) -> None:
+        victims = random.sample(NODES, random.choice((1, 1, 1, 2, 3)))
+        for node in victims:
+            self.stop(node, signal.SIGKILL)
+        time.sleep(random.uniform(0, 1.5 * LEASE_SECONDS))
+        self.start(*victims)
+
+    def pause(self) -> None:
+        process = self.processes[random.choice(NODES)]
+        process.send_signal(signal.SIGSTOP)
+        time.sleep(random.uniform(0.5, 2.5) * LEASE_SECONDS)
+        process.send_signal(signal.SIGCONT)
+
+    def rolling_restart(self) -> None:
+        for node in NODES:
+            self.stop(node, signal.SIGTERM)
+            self.start(node)
+
+    def command(self, *arguments: str) -> Any:
+        addresses = ",".join(f"127.0.0.1:{NODE_PORT + node}" for node in NODES)
+        return json.loads(subprocess.check_output(
+            [self.quorate, *arguments, "--json", "--address", addresses, "--timeout", f"{TIMEOUT_SECONDS}s"]))
+
+
+def run_under_faults(faults: list[Callable[[], None]], seconds: float,
+                     run_client: Callable[[int, threading.Event], None], progress: Callable[[], int]) -> Counter[str]:
+    """Runs six clients, and injects the faults in turn, each after 150 more orders. Returns their counts."""
+    counts: Counter[str] = Counter()
+    stop = threading.Event()
+    with ThreadPoolExecutor(6) as pool:
+        clients = [pool.submit(run_client, client, stop) for client in range(6)]
+        try:
+            deadline = time.monotonic() + seconds
+            for fault in itertools.cycle(faults):
+                goal = progress() + 150
+                wait_until(lambda: progress() >= goal or any(x.done() for x in clients), "orders are booked")
+                if (len(counts) == len(faults) and time.monotonic() > deadline) or any(x.done() for x in clients):
+                    break
+                fault()
+                counts[fault.__name__] += 1
+        finally:
+            stop.set()
+        for client in clients:
+            client.result()
+    return counts
+
+
+def main(description: str, run: Callable[[Cluster, float, float], None], default_pause: float) -> None:
+    parser = argparse.ArgumentParser(description=description)
+    parser.add_argument("quorate")
+    parser.add_argument("program")
+    parser.add_argument("--seconds", type=float, default=60, help="the duration; each fault occurs at least once")
+    parser.add_argument("--pause", type=float, default=default_pause, help="the mean seconds between a client's orders")
+    arguments = parser.parse_args()
+    with tempfile.TemporaryDirectory() as directory:
+        cluster = Cluster(arguments.quorate, arguments.program, Path(directory))
+        try:
+            cluster.start(*NODES)
+            run(cluster, arguments.seconds, arguments.pause)
+        except (AuditError, subprocess.SubprocessError):
+            for log in sorted(Path(directory).glob("*.log")):
+                print(log.name, *log.read_text(errors="replace").splitlines()[-30:], sep="\n")
+            raise
+        finally:
+            for process in cluster.processes.values():
+                process.kill()
+                process.wait()

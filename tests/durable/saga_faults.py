@@ -1,0 +1,110 @@
+"""Kills, pauses and restarts three processes of examples/saga and its payment workers under load, and then audits them.
+
+The audit shares no code with the saga. It compares the clients' records with the orders, the stock, the completed jobs,
+and the payment provider's database.
+"""
+
+import itertools
+import random
+import sqlite3
+import subprocess
+import sys
+import threading
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from pathlib import Path
+from typing import Any
+
+from fault_cluster import NODES, QUEUE_PORT, Cluster, main, request, require, run_under_faults, wait_until
+
+SKUS = ("tea", "cups", "a/b", "café")
+CARD_LIMIT_CENTS = 100_000
+WORKER = Path(__file__).parents[2] / "examples/saga/payments.py"
+
+
+class Shop:
+    def __init__(self, cluster: Cluster, pause: float) -> None:
+        self.cluster, self.pause = cluster, pause
+        self.database = cluster.directory / "payments.db"
+        self.placed: dict[str, Any] = {}
+        self.restocks: list[tuple[str, int]] = []
+        self.cancellations: dict[str, str] = {}
+
+    def start_worker(self, number: int) -> None:
+        urls = [f"http://127.0.0.1:{QUEUE_PORT + node}" for node in NODES]
+        with open(self.cluster.directory / "workers.log", "ab") as log:
+            self.cluster.processes[number] = subprocess.Popen(
+                [sys.executable, WORKER, self.database, *urls], stderr=log)
+
+    def kill_worker(self) -> None:
+        number = random.choice((11, 12))
+        require(self.cluster.processes[number].poll() is None, "a worker has exited by itself")
+        self.cluster.processes[number].kill()
+        self.cluster.processes[number].wait()
+        self.start_worker(number)
+
+    def run_client(self, client: int, stop: threading.Event) -> None:
+        for number in itertools.count():
+            if stop.wait(random.uniform(0, 2 * self.pause)):
+                return
+            key = f"c{client}-{number}"
+            if random.random() < 0.25:
+                sku, count = random.choice(SKUS), random.randint(1, 18)
+                request("stock", sku, "restock", {"count": count}, key)
+                self.restocks.append((sku, count))
+                continue
+            order = {"wanted": {sku: random.randint(1, 3) for sku in random.sample(SKUS, random.randint(1, 3))},
+                     "cents": random.randint(1, CARD_LIMIT_CENTS * 11 // 10),
+                     "timeout_ms": random.randint(1, 100) if random.random() < 0.15 else 86_400_000}
+            require(request("orders", key, "place", order, key) == {}, f"{key} is refused")
+            self.placed[key] = order
+            if random.random() < 0.1:
+                self.cancellations[key] = request("orders", key, "cancel", {}, "cancel")
+
+    def is_settled(self) -> bool:
+        sets = self.cluster.command("entity", "ls")["sets"]
+        require(not any(x["dead_letters"] for x in sets), "there are dead letters")
+        return not any(x["messages"] for x in sets) and not self.cluster.command("queue", "ls", "payments")["jobs"]
+
+    def audit(self) -> str:
+        with ThreadPoolExecutor(4) as pool:
+            orders = dict(zip(self.placed, pool.map(lambda key: request("orders", key, "show", {}), self.placed)))
+        sold: Counter[str] = Counter()
+        for key, order in orders.items():
+            placed, status = self.placed[key], order["status"]
+            require(status not in ("unknown", "reserving", "paying"), f"{key} is lost, or has lost a reply: {order}")
+            require(order["wanted"] == placed["wanted"] and order["unreserved"] >= 0, f"{key} is {order}")
+            require(self.cancellations.get(key, status) == status, f"{key} has changed after it had finished")
+            if status == "confirmed":
+                require(order["receipt"] == f"receipt for {key}", f"{key} has another order's receipt")
+                sold.update(placed["wanted"])
+        for sku in SKUS:
+            total = sum(count for restocked, count in self.restocks if restocked == sku)
+            expected = {"available": total - sold[sku], "sold": sold[sku], "held": {}}
+            stock = request("stock", sku, "restock", {})
+            require(stock == expected and stock["available"] >= 0, f"the stock of {sku} is {stock}, not {expected}")
+        with closing(sqlite3.connect(self.database)) as provider:
+            charges = dict(provider.execute("SELECT * FROM charges WHERE cents != 0"))
+        owed = {key: self.placed[key]["cents"] for key, order in orders.items() if order["status"] == "confirmed"}
+        require(charges == owed, f"these payments are wrong: {list(charges.items() ^ owed.items())[:10]}")
+        done = self.cluster.command("queue", "ls", "payments", "done")["jobs"]
+        receipts = Counter(job["result"] for job in done if job["name"].startswith("charge/"))
+        require(len(receipts) >= len(owed) > 0 and max(receipts.values()) == 1, "an order has no or two charge jobs")
+        return f"{len(orders)} orders, {dict(Counter(x['status'] for x in orders.values()))}, are right"
+
+
+def run(cluster: Cluster, seconds: float, pause: float) -> None:
+    shop = Shop(cluster, pause)
+    cluster.command("queue", "settings", "payments", "--keep-done", "24h")
+    shop.start_worker(11)
+    shop.start_worker(12)
+    faults = run_under_faults([cluster.rolling_restart, cluster.pause, cluster.kill, shop.kill_worker], seconds,
+                              shop.run_client, lambda: len(shop.placed))
+    # A message and a job can each cause the other, so one look at both could miss either.
+    wait_until(lambda: all(shop.is_settled() for _ in range(3)), "all orders have finished")
+    print(shop.audit(), "after", dict(faults))
+
+
+if __name__ == "__main__":
+    main(__doc__, run, default_pause=0.1)
