@@ -77,6 +77,10 @@ quorate_executable(
   LIBRARIES quorate::caf Boost::program_options nlohmann_json::nlohmann_json)
 target_include_directories(quorate_durable PRIVATE "${PROJECT_SOURCE_DIR}")
 
+if(TARGET quorate_with_service)
+  quorate_executable(NAME quorate_durable_http OUTPUT durable_http SOURCES durable_http/main.cpp LIBRARIES quorate::service)
+endif()
+
 # How many jobs a queue takes, does and records, and what many cost that wait.
 quorate_executable(
   NAME quorate_queue
