@@ -32,7 +32,7 @@ bool is_function_of_a_source(const std::string& statement) {
   if (statement.rfind("extern template ", 0) == 0)
     return true; // All functions of an instance.
   if (std::regex_search(statement, std::regex{R"(^(friend|using|template|static_assert)\b)"})
-      || std::regex_search(statement, std::regex{R"(=\s*(default|delete|0)$)"}))
+      || std::regex_search(statement, std::regex{R"(=\s*(default|delete|0|nullptr)$)"}))
     return false;
   auto text = without_templates(statement);
   if (const auto at = text.find("operator="); at != std::string::npos)

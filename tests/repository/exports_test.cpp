@@ -44,6 +44,7 @@ TEST(exports, are_nothing_that_a_header_defines) {
   EXPECT_EQ(unmarked("struct a {\n  std::function<void(int)> f;\n  int x = int{1} << g();\n};\n"),
             0u);
   EXPECT_EQ(unmarked("enum class e {\n  a, b\n};\nusing f = int();\n"), 0u);
+  EXPECT_EQ(unmarked("struct a {\n  int (*f)(int) = nullptr;\n};\n"), 0u);
 }
 
 TEST(exports, are_asked_of_public_headers_only) {

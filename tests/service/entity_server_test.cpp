@@ -212,6 +212,7 @@ TEST_F(entity_http, answers_a_request_in_progress_before_it_stops) {
   EXPECT_TRUE(wait_until([this] { return !web::http_client{address}.is_connected(); }));
   released.set_value();
   EXPECT_EQ(held.get(), "{}");
+  stopped.get();
 }
 
 TEST_F(entity_http, follows_the_permissions_of_the_user) {
