@@ -62,6 +62,9 @@ class Shop:
             if random.random() < 0.1:
                 self.cancellations[key] = request("orders", key, "cancel", {}, "cancel")
 
+    def backlog(self) -> int:
+        return sum(x["ready"] for x in self.cluster.command("queue", "ls")["queues"])
+
     def is_settled(self) -> bool:
         sets = self.cluster.command("entity", "ls")["sets"]
         require(not any(x["dead_letters"] for x in sets), "there are dead letters")
@@ -101,6 +104,8 @@ def run(cluster: Cluster, seconds: float, pause: float) -> None:
     shop.start_worker(12)
     faults = run_under_faults([cluster.rolling_restart, cluster.pause, cluster.kill, shop.kill_worker], seconds,
                               shop.run_client, lambda: len(shop.placed))
+    while (backlog := shop.backlog()) > 0:  # On a slow machine, the workers fall minutes behind.
+        wait_until(lambda: shop.backlog() < backlog, "the workers make progress")
     # A message and a job can each cause the other, so one look at both could miss either.
     wait_until(lambda: all(shop.is_settled() for _ in range(3)), "all orders have finished")
     print(shop.audit(), "after", dict(faults))
