@@ -280,7 +280,7 @@ public:
       [function = std::move(handler)](durable_entity<State>& self, std::string_view bytes) {
         Message message{};
         return fields::read_tagged(bytes, message)
-                 ? encoded_reply{invoke<reply_to<Message>>(function, self, message)}
+                 ? encoded_reply{invoke<Message>(function, self, message)}
                  : encoded_reply{};
       });
     return *this;
@@ -352,21 +352,23 @@ private:
   using program = detail::durable_program;
   using encoded_reply = std::optional<result<std::string>>;
 
-  template <class Reply, class Handler, class Message>
+  /// Calls a handler that returns the reply to `Request`, or nothing if `Request` is `void`.
+  template <class Request, class Handler, class Message>
   static result<std::string> invoke(const Handler& handler, durable_entity<State>& self,
                                     const Message& message) {
+    using reply = reply_to<Request>;
     using returned = decltype(handler(self, message));
-    if constexpr (std::is_void_v<returned> && std::is_void_v<Reply>) {
+    if constexpr (std::is_void_v<returned> && std::is_void_v<reply>) {
       handler(self, message);
       return std::string{};
     } else {
       static_assert(
-        std::is_convertible_v<returned, result<Reply>>,
+        std::is_convertible_v<returned, result<reply>>,
         "quorate: a handler must return the type that its message declares with `using reply = ...`.");
-      const result<Reply> outcome = handler(self, message);
+      const result<reply> outcome = handler(self, message);
       if (!outcome)
         return outcome.error();
-      if constexpr (std::is_void_v<Reply>)
+      if constexpr (std::is_void_v<reply>)
         return std::string{};
       else
         return fields::write_tagged(*outcome);
