@@ -215,7 +215,7 @@ process_under_test join_sets(mutex_holding_requester& requester, const client& s
                           : durable_entities::connect(store, "durable"))};
 }
 
-void callbacks_run_once_and_never_inline() {
+void call_all_methods_in_each_state() {
   mutex_holding_requester requester;
   auto n = std::make_unique<node>(start_single_node());
   auto cluster = std::make_unique<local_cluster>(unwrap(local_cluster::start()));
@@ -239,6 +239,13 @@ void callbacks_run_once_and_never_inline() {
   for (auto& each : processes)
     call_all_methods(each);
   requester.expect_one_reply_each();
+}
+
+void callbacks_run_once_and_never_inline() {
+  const auto before = thread_count();
+  call_all_methods_in_each_state();
+  // LeakSanitizer would report the attributes of a detached thread that is still starting at exit.
+  EXPECT(wait_until([before] { return thread_count() == before; }));
 }
 
 std::string read_without_comments(const std::filesystem::path& header) {

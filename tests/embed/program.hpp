@@ -9,6 +9,7 @@
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <functional>
 #include <map>
 #include <string>
@@ -48,6 +49,12 @@ bool fails_with(const result<T>& x, errc code) {
   if (x || x.error().code != code)
     std::fprintf(stderr, "instead: %s\n", x ? "success" : to_string(x.error()).c_str());
   return !x && x.error().code == code;
+}
+
+inline std::size_t thread_count() {
+  using std::filesystem::directory_iterator;
+  return static_cast<std::size_t>(
+    std::distance(directory_iterator{"/proc/self/task"}, directory_iterator{}));
 }
 
 /// Returns how long `f` takes.

@@ -97,12 +97,6 @@ void exit_from_a_callback() {
          == 5);
 }
 
-std::size_t thread_count() {
-  using std::filesystem::directory_iterator;
-  return static_cast<std::size_t>(
-    std::distance(directory_iterator{"/proc/self/task"}, directory_iterator{}));
-}
-
 /// Writes large values, to make the storage engine flush table files.
 void write_large_values(const std::string& dir, int puts) {
   auto options = fast_node_options();
