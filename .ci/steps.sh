@@ -30,6 +30,7 @@ differential         long        build                    100 seeds of random re
 soak                 long        build                    20 minutes of load and kills under caps on memory and disk
 ledger               long        build                    durable entities under 20 minutes of faults
 saga                 long        build                    the saga under 20 minutes of faults; a client generated from OpenAPI
+postgres             long        build                    the ledger with PostgreSQL under 20 minutes of faults; PgBouncer; failovers
 leases               long        build                    leases under 50 leader failures
 simulated-stack      long        build                    quorate::simulation: many seeds of the API's tests
 simulated-examples   long        build                    quorate::simulation: many seeds of the examples
@@ -41,6 +42,7 @@ more-seeds-1         long        build                    10,000 seeds of the si
 more-seeds-2         long        build                    the next 10,000
 more-seeds-3         long        build                    the next 10,000
 durable-seeds        long        build                    20,000 seeds of the simulator's durable workload
+database-seeds       long        build                    20,000 seeds of entities with a database, with restores and failovers
 mutants              long        build                    the simulator finds the planted bugs; renews the known seeds
 plain-fuzzers        long        .                        a minute for each fuzzer, without sanitizers
 release              long        build                    the steps demo and package, fully optimized
@@ -123,11 +125,11 @@ step_slow_tests() { QUORATE_SEEDS_PERCENT=500 unity_tests --label-regex slow; }
 declare -A long_tests=(
   [etcd-clients]='^etcd_clients\.' [ledger]='^ledger\.' [leases]='^leases\.' [simulated-hour]='^simulation\.whole_hour'
   [simulated-stack]='^simulation\.(failover|jobs|reports|shutdown|stack)_' [simulated-examples]='^simulation\.examples_'
-  [saga]='^saga\.' [simulated-saga]='^simulation\.saga_')
+  [postgres]='^postgres\.' [saga]='^saga\.' [simulated-saga]='^simulation\.saga_')
 long_tests_of() { unity_tests --label-regex '^long$' --tests-regex "${long_tests[$1]}"; }
 
 step_etcd_clients() {
-  scripts/install-packages patroni postgresql
+  scripts/install-packages patroni
   command -v npm >/dev/null || scripts/install-packages nodejs npm
   long_tests_of etcd-clients
 }
@@ -136,6 +138,10 @@ step_saga() {
   command -v npm >/dev/null || scripts/install-packages nodejs npm
   quietly npm install --prefix build/openapi --no-audit --no-fund swagger-typescript-api@13.2.7 @apidevtools/swagger-cli@4.0.4
   QUORATE_NPM_TOOLS=$PWD/build/openapi/node_modules long_tests_of saga
+}
+step_postgres() {
+  scripts/install-packages pgbouncer
+  long_tests_of postgres
 }
 step_leases() { long_tests_of leases; }
 step_simulated_stack() { long_tests_of simulated-stack; }
@@ -163,6 +169,13 @@ step_released() {
 
 step_more_seeds() { simulate $((1500 + 10000 * ($1 - 1))) 10000; }
 step_durable_seeds() { simulate 0 20000 --workload durable; }
+
+step_database_seeds() {
+  local checksum
+  checksum=$(git ls-files -z runtime messages tests/sim | xargs -0 cat | cksum | cut -d ' ' -f 1)
+  printf '%s,10000\n' $((checksum * 1000)) $((checksum * 1000 + 10000)) | xargs -P 2 -I {} \
+    env QUORATE_DATABASE_SEEDS={} build/unity/tests/sim/sim_database_tests '--gtest_filter=simulated_database.*'
+}
 
 step_mutants() {
   build/unity/tests/sim/quorate_mutants --cpu-seconds-each 600 --jobs 2 --known tests/sim/known_seeds.txt

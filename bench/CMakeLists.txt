@@ -81,6 +81,15 @@ if(TARGET quorate_with_service)
   quorate_executable(NAME quorate_durable_http OUTPUT durable_http SOURCES durable_http/main.cpp LIBRARIES quorate::service)
 endif()
 
+if(TARGET quorate_with_postgres)
+  quorate_executable(
+    NAME quorate_durable_postgres
+    OUTPUT durable_postgres
+    SOURCES cluster_files.cpp durable_postgres/main.cpp kv_load/histogram.cpp own_process.cpp
+    LIBRARIES quorate::postgres nlohmann_json::nlohmann_json)
+  target_include_directories(quorate_durable_postgres PRIVATE "${PROJECT_SOURCE_DIR}")
+endif()
+
 # How many jobs a queue takes, does and records, and what many cost that wait.
 quorate_executable(
   NAME quorate_queue

@@ -187,6 +187,8 @@ struct store_state {
   std::uint64_t history_bytes_max = 0; ///< The limit beyond which the leader compacts.
   std::uint64_t lease_count = 0;
   std::uint64_t watch_count = 0; ///< Watches served by the replying node.
+  /// The used share of the replying node's memory limit; zero if there is no limit.
+  std::uint32_t memory_percent = 0;
 };
 
 using store_reply = std::variant<refusal, range_reply, txn_read_reply, change_result, lease_reply,
@@ -319,6 +321,12 @@ inspected<Inspector, store_state> inspect(Inspector& f, store_state& x) {
     f.field("history_events", x.history_event_count), f.field("history_bytes", x.history_bytes),
     f.field("history_bytes_kept", x.history_bytes_max), f.field("leases", x.lease_count),
     f.field("watches", x.watch_count));
+}
+
+/// Visits the field that was added at feature level 6 (runtime/wire/late_fields.hpp).
+template <class Visitor>
+void late_fields(Visitor& f, store_state& x) {
+  f(2, x.memory_percent);
 }
 
 } // namespace quorate::kv

@@ -13,6 +13,7 @@
 #include <quorate/durable.hpp>
 
 #include <functional>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -26,10 +27,21 @@ public:
   template <class State, class... Messages>
   durable_service& host(const entity_set<State, Messages...>& set, durable_behavior<State> behavior,
                         durable_options options = {}) {
-    joins_.emplace_back(
-      [set, handlers = std::move(behavior), settings = std::move(options)](const client& store) {
-        return durable_entities::join(store, set, handlers, settings);
-      });
+    sets_.push_back({std::move(options), [set, handlers = std::move(behavior)](
+                                           const client& store, const durable_options& settings) {
+                       return durable_entities::join(store, set, handlers, settings);
+                     }});
+    return *this;
+  }
+
+  /// Returns the database of a URL, such as `postgres::open`.
+  using database_opener = std::function<result<std::shared_ptr<entity_database>>(
+    const std::string&)>;
+  /// Gives `run` the option `--NAME URL`, which attaches a database to all sets, and the option
+  /// `--evict-after`.
+  durable_service& database(std::string name, database_opener open) {
+    database_option_ = std::move(name);
+    open_database_ = std::move(open);
     return *this;
   }
 
@@ -43,7 +55,16 @@ public:
   result<void> serve(application& app, const std::string& address) const;
 
 private:
-  std::vector<std::function<result<durable_entities>(const client&)>> joins_;
+  struct hosted_set {
+    durable_options options;
+    std::function<result<durable_entities>(const client&, const durable_options&)> join;
+  };
+
+  result<void> apply_database_options(const application& app);
+
+  std::vector<hosted_set> sets_;
+  std::string database_option_;
+  database_opener open_database_;
 };
 
 } // namespace quorate::service

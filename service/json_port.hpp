@@ -1,4 +1,4 @@
-// What the HTTP APIs of queues, durable entities and the dashboard have in common.
+// The shared parts of the HTTP APIs of queues, durable entities and the dashboard.
 //
 // Thread safety: functions without shared state.
 #pragma once

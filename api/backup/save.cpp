@@ -7,6 +7,7 @@
 #include "api/facade.hpp"
 #include "api/process/seed.hpp"
 #include "api/replies.hpp"
+#include "api/sharding/durable/database.hpp"
 #include "runtime/backup/file_format.hpp"
 
 #include <algorithm>
@@ -231,13 +232,24 @@ result<contents> read_backup_summary(const std::string& file, bool head_only) {
   return found ? result<contents>{describe_header(found->header)} : found.error();
 }
 
+void warn_about_evicted_states(const client& from, const save_options& options) {
+  if (!options.warning)
+    return;
+  for (const auto& set : api::list_attached_sets(from).value_or(std::vector<std::string>{}))
+    options.warning("The backup lacks the evicted states of the set '" + set
+                    + "'. Back up the set's database now, after this backup (docs/postgres.md).");
+}
+
 } // namespace
 
 result<contents> save(const client& from, const sink& to, const save_options& options) {
   if (auto may = api::check_may_block(); !may)
     return may.error();
   bool got_reply = false;
-  return attempt_save(from, to, options, deadline_of(options), got_reply);
+  auto done = attempt_save(from, to, options, deadline_of(options), got_reply);
+  if (done)
+    warn_about_evicted_states(from, options);
+  return done;
 }
 
 result<contents> save(const client& from, const std::string& file, const save_options& options) {
@@ -264,6 +276,7 @@ result<contents> save(const client& from, const std::string& file, const save_op
       return kept.error();
     if (!output.durability_warning().empty() && options.warning)
       options.warning(output.durability_warning());
+    warn_about_evicted_states(from, options);
     return done;
   }
 }

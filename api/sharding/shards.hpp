@@ -41,6 +41,10 @@ public:
   void follow_shard_count() noexcept {
     options_.follows_shard_count = true;
   }
+  /// Lets the process join a restricted set. Must be called before `join`.
+  void qualify() noexcept {
+    options_.is_qualified = true;
+  }
   /// Blocks like `shards::join`. The caller must call `close` later, even after an error.
   result<void> join();
   void drain();

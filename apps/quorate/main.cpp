@@ -1,4 +1,5 @@
 // The command `quorate`: what it has from outside, and which verbs run something in this process.
+#include "quorate/postgres.hpp"
 #include "apps/quorate/command/command.hpp"
 #include "apps/quorate/connection.hpp"
 #include "apps/quorate/etcd_variables.hpp"
@@ -40,8 +41,11 @@ int main(int argc, char** argv) {
   own.recover = app::recover_command;
   own.serve = app::serve_command;
   const auto table = app::all_verbs(own);
-  const int code = app::run_command(
-    words,
-    {std::cin, std::cout, std::cerr, quorate::process_environment, app::connect_remotely, table});
+  app::surroundings around{
+    std::cin, std::cout, std::cerr, quorate::process_environment, app::connect_remotely, table};
+#ifdef QUORATE_POSTGRES
+  around.open_database = quorate::postgres::open;
+#endif
+  const int code = app::run_command(words, around);
   return app::exit_code_after_flush(code);
 }

@@ -174,6 +174,30 @@ groups:
         annotations:
           summary: Durable entities have new dead letters
           description: "Run `quorate entity ls SET dead`, fix the cause, and retry them."
+      - alert: QuorateExportLag
+        expr: max by (job, shards) (quorate_durable_export_lag_seconds) > 60
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: A set's changes haven't reached its database for a minute
+          description: "Read the hosts' logs (docs/postgres.md#when-the-database-fails)."
+      - alert: QuorateDatabaseErrors
+        expr: sum by (job, shards) (increase(quorate_durable_database_errors_total[2m])) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Requests to a set's database keep failing
+          description: "Read the hosts' logs (docs/postgres.md#when-the-database-fails)."
+      - alert: QuorateDatabaseBehind
+        expr: max by (job, shards) (quorate_durable_refused_partitions) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: A set's database lacks evicted states
+          description: "Check its URL, and restore its newest data (docs/postgres.md#when-the-database-fails)."
       - alert: QuorateShardsUnowned
         expr: max by (job, shards) (quorate_health_unowned_shards) > 0
         for: 2m

@@ -29,6 +29,8 @@
 
 namespace quorate {
 
+class entity_database;
+
 /// Options of `durable_entities::join`.
 struct durable_options {
   /// The options of the underlying shard set, whose hash is always `shard_hash::mixed`.
@@ -55,6 +57,13 @@ struct durable_options {
   /// A reminder or message whose handler crashes its process is dead-lettered after this many
   /// crashes. At least 3, because it takes two crashes to find the suspects.
   std::uint32_t crashes_max = 4;
+  /// Attaches a database to the set once all hosts have one (docs/postgres.md). Every state is then
+  /// copied to the database, and idle states are evicted from the store.
+  std::shared_ptr<entity_database> database{};
+  /// A state is evicted when its entity has been idle for this long, or under memory pressure.
+  std::chrono::milliseconds evict_after = std::chrono::minutes{10};
+  /// The age of the oldest backup of the store to which the database can be rolled back.
+  std::chrono::milliseconds database_retention = std::chrono::hours{7 * 24};
 };
 
 /// Options of `durable_entities::request`.
@@ -86,7 +95,8 @@ class QUORATE_EXPORT durable_entities {
 public:
   /// Joins the set `name` as a host, which needs a process with a node. Errors: those of
   /// `shards::join`; `invalid_argument`, also if a type's fields conflict with those that the set
-  /// has recorded for its name and version.
+  /// has recorded for its name and version, or the host lacks the set's database;
+  /// `database_unavailable` after a restore, until `reconcile_durable_set`.
   template <class State>
   static result<durable_entities> join(const client& store, const std::string& name,
                                        const durable_behavior<State>& behavior,
@@ -119,8 +129,9 @@ public:
   ///
   /// Errors: the handler's own; `handler_failed` if it threw; `malformed` if the owner can't read
   /// the message or the state, or has other fields for the message or the reply; `memory_full`;
-  /// those of `shards::call`. After `outcome_unknown` the request may have taken effect, after any
-  /// other error this attempt has not. A handler must not make requests; it sends messages.
+  /// `database_unavailable`; those of `shards::call`. After `outcome_unknown` the request may have
+  /// taken effect, after any other error this attempt has not. A handler must not make requests; it
+  /// sends messages.
   template <class Message>
   result<reply_to<Message>> request(const std::string& key, const Message& message,
                                     const request_options& options = {}) const {

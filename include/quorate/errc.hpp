@@ -74,6 +74,9 @@ enum class errc : std::uint16_t {
   job_rejected = 69,      ///< A job handler's error that dead-letters the job without a retry.
   handler_failed = 70,    ///< A durable entity's handler threw; nothing was changed.
   refused = 71,           ///< A durable entity has refused the message for a reason of its service.
+  /// An entity's state may be evicted, and the set's database is down, slow, behind or the wrong
+  /// one.
+  database_unavailable = 72,
 
   // -- 100 to 149: identity -----------------------------------------------------------------------
   storage_not_empty = 100,    ///< Provisioning needs empty storage.

@@ -40,6 +40,7 @@ constexpr std::uint32_t hash_position_of(std::string_view key) noexcept {
 struct shard_layout {
   std::uint32_t count = 64;
   shard_hash hash = shard_hash::fnv1a;
+  bool is_restricted = false; ///< Only qualified processes may join (sharding/restriction.hpp).
 
   constexpr std::uint32_t shard_of(std::string_view key) const noexcept {
     if (hash == shard_hash::fnv1a)

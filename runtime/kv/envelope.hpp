@@ -33,7 +33,7 @@ struct envelope {
   envelope_kind kind = envelope_kind::message;
   std::string sender_set{}; ///< For a `job_reply`, the queue.
   std::string sender{};     ///< An entity's key, or a job's name.
-  std::string layout{};     ///< Of the content; empty if the content is in its set's stored form.
+  std::string layout{}; ///< The content's layout; empty if the content is in its set's stored form.
   shared_bytes content{};
   /// For a reply, the tag of its question. For a `json_request`, the message's name.
   std::string subject{};

@@ -6,6 +6,7 @@
 #include "service/render.hpp"
 #include "web/base64.hpp"
 
+#include <quorate/durable/database.hpp>
 #include <quorate/durable/inspection.hpp>
 #include <quorate/queue.hpp>
 
@@ -88,7 +89,12 @@ result<json> list_data(const client& store, field_reader& fields) {
   if (const auto found = item_kinds.find(kind); found != item_kinds.end()) {
     const auto page = list_durable_items(store, name, found->second, key, cursor,
                                          data_page_rows_max);
-    return page ? result<json>{page_of(page->items, page->next, !key.empty())} : page.error();
+    if (!page)
+      return page.error();
+    auto out = page_of(page->items, page->next, !key.empty());
+    out["omits_evicted"] = found->second == durable_item_kind::state
+                           && has_durable_database(store, name).value_or(false);
+    return out;
   }
   if (!key.empty()) {
     const auto job = queue{store, name}.find(key);
@@ -117,7 +123,8 @@ json list_data_names(const client& store) {
   for (const auto& set : sets.value_or(std::vector<durable_set_info>{})) {
     auto& row = out["sets"].emplace_back(
       json{{"counts", {set.entities, set.with_reminders, set.messages, set.dead_letters}},
-           {"paused", set.paused}});
+           {"paused", set.paused},
+           {"has_database", set.has_database}});
     set_bytes_field(row, "name", set.name);
   }
   for (const auto& each : queues.value_or(std::vector<queue_info>{})) {

@@ -1,5 +1,6 @@
 #include "tests/apps/command_cluster.hpp"
 
+#include "runtime/client/durable/database/memory_tables.hpp"
 #include "apps/quorate/command/command.hpp"
 #include "tests/support/json_schema.hpp"
 #include "tests/support/wait_until.hpp"
@@ -9,6 +10,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <mutex>
 #include <sstream>
 #include <thread>
 
@@ -72,6 +74,21 @@ std::ostream& operator<<(std::ostream& out, const outcome& x) {
   return out << "exit " << x.code << "\n-- out:\n" << x.out << "-- err:\n" << x.err;
 }
 
+/// `quorate::testing::memory_database` would hide GoogleTest's namespace in this program.
+std::shared_ptr<entity_database> make_database() {
+  struct single_set final : entity_database {
+    result<durable::database_reply> execute(const std::string&,
+                                            const durable::database_request& request) override {
+      const std::lock_guard guard{mutex};
+      return tables.execute(request, 0);
+    }
+
+    std::mutex mutex;
+    durable::memory_tables tables;
+  };
+  return std::make_shared<single_set>();
+}
+
 outcome command_line::run(const std::vector<std::string>& words, const std::string& input) {
   std::istringstream in{input};
   std::ostringstream out;
@@ -81,7 +98,10 @@ outcome command_line::run(const std::vector<std::string>& words, const std::stri
     return found == environment.end() ? std::nullopt : std::optional{found->second};
   };
   outcome x;
-  x.code = run_command(words, {in, out, err, look_up, connect, table});
+  const auto open = [this](const std::string&) {
+    return result<std::shared_ptr<entity_database>>{database};
+  };
+  x.code = run_command(words, {in, out, err, look_up, connect, table, open});
   x.out = out.str();
   x.err = err.str();
   if (asked_for_json(words)) {

@@ -30,6 +30,8 @@ struct outcome {
 
 std::ostream& operator<<(std::ostream& out, const outcome& x);
 
+std::shared_ptr<entity_database> make_database();
+
 /// Runs the command. With `--json`, standard output has to be one line that is valid by its schema,
 /// or several of a watch.
 class command_line {
@@ -38,6 +40,8 @@ public:
 
   connector connect;
   std::map<std::string, std::string> environment;
+  /// The database of any URL, in memory.
+  std::shared_ptr<entity_database> database = make_database();
   verb_table table = all_verbs({});
 };
 

@@ -60,6 +60,34 @@ TEST(entity_verbs, inspect_entities_and_resolve_dead_letters_without_a_host) {
   EXPECT_EQ(counts()["dead_letters"], 0);
 }
 
+TEST(entity_verbs, say_that_states_are_evicted_and_detach_the_set) {
+  command_cluster quorate{1};
+  durable_options options;
+  options.database = quorate.database;
+  options.evict_after = {};
+  durable_behavior<label_text> behavior;
+  behavior.on<label_text>([](auto& self, const label_text& x) { self.state() = x; });
+  const auto labels = durable_entities::join(quorate.nodes().client(), "s", behavior, options);
+  ASSERT_TRUE(labels && labels->request("ada", label_text{"a"}));
+  const auto counts = [&] { return quorate.run({"entity", "ls", "--json"}).object()["sets"][0]; };
+  ASSERT_TRUE(wait_until([&] { return counts()["entities"] == 0; }));
+  EXPECT_THAT(quorate.run({"entity", "ls"}).out, HasSubstr("s    0 + database"));
+  EXPECT_EQ(quorate.run({"entity", "ls", "s", "--json"}).object()["omits_evicted"], true);
+  const auto blind = quorate.run({"entity", "show", "s", "ada"});
+  EXPECT_EQ(blind.code, exit_unreachable);
+  EXPECT_THAT(blind.err, HasSubstr("--postgres URL"));
+  EXPECT_EQ(quorate.run({"entity", "detach", "s"}).code, exit_usage);
+
+  quorate.environment["QUORATE_POSTGRES"] = "postgresql://";
+  EXPECT_EQ(quorate.run({"entity", "show", "s", "ada"}).out, "state label/3 {\"text\":\"a\"}\n");
+  EXPECT_EQ(quorate.run({"entity", "show", "s", "typo"}).code, exit_refused);
+  EXPECT_EQ(quorate.run({"entity", "reconcile", "s", "--json"}).object()["lossy_partitions"], 0);
+  EXPECT_EQ(quorate.run({"entity", "detach", "s", "--json"}).code, exit_ok);
+  EXPECT_EQ(counts()["entities"], 1);
+  EXPECT_EQ(counts()["has_database"], false);
+  EXPECT_EQ(quorate.run({"entity", "detach", "s"}).code, exit_refused);
+}
+
 struct relabel {
   using reply = label_text;
   std::string suffix;

@@ -26,7 +26,7 @@ const std::map<int, std::set<errc>> expected{
    {errc::not_leader, errc::no_leader, errc::deadline_exceeded, errc::shutting_down,
     errc::overloaded, errc::unprovisioned, errc::transfer_in_progress, errc::storage_failed,
     errc::node_halted, errc::storage_corrupt, errc::storage_amnesiac, errc::unreachable,
-    errc::address_unusable, errc::entry_failed}},
+    errc::address_unusable, errc::entry_failed, errc::database_unavailable}},
   {exit_identity, {errc::foreign_cluster, errc::cluster_name_differs, errc::untrusted_peer}},
   {exit_unauthorised,
    {errc::not_authorised, errc::no_user, errc::invalid_token, errc::outdated_token,

@@ -14,7 +14,7 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from pathlib import Path
-from typing import Any, Callable, Optional
+from typing import Any, Callable, Optional, Sequence
 from urllib.parse import quote
 
 NODES = (1, 2, 3)
@@ -67,8 +67,19 @@ class Cluster:
     def __init__(self, quorate: str, program: str, directory: Path) -> None:
         self.quorate, self.program, self.directory = quorate, program, directory
         self.processes: dict[int, subprocess.Popen[bytes]] = {}
+        self.arguments: Sequence[str] = ()  # Further options of each process.
 
-    def start(self, *nodes: int) -> None:
+    def __enter__(self) -> "Cluster":
+        return self
+
+    def __exit__(self, failure: Optional[type], *_: object) -> None:
+        for process in self.processes.values():
+            process.kill()
+            process.wait()
+        for log in sorted(self.directory.glob("*.log")) if failure else ():
+            print(log.name, *log.read_text(errors="replace").splitlines()[-30:], sep="\n")
+
+    def spawn(self, *nodes: int) -> None:
         initial = ",".join(f"n{node}=127.0.0.1:{NODE_PORT + node}" for node in NODES)
         for node in nodes:
             with open(self.directory / f"n{node}.log", "ab") as log:
@@ -76,7 +87,10 @@ class Cluster:
                     [self.program, "--name", f"n{node}", "--initial-nodes", initial,
                      "--process-ttl", f"{LEASE_SECONDS}s", "--data-dir", str(self.directory / f"n{node}"),
                      "--api", f"127.0.0.1:{API_PORT + node}", "--http", f"127.0.0.1:{MONITOR_PORT + node}",
-                     "--queue-http", f"127.0.0.1:{QUEUE_PORT + node}"], stderr=log)
+                     "--queue-http", f"127.0.0.1:{QUEUE_PORT + node}", *self.arguments], stderr=log)
+
+    def start(self, *nodes: int) -> None:
+        self.spawn(*nodes)
         wait_until(lambda: all(self.serves(node) for node in nodes), f"the processes {nodes} serve")
 
     def serves(self, node: int) -> bool:
@@ -125,7 +139,7 @@ def run_under_faults(faults: list[Callable[[], None]], seconds: float,
             for fault in itertools.cycle(faults):
                 goal = progress() + 150
                 wait_until(lambda: progress() >= goal or any(x.done() for x in clients), "orders are booked")
-                if (len(counts) == len(faults) and time.monotonic() > deadline) or any(x.done() for x in clients):
+                if (counts.total() >= len(faults) and time.monotonic() > deadline) or any(x.done() for x in clients):
                     break
                 fault()
                 counts[fault.__name__] += 1
@@ -136,7 +150,8 @@ def run_under_faults(faults: list[Callable[[], None]], seconds: float,
     return counts
 
 
-def main(description: str, run: Callable[[Cluster, float, float], None], default_pause: float) -> None:
+def main(description: str, run: Callable[[Cluster, float, float], object], default_pause: float,
+         options: Sequence[str] = ()) -> None:
     parser = argparse.ArgumentParser(description=description)
     parser.add_argument("quorate")
     parser.add_argument("program")
@@ -144,15 +159,7 @@ def main(description: str, run: Callable[[Cluster, float, float], None], default
     parser.add_argument("--pause", type=float, default=default_pause, help="the mean seconds between a client's orders")
     arguments = parser.parse_args()
     with tempfile.TemporaryDirectory() as directory:
-        cluster = Cluster(arguments.quorate, arguments.program, Path(directory))
-        try:
+        with Cluster(arguments.quorate, arguments.program, Path(directory)) as cluster:
+            cluster.arguments = options
             cluster.start(*NODES)
             run(cluster, arguments.seconds, arguments.pause)
-        except (AuditError, subprocess.SubprocessError):
-            for log in sorted(Path(directory).glob("*.log")):
-                print(log.name, *log.read_text(errors="replace").splitlines()[-30:], sep="\n")
-            raise
-        finally:
-            for process in cluster.processes.values():
-                process.kill()
-                process.wait()

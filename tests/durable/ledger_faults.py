@@ -3,7 +3,7 @@
 import itertools
 import random
 import threading
-from typing import Any
+from typing import Any, Callable, Sequence
 
 from fault_cluster import MONITOR_PORT, Cluster, fetch, main, request, require, run_under_faults, wait_until
 from ledger_audit import Order, audit
@@ -47,9 +47,10 @@ def run_client(client: int, orders: dict[str, Order], stop: threading.Event, pau
             require(book(order.account, {})["entry"] >= order.reply["entry"], f"a read after {key} is stale")
 
 
-def run(cluster: Cluster, seconds: float, pause: float) -> None:
+def run(cluster: Cluster, seconds: float, pause: float, more_faults: Sequence[Callable[[], None]] = ()) -> int:
+    """Returns the sum of the balances."""
     orders: dict[str, Order] = {}
-    faults = run_under_faults([cluster.rolling_restart, cluster.pause, cluster.kill], seconds,
+    faults = run_under_faults([cluster.rolling_restart, cluster.pause, cluster.kill, *more_faults], seconds,
                               lambda client, stop: run_client(client, orders, stop, pause), lambda: len(orders))
     wait_until(lambda: is_settled(cluster), "all transfers and reminders are delivered")
     wait_until(lambda: 'quorate_durable_commits_total{shards="accounts"}' in fetch(MONITOR_PORT + 1, "/metrics")[1],
@@ -58,6 +59,7 @@ def run(cluster: Cluster, seconds: float, pause: float) -> None:
     journal = {job["name"]: job["value"] for job in cluster.command("queue", "ls", "journal")["jobs"]}
     total = audit(orders, journal, accounts)
     print(f"{len(orders)} orders, {len(journal)} journal entries and the sum {total} are right after {dict(faults)}")
+    return total
 
 
 if __name__ == "__main__":

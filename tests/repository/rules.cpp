@@ -54,9 +54,9 @@ void for_each_line(std::string_view text, F f) {
 
 using names = std::set<std::string>;
 
-const names our_modules{"quorate", "messages", "runtime", "storage",   "platform", "actors",
-                        "network", "api",      "web",     "service",   "etcd",     "apps",
-                        "bench",   "examples", "tests",   "simulation"};
+const names our_modules{"quorate", "messages", "runtime", "storage",    "platform", "actors",
+                        "network", "api",      "web",     "service",    "etcd",     "apps",
+                        "bench",   "examples", "tests",   "simulation", "postgres"};
 
 /// Which of our modules a module's files may include.
 const std::map<std::string, names> modules_seen_by{
@@ -69,6 +69,7 @@ const std::map<std::string, names> modules_seen_by{
   {"network", {"quorate", "messages", "runtime", "platform", "actors", "network"}},
   {"api", {"quorate", "messages", "runtime", "storage", "platform", "actors", "network", "api"}},
   {"simulation", {"quorate", "simulation"}},
+  {"postgres", {"quorate", "runtime", "postgres"}},
   {"web", {"quorate", "platform", "web"}},
   {"service", {"quorate", "platform", "web", "service"}},
   {"etcd", {"quorate", "platform", "web", "etcd"}},
@@ -172,6 +173,9 @@ std::optional<std::string> wrong_module(const std::string& path, const std::stri
   // The pure parts of the command and of the load programs have tests of their own; nobody else
   // knows them.
   if ((to == "apps" || to == "bench") && starts_with(path, "tests/" + to + "/"))
+    return std::nullopt;
+  if ((to == "postgres" && starts_with(path, "tests/postgres/"))
+      || (to == "examples" && starts_with(path, "tests/simulation/")))
     return std::nullopt;
   if (forwarding_headers.count(path) != 0 && (to == "service" || to == "etcd"))
     return std::nullopt;

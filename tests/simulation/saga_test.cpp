@@ -1,8 +1,12 @@
 // The unchanged saga example under random faults. The checks use only its HTTP API and its jobs.
+#include "examples/saga/saga.hpp"
+
 #include "tests/simulation/helpers.hpp"
 
 #include <httplib.h>
 #include <nlohmann/json.hpp>
+#include <quorate/application.hpp>
+#include <quorate/testing/memory_database.hpp>
 
 #include <map>
 #include <set>
@@ -14,11 +18,26 @@ namespace {
 
 using nlohmann::json;
 
+quorate::testing::memory_database& saga_database() {
+  static quorate::testing::memory_database shared_by_all_processes;
+  return shared_by_all_processes;
+}
+
+int saga_main_with_database(int argc, char** argv) {
+  durable_options options;
+  options.database = saga_database().handle();
+  options.evict_after = options.idle_timeout = 100ms;
+  return service::durable_service{}
+    .host(saga::orders, saga::order_behavior(), options)
+    .host(saga::stocks, saga::stock_behavior(), options)
+    .run(argc, argv);
+}
+
 class saga_scenario {
 public:
-  explicit saga_scenario(simulation& world) : world_(world) {
+  saga_scenario(simulation& world, int (*process_main)(int, char**)) : world_(world) {
     for (const auto& name : three_names)
-      world.start(name, saga_main, {"--api", "0.0.0.0:8080", "--process-ttl", "2s"});
+      world.start(name, process_main, {"--api", "0.0.0.0:8080", "--process-ttl", "2s"});
     world.start("w1", [this](const node_options& options) { work(options, false); });
     world.start("w2", [this](const node_options& options) { work(options, true); });
   }
@@ -164,7 +183,7 @@ private:
 TEST(saga, loses_and_doubles_no_stock_and_no_payment) {
   expect_pass([](simulation& world) {
     // The workers use the scenario until the seed ends.
-    static saga_scenario scenario{world};
+    static saga_scenario scenario{world, saga_main};
     scenario.step();
     {
       const background_load load{100ms, [] { scenario.step(); }};
@@ -173,6 +192,34 @@ TEST(saga, loses_and_doubles_no_stock_and_no_payment) {
       faults.interval = 1s;
       world.run_with_faults(12s, faults);
     }
+    scenario.check();
+  });
+}
+
+TEST(saga, stays_right_with_a_database_that_fails) {
+  expect_pass([](simulation& world) {
+    static saga_scenario scenario{world, saga_main_with_database};
+    scenario.step();
+    {
+      const background_load load{100ms, [] { scenario.step(); }};
+      const background_load outages{1s, [&] {
+                                      saga_database().set_available(world.random(3) != 0);
+                                      sleep_for(1ms * world.random(2'000));
+                                      saga_database().set_available(true);
+                                    }};
+      fault_options faults;
+      faults.duration_max = 4s;
+      faults.interval = 1s;
+      world.run_with_faults(12s, faults);
+    }
+    saga_database().set_available(true);
+    scenario.check();
+    world.eventually(
+      [&] {
+        const auto sets = list_durable_sets(world.client()).value();
+        return sets.at(0).entities + sets.at(1).entities == 0;
+      },
+      "States aren't evicted.");
     scenario.check();
   });
 }

@@ -1,6 +1,7 @@
 // The public class `durable_entities`: joining a set, and sending requests.
 #include "quorate/durable.hpp"
 #include "api/sharding/calls/call_host.hpp"
+#include "api/sharding/durable/database.hpp"
 #include "api/sharding/durable/durable_host.hpp"
 #include "api/sharding/shards.hpp"
 
@@ -88,7 +89,18 @@ result<void> check_durable_options(const durable_options& options) {
     return refuse("idempotency_retention must be at least one second.");
   if (options.first_backoff.count() <= 0 || options.longest_backoff < options.first_backoff)
     return refuse("first_backoff must be greater than zero, and at most longest_backoff.");
+  if (options.evict_after.count() < 0 || options.database_retention.count() < 0)
+    return refuse("evict_after and database_retention must not be negative.");
   return {};
+}
+
+/// Returns the cluster of a host with a database, unless that host must not join.
+result<fingerprint> check_database_host(const client& store, const std::string& set) {
+  const auto cluster = api::read_cluster_fingerprint(store);
+  const auto control = cluster ? api::read_control_record(store, set) : cluster.error();
+  const auto allowed = control ? durable::check_may_host(control->database, *cluster)
+                               : control.error();
+  return allowed ? cluster : allowed.error();
 }
 
 result<durable::reply_record> to_reply_record(const result<std::string>& response) {
@@ -233,8 +245,13 @@ result<durable_entities> durable_entities::join_program(const client& store,
     return valid.error();
   auto layout = options.shards;
   layout.hash = shard_hash::mixed;
+  const auto cluster = layout.weight > 0 && options.database != nullptr
+                         ? check_database_host(store, name)
+                         : fingerprint{};
+  if (!cluster)
+    return cluster.error();
   const auto host = layout.weight > 0 ? std::make_shared<api::durable_host>(
-                      client::state::state_of(store), name, std::move(program), options)
+                      client::state::state_of(store), name, std::move(program), options, *cluster)
                                       : nullptr;
   const auto set = shards::state::make(
     store, name, host != nullptr ? host->callbacks() : shard_callbacks{}, layout, false);
@@ -251,6 +268,8 @@ result<durable_entities> durable_entities::join_program(const client& store,
   }
   if (host == nullptr)
     (*set)->follow_shard_count();
+  if (host == nullptr || options.database != nullptr)
+    (*set)->qualify();
   durable_entities out{std::make_shared<state>(store, host, *set)};
   if (const auto joined = (*set)->join(); !joined)
     return joined.error();

@@ -8,11 +8,25 @@
 #include "api/sharding/calls/incoming_call.hpp"
 #include "api/sharding/sharding_host.hpp"
 #include "runtime/base/tables/metrics.hpp"
+#include "runtime/client/durable/database/row_json.hpp"
 
 #include <iostream>
 #include <utility>
 
 namespace quorate::api {
+
+namespace {
+
+durable::engine_options host_options_of(const std::string& set, const durable_options& options,
+                                        const fingerprint& cluster) {
+  auto out = engine_options_of(set, options);
+  if (options.database != nullptr)
+    out.database = {cluster, clamp_job_duration_ms(options.evict_after),
+                    clamp_job_duration_ms(options.database_retention)};
+  return out;
+}
+
+} // namespace
 
 durable::engine_options engine_options_of(const std::string& set, const durable_options& options) {
   durable::engine_options out;
@@ -36,13 +50,16 @@ void log_durable_problem(const std::string& set, const durable::problem& problem
 }
 
 durable_host::durable_host(std::shared_ptr<client::state> store, const std::string& set,
-                           detail::durable_program program, const durable_options& options)
+                           detail::durable_program program, const durable_options& options,
+                           const fingerprint& cluster)
   : store_(std::move(store)),
     handlers_(set, std::move(program)),
     handler_threads_max_(options.shards.handler_threads_max),
     on_problem_(options.on_problem),
     callbacks_(store_->handle().make_callback_queue()),
-    engine_(engine_options_of(handlers_.set(), options), base::random{draw_seed()}) {
+    database_(options.database),
+    database_threads_(std::make_shared<thread_pool>(thread_pool::thread_lifetime::transient)),
+    engine_(host_options_of(handlers_.set(), options, cluster), base::random{draw_seed()}) {
   // nop
 }
 
@@ -93,6 +110,8 @@ shard_callbacks durable_host::callbacks() {
 void durable_host::close() {
   update([this] { engine_.release_all(); });
   callbacks_->close();
+  // The process may exit next, which isn't safe while a thread is inside a database's library.
+  database_threads_->wait_until_idle(std::chrono::seconds{15});
 }
 
 // -- effects --------------------------------------------------------------------------------------
@@ -123,6 +142,8 @@ void durable_host::perform_effects(std::unique_lock<std::mutex>& lock, std::uint
       updater([this, sent = id](client_side::client_reply reply) {
         engine_.on_reply(sent, extract_store_reply(std::move(reply)));
       }));
+  for (auto& [id, request] : effects.database_requests)
+    submit_to_database(id, std::move(request));
   if (starts_thread)
     callbacks_->run_concurrently([self = shared_from_this()] { self->run_handlers(); });
   for (std::size_t i = 0; i < replied.size(); ++i) {
@@ -132,6 +153,19 @@ void durable_host::perform_effects(std::unique_lock<std::mutex>& lock, std::uint
   }
   for (auto& problem : effects.problems)
     report(std::move(problem), now_ms);
+}
+
+void durable_host::submit_to_database(durable::request_id id, durable::database_request request) {
+  const auto on_reply = updater([this, id](result<durable::database_reply> reply) {
+    engine_.on_database_reply(id, std::move(reply));
+  });
+  std::function<void()> job = [database = database_, set = handlers_.set(),
+                               sent = std::move(request), on_reply]() mutable {
+    if (auto* rows = std::get_if<durable::export_request>(&sent))
+      durable::add_json(*rows);
+    on_reply(database->execute(set, sent));
+  };
+  database_threads_->run(job);
 }
 
 /// Runs under the lock, so that no watch is closed before it is opened.
@@ -256,6 +290,7 @@ void durable_host::add_counters(std::vector<counter>& counters) {
   std::unique_lock lock{mutex_};
   engine_.set_time({actors::boottime_ms(), actors::unix_time_ms()});
   const auto counts = engine_.counts();
+  const auto database = engine_.counts_of_database();
   lock.unlock();
   const auto add = [&](metric name, std::uint64_t value) {
     base::append_counter(counters, name, value, handlers_.set());
@@ -271,6 +306,15 @@ void durable_host::add_counters(std::vector<counter>& counters) {
   add(metric::entities_active, counts.active);
   add(metric::entities_activated_total, counts.activated_total);
   add(metric::entities_passivated_total, counts.activated_total - counts.active);
+  if (!database)
+    return;
+  add(metric::durable_database_errors_total, database->errors_total);
+  add(metric::durable_database_loads_total, database->loads_total);
+  add(metric::durable_evicted_total, database->evicted_total);
+  add(metric::durable_export_lag_ms, database->export_lag_ms);
+  add(metric::durable_exported_total, database->exported_total);
+  add(metric::durable_refused_partitions, database->refused_partitions);
+  add(metric::durable_unexported, database->unexported);
 }
 
 } // namespace quorate::api

@@ -1,4 +1,5 @@
-// Connects a `durable::engine` to the clocks, the store, the shard calls and the callback threads.
+// Connects a `durable::engine` to the clocks, the store, the database, the shard calls and the
+// callback threads.
 #pragma once
 
 #include "quorate/durable.hpp"
@@ -28,8 +29,10 @@ void log_durable_problem(const std::string& set, const durable::problem& problem
 /// Thread safety: all methods may be called from any thread. No user code runs under the lock.
 class durable_host : public std::enable_shared_from_this<durable_host> {
 public:
+  /// `cluster` is needed only with a database.
   durable_host(std::shared_ptr<client::state> store, const std::string& set,
-               detail::durable_program program, const durable_options& options);
+               detail::durable_program program, const durable_options& options,
+               const fingerprint& cluster);
 
   /// Must precede joining the shard set. Blocks.
   result<void> register_types(const client& store);
@@ -54,6 +57,7 @@ private:
   auto updater(Event event);
   void perform_effects(std::unique_lock<std::mutex>& lock, std::uint64_t now_ms);
   void update_watches(durable::effects& effects);
+  void submit_to_database(durable::request_id id, durable::database_request request);
   void set_timer(std::uint64_t now_ms);
   void on_call(incoming_call call);
   durable::handler_result run_handler(const durable::invocation& input);
@@ -65,6 +69,8 @@ private:
   const std::size_t handler_threads_max_;
   const std::function<void(const std::string&, const error&)> on_problem_;
   const std::shared_ptr<callback_queue> callbacks_;
+  const std::shared_ptr<entity_database> database_;
+  const std::shared_ptr<thread_pool> database_threads_; ///< Apart from the handlers' threads.
   std::atomic<std::size_t> queued_problems_{0};
   std::atomic<std::uint64_t> last_logged_second_{durable::never};
 

@@ -1,6 +1,7 @@
 #include "quorate/durable/inspection.hpp"
 
 #include "api/queues/queue_requests.hpp"
+#include "api/sharding/durable/database.hpp"
 #include "api/sharding/durable/items.hpp"
 #include "api/sharding/durable/type_registry.hpp"
 #include "runtime/client/durable/edits.hpp"
@@ -40,11 +41,13 @@ result<durable_set_info> count_durable_keys(client& store, const std::string& se
       return found.error();
     *count = found->count;
   }
-  // A role that may read only the entities' keys can still list the sets.
-  const auto paused = is_durable_set_paused(store, set);
-  if (!paused && paused.error().code != errc::not_authorised)
-    return paused.error();
-  out.paused = paused.value_or(false);
+  // Neither a role that may read only the entities' keys, nor an unreadable record, hides the sets.
+  const auto control = api::read_control_record(store, set);
+  if (!control && control.error().code != errc::not_authorised
+      && control.error().code != errc::malformed)
+    return control.error();
+  out.paused = control && control->is_paused;
+  out.has_database = control && control->database.uses_database();
   return out;
 }
 

@@ -1,6 +1,7 @@
 // The functions of quorate/durable/inspection.hpp that change a set.
 #include "quorate/durable/inspection.hpp"
 #include "api/queues/queue_requests.hpp"
+#include "api/sharding/durable/database.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/client/durable/edits.hpp"
 #include "runtime/client/durable/engine.hpp"
@@ -157,20 +158,27 @@ result<bool> set_durable_pause(const client& store, const std::string& set, bool
   return changed ? result<bool>{changed->has_value()} : changed.error();
 }
 
-/// Deletes keys of one entity in one transaction. Fails with the message `absent` if none exists.
-result<void> erase_entity_keys(const client& store, const std::string& set, const std::string& key,
-                               const std::vector<kv::key_range>& ranges, const char* absent) {
+/// Writes the edit of `plan` for one entity. `plan` gets the first key of each of the `ranges`.
+/// Fails with the message `absent` if there is nothing to change.
+result<void> edit_entity(const client& store, const std::string& set, const std::string& key,
+                         const std::vector<kv::key_range>& ranges,
+                         const set_operation::planner& plan, const char* absent) {
   if (auto valid = durable::check_request_keys(key, {}); !valid)
     return valid;
   std::vector<kv::range_query> queries(ranges.size());
   std::transform(ranges.begin(), ranges.end(), queries.begin(), txns::first_key_query);
+  bool has_database = false;
   const auto erased = set_operation{store, set}.apply(
     queries, [&](const durable::set_editor& editor, const auto& found) {
-      return found.empty() ? durable::edit{} : editor.erase(key, ranges);
+      has_database = editor.database().uses_database();
+      return plan(editor, found);
     });
   if (!erased)
     return erased.error();
-  return erased->value_or(0) != 0 ? result<void>{} : make_error(errc::key_absent, absent);
+  // A tombstone deletes no key.
+  return erased->value_or(0) != 0 || (erased->has_value() && has_database)
+           ? result<void>{}
+           : make_error(errc::key_absent, absent);
 }
 
 /// Reads the reminder lists that a retry of `letters` needs, up to the size of a transaction.
@@ -208,13 +216,8 @@ result<bool> resume_durable_set(const client& store, const std::string& set) {
 }
 
 result<bool> is_durable_set_paused(client store, const std::string& set) {
-  const auto found = store.range(only(durable::set_keys{set}.control()));
-  if (!found)
-    return found.error();
-  if (found->entries.empty())
-    return false;
-  const auto control = durable::read_record<durable::control_record>(found->entries.front().value);
-  return control && control->is_paused;
+  const auto control = api::read_control_record(std::move(store), set);
+  return control ? result<bool>{control->is_paused} : control.error();
 }
 
 // -- removing -------------------------------------------------------------------------------------
@@ -222,8 +225,13 @@ result<bool> is_durable_set_paused(client store, const std::string& set) {
 result<void> remove_durable_entity(const client& store, const std::string& set,
                                    const std::string& key) {
   const auto erase_all = [&] {
-    return erase_entity_keys(store, set, key, durable::entity_ranges(durable::set_keys{set}, key),
-                             "Nothing is stored for that entity.");
+    return edit_entity(
+      store, set, key, durable::entity_ranges(durable::set_keys{set}, key),
+      [&](const durable::set_editor& editor, const auto& found) {
+        return found.empty() && !editor.database().uses_database() ? durable::edit{}
+                                                                   : editor.remove_entity(key);
+      },
+      "Nothing is stored for that entity.");
   };
   if (auto erased = erase_all(); erased || erased.error().code != errc::too_many_keys)
     return erased;
@@ -271,9 +279,14 @@ result<void> remove_durable_reminder(const client& store, const std::string& set
 
 result<void> remove_durable_message(const client& store, const std::string& set,
                                     const std::string& key, const std::string& id) {
-  const auto stored = durable::set_keys{set}.key(durable::folder::inbox, key, {}) + id;
-  return erase_entity_keys(store, set, key, {kv::single_key(stored)},
-                           "The entity has no pending message with that id.");
+  const auto stored = kv::single_key(durable::set_keys{set}.key(durable::folder::inbox, key, {})
+                                     + id);
+  return edit_entity(
+    store, set, key, {stored},
+    [&](const durable::set_editor& editor, const auto& found) {
+      return found.empty() ? durable::edit{} : editor.erase(key, {stored});
+    },
+    "The entity has no pending message with that id.");
 }
 
 result<std::uint64_t> remove_durable_messages(const client& store, const std::string& set,

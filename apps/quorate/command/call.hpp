@@ -10,11 +10,16 @@
 #include <nlohmann/json.hpp>
 
 #include <chrono>
+#include <functional>
 #include <iosfwd>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
+
+namespace quorate {
+class entity_database;
+} // namespace quorate
 
 namespace quorate::app {
 
@@ -29,6 +34,8 @@ struct surroundings {
   environment_lookup environment;
   connector connect;
   const verb_table& table;
+  /// Opens the database of a URL. Empty in a build without PostgreSQL.
+  std::function<result<std::shared_ptr<entity_database>>(const std::string&)> open_database{};
 };
 
 /// What is asked when the time is over may take so long: whoever lives answers at once.

@@ -1,6 +1,7 @@
 // The `entity` subcommands, which call, inspect, pause and remove durable entities, and manage
 // their dead letters.
 #include "quorate/durable.hpp"
+#include "quorate/durable/database.hpp"
 #include "quorate/durable/inspection.hpp"
 #include "web/base64.hpp"
 #include "apps/quorate/command/call.hpp"
@@ -8,6 +9,7 @@
 #include "apps/quorate/command/text.hpp"
 #include "apps/quorate/command/words.hpp"
 #include "apps/quorate/kv/kv_text.hpp"
+#include "apps/quorate/verbs/entity_database_verbs.hpp"
 #include "apps/quorate/verbs/queue_arguments.hpp"
 #include "apps/quorate/verbs/verbs.hpp"
 
@@ -73,6 +75,19 @@ std::string text_of_item(const item_category& category, const durable_item& item
   return out + (item.cause.empty() ? "" : ": " + quote_last_field(item.cause)) + '\n';
 }
 
+/// With a database, the state of a single entity may come from the database.
+result<durable_page> read_item_page(call& context, const client& store, durable_item_kind kind,
+                                    const std::string& key, const std::string& cursor) {
+  const auto& set = context.given().operands[0];
+  if (kind != durable_item_kind::state || key.empty() || !names_database(context))
+    return list_durable_items(store, set, kind, key, cursor);
+  const auto database = open_database(context);
+  const auto state = database ? read_durable_state(store, set, key, **database) : database.error();
+  if (!state)
+    return state.error();
+  return *state ? durable_page{{**state}} : durable_page{};
+}
+
 /// Prints up to `--limit` items of each category: of the entity `key`, or of all entities.
 int print_items(call& context, const std::vector<item_category>& categories,
                 const std::string& key) {
@@ -87,16 +102,19 @@ int print_items(call& context, const std::vector<item_category>& categories,
   auto items = json_object::array();
   std::string text;
   bool has_more = false;
+  bool omits_evicted = categories.front().kind == durable_item_kind::state
+                       && (key.empty() || !names_database(context))
+                       && has_durable_database(store, context.given().operands[0]).value_or(false);
   for (const auto& category : categories) {
     std::uint64_t count = 0;
     std::string cursor;
     do {
-      const auto page = list_durable_items(store, context.given().operands[0], category.kind, key,
-                                           cursor);
+      const auto page = read_item_page(context, store, category.kind, key, cursor);
       if (!page)
         return context.fail(page.error());
       cursor = page->next;
       for (const auto& item : page->items) {
+        omits_evicted &= key.empty() || category.kind != durable_item_kind::state;
         if (*limit != 0 && ++count > *limit)
           has_more = true;
         else if (context.json())
@@ -107,6 +125,13 @@ int print_items(call& context, const std::vector<item_category>& categories,
       }
     } while (!cursor.empty() && count <= *limit);
   }
+  const auto* evicted_advice = key.empty()
+                                 ? "Evicted states aren't listed; query the view quorate_entities."
+                                 : "The state may be evicted; --postgres URL reads it.";
+  if (!key.empty() && items.empty() && text.empty() && omits_evicted)
+    return context.fail_with_advice(
+      make_error(errc::database_unavailable, "The store has nothing for that entity."),
+      evicted_advice);
   if (!key.empty() && items.empty() && text.empty())
     return context.fail_with_advice(
       make_error(errc::key_absent, "Nothing is stored for that entity."),
@@ -114,6 +139,10 @@ int print_items(call& context, const std::vector<item_category>& categories,
   if (has_more && !context.json())
     context.around().err << "There are more items; --limit 0 lists all.\n";
   json_object body{{"items", std::move(items)}, {"more", has_more}};
+  if (omits_evicted)
+    body["omits_evicted"] = true;
+  if (omits_evicted && !context.json())
+    context.around().err << evicted_advice << '\n';
   // A role may be allowed to read the items, but not whether the set is paused.
   const auto paused = is_durable_set_paused(store, context.given().operands[0]);
   if (paused)
@@ -147,6 +176,9 @@ int print_entity_sets(call& context) {
       rows.back().push_back(std::to_string(count));
     }
     object["paused"] = set.paused;
+    object["has_database"] = set.has_database;
+    if (set.has_database)
+      rows.back()[1] += " + database";
     if (has_paused)
       rows.back().emplace_back(set.paused ? "paused" : "active");
   }
@@ -379,7 +411,8 @@ void add_entity_verbs(verb_table& table) {
      2,
      "list durable entities or their reminders",
      "Without SET, prints the counts of each set of durable entities (docs/durable.md). With SET, "
-     "prints each entity's key and state, or the reminders, undelivered messages or dead letters.",
+     "prints each entity's key and state, or the reminders, undelivered messages or dead letters. "
+     "States that are evicted to a database are neither counted nor listed.",
      {{"entity ls", "all sets"},
       {"entity ls accounts dead", "failed deliveries, with their errors"}},
      with_connection({limit}),
@@ -391,9 +424,10 @@ void add_entity_verbs(verb_table& table) {
      2,
      "show a durable entity",
      "Prints the entity's committed state, reminders, undelivered messages and dead letters, "
-     "without activating it. Exits with code 1 if nothing is stored for the key.",
+     "without activating it. Exits with code 1 if nothing is stored for the key. An evicted "
+     "state needs --postgres.",
      {{"entity show accounts ada", "inspect one account"}},
-     with_connection({limit}),
+     with_connection({limit, database_option()}),
      show_entity});
   table.push_back(
     {"entity retry",
@@ -418,6 +452,7 @@ void add_entity_verbs(verb_table& table) {
                    with_connection({all}),
                    resolve_dead_letters<false>});
   add_entity_control_verbs(table);
+  add_entity_database_verbs(table);
 }
 
 } // namespace quorate::app

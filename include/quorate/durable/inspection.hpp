@@ -22,6 +22,8 @@ struct durable_set_info {
   std::uint64_t messages = 0;       ///< Messages in inboxes.
   std::uint64_t dead_letters = 0;
   bool paused = false; ///< See `pause_durable_set`.
+  /// A database is attached. Counts and listings of states then omit the evicted states.
+  bool has_database = false;
 };
 
 /// Returns all sets. The leader counts their keys, in O(keys).
@@ -100,7 +102,7 @@ QUORATE_EXPORT result<bool> is_durable_set_paused(client store, const std::strin
 
 /// Deletes an entity's state, reminders, pending messages and dead letters. Its stored replies
 /// stay, so that a repeated request isn't applied again. The removal is atomic up to 100,000 keys.
-/// Errors: `key_absent` if there is nothing to delete.
+/// Errors: `key_absent` if there is nothing to delete, and the set has no database.
 QUORATE_EXPORT result<void> remove_durable_entity(const client& store, const std::string& set,
                                                   const std::string& key);
 /// Deletes a reminder and its dead letters. Errors: `key_absent` if the entity has neither.

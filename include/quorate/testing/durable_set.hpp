@@ -74,7 +74,7 @@ private:
 template <class State>
 class durable_set : public durable_set_base {
 public:
-  /// Of the options, only the retry policy and the retention apply.
+  /// Only the options for retries and for the retention of replies apply.
   durable_set(const std::string& name, const durable_behavior<State>& behavior,
               const durable_options& options = {})
     : durable_set_base(name, behavior.to_program(), options) {

@@ -99,6 +99,7 @@ result<set_editor> set_editor::from(const std::string& set,
     if (!control)
       return control.error();
     out.is_paused_ = control->is_paused;
+    out.database_ = control->database;
     out.control_revision_ = stored->second->mod_revision;
   }
   for (const auto& record : records) {
@@ -131,10 +132,14 @@ revision set_editor::legacy_token_of(const std::string& entity) const {
   return newest;
 }
 
-kv::txn_block set_editor::write_control(const control_record& control) const {
-  return {{txns::mod_revision_equals(keys_.control(), control_revision_)},
-          {txns::put(keys_.control(), write_record(control))},
-          {}};
+kv::comparison set_editor::is_control_unchanged() const {
+  return txns::mod_revision_equals(keys_.control(), control_revision_);
+}
+
+/// Keeps the attachment.
+kv::txn_block set_editor::write_control(control_record control) const {
+  control.database = database_;
+  return {{is_control_unchanged()}, {txns::put(keys_.control(), write_record(control))}, {}};
 }
 
 /// Requires that each shard has the owner that was read, or none. One comparison covers all shards,
@@ -174,6 +179,24 @@ edit set_editor::set_paused(bool is_paused) const {
     block.conditions.push_back(no_new_owner());
   return {
     txns::single_block_txn(std::move(block)), {}, is_paused ? legacy_token_of({}) : revision{}};
+}
+
+kv::txn set_editor::set_database(attachment next, const kv::txn_block& changes) const {
+  next.epoch = database_.epoch + 1;
+  auto block = changes;
+  block.conditions.push_back(is_control_unchanged());
+  block.then.push_back(
+    txns::put(keys_.control(), write_record(control_record{is_paused_, {}, true, next})));
+  return txns::single_block_txn(std::move(block));
+}
+
+edit set_editor::remove_entity(const std::string& entity) const {
+  auto out = erase(entity, entity_ranges(keys_, entity));
+  // The first step writes the control record, and the second step deletes the state.
+  if (database_.uses_database())
+    out.transaction.blocks.front().then.at(1) = txns::put(keys_.key(folder::state, entity),
+                                                          std::string{tombstone});
+  return out;
 }
 
 edit set_editor::erase(const std::string& entity, const std::vector<kv::key_range>& ranges) const {

@@ -86,7 +86,16 @@ public:
     return newest_token_;
   }
 
+  const attachment& database() const noexcept {
+    return database_;
+  }
+  kv::comparison is_control_unchanged() const;
+
   edit set_paused(bool is_paused) const;
+  /// Replaces the attachment and raises its epoch, with the conditions and steps of `changes`.
+  kv::txn set_database(attachment next, const kv::txn_block& changes) const;
+  /// Deletes the `entity_ranges`. In a set with a database, a tombstone replaces the state.
+  edit remove_entity(const std::string& entity) const;
   /// Deletes keys of `entity`, or of any entities if `entity` is empty. The store refuses more than
   /// `limits::keys_per_change_max` keys.
   edit erase(const std::string& entity, const std::vector<kv::key_range>& ranges) const;
@@ -107,7 +116,7 @@ private:
   }
 
   revision legacy_token_of(const std::string& entity) const;
-  kv::txn_block write_control(const control_record& control) const;
+  kv::txn_block write_control(control_record control) const;
   kv::comparison no_new_owner() const;
   edit make_edit(const std::set<std::string>& entities, const kv::txn_block& changes,
                  revision legacy_token) const;
@@ -115,6 +124,7 @@ private:
   set_keys keys_;
   sharding::shard_keys shard_keys_;
   bool is_paused_ = false;
+  attachment database_;
   revision control_revision_{};
   std::optional<sharding::shard_layout> layout_;
   revision newest_token_{};

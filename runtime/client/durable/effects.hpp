@@ -2,6 +2,7 @@
 #pragma once
 
 #include "messages/watch.hpp"
+#include "runtime/client/durable/database/entity_database.hpp"
 #include "runtime/client/sharding/request.hpp"
 
 #include <cstdint>
@@ -13,7 +14,7 @@ namespace quorate::durable {
 
 /// Identifies a request to an entity. Chosen by the host.
 using call_id = strong<struct durable_call_tag, std::uint64_t>;
-/// Identifies a request to the store.
+/// Identifies a request to the store or the database.
 using request_id = strong<struct durable_request_tag, std::uint64_t>;
 
 using sharding::store_response;
@@ -32,6 +33,8 @@ struct problem {
 
 struct effects {
   std::vector<std::pair<request_id, sharding::request>> requests;
+  /// The host calls `add_json` on an export, and answers with `engine::on_database_reply`.
+  std::vector<std::pair<request_id, database_request>> database_requests;
   std::vector<kv::watch_begin> opened_watches; ///< To be opened before any watch is closed.
   std::vector<kv::watch_id> closed_watches;
   /// An encoded `reply_record`, or an error that didn't come from a handler.

@@ -37,7 +37,8 @@ engine::engine(engine_options options, base::random rng)
     scanner_(keys_, options_.shard_count, clock_, agenda_, effects_),
     writer_(options_.set, options_.reply_retention_ms, rng),
     guard_(keys_, options_.crashes_max) {
-  // nop
+  if (options_.database)
+    database_.emplace(*this, rng.fork(1));
 }
 
 void engine::set_time(instant measured) {
@@ -69,6 +70,8 @@ void engine::acquire(std::uint32_t shard, revision token) {
   writer_.observe(token);
   guard_.add_shard(shard, token);
   scanner_.add_shard(shard);
+  if (database_)
+    database_->exports.add_shard(shard, token);
 }
 
 void engine::release(std::uint32_t shard) {
@@ -78,6 +81,8 @@ void engine::release(std::uint32_t shard) {
   writer_.discard({shard, owned.mapped().token});
   scanner_.remove_shard(shard);
   agenda_.remove_shard(shard);
+  if (database_)
+    database_->exports.remove_shard(shard);
   for (auto next = by_address_.lower_bound({shard, {}});
        next != by_address_.end() && next->first.first == shard;) {
     auto& entity = *(next++)->second;
@@ -223,7 +228,7 @@ void engine::on_reply(request_id id, store_response reply) {
     on_records(scanner_.on_reply(reply));
   else if (id == probe_request_)
     on_probes(reply);
-  else
+  else if (!database_ || !database_->context.on_reply(id, reply))
     on_read(id, std::move(reply));
 }
 
@@ -238,6 +243,8 @@ void engine::report(const activation& entity, const std::string& context, const 
 effects engine::take_effects() {
   if (control_.is_pending && writer_.is_idle())
     apply_control();
+  if (database_)
+    advance_database();
   if (now().steady_ms >= stuck_check_ms_)
     report_stuck_handlers();
   do
@@ -262,6 +269,8 @@ effects engine::take_effects() {
 
 std::uint64_t engine::due_ms() const {
   auto out = std::min({writer_.due_ms(), scanner_.due_ms(), guard_.due_ms(), stuck_check_ms_});
+  if (database_)
+    out = std::min(out, database_due_ms());
   if (!idle_.empty())
     out = std::min(out, idle_.front()->idle_since_ms + options_.idle_timeout_ms);
   if (const auto delay_ms = agenda_.due_in_ms(now()); delay_ms != never && can_wake())

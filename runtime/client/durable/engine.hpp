@@ -15,6 +15,9 @@
 #include "runtime/base/backoff.hpp"
 #include "runtime/client/durable/activation.hpp"
 #include "runtime/client/durable/crash_guard.hpp"
+#include "runtime/client/durable/database/attacher.hpp"
+#include "runtime/client/durable/database/exporter.hpp"
+#include "runtime/client/durable/database/loader.hpp"
 #include "runtime/client/durable/delivery_clock.hpp"
 #include "runtime/client/durable/group_commit.hpp"
 #include "runtime/client/durable/shard_scanner.hpp"
@@ -48,6 +51,7 @@ struct engine_options {
   /// The delay of a delivery that this process can't read. An operator's edit ends it early.
   std::uint64_t unknown_type_retry_ms = 60'000;
   std::uint32_t crashes_max = 4;
+  std::optional<database_options> database{}; ///< Set if the host has a database.
 };
 
 struct engine_counts {
@@ -89,6 +93,7 @@ public:
   void finished(activation_id id, handler_result outcome);
 
   void on_reply(request_id id, store_response reply);
+  void on_database_reply(request_id id, result<database_reply> reply);
   void on_watch(kv::watch_id id, const client_side::watch_notification& update) {
     on_records(scanner_.on_watch(id, update));
   }
@@ -104,6 +109,7 @@ public:
   /// Returns the steady time at which `take_effects` has to be called again.
   std::uint64_t due_ms() const;
   engine_counts counts() const;
+  std::optional<database_counts> counts_of_database() const;
 
 private:
   struct pending_read {
@@ -126,6 +132,15 @@ private:
     bool is_pending = false;
     bool has_edited_all = false;
     std::set<std::string> edited{};
+    attachment database{};
+  };
+  struct database_parts {
+    database_parts(engine& host, base::random rng);
+
+    database_context context;
+    attacher attachment;
+    exporter exports;
+    loader loads;
   };
 
   const instant& now() const noexcept {
@@ -150,6 +165,8 @@ private:
   request_id probe(const activation& entity, std::string idempotency_key);
   void send_probes();
   void on_probes(const store_response& reply);
+  void on_entity(activation& entity, const store_response& reply);
+  void load_dead_reminders(activation& entity);
   void on_dead_reminders(activation& entity, const result<kv::range_result>& page);
   void end_load(activation& entity, const result<void>& outcome);
   void check_receiver(const std::string& set);
@@ -206,6 +223,13 @@ private:
   void take_guard_effects();
   void release_guard(const ownership& shard);
 
+  // -- engine_database.cpp
+  std::optional<std::uint64_t> last_use_ms(const address& location) const;
+  void load_evicted_state(activation& entity, export_marks marks, revision store_revision);
+  void on_evicted_state(const state_load& load, result<shared_bytes> state);
+  void advance_database();
+  std::uint64_t database_due_ms() const;
+
   // -- invariants.cpp
   void check_invariants() const;
 
@@ -242,6 +266,7 @@ private:
   request_id probe_request_{};
   std::deque<std::pair<request_id, pending_read>> queued_probes_;
   std::vector<std::pair<request_id, pending_read>> sent_probes_;
+  std::optional<database_parts> database_;
 };
 
 } // namespace quorate::durable

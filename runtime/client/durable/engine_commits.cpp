@@ -23,8 +23,13 @@ void engine::on_commit(commit_result outcome) {
   };
   decided.erase(std::remove_if(decided.begin(), decided.end(), belongs_to_guard), decided.end());
   for (const auto id : decided)
-    if (auto* entity = find(id))
+    if (auto* entity = find(id)) {
       entity->written_by = writer_.last_revision();
+      if (database_)
+        database_->exports.on_changed(entity->location);
+    }
+  if (database_ && failure.code == errc::memory_full)
+    database_->exports.on_memory_pressure();
   for (const auto& [id, key] : outcome.dropped_jobs) {
     const auto* entity = find(id);
     const auto job = queues::parse_key(key).value_or(queues::parsed_key{});

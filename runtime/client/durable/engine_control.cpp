@@ -32,6 +32,14 @@ void engine::on_control(const kv::record& stored) {
   control_.created = stored.create_revision;
   control_.modified = stored.mod_revision;
   control_.version = stored.version;
+  control_.database = record.database;
+  if (!database_)
+    return;
+  database_->exports.set_attachment(record.database, stored.mod_revision);
+  if (control_.has_edited_all)
+    database_->exports.rescan();
+  for (const auto& key : record.edited)
+    database_->exports.on_changed({shard_of(key), key});
 }
 
 /// Loads the edited entities again. No change set is in flight, so none of their staged changes has

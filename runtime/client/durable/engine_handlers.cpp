@@ -238,7 +238,10 @@ result<change_set> engine::apply(activation& entity, handler_result& outcome) {
     changes.writes.push_back({handled.inbox_key, {}});
   if (outcome.state && *outcome.state != entity.state) {
     entity.state = std::move(*outcome.state);
-    changes.writes.push_back({keys_.key(folder::state, entity.location.second), entity.state});
+    const bool leaves_tombstone = entity.state.empty() && control_.database.uses_database()
+                                  && !mutated(mutant::database_erase_leaves_no_tombstone);
+    changes.writes.push_back({keys_.key(folder::state, entity.location.second),
+                              leaves_tombstone ? shared_bytes::copy_of(tombstone) : entity.state});
   }
   entity.passivates = outcome.passivates;
   return changes;

@@ -1,5 +1,6 @@
 // The part of `engine` that reads entities, stored replies and inboxes from the store.
 #include "runtime/base/limits.hpp"
+#include "runtime/client/durable/database/marks.hpp"
 #include "runtime/client/durable/engine.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
@@ -32,18 +33,14 @@ kv::store_request page_request(kv::key_range keys) {
   return kv::range_request{std::move(page)};
 }
 
-result<void> load_from(const store_response& reply, activation& entity) {
-  if (!reply)
-    return reply.error();
-  const auto* found = std::get_if<kv::txn_read_reply>(&*reply);
-  if (found == nullptr)
-    return make_error(errc::malformed);
-  const auto& steps = found->results.blocks.at(0).steps;
+result<void> load_from(const std::vector<kv::txn_step_result>& steps, activation& entity) {
   const auto encoded = first_value(std::get<kv::range_result>(steps.at(1)));
   auto reminders = encoded.empty() ? reminder_list{} : read_record<reminder_list>(encoded.view());
   if (!reminders)
     return reminders.error();
   entity.state = first_value(std::get<kv::range_result>(steps.at(0)));
+  if (entity.state.view() == tombstone)
+    entity.state = {};
   entity.reminders = std::move(*reminders);
   entity.has_dead_letters = !std::get<kv::range_result>(steps.at(2)).records.empty();
   entity.dead_reminders.clear();
@@ -72,6 +69,8 @@ kv::store_request engine::to_request(const pending_read& query, const std::strin
   for (const auto kind : {folder::state, folder::reminders})
     all.then.emplace_back(txns::key_value_query(kv::single_key(keys_.key(kind, key))));
   all.then.emplace_back(txns::first_key_query(kv::prefix_range(keys_.key(folder::dead, key, {}))));
+  if (database_)
+    all.then.emplace_back(txns::key_value_query(mark_range(keys_, partition_of(key))));
   return kv::txn_read_request{txns::single_block_txn(std::move(all))};
 }
 
@@ -108,12 +107,7 @@ void engine::on_read(request_id id, store_response reply) {
   if (id == entity->load && query.kind == folder::dead) {
     on_dead_reminders(*entity, range_in(std::move(reply)));
   } else if (id == entity->load) {
-    const auto loaded = load_from(reply, *entity);
-    if (loaded && entity->has_dead_letters)
-      entity->load = read(
-        {entity->id, folder::dead, keys_.dead_reminders(entity->location.second).from});
-    else
-      end_load(*entity, loaded);
+    on_entity(*entity, reply);
   } else if (entity->wakeup && id == entity->wakeup->inbox_read) {
     on_inbox(*entity, range_in(std::move(reply)));
   } else if (lookup != entity->lookups.end() && lookup->second.read == id) {
@@ -173,6 +167,29 @@ void engine::on_probes(const store_response& reply) {
     lookup->second.read = is_unused ? request_id{} : read(std::move(query));
     advance(*entity);
   }
+}
+
+/// A partition without export marks has no evicted state.
+void engine::on_entity(activation& entity, const store_response& reply) {
+  const auto* found = reply ? std::get_if<kv::txn_read_reply>(&*reply) : nullptr;
+  if (found == nullptr)
+    return end_load(entity, reply ? make_error(errc::malformed) : reply.error());
+  const auto& steps = found->results.blocks.at(0).steps;
+  if (const auto loaded = load_from(steps, entity); !loaded)
+    return end_load(entity, loaded);
+  if (database_ && std::get<kv::range_result>(steps.front()).records.empty())
+    if (auto marks = read_marks(keys_, std::get<kv::range_result>(steps.back()).records);
+        !marks.empty())
+      return load_evicted_state(entity, std::move(marks), found->store_revision);
+  load_dead_reminders(entity);
+}
+
+void engine::load_dead_reminders(activation& entity) {
+  if (entity.has_dead_letters)
+    entity.load = read(
+      {entity.id, folder::dead, keys_.dead_reminders(entity.location.second).from});
+  else
+    end_load(entity, {});
 }
 
 void engine::on_dead_reminders(activation& entity, const result<kv::range_result>& page) {

@@ -33,7 +33,7 @@ struct invocation {
   shared_bytes message;
   std::string idempotency_key;
   std::uint64_t wall_ms = 0;
-  kv::envelope envelope{}; ///< Of a reminder or message, whose content is `message`.
+  kv::envelope envelope{}; ///< Set for a reminder or message. Its content is `message`.
   std::optional<std::size_t> type_index{}; ///< That of the `incoming_request`, if any.
   /// The pair is unique among all handler calls.
   std::pair<std::uint64_t, std::uint64_t> unique_id{};

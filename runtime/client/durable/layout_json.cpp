@@ -176,11 +176,14 @@ private:
 
 std::optional<std::string> value_as_json(std::string_view recorded_layout, std::string_view stored,
                                          json_form form) {
-  const auto type = parse_layout(recorded_layout);
+  return json_converter{recorded_layout}.convert(stored, form);
+}
+
+std::optional<std::string> json_converter::convert(std::string_view stored, json_form form) const {
   const auto value = split_tag(stored);
   const auto framed = value.is_framed ? std::string{value.fields}
-                                      : to_framed(original_layout(type), value.fields);
-  return framed ? json_printer{*framed, form}.print_all(type) : std::nullopt;
+                                      : to_framed(original_, value.fields);
+  return framed ? json_printer{*framed, form}.print_all(type_) : std::nullopt;
 }
 
 std::optional<std::string> to_api_json(const layout& type, std::string_view tagged) {

@@ -13,7 +13,7 @@ namespace quorate::durable {
 
 enum class json_form : std::uint8_t {
   inspection, ///< The released form of `quorate entity show`.
-  /// What callers and workers get (docs/durable-http.md): 64-bit integers are strings, enumerators
+  /// For callers and workers (docs/durable-http.md): 64-bit integers are strings, enumerators
   /// and alternatives have their names, and most maps are objects.
   api,
 };
@@ -23,6 +23,22 @@ enum class json_form : std::uint8_t {
 /// U+0080 to U+00FF.
 std::optional<std::string> value_as_json(std::string_view recorded_layout, std::string_view stored,
                                          json_form form = json_form::inspection);
+/// Like `value_as_json`, for many values of one layout.
+class json_converter {
+public:
+  explicit json_converter(std::string_view recorded_layout)
+    : type_(parse_layout(recorded_layout)),
+      original_(original_layout(type_)) {
+    // nop
+  }
+
+  std::optional<std::string> convert(std::string_view stored, json_form form) const;
+
+private:
+  layout type_;
+  layout original_;
+};
+
 /// Converts a tagged plain value to `json_form::api`.
 std::optional<std::string> to_api_json(const layout& type, std::string_view tagged);
 /// Returns the name of a field, an alternative or an enumerator in that form.

@@ -4,6 +4,7 @@
 
 #include "quorate/bytes.hpp"
 #include "quorate/result.hpp"
+#include "messages/enum_bounds.hpp"
 #include "messages/inspect.hpp"
 #include "runtime/base/codec.hpp"
 #include "runtime/kv/envelope.hpp"
@@ -95,12 +96,36 @@ struct reply_record {
   shared_bytes content;           ///< The reply, or the error's message.
 };
 
+/// The value of an erased entity's state key, until the eviction deletes that key.
+inline constexpr std::string_view tombstone{"\0\0erased", 8};
+
+enum class attachment_phase : std::uint8_t {
+  none,
+  attached,
+  detaching, ///< Hosts evict nothing, while an operator copies the evicted states into the store.
+  cleaning,  ///< All states are in the store. The operator deletes the tombstones.
+};
+
+/// The relation of a set to its database.
+struct attachment {
+  attachment_phase phase = attachment_phase::none;
+  fingerprint cluster{};        ///< Differs from the store's cluster after a restore.
+  std::uint64_t generation = 0; ///< The number of completed detachments.
+  std::uint64_t id = 0;         ///< A random number that the database has, too.
+  std::uint64_t epoch = 0;      ///< Rises with each change, which starts new export sessions.
+
+  bool uses_database() const noexcept {
+    return phase == attachment_phase::attached || phase == attachment_phase::detaching;
+  }
+};
+
 /// An operator's latest action. Each commit requires that this record is unchanged since its host
 /// has read it. Therefore an operator may edit an entity's keys in a transaction that writes it.
 struct control_record {
   bool is_paused = false;          ///< Hosts deliver no reminders and no messages.
   std::vector<std::string> edited; ///< The entities that hosts have to load again.
   bool has_edited_all = false;
+  attachment database{};
 };
 
 /// A delivery that was running when its host may have crashed.
@@ -118,9 +143,17 @@ struct owner_record {
 };
 
 template <class Inspector>
+inspected<Inspector, attachment> inspect(Inspector& f, attachment& x) {
+  return f.object(x).fields(f.field("phase", x.phase), f.field("cluster", x.cluster),
+                            f.field("generation", x.generation), f.field("id", x.id),
+                            f.field("epoch", x.epoch));
+}
+
+template <class Inspector>
 inspected<Inspector, control_record> inspect(Inspector& f, control_record& x) {
   return f.object(x).fields(f.field("is_paused", x.is_paused), f.field("edited", x.edited),
-                            f.field("has_edited_all", x.has_edited_all));
+                            f.field("has_edited_all", x.has_edited_all),
+                            f.field("database", x.database));
 }
 
 template <class Inspector>
@@ -184,3 +217,12 @@ inline delivery read_delivery(const shared_bytes& stored) {
 }
 
 } // namespace quorate::durable
+
+namespace quorate::base {
+
+template <>
+struct enum_bounds<durable::attachment_phase>
+  : contiguous_enum_range<durable::attachment_phase, durable::attachment_phase::none,
+                          durable::attachment_phase::cleaning> {};
+
+} // namespace quorate::base

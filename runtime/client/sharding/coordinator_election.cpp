@@ -23,7 +23,7 @@ std::optional<request> coordinator_election::next_request(std::uint64_t now_ms) 
     return std::nullopt;
   queried_join_revision_ = join_revision_;
   kv::range_request out;
-  out.query.keys = kv::prefix_range(members_prefix_);
+  out.query.keys = members_;
   out.query.sort_by = kv::sort_target::created;
   out.query.descending = true;
   out.query.limit = can_own_shards_ ? 4 * watched_predecessors_max : 1;

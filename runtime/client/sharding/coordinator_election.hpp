@@ -20,8 +20,8 @@ namespace quorate::sharding {
 class coordinator_election {
 public:
   /// `members` is the prefix of the member keys.
-  coordinator_election(std::string members, bool can_own_shards)
-    : members_prefix_(std::move(members)),
+  coordinator_election(kv::key_range members, bool can_own_shards)
+    : members_(std::move(members)),
       can_own_shards_(can_own_shards) {
     // nop
   }
@@ -64,7 +64,7 @@ public:
 private:
   enum class state { not_member, role_unknown, watching_predecessors, elected };
 
-  std::string members_prefix_;
+  kv::key_range members_;
   bool can_own_shards_;
   bool is_standby_ = false;
   retry_backoff backoff_;

@@ -81,6 +81,10 @@ std::string shard_keys::ownership_key(std::uint32_t number) const {
   return ownership_prefix() + padded_number(number);
 }
 
+kv::key_range shard_keys::members_range() const {
+  return {restriction_key() + '\0', kv::prefix_range(members_prefix()).to};
+}
+
 kv::key_range shard_keys::ownership_and_member_range() const {
   return {ownership_prefix(), kv::prefix_range(members_prefix()).to};
 }
@@ -130,7 +134,8 @@ std::optional<std::uint64_t> parse_decimal(std::string_view text) {
 }
 
 std::string to_text(const shard_layout& layout) {
-  return std::to_string(layout.count) + (layout.hash == shard_hash::mixed ? " mixed" : "");
+  return std::to_string(layout.count) + (layout.hash == shard_hash::mixed ? " mixed" : "")
+         + (layout.is_restricted ? " restricted" : "");
 }
 
 std::optional<shard_layout> parse_layout(std::string_view text) {
@@ -139,7 +144,8 @@ std::optional<shard_layout> parse_layout(std::string_view text) {
   if (!count || *count == 0 || *count > limits::shards_max)
     return std::nullopt;
   const shard_layout out{static_cast<std::uint32_t>(*count),
-                         space == std::string_view::npos ? shard_hash::fnv1a : shard_hash::mixed};
+                         text.find(" mixed") != text.npos ? shard_hash::mixed : shard_hash::fnv1a,
+                         text.find(" restricted") != text.npos};
   return to_text(out) == text ? std::optional{out} : std::nullopt;
 }
 

@@ -68,6 +68,16 @@ public:
   std::string member_key(std::string_view process) const {
     return members_prefix() + escape_name(process);
   }
+  /// Returns the keys of all members, without the `restriction_key`.
+  kv::key_range members_range() const;
+  /// Returns the key that a restricted set has in place of a member with an empty name.
+  std::string restriction_key() const {
+    return members_prefix();
+  }
+  /// Returns the key that a qualified process writes with its member key.
+  std::string qualification_key(std::string_view process) const {
+    return prefix_ + "qualified/" + escape_name(process);
+  }
   std::string successor_key(std::string_view process) const {
     return prefix_ + "heir/" + escape_name(process);
   }
@@ -116,7 +126,8 @@ std::string to_text(const member_value& x);
 std::optional<member_value> parse_member_value(std::string_view text);
 
 /// Formats a layout as `64` (FNV-1a hash) or `64 mixed`. Release 0.3.0 only knows FNV-1a and
-/// compares this text literally, so the suffix keeps it from joining a set with the mixed hash.
+/// compares this text literally, so the suffix keeps it from joining a set with the mixed hash. A
+/// restricted layout ends with ` restricted`.
 std::string to_text(const shard_layout& layout);
 std::optional<shard_layout> parse_layout(std::string_view text);
 

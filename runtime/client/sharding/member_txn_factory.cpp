@@ -26,29 +26,40 @@ void member_txn_factory::append_report_deletions(kv::txn_block& block) const {
   block.then.emplace_back(kv::erase_step{kv::prefix_range(keys_.unreachable_report_key(process_))});
 }
 
-kv::txn member_txn_factory::make_join_txn(const shard_layout& layout,
-                                          const member_value& member) const {
-  const auto put_layout = put(keys_.layout_key(), to_text(layout));
-  const auto erase_successor = erase(keys_.successor_key(process_));
-  const auto joined = keys_only_query(kv::single_key(keys_.member_key(process_)));
-  const kv::erase_step no_assignments{kv::prefix_range(keys_.prefix() + "assigned/")};
-  const auto is_empty = [](const std::string& prefix) {
-    return kv::comparison{
-      kv::prefix_range(prefix), kv::compare_target::created, kv::relation::equal, 0, {}};
-  };
+kv::txn member_txn_factory::make_join_txn(shard_layout layout, const member_value& member,
+                                          bool is_qualified) const {
+  std::vector<kv::txn_step> join{make_member_put_step(member),
+                                 erase(keys_.successor_key(process_))};
+  if (is_qualified)
+    join.push_back(put(keys_.qualification_key(process_), {}, lease_));
+  join.emplace_back(keys_only_query(kv::single_key(keys_.member_key(process_))));
   std::vector<kv::txn_block> cases{
-    {{key_absent(keys_.layout_key())},
-     {put_layout, make_member_put_step(member), erase_successor, joined},
-     {}},
-    {{txns::value_equals(keys_.layout_key(), to_text(layout))},
-     {make_member_put_step(member), erase_successor, joined},
-     {}},
-    {{is_empty(keys_.members_prefix())},
-     {put_layout, no_assignments, make_member_put_step(member), erase_successor, joined},
-     {}},
+    {{key_absent(keys_.layout_key())}, {put(keys_.layout_key(), to_text(layout))}, {}}};
+  add_join_cases(layout, member, cases);
+  layout.is_restricted = true;
+  if (is_qualified)
+    add_join_cases(layout, member, cases);
+  for (auto& each : cases)
+    each.then.insert(each.then.end(), join.begin(), join.end());
+  cases.back().otherwise = {key_value_query(kv::single_key(keys_.layout_key()))};
+  return txns::first_match_txn(std::move(cases));
+}
+
+/// Adds the conditions under which the member may join with `layout`, and the steps that precede
+/// the join. The cases of a restricted layout follow the other cases, so they are reached without
+/// other members only if the `restriction_key` exists.
+void member_txn_factory::add_join_cases(const shard_layout& layout, const member_value& member,
+                                        std::vector<kv::txn_block>& cases) const {
+  const auto put_layout = put(keys_.layout_key(), to_text(layout));
+  const kv::erase_step no_assignments{kv::prefix_range(keys_.prefix() + "assigned/")};
+  const auto is_empty = [](kv::key_range keys) {
+    return kv::comparison{std::move(keys), kv::compare_target::created, kv::relation::equal, 0, {}};
   };
+  const auto members = layout.is_restricted ? keys_.members_range()
+                                            : kv::prefix_range(keys_.members_prefix());
+  cases.push_back({{txns::value_equals(keys_.layout_key(), to_text(layout))}, {}, {}});
+  cases.push_back({{is_empty(members)}, {put_layout, no_assignments}, {}});
   // A member's value starts with its weight. A draining host has weight 0 too, but owns shards.
-  const auto members = kv::prefix_range(keys_.members_prefix());
   const kv::comparison all_weights_zero{members, kv::compare_target::value, kv::relation::less, 0,
                                         std::string{"1"}};
   // The callers' member keys are deleted, because the oldest member is the coordinator, and would
@@ -57,16 +68,13 @@ kv::txn member_txn_factory::make_join_txn(const shard_layout& layout,
   const kv::erase_step erase_before{{members.from, own_key.from}};
   const kv::erase_step erase_after{{own_key.from + '\0', members.to}};
   if (member.weight > 0)
-    cases.push_back({{all_weights_zero, is_empty(keys_.ownership_prefix())},
-                     {put_layout, no_assignments, erase_before, erase_after,
-                      make_member_put_step(member), erase_successor, joined},
+    cases.push_back({{all_weights_zero, is_empty(kv::prefix_range(keys_.ownership_prefix()))},
+                     {put_layout, no_assignments, erase_before, erase_after},
                      {}});
-  cases.back().otherwise = {key_value_query(kv::single_key(keys_.layout_key()))};
-  return txns::first_match_txn(std::move(cases));
 }
 
 kv::txn member_txn_factory::make_register_successor_txn() const {
-  auto members = key_value_query(kv::prefix_range(keys_.members_prefix()));
+  auto members = key_value_query(keys_.members_range());
   members.limit = 16;
   kv::txn_block out;
   out.then = {key_value_query(kv::single_key(keys_.layout_key())), members,
@@ -84,7 +92,7 @@ kv::txn_block member_txn_factory::make_drain_block(revision joined,
 kv::txn member_txn_factory::make_leave_txn() const {
   kv::txn_block out;
   out.conditions = {lease_equals(keys_.member_key(process_), lease_)};
-  out.then = {erase(keys_.member_key(process_))};
+  out.then = {erase(keys_.member_key(process_)), erase(keys_.qualification_key(process_))};
   append_report_deletions(out);
   return single_block_txn(std::move(out));
 }

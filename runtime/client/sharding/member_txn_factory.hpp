@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 namespace quorate::sharding {
 
@@ -25,7 +26,8 @@ public:
   /// no members, it replaces the stored layout and joins. A host does the same if all members are
   /// callers (weight 0), and removes them from the set. Its last executed step reads this
   /// member's key on success, and the stored layout otherwise.
-  kv::txn make_join_txn(const shard_layout& layout, const member_value& member) const;
+  /// Only a qualified process joins a restricted set, which stays restricted.
+  kv::txn make_join_txn(shard_layout layout, const member_value& member, bool is_qualified) const;
   /// Returns a transaction that registers this process as the successor of the process that still
   /// holds its name. Its first two steps read the layout and the first few members.
   kv::txn make_register_successor_txn() const;
@@ -45,6 +47,8 @@ public:
 
 private:
   kv::txn_step make_member_put_step(const member_value& member) const;
+  void add_join_cases(const shard_layout& layout, const member_value& member,
+                      std::vector<kv::txn_block>& cases) const;
   void append_report_deletions(kv::txn_block& block) const;
 
   const shard_keys& keys_;

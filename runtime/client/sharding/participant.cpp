@@ -17,7 +17,7 @@ participant::shard_set::shard_set(const shard_options& options, const std::strin
   : config(options),
     owner(options, process),
     assignment_cache(owner.assignment_key_range()),
-    election(shard_keys{options.name}.members_prefix(), options.weight > 0) {
+    election(shard_keys{options.name}.members_range(), options.weight > 0) {
   // nop
 }
 

@@ -42,6 +42,7 @@ struct shard_options {
   shard_hash hash = shard_hash::fnv1a;
   /// If true, `shard_count` applies only until the set has a stored count. Requires weight 0.
   bool follows_shard_count = false;
+  bool is_qualified = false; ///< The process may also join a restricted set (restriction.hpp).
 
   shard_layout layout() const noexcept {
     return {shard_count, hash};

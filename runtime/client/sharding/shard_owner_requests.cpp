@@ -45,7 +45,8 @@ std::optional<request> shard_owner::next_request(std::uint64_t now_ms) {
     return start_request(
       request_kind::join,
       txn_factory().make_join_txn(options_.layout(),
-                                  {options_.weight, options_.address, options_.user_data}));
+                                  {options_.weight, options_.address, options_.user_data},
+                                  options_.is_qualified));
   if (is_draining_ && !drain_published_ && shards_to_release_.empty())
     return publish_drain_at_ms_ == 0 || has_no_shards() ? std::optional{start_request(
              request_kind::publish_drain,
@@ -163,7 +164,9 @@ void shard_owner::on_successor_published(const kv::change_result& done) {
   is_waiting_as_successor_ = true;
   const auto& steps = done.results.blocks.at(0).steps;
   const auto* layout = first_record_of(steps.at(0));
-  if (layout == nullptr || layout->value.view() == to_text(options_.layout()))
+  const shard_layout restricted{options_.shard_count, options_.hash, options_.is_qualified};
+  if (layout == nullptr || layout->value.view() == to_text(options_.layout())
+      || layout->value.view() == to_text(restricted))
     return;
   for (const auto& member : std::get<kv::range_result>(steps.at(1)).records) {
     const auto value = parse_member_value(member.value.view());
@@ -230,6 +233,13 @@ void shard_owner::on_other_layout(std::string_view recorded) {
   if (adopt_shard_count(recorded))
     return;
   const auto layout = parse_layout(recorded);
+  if (layout && layout->is_restricted && !options_.is_qualified) {
+    layout_mismatch_error_ = make_error(
+      errc::invalid_argument, "A database is attached to '" + options_.name
+                                + "', so each host needs durable_options::database. Start the "
+                                  "process with the database, or run 'quorate entity detach'.");
+    return;
+  }
   const auto difference =
     !layout || layout->count == options_.shard_count
       ? "' use another shards_options::hash than this process. All processes need the same hash"

@@ -4,6 +4,7 @@
 #include "runtime/kv/commands.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/validation.hpp"
+#include "runtime/machine/memory.hpp"
 
 #include <utility>
 
@@ -143,6 +144,9 @@ kv::store_state read_service::store_status() const {
   out.history_bytes_max = housekeeper_.history_limit_bytes();
   out.lease_count = store.leases().size();
   out.watch_count = watches_.size();
+  if (const auto limit = node_.memory_limit(); limit != 0)
+    out.memory_percent = static_cast<std::uint32_t>(machine::memory_bytes(node_.state()) * 100
+                                                    / limit);
   return out;
 }
 

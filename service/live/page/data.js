@@ -8,7 +8,7 @@ import { count, many } from "./words.js";
  * A name as the node sends it: bytes that aren't UTF-8 are in base64.
  * @typedef {{text: string, encoding: string}} Name
  * @typedef {{kind: string, name: Name, key: string, cursors: string[]}} View The last cursor is of the shown page.
- * @typedef {{name: string, name_encoding: string, counts: (number | null)[], paused: boolean}} Summary
+ * @typedef {{name: string, name_encoding: string, counts: (number | null)[], paused: boolean, has_database?: boolean}} Summary
  * @typedef {object} Row
  * @property {string} key
  * @property {string} key_encoding
@@ -133,7 +133,7 @@ async function showList(view) {
   input("name").value = shown(view.name.text, view.name.encoding);
   input("key").value = view.key;
   report("Loading …");
-  /** @type {{rows: Row[], next: string, failure?: unknown}} */
+  /** @type {{rows: Row[], next: string, omits_evicted?: boolean, failure?: unknown}} */
   const page = await post("list", {
     kind: view.kind,
     name: view.name.text,
@@ -142,7 +142,8 @@ async function showList(view) {
     cursor: view.cursors.at(-1),
   }).catch((failure) => ({ rows: [], next: "", failure }));
   if (latest !== view) return;
-  report(page.failure ?? `${many(page.rows.length, "item")}${page.next ? ", and more on the next page" : ""}.`);
+  const evicted = page.omits_evicted ? " Evicted states aren't shown; query the view quorate_entities in the set's database." : "";
+  report(page.failure ?? `${many(page.rows.length, "item")}${page.next ? ", and more on the next page" : ""}.${evicted}`);
   at("rows").replaceChildren(...page.rows.map((row) => rowElement(view, row)));
   at("pages").hidden = view.cursors.length === 1 && !page.next;
   say(at("page"), `Page ${view.cursors.length}`);
@@ -159,7 +160,8 @@ function summaryElement(summary, lists) {
     const number = summary.counts[i];
     return make("td", "", button(typeof number === "number" ? count(number) : "show", () => showList({ kind, name, key: "", cursors: [""] })));
   });
-  return make("tr", "", make("th", "", shown(name.text, name.encoding), ...(summary.paused ? [make("small", "", "Paused.")] : [])), ...cells);
+  const notes = [summary.paused && "Paused.", summary.has_database && "Evicted states are in its database."].filter(Boolean).join(" ");
+  return make("tr", "", make("th", "", shown(name.text, name.encoding), ...(notes ? [make("small", "", notes)] : [])), ...cells);
 }
 
 async function showNames() {

@@ -56,3 +56,16 @@ tests:
               description: Renew it (docs/security.md#renew-a-certificate).
           - exp_labels: {job: quorate, instance: old, severity: warning}
             exp_annotations: *expiring
+  - name: a lasting export lag is reported once per set, and a brief lag isn't
+    input_series:
+      - {series: 'quorate_durable_export_lag_seconds{job="quorate", instance="a", shards="orders"}', values: 70+60x5}
+      - {series: 'quorate_durable_export_lag_seconds{job="quorate", instance="b", shards="orders"}', values: 1+0x5}
+      - {series: 'quorate_durable_export_lag_seconds{job="quorate", instance="a", shards="stock"}', values: 1 1 1 70 1}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: QuorateExportLag
+        exp_alerts:
+          - exp_labels: {job: quorate, shards: orders, severity: warning}
+            exp_annotations:
+              summary: A set's changes haven't reached its database for a minute
+              description: Read the hosts' logs (docs/postgres.md#when-the-database-fails).

@@ -189,6 +189,8 @@ constexpr std::string_view situation_names[] = {
   "durable_store_full",
   "durable_clock_stepped",
   "durable_reminder_by_delay",
+  "durable_state_evicted",
+  "durable_state_loaded",
 };
 
 static_assert(std::size(situation_names) == static_cast<std::size_t>(situation::count));

@@ -193,6 +193,8 @@ enum class situation : std::uint8_t {
   durable_store_full,
   durable_clock_stepped,
   durable_reminder_by_delay,
+  durable_state_evicted,
+  durable_state_loaded,
   count, ///< How many there are.
 };
 

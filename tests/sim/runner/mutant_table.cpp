@@ -191,6 +191,15 @@ constexpr planted_bug mutant_table[] = {
   PLANTED(durable_suspects_run_together, "Deliveries that are suspected of a crash run together."),
   PLANTED(durable_dead_letter_outlives_cancel, "A cancelled reminder keeps its dead letter."),
   PLANTED(durable_unknown_type_uses_attempts, "A message of an unknown type uses up attempts."),
+  PLANTED(database_older_export_wins, "A late export replaces a newer row."),
+  PLANTED(database_changed_state_evicted, "An eviction deletes a state that has changed since its export."),
+  PLANTED(database_error_means_absent, "An entity starts empty if its load from the database fails."),
+  PLANTED(database_erase_leaves_no_tombstone, "An erased entity keeps its row in the database."),
+  PLANTED(database_gap_unchecked, "A load trusts a database that lacks evicted states."),
+  PLANTED(database_gap_hidden, "An export doesn't require the marks that its eviction replaces."),
+  PLANTED(database_restore_unnoticed, "Hosts join a restored set before its database is rolled back."),
+  PLANTED(database_evicted_row_not_kept, "An export drops an evicted row that a backup needs."),
+  PLANTED(database_plain_host_joins, "A host without the database joins an attached set that has no members."),
   PLANTED(read_requests_count_anew, "A node that is taken in again takes an old answer for that to a new read."),
   PLANTED(procedure_answer_not_kept, "A repeated call of a procedure takes effect again."),
   PLANTED(procedure_builds_on_refused_writes, "A run counts that has seen writes which never happened."),
@@ -290,6 +299,10 @@ std::vector<base::mutant> quickly_found_mutants() {
   auto out = all_mutants();
   out.erase(std::remove_if(out.begin(), out.end(),
                            [&](mutant x) {
+                             // Covered by tests/sim/database/simulation_test.cpp.
+                             if (x >= mutant::database_older_export_wins
+                                 && x <= mutant::database_plain_host_joins)
+                               return true;
                              return std::find(std::begin(out_of_reach), std::end(out_of_reach), x)
                                     != std::end(out_of_reach);
                            }),

@@ -48,9 +48,14 @@ void durable_checks::on_revision(const changed_keys& changes, revision written) 
     if (!value.empty() && keys_.entity_of(folder::reply, key))
       stored_replies_.emplace(key, value.view());
     const auto entity = keys_.entity_of(folder::state, key);
-    if (entity && is_edit && value.empty()) {
+    if (entity && is_edit && (value.empty() || value.view() == durable::tombstone)) {
       situations_.hit(situation::durable_entity_removed);
       removed_journals_[*entity].push_back(std::exchange(journals_[*entity], {}));
+    } else if (entity && value.empty()) { // The handlers never delete a state.
+      const auto row = database.rows().find(*entity);
+      require(row != database.rows().end() && row->second.state.view() == journals_[*entity],
+              "only an exported state is evicted", *entity);
+      situations_.hit(situation::durable_state_evicted);
     } else if (entity) {
       on_state(*entity, value.view(), written);
     }

@@ -4,6 +4,7 @@
 // Thread safety: not thread-safe. Errors: a broken guarantee is a `violation`.
 #pragma once
 
+#include "runtime/client/durable/database/memory_tables.hpp"
 #include "runtime/client/durable/engine.hpp"
 #include "runtime/client/sharding/keys.hpp"
 #include "tests/sim/models/ledger.hpp"
@@ -48,6 +49,7 @@ public:
   durable_history history;
   delivery_checks deliveries;
   crash_checks crashes;
+  durable::memory_tables database;
 
 private:
   /// A key and its new value, which is empty after a deletion.

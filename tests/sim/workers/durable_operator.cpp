@@ -82,8 +82,9 @@ durable::edit durable_operator::choose_edit(const record_list& records) {
              ? durable::edit{}
              : editor.erase(entity, {kv::single_key(inbox[rng_.below(inbox.size())].key)});
   }
-  const auto removed = roll < 98 ? entity : "";
-  return editor.erase(removed, durable::entity_ranges(keys_, removed));
+  return roll < 98 || editor.database().uses_database()
+           ? editor.remove_entity(entity)
+           : editor.erase({}, durable::entity_ranges(keys_, {}));
 }
 
 durable::edit durable_operator::retry(const durable::set_editor& editor, const record_list& records,

@@ -46,6 +46,15 @@ void add_durable_faults(base::random rng, bool has_memory_limit, durable_workloa
   }
   if (has_memory_limit)
     workload.padding_bytes_max = rng.between(4'000, 16'000);
+  if (!rng.chance(50))
+    return;
+  auto& database = workload.engine.database.emplace();
+  database.cluster = {1, 1};
+  database.evict_after_ms = rng.below(rng.chance(60) ? 50 : 3'000);
+  database.export_delay_ms = rng.between(50, 400);
+  database.load_timeout_ms = rng.between(200, 1'000);
+  database.batch_keys_max = rng.between(1, 8);
+  workload.database_failure_percent = rng.below(30);
 }
 
 } // namespace quorate::sim

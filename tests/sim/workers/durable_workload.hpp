@@ -27,12 +27,14 @@ struct durable_workload {
   std::uint64_t clock_step_pause_ms_max = 0;
   std::uint64_t padding_bytes_max = 0; ///< Enlarges reminders and messages, to fill the store.
   std::uint64_t reminder_delay_ms_max = 6'000;
+  std::uint64_t database_failure_percent = 0; ///< With `engine.database`.
 };
 
 durable_workload random_durable_workload(base::random rng, const std::string& set,
                                          std::uint32_t shard_count);
 
-/// Adds a random subset of: two releases, crashing handlers, operators and clock steps.
+/// Adds a random subset of: two releases, crashing handlers, operators, clock steps and a
+/// database.
 void add_durable_faults(base::random rng, bool has_memory_limit, durable_workload& workload);
 
 } // namespace quorate::sim

@@ -55,6 +55,7 @@ void worker_durable::start() {
 void worker_durable::quiesce() noexcept {
   is_quiescing_ = true;
   workload_.late_percent = workload_.refused_percent = workload_.slow_handler_percent = 0;
+  workload_.database_failure_percent = 0;
   handler_.quiesce();
   operator_.quiesce();
 }
@@ -193,6 +194,8 @@ bool worker_durable::step() {
   take_turns(effects);
   for (const auto& [id, request] : effects.requests)
     submit_for_engine(id, request);
+  for (const auto& [id, request] : effects.database_requests)
+    submit_to_database(id, request);
   for (auto& watch : effects.opened_watches) {
     watch.id.value += durable_watch_offset;
     host_.watches.start(watch, false, world_.now() / 1'000);
@@ -233,6 +236,26 @@ void worker_durable::submit_for_engine(durable::request_id id, const sharding::r
     if (!reply && reply.error().code == errc::memory_full && writes_owner_record)
       is_unprotected_ = true;
     engine().on_reply(id, std::move(reply));
+  });
+}
+
+void worker_durable::submit_to_database(durable::request_id id,
+                                        const durable::database_request& request) {
+  const bool fails = rng_.chance(workload_.database_failure_percent);
+  const auto delay_ms = [&] { return rng_.below(fails && rng_.chance(50) ? 1'500 : 10); };
+  if (fails)
+    post_after(delay_ms(), [this, id] {
+      engine().on_database_reply(id, make_error(errc::database_unavailable));
+    });
+  if (fails && rng_.chance(50))
+    return;
+  world_.time().after(ms(delay_ms()), [this, id, request, fails, reply_ms = delay_ms()] {
+    checks_.check_log(); // Evictions are checked against the rows of their time.
+    const auto reply = checks_.database.execute(request, world_.now() / 1'000);
+    if (!reply.rows.empty())
+      world_.situations().hit(situation::durable_state_loaded);
+    if (!fails)
+      post_after(reply_ms, [this, id, reply] { engine().on_database_reply(id, reply); });
   });
 }
 

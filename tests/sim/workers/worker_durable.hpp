@@ -1,6 +1,7 @@
 // The part of a simulated process that hosts durable entities on its shards with a
-// `durable::engine`, and makes requests to them. In addition to the cluster's faults, its store
-// requests are refused, or time out and arrive late, and its wall clock is stepped.
+// `durable::engine`, and makes requests to them. In addition to the cluster's faults, its requests
+// to the store and the database are refused, or time out and arrive late, and its wall clock is
+// stepped.
 //
 // Thread safety: not thread-safe.
 #pragma once
@@ -68,6 +69,7 @@ private:
   void crash(std::size_t command, revision token, bool is_suspect);
   void take_turns(const durable::effects& effects);
   void submit_for_engine(durable::request_id id, const sharding::request& request);
+  void submit_to_database(durable::request_id id, const durable::database_request& request);
   void submit(const sharding::request& request, const store_callback& then);
   void post_after(std::uint64_t delay_ms, std::function<void()> action);
   template <class... Parts>

@@ -136,6 +136,7 @@ worker_options random_worker_options(base::random& rng, const swarm& plan) {
     add_durable_faults(durable_rng.fork(1), plan.options.memory_limit_bytes != 0, *out.durable);
   else
     out.jobs = random_job_profile(rng.fork(6), plan.large_values);
+  out.shards.is_qualified = out.durable && out.durable->engine.database;
   if (!plan.has_shard_calls)
     out.calls.call_interval_ms_max = 1'000'000'000;
   return out;

@@ -1,0 +1,22 @@
+// Reads a set's relation to its database, for hosts and backups.
+//
+// Thread safety: functions without shared state. All of them block.
+#pragma once
+
+#include "quorate/client.hpp"
+#include "runtime/client/durable/records.hpp"
+
+#include <string>
+#include <vector>
+
+namespace quorate::api {
+
+/// Returns the set's control record; a default record if the set has none.
+result<durable::control_record> read_control_record(client store, const std::string& set);
+
+result<fingerprint> read_cluster_fingerprint(const client& store);
+
+/// Returns the sets that have a database. Reads any replica, so it needs no quorum.
+result<std::vector<std::string>> list_attached_sets(const client& store);
+
+} // namespace quorate::api

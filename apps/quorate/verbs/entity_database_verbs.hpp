@@ -1,0 +1,18 @@
+// The `entity` subcommands for a set with a database, and the option that names the database.
+#pragma once
+
+#include "apps/quorate/command/call.hpp"
+
+#include <memory>
+
+namespace quorate::app {
+
+option database_option();
+/// Returns whether `--postgres` or its environment variable is set.
+bool names_database(const call& context);
+/// Errors: `invalid_argument`.
+result<std::shared_ptr<entity_database>> open_database(const call& context);
+
+void add_entity_database_verbs(verb_table& table);
+
+} // namespace quorate::app

@@ -1,0 +1,56 @@
+// Operates a set of durable entities that has a database (docs/postgres.md). All functions block,
+// and also return the errors of a store request, and `database_unavailable`. They are idempotent,
+// and hosts may keep running.
+#pragma once
+
+#include <quorate/client.hpp>
+#include <quorate/durable/inspection.hpp>
+#include <quorate/export.hpp>
+#include <quorate/result.hpp>
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+namespace quorate {
+
+/// Comes from `postgres::open` or `testing::memory_database`.
+class entity_database;
+
+/// Returns whether a database is attached to the set, so that the store may lack states.
+QUORATE_EXPORT result<bool> has_durable_database(const client& store, const std::string& set);
+
+/// Returns the entity's state from the store, or from the database if the state is evicted.
+QUORATE_EXPORT result<std::optional<durable_item>> read_durable_state(const client& store,
+                                                                      const std::string& set,
+                                                                      const std::string& key,
+                                                                      entity_database& database);
+
+/// What `reconcile_durable_set` may do.
+struct reconcile_options {
+  /// After a restore or a forced recovery, deletes the rows that are newer than the store.
+  bool roll_back = false;
+  /// Uses a database that lacks evicted states. Those entities get an older state, or none.
+  bool accept_loss = false;
+};
+
+/// What `reconcile_durable_set` has done.
+struct reconcile_outcome {
+  std::optional<revision> rolled_back_to{};
+  std::uint32_t lossy_partitions = 0; ///< How many of the 64 partitions lack evicted states.
+};
+
+/// Makes the database match the store. The hosts then export all states of the store again. Errors:
+/// `key_absent` if the set has no database; `precondition_failed` if `options` don't allow what is
+/// needed, or the database belongs to another cluster.
+QUORATE_EXPORT result<reconcile_outcome> reconcile_durable_set(
+  const client& store, const std::string& set, entity_database& database,
+  const reconcile_options& options = {});
+
+/// Copies the evicted states into the store, after which hosts need no database. The rows stay.
+/// Errors: `key_absent` as above; `memory_full` if the states don't fit, and the set stays
+/// attached.
+QUORATE_EXPORT result<void> detach_durable_set(const client& store, const std::string& set,
+                                               entity_database& database);
+
+} // namespace quorate

@@ -1,0 +1,232 @@
+#include "postgres/connection.hpp"
+
+#include <poll.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+namespace quorate::postgres {
+
+namespace {
+
+constexpr int binary_format = 1;
+
+/// The settings last for the transaction. A stricter `synchronous_commit` than `off` stays.
+constexpr const char* settings_sql = R"(
+SELECT current_setting('fsync') = 'on', set_config('statement_timeout', $1, true), set_config('jit', 'off', true),
+       set_config('plan_cache_mode', $2, true), set_config('enable_seqscan', $3, true),
+       CASE WHEN current_setting('synchronous_commit') = 'off' THEN set_config('synchronous_commit', 'on', true) END)";
+
+void append_big_endian(std::string& out, std::uint64_t value, int size) {
+  while (size-- > 0)
+    out += static_cast<char>(value >> (8 * size));
+}
+
+error unavailable(std::string message) {
+  std::replace(message.begin(), message.end(), '\t', ' ');
+  std::replace(message.begin(), message.end(), '\n', ' ');
+  message.erase(message.find_last_not_of(' ') + 1);
+  return make_error(errc::database_unavailable, "PostgreSQL: " + message);
+}
+
+const char* default_unless_set(const char* variable, const char* value) {
+  return std::getenv(variable) == nullptr ? value : nullptr;
+}
+
+} // namespace
+
+// -- values ---------------------------------------------------------------------------------------
+
+parameter number(std::uint64_t value) {
+  parameter out{sql_bigint.element, {}};
+  append_big_endian(out.bytes, value, 8);
+  return out;
+}
+
+parameter text(std::string value) {
+  return {sql_text.element, std::move(value)};
+}
+
+parameter bytes(std::string value) {
+  return {sql_bytea.element, std::move(value)};
+}
+
+void array_builder::add(std::uint64_t value) {
+  add(number(value).bytes);
+}
+
+void array_builder::add(std::string_view value) {
+  ++size_;
+  append_big_endian(elements_, value.empty() ? UINT32_MAX : value.size(), 4);
+  elements_ += value;
+}
+
+parameter array_builder::build() const {
+  parameter out{type_.array, {}};
+  // The number of dimensions, whether NULL may occur, the element type, the size, the first index.
+  for (const std::uint32_t field : {1U, 1U, type_.element, size_, 1U})
+    append_big_endian(out.bytes, field, 4);
+  out.bytes += elements_;
+  return out;
+}
+
+std::string_view row_set::bytes_at(int row, int column) const {
+  return {libpq().PQgetvalue(get(), row, column),
+          static_cast<std::size_t>(libpq().PQgetlength(get(), row, column))};
+}
+
+std::uint64_t row_set::number_at(int row, int column) const {
+  std::uint64_t out = 0;
+  for (const char each : bytes_at(row, column))
+    out = out << 8 | static_cast<unsigned char>(each);
+  return out;
+}
+
+// -- connecting -----------------------------------------------------------------------------------
+
+result<void> check_url(const std::string& url) {
+  const std::unique_ptr<PQconninfoOption, void (*)(PQconninfoOption*)> options{
+    libpq().PQconninfoParse(url.c_str(), nullptr), libpq().PQconninfoFree};
+  bool is_valid = options != nullptr && url.find('\0') == url.npos;
+  // After an unencoded `@` or `/` in a password, libpq takes the rest of the password for one of
+  // these options, and would quote it in its errors.
+  for (const auto* each = options.get(); is_valid && each->keyword != nullptr; ++each)
+    if (const std::string_view name = each->keyword;
+        each->val != nullptr && (name == "host" || name == "port" || name == "dbname"))
+      is_valid = std::string_view{each->val}.find('@') == std::string_view::npos;
+  if (is_valid)
+    return {};
+  return make_error(errc::invalid_argument,
+                    "The database's URL is invalid. Expected postgresql://USER@HOST/DATABASE, with "
+                    "special characters percent-encoded, or libpq's keywords.");
+}
+
+result<connection> connection::open(const std::string& url) {
+  // The URL overrides the options before `dbname`.
+  const char* const names[]{"connect_timeout", "target_session_attrs", "fallback_application_name",
+                            "dbname",          "client_encoding",      nullptr};
+  const char* const values[]{default_unless_set("PGCONNECT_TIMEOUT", "5"),
+                             default_unless_set("PGTARGETSESSIONATTRS", "read-write"),
+                             "quorate",
+                             url.c_str(),
+                             "UTF8",
+                             nullptr};
+  connection out{libpq().PQconnectdbParams(names, values, 1)};
+  auto* handle = out.handle_.get();
+  if (out.is_lost() || libpq().PQsetnonblocking(handle, 1) != 0
+      || libpq().PQenterPipelineMode(handle) != 1)
+    return out.last_error();
+  libpq().PQsetNoticeProcessor(
+    handle, [](void*, const char*) {}, nullptr);
+  if (const auto* encoding = libpq().PQparameterStatus(handle, "server_encoding");
+      encoding != nullptr && std::string_view{encoding} != "UTF8")
+    return unavailable("the database must have the encoding UTF8.");
+  // A pooler announces a process id of its own invention.
+  const auto process = out.run({{"SELECT pg_backend_pid()"}}, std::chrono::seconds{5});
+  if (!process)
+    return process.error();
+  out.is_direct_ = process->number_at(0, 0)
+                   == static_cast<std::uint32_t>(libpq().PQbackendPID(handle));
+  return out;
+}
+
+// -- transactions ---------------------------------------------------------------------------------
+
+bool connection::send(const statement& next) {
+  std::vector<Oid> types;
+  std::vector<const char*> values;
+  std::vector<int> sizes;
+  for (const auto& each : next.parameters) {
+    types.push_back(each.type);
+    values.push_back(each.bytes.data());
+    sizes.push_back(static_cast<int>(each.bytes.size()));
+  }
+  const std::vector<int> formats(types.size(), binary_format);
+  const auto count = static_cast<int>(types.size());
+  const auto* name = next.prepared_name;
+  if (name == nullptr || !is_direct_)
+    return libpq().PQsendQueryParams(handle_.get(), next.sql.c_str(), count, types.data(),
+                                     values.data(), sizes.data(), formats.data(), binary_format)
+           == 1;
+  if (prepared_names_.insert(name).second
+      && libpq().PQsendPrepare(handle_.get(), name, next.sql.c_str(), count, types.data()) != 1)
+    return false;
+  return libpq().PQsendQueryPrepared(handle_.get(), name, count, values.data(), sizes.data(),
+                                     formats.data(), binary_format)
+         == 1;
+}
+
+/// The statements before a synchronization point form one transaction.
+result<row_set> connection::run(const std::vector<statement>& statements,
+                                std::chrono::seconds timeout) {
+  const auto deadline = clock::now() + timeout;
+  const bool is_prepared = statements.back().prepared_name != nullptr;
+  // The server gives up too, or abandoned statements would pile up behind a lock.
+  if (!send({settings_sql,
+             {text(std::to_string(timeout.count()) + 's'),
+              text(is_prepared ? "force_generic_plan" : "auto"), text(is_prepared ? "off" : "on")},
+             "quorate_settings"})
+      || !std::all_of(statements.begin(), statements.end(), [&](const auto& x) { return send(x); })
+      || libpq().PQpipelineSync(handle_.get()) != 1)
+    return last_error();
+  std::optional<row_set> last;
+  for (;;) {
+    if (const auto ready = await_result(deadline); !ready)
+      return ready.error();
+    row_set next{libpq().PQgetResult(handle_.get())};
+    if (next.get() == nullptr) // The end of a statement.
+      continue;
+    const auto status = libpq().PQresultStatus(next.get());
+    if (status == PGRES_PIPELINE_SYNC && last)
+      return std::move(*last);
+    if (status != PGRES_TUPLES_OK && status != PGRES_COMMAND_OK)
+      return error_in(next);
+    if (!last && status == PGRES_COMMAND_OK) // The settings have been prepared.
+      continue;
+    if (!last && next.number_at(0, 0) == 0)
+      return unavailable("the server has fsync turned off, so its commits aren't durable.");
+    last = std::move(next);
+  }
+}
+
+result<void> connection::await_result(clock::time_point deadline) {
+  auto* handle = handle_.get();
+  for (;;) {
+    const auto unsent = libpq().PQflush(handle);
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - clock::now());
+    if (unsent < 0 || is_lost())
+      return last_error();
+    if (left.count() <= 0)
+      return unavailable("the server hasn't replied in time.");
+    if (libpq().PQisBusy(handle) == 0)
+      return {};
+    pollfd socket{libpq().PQsocket(handle),
+                  static_cast<short>(unsent != 0 ? POLLIN | POLLOUT : POLLIN), 0};
+    // TLS may hold decrypted bytes that libpq hasn't read, although the socket is empty.
+    constexpr std::chrono::milliseconds poll_timeout{20};
+    ::poll(&socket, 1, static_cast<int>(std::min(left, poll_timeout).count()));
+    if (libpq().PQconsumeInput(handle) != 1)
+      return last_error();
+  }
+}
+
+error connection::last_error() const {
+  return unavailable(libpq().PQerrorMessage(handle_.get()));
+}
+
+/// Omits the error's details, which quote whole rows.
+error connection::error_in(const row_set& failed) {
+  const auto* message = libpq().PQresultErrorField(failed.get(), PG_DIAG_MESSAGE_PRIMARY);
+  const auto* state = libpq().PQresultErrorField(failed.get(), PG_DIAG_SQLSTATE);
+  auto out = message != nullptr ? unavailable(message) : last_error();
+  const std::string_view code = state != nullptr ? state : "";
+  // The classes are: data exception, violated constraint, exceeded limit, a trigger's exception.
+  for (const auto* refusal : {"22", "23", "54", "P0"})
+    if (code.substr(0, 2) == refusal)
+      out.code = errc::invalid_argument;
+  is_terminated_ = code.substr(0, 3) == "57P"; // The server is shutting down or has crashed.
+  return out;
+}
+
+} // namespace quorate::postgres

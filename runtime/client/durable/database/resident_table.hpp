@@ -1,0 +1,94 @@
+// The entities of a host's shards whose states are in the store, on their way from a change through
+// the export to the eviction. The table holds no states, so an outage of the database costs the
+// host little memory.
+//
+// Thread safety: not thread-safe. Complexity: O(log entities) per entity.
+#pragma once
+
+#include "runtime/client/durable/agenda.hpp"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <list>
+#include <map>
+
+namespace quorate::durable {
+
+enum class resident_stage : std::uint8_t {
+  changed,   ///< In the order of the first unexported change.
+  inherited, ///< Found by a scan, and perhaps exported by another session. The newest first.
+  refused,   ///< The database refuses the entity's partition.
+  exporting,
+  exported, ///< In the order of the export or the last use.
+  evicting,
+};
+
+struct resident {
+  const address* location = nullptr;
+  resident_stage stage{};
+  std::uint64_t since_ms = 0; ///< When the oldest unexported change was made, or the idle time
+                              ///< began.
+  revision stored{};          ///< The last revision read from the store; zero if the key is absent.
+  revision exported{};        ///< The revision that the current session has exported.
+  bool is_tombstone = false;
+  bool has_changed_again = false; ///< While `exporting` or `evicting`.
+};
+
+class resident_table {
+public:
+  using queue = std::list<resident>;
+
+  queue& operator[](resident_stage stage) noexcept {
+    return queues_[static_cast<std::size_t>(stage)];
+  }
+  const queue& operator[](resident_stage stage) const noexcept {
+    return queues_[static_cast<std::size_t>(stage)];
+  }
+  std::size_t size() const noexcept {
+    return index_.size();
+  }
+
+  resident* find(const address& location) {
+    const auto found = index_.find(location);
+    return found != index_.end() ? &*found->second : nullptr;
+  }
+  /// Requires that the table lacks the entity.
+  resident& add(const address& location, resident_stage stage, std::uint64_t now_ms) {
+    auto& added = (*this)[stage];
+    const auto position = added.insert(added.end(), {nullptr, stage, now_ms});
+    position->location = &index_.emplace(location, position).first->first;
+    return *position;
+  }
+  void move_to_back(resident& entity, resident_stage stage) {
+    splice(entity, stage, (*this)[stage].end());
+  }
+  void move_to_front(resident& entity, resident_stage stage) {
+    splice(entity, stage, (*this)[stage].begin());
+  }
+  void remove(const resident& entity) {
+    erase(index_.find(*entity.location));
+  }
+  void remove_shard(std::uint32_t shard) {
+    auto next = index_.lower_bound({shard, {}});
+    while (next != index_.end() && next->first.first == shard)
+      erase(next++);
+  }
+
+private:
+  using index = std::map<address, queue::iterator>;
+
+  void splice(resident& entity, resident_stage stage, queue::iterator position) {
+    (*this)[stage].splice(position, (*this)[entity.stage], index_.at(*entity.location));
+    entity.stage = stage;
+  }
+  void erase(index::iterator entry) {
+    (*this)[entry->second->stage].erase(entry->second);
+    index_.erase(entry);
+  }
+
+  index index_;
+  std::array<queue, static_cast<std::size_t>(resident_stage::evicting) + 1> queues_;
+};
+
+} // namespace quorate::durable

@@ -1,0 +1,233 @@
+// Durable entities with a database in memory, through the public interface.
+#include "quorate/backup.hpp"
+#include "quorate/quorate.hpp"
+#include "quorate/testing/memory_database.hpp"
+#include "runtime/client/durable/database/entity_database.hpp"
+#include "tests/support/wait_until.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <limits>
+
+namespace database_api_test {
+namespace {
+
+using namespace std::chrono_literals;
+using quorate::errc;
+using quorate::wait_until;
+
+struct page {
+  std::string text{};
+  double score = 0;
+  QUORATE_SCHEMA("page", 1, text, score)
+};
+struct write {
+  using reply = std::string;
+  std::string text{};
+  QUORATE_SCHEMA("write", 1, text)
+};
+
+/// Some texts are commands.
+std::string write_page(quorate::durable_entity<page>& self, const write& x) {
+  self.passivate(); // Each request loads the state.
+  if (x.text == "erase")
+    self.erase();
+  else if (x.text == "send")
+    self.send("evicted", write{"!"});
+  else if (x.text == "nan")
+    self->score = std::numeric_limits<double>::quiet_NaN();
+  else
+    return self->text += x.text;
+  return {};
+}
+
+class entities_with_database : public testing::Test {
+protected:
+  entities_with_database() {
+    options.shards.count = 4;
+    options.attempts_max = 1;
+    options.on_problem = [](const std::string&, const quorate::error&) {};
+    options.database = database.handle();
+    options.evict_after = 0ms;
+  }
+
+  static quorate::local_cluster start_cluster() {
+    quorate::local_cluster_options settings;
+    settings.nodes = 1;
+    settings.tick = 10ms;
+    settings.deadline = 30s;
+    settings.memory_limit_bytes = 16 << 20;
+    return quorate::local_cluster::start(settings).value();
+  }
+  quorate::result<quorate::durable_entities> join(bool has_database = true) {
+    auto settings = options;
+    settings.database = has_database ? options.database : nullptr;
+    return quorate::durable_entities::join(
+      cluster.client(), "pages", quorate::durable_behavior<page>{}.on<write>(write_page), settings);
+  }
+  quorate::durable_set_info info() {
+    return quorate::list_durable_sets(cluster.client()).value().at(0);
+  }
+  bool evicts_all() {
+    return wait_until([&] { return info().entities == 0; });
+  }
+  static std::string send(const quorate::durable_entities& set, const std::string& key,
+                          const std::string& text = {}) {
+    const auto reply = set.request(key, write{text});
+    return reply ? *reply : std::string{to_string(reply.error().code)};
+  }
+
+  quorate::local_cluster cluster = start_cluster();
+  quorate::testing::memory_database database;
+  quorate::durable_options options;
+};
+
+TEST_F(entities_with_database, are_attached_when_the_last_plain_host_has_left) {
+  std::optional plain = join(false).value();
+  std::atomic<bool> has_named_the_host{false};
+  options.on_problem = [&](const std::string&, const quorate::error& reason) {
+    has_named_the_host = has_named_the_host
+                         || reason.message.find("without the") != std::string::npos;
+  };
+  EXPECT_EQ(send(*plain, "k", "a"), "a");
+  std::optional host = join().value();
+  ASSERT_TRUE(wait_until([&] { return has_named_the_host.load(); }));
+  EXPECT_FALSE(info().has_database);
+  const auto caller = quorate::durable_entities::connect(cluster.client(), "pages").value();
+  plain.reset();
+  ASSERT_TRUE(evicts_all());
+  EXPECT_TRUE(info().has_database);
+  EXPECT_EQ(send(caller, "k", "b"), "ab");
+
+  EXPECT_THAT(join(false).error().message, testing::HasSubstr("durable_options::database"));
+  host.reset();
+  EXPECT_EQ(join(false).error().code, errc::invalid_argument);
+  options.shards.count = 7;
+  host = join().value();
+  EXPECT_TRUE(wait_until([&] { return send(caller, "k") == "ab"; }));
+  EXPECT_EQ(join(false).error().code, errc::invalid_argument);
+}
+
+TEST_F(entities_with_database, have_json_for_any_state_and_none_after_an_erasure) {
+  const auto host = join().value();
+  const std::string awkward{"\0\\u0000\xff", 8};
+  send(host, "awkward", awkward);
+  send(host, "awkward", "nan");
+  send(host, "erased", "a");
+  send(host, "removed", "a");
+  ASSERT_TRUE(evicts_all());
+  send(host, "erased", "erase");
+  ASSERT_TRUE(quorate::remove_durable_entity(cluster.client(), "pages", "removed"));
+  EXPECT_TRUE(list_durable_items(cluster.client(), "pages", quorate::durable_item_kind::state)
+                ->items.empty());
+  ASSERT_TRUE(evicts_all());
+  EXPECT_THAT(database.states("pages"),
+              testing::ElementsAre(
+                testing::Pair("awkward", R"({"text":"\ufffd\u005cu0000\u00ff","score":null})")));
+  EXPECT_EQ(send(host, "awkward"), awkward);
+  EXPECT_EQ(send(host, "erased"), "");
+  EXPECT_EQ(send(host, "removed"), "");
+}
+
+/// Refuses a whole export if one row has the text `odd`, as an index on the JSON may.
+class picky_database final : public quorate::entity_database {
+public:
+  explicit picky_database(std::shared_ptr<entity_database> inner) : inner_(std::move(inner)) {
+    // nop
+  }
+
+  quorate::result<quorate::durable::database_reply> execute(
+    const std::string& set, const quorate::durable::database_request& request) override {
+    if (const auto* batch = std::get_if<quorate::durable::export_request>(&request))
+      for (const auto& row : batch->rows)
+        if (row.json.find("odd") != std::string::npos)
+          return make_error(errc::invalid_argument);
+    return inner_->execute(set, request);
+  }
+
+private:
+  const std::shared_ptr<entity_database> inner_;
+};
+
+TEST_F(entities_with_database, lose_only_the_json_that_the_database_refuses) {
+  options.database = std::make_shared<picky_database>(database.handle());
+  const auto host = join().value();
+  const auto text_of = [](int key) { return key % 7 == 3 ? "odd" : "fine"; };
+  for (int key = 0; key < 30; ++key)
+    send(host, std::to_string(key), text_of(key));
+  ASSERT_TRUE(evicts_all());
+  for (int key = 0; key < 30; ++key) {
+    EXPECT_EQ(database.states("pages").at(std::to_string(key)).empty(), key % 7 == 3) << key;
+    EXPECT_EQ(send(host, std::to_string(key)), text_of(key));
+  }
+}
+
+TEST_F(entities_with_database, wait_for_the_database_without_using_attempts) {
+  {
+    const auto first = join().value();
+    send(first, "evicted", "a");
+    ASSERT_TRUE(evicts_all());
+  }
+  std::atomic<bool> has_failed_to_load{false};
+  options.on_problem = [&](const std::string&, const quorate::error& reason) {
+    has_failed_to_load = has_failed_to_load || reason.message.find("loaded") != std::string::npos;
+  };
+  options.evict_after = 1h;
+  const auto host = join().value();
+  send(host, "resident", "a");
+  database.set_available(false);
+  send(host, "resident", "send");
+  ASSERT_TRUE(wait_until([&] { return has_failed_to_load.load(); }));
+  EXPECT_EQ(send(host, "resident", "b"), "ab");
+  EXPECT_EQ(send(host, "evicted"), "database_unavailable");
+  EXPECT_EQ(info().messages, 1U);
+  database.set_available(true);
+  EXPECT_TRUE(wait_until([&] { return send(host, "evicted") == "a!"; }));
+  EXPECT_EQ(info().dead_letters, 0U);
+}
+
+TEST_F(entities_with_database, refuse_an_older_database_until_its_loss_is_accepted) {
+  const auto host = join().value();
+  send(host, "k", "a");
+  ASSERT_TRUE(evicts_all());
+  const auto dump = database.dump();
+  send(host, "k", "b");
+  ASSERT_TRUE(evicts_all());
+  database.restore(dump);
+  EXPECT_EQ(send(host, "k"), "database_unavailable");
+  auto& handle = *options.database;
+  EXPECT_EQ(read_durable_state(cluster.client(), "pages", "k", handle).error().code,
+            errc::database_unavailable);
+  EXPECT_EQ(detach_durable_set(cluster.client(), "pages", handle).error().code,
+            errc::database_unavailable);
+  EXPECT_EQ(reconcile_durable_set(cluster.client(), "pages", handle).error().code,
+            errc::precondition_failed);
+  EXPECT_EQ(
+    reconcile_durable_set(cluster.client(), "pages", handle, {false, true})->lossy_partitions, 1U);
+  EXPECT_EQ(send(host, "k"), "a");
+}
+
+TEST_F(entities_with_database, outgrow_the_store_and_then_stay_attached) {
+  options.evict_after = 1h;
+  const auto host = join().value();
+  const std::string text(400'000, 'x');
+  for (int key = 0; key < 60; ++key)
+    ASSERT_TRUE(wait_until([&] { return send(host, std::to_string(key), text) == text; })) << key;
+  EXPECT_EQ(detach_durable_set(cluster.client(), "pages", *options.database).error().code,
+            errc::memory_full);
+  EXPECT_TRUE(info().has_database);
+  for (int key = 0; key < 60; ++key)
+    EXPECT_TRUE(send(host, std::to_string(key)) == text) << key;
+
+  quorate::backup::save_options saving;
+  std::string warnings;
+  saving.warning = [&](const std::string& x) { warnings += x; };
+  EXPECT_TRUE(quorate::backup::save(
+    cluster.client(), [](std::string_view) { return quorate::result<void>{}; }, saving));
+  EXPECT_THAT(warnings, testing::HasSubstr("evicted states of the set 'pages'"));
+}
+
+} // namespace
+} // namespace database_api_test

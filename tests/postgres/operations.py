@@ -1,0 +1,273 @@
+"""Operates three processes of examples/ledger with PostgreSQL: operations.py QUORATE LEDGER CASE [OLD-LEDGER]."""
+
+import json
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+from typing import Callable, Optional
+
+from fault_cluster import API_PORT, MONITOR_PORT, NODE_PORT, NODES, Cluster, fetch, request, require, wait_until
+from server import PASSWORD, PORT, USER, Postgres, postgres_server
+
+ACCOUNTS = [f"a{number}" for number in range(40)]
+SUM = "SELECT coalesce(sum((state->>'balance')::bigint), 0) FROM quorate_entities WHERE entity_set = 'accounts'"
+
+
+class Case:
+    def __init__(self, cluster: Cluster, server: Postgres) -> None:
+        self.cluster, self.server = cluster, server
+        self.requests = 0
+
+    def use(self, url: Optional[str], evict_after: str = "200ms") -> None:
+        self.cluster.arguments = ["--postgres", url, "--evict-after", evict_after] if url else []
+
+    def deposit(self, amount: int) -> None:
+        for account in ACCOUNTS:
+            self.requests += 1
+            request("accounts", account, "order", {"kind": "deposit", "amount": amount}, str(self.requests))
+
+    def require_balances(self, balance: int) -> None:
+        found = {int(request("accounts", account, "order", {})["balance"]) for account in ACCOUNTS}
+        require(found == {balance}, f"the balances are {found}, not {balance}")
+
+    def await_eviction(self) -> None:
+        wait_until(lambda: self.cluster.command("entity", "ls")["sets"][0]["entities"] == 0, "all states are evicted")
+
+    def restart(self, while_stopped: Callable[[], object] = lambda: None) -> None:
+        """Also empties the hosts' caches."""
+        for node in NODES:
+            self.cluster.stop(node, signal.SIGKILL)
+        while_stopped()
+        self.cluster.start(*NODES)
+
+    def require_refusals(self) -> None:
+        for account in ACCOUNTS[:5]:
+            def is_refused(path: str = f"/accounts/{account}/order") -> bool:
+                status, body = fetch(API_PORT + 1, path, "{}")
+                require(status != 200, f"{path} is answered: {body}")
+                return "database_unavailable" in body and status == 503 and json.loads(body)["error"]["retry"] == "safe"
+            wait_until(is_refused, f"{account} is refused")
+
+    def quorate(self, *arguments: str) -> tuple[int, str]:
+        done = subprocess.run([self.cluster.quorate, *arguments, "--address", f"127.0.0.1:{NODE_PORT + 1}"],
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+        return done.returncode, done.stdout
+
+    def eventually_says(self, expected: str, *arguments: str) -> None:
+        wait_until(lambda: expected in self.quorate(*arguments)[1], f"{arguments[:3]} says '{expected}'")
+
+    def metric(self, name: str) -> float:
+        prefix = f'quorate_durable_{name}{{shards="accounts"}} '
+        lines = [line for node in NODES for line in fetch(MONITOR_PORT + node, "/metrics")[1].splitlines()]
+        return sum(float(line[len(prefix):]) for line in lines if line.startswith(prefix))
+
+    def logs(self) -> str:
+        return "".join((self.cluster.directory / f"n{node}.log").read_text(errors="replace") for node in NODES)
+
+
+def attaches_and_detaches_a_running_set(case: Case) -> None:
+    url = case.server.url()
+    case.cluster.start(*NODES)
+    case.deposit(5)
+    passwords = case.cluster.directory / "pgpass"
+    passwords.write_text(f"*:*:*:app:{PASSWORD}\n")
+    passwords.chmod(0o600)
+    os.environ.update(PGPASSFILE=str(passwords), PGUSER="app")
+    case.use(f"postgresql://127.0.0.1:{PORT}/postgres")
+    case.cluster.arguments = [*case.cluster.arguments, "--dashboard-data"]
+    case.cluster.rolling_restart()
+    case.await_eviction()
+    require(case.server.sql(SUM) == str(5 * len(ACCOUNTS)), "the view lacks states")
+    wait_until(lambda: '"omits_evicted":true' in fetch(MONITOR_PORT + 1, "/data/list", json.dumps(
+        {"kind": "states", "name": "accounts"}))[1], "the dashboard says that states are evicted")
+    case.eventually_says("--postgres URL reads it", "entity", "show", "accounts", "a1")
+    case.eventually_says('"balance":5', "entity", "show", "accounts", "a1", "--postgres", url)
+
+    request("accounts", "gone", "order", {"kind": "deposit", "amount": 1000})
+    wait_until(lambda: case.server.sql(SUM) == str(5 * len(ACCOUNTS) + 1000), "the view has the new account")
+    case.await_eviction()
+    case.eventually_says("removed.", "entity", "rm", "accounts", "gone")
+    wait_until(lambda: case.server.sql(SUM) == str(5 * len(ACCOUNTS)), "the view lacks the removed account")
+
+    case.eventually_says("detached", "entity", "detach", "accounts", "--postgres", url)
+    case.server.stop()
+    case.use(None)
+    case.restart()
+    case.require_balances(5)
+    require(request("accounts", "gone", "order", {})["balance"] == "0", "a removed account is back")
+
+
+def refuses_evicted_entities_without_the_right_database(case: Case) -> None:
+    case.use(case.server.url())
+    case.cluster.start(*NODES)
+    case.deposit(1)
+    case.await_eviction()
+    case.server.sql("CREATE DATABASE other")
+    case.server.run("pg_dump", "-f", "old.sql", case.server.url())
+    case.deposit(2)
+    case.await_eviction()
+    case.server.sql("CREATE DATABASE old")
+    case.server.run("psql", "-Xqf", "old.sql", case.server.url("old"))
+    for database in ("other", "old"):
+        case.use(case.server.url(database))
+        case.restart()
+        case.require_refusals()
+        wait_until(lambda: case.metric("refused_partitions") > 0, "the metric shows refused partitions")
+    case.eventually_says("lacks evicted states", "entity", "reconcile", "accounts", "--postgres",
+                         case.server.url("old"))
+
+    case.use(case.server.url(), "1h")
+    case.restart(lambda: case.server.signal(signal.SIGSTOP))
+    case.require_refusals()
+    case.server.signal(signal.SIGCONT)
+    case.require_balances(3)
+    case.deposit(1)
+    case.server.kill()
+    case.deposit(3)  # These entities are resident.
+    wait_until(lambda: case.metric("export_lag_seconds") > 3, "the metric shows the lag")
+    case.server.start()
+    wait_until(lambda: case.server.sql(SUM) == str(7 * len(ACCOUNTS)), "the view catches up")
+    require("lacks evicted states" in case.logs() and PASSWORD not in case.logs(), "the logs are wrong")
+
+
+def restores_both_systems(case: Case) -> None:
+    cluster, server = case.cluster, case.server
+    case.use(server.url())
+    cluster.start(*NODES)
+    case.deposit(1)
+    case.await_eviction()
+    backup = str(cluster.directory / "backup")
+    case.eventually_says("lacks the evicted states of the set 'accounts'", "backup", "save", backup)
+    require(PASSWORD.encode() not in Path(backup).read_bytes(), "the store has the password")
+    case.deposit(2)
+    request("accounts", "later", "order", {"kind": "deposit", "amount": 1000})
+    case.await_eviction()
+    server.run("pg_dump", "-f", "dump.sql", server.url())
+
+    for node in NODES:
+        cluster.stop(node, signal.SIGKILL)
+        shutil.rmtree(cluster.directory / f"n{node}")
+    server.sql("CREATE DATABASE restored")
+    server.run("psql", "-Xqf", "dump.sql", server.url("restored"))
+    subprocess.check_call([cluster.quorate, "backup", "restore", backup, "--name", "n1", "--listen",
+                           f"127.0.0.1:{NODE_PORT + 1}", "--data-dir", str(cluster.directory / "n1")])
+    case.use(server.url("restored"))
+    cluster.spawn(*NODES)
+    wait_until(lambda: "entity reconcile --roll-back" in case.logs(), "the hosts refuse the set")
+    reconcile = ("entity", "reconcile", "accounts", "--postgres", server.url("restored"))
+    case.eventually_says("has to be rolled back", *reconcile)
+    require(server.sql(SUM, "restored") == str(3 * len(ACCOUNTS) + 1000), "a host has written before the rollback")
+    case.eventually_says("reconciled", *reconcile, "--roll-back")
+    require(server.sql(SUM, "restored") == str(len(ACCOUNTS)), "the view isn't rolled back")
+    case.require_balances(1)
+    case.deposit(4)
+    wait_until(lambda: server.sql(SUM, "restored") == str(5 * len(ACCOUNTS)), "the exports go on")
+
+
+def works_through_pgbouncer(case: Case) -> None:
+    directory = case.server.directory
+    (directory / "users.txt").write_text(f'"app" "{PASSWORD}"\n')
+    (directory / "pgbouncer.ini").write_text(
+        f"[databases]\npostgres = host=127.0.0.1 port={PORT}\n[pgbouncer]\nlisten_addr = 127.0.0.1\n"
+        f"listen_port = {PORT + 2}\nunix_socket_dir =\nauth_type = scram-sha-256\nauth_file = users.txt\n"
+        "pool_mode = transaction\ndefault_pool_size = 2\nserver_round_robin = 1\nserver_lifetime = 2\n")
+    program = shutil.which("pgbouncer", path=os.environ["PATH"] + ":/usr/sbin") or "pgbouncer"
+    with subprocess.Popen([program, "-q", "pgbouncer.ini"], cwd=directory, **USER) as bouncer:
+        try:
+            case.use(case.server.url().replace(str(PORT), str(PORT + 2)))
+            case.cluster.start(*NODES)
+            for balance in (1, 2, 3):
+                case.deposit(1)
+                case.await_eviction()
+                case.restart()
+                case.require_balances(balance)
+            require(case.server.sql(SUM) == str(3 * len(ACCOUNTS)), "the view lacks states")
+            require("PostgreSQL:" not in case.logs(), "a request has failed")
+        finally:
+            bouncer.kill()
+
+
+def detects_a_failover_to_a_replica_that_is_behind(case: Case) -> None:
+    primary = case.server
+    replica = Postgres(primary.directory, PORT + 1)
+    both = f"postgresql://app:{PASSWORD}@127.0.0.1:{replica.port},127.0.0.1:{PORT}/postgres"
+
+    def fail_over(old: Postgres, new: Postgres, while_behind: Callable[[], None]) -> None:
+        shutil.rmtree(new.data, ignore_errors=True)
+        old.run("pg_basebackup", "-D", str(new.data), "-R", "-c", "fast", "-d", old.url())
+        new.start("primary_conninfo=")
+        while_behind()
+        old.stop()
+        new.sql("SELECT pg_promote()")
+
+    def export_without_eviction() -> None:
+        case.deposit(2)
+        wait_until(lambda: primary.sql(SUM) == str(3 * len(ACCOUNTS)), "the states are exported")
+
+    def export_and_evict() -> None:
+        case.deposit(4)
+        case.await_eviction()
+
+    try:
+        case.use(both)
+        case.cluster.start(*NODES)
+        case.deposit(1)
+        case.await_eviction()
+        case.use(both, "1h")
+        case.restart()
+        fail_over(primary, replica, export_without_eviction)
+        wait_until(lambda: replica.sql(SUM) == str(3 * len(ACCOUNTS)), "the lost exports are repeated")
+
+        case.use(both)
+        case.restart()
+        case.await_eviction()
+        fail_over(replica, primary, export_and_evict)
+        case.restart()
+        case.require_refusals()
+        time.sleep(6)  # Later exports must not hide the gap.
+        case.require_refusals()
+        case.eventually_says("accepted the loss", "entity", "reconcile", "accounts", "--postgres", both,
+                             "--accept-loss")
+        case.require_balances(3)
+    finally:
+        replica.stop()
+
+
+def keeps_old_hosts_out(case: Case) -> None:
+    """The old host joins after all other processes have left the set, when it may replace the shard count."""
+    cluster = case.cluster
+    new_program, cluster.program = cluster.program, sys.argv[4]
+    cluster.start(*NODES)
+    cluster.program = new_program
+    case.use(case.server.url())
+    for node in NODES:
+        require(not cluster.command("entity", "ls")["sets"][0]["has_database"], "the set is attached beside 0.4.0")
+        cluster.stop(node, signal.SIGTERM)
+        cluster.start(node)
+        time.sleep(3)
+    case.deposit(1)
+    case.await_eviction()
+    for node in NODES:
+        cluster.stop(node, signal.SIGTERM)
+        with open(cluster.directory / f"n{node}.log", "ab") as log:
+            cluster.processes[node] = subprocess.Popen(
+                [cluster.quorate, "serve", "--name", f"n{node}", "--listen", f"127.0.0.1:{NODE_PORT + node}", "--http",
+                 "off", "--data-dir", str(cluster.directory / f"n{node}")], stderr=log)
+    wait_until(lambda: not cluster.command("shard", "ls", "accounts")["sets"][0]["members"], "the set is empty")
+    for name, program, advice in (("old", sys.argv[4], "hash"), ("plain", new_program, "durable_options::database")):
+        done = subprocess.run(
+            [program, "--name", name, "--listen", f"127.0.0.1:{NODE_PORT + 4}", "--http", "off", "--seeds",
+             f"127.0.0.1:{NODE_PORT + 1}", "--api", f"127.0.0.1:{API_PORT + 4}", "--data-dir",
+             str(cluster.directory / name)], stderr=subprocess.PIPE, text=True, timeout=120, check=False)
+        require(done.returncode != 0 and advice in done.stderr, f"the {name} host isn't refused: {done.stderr}")
+
+
+if __name__ == "__main__":
+    with postgres_server() as postgres, tempfile.TemporaryDirectory() as folder:
+        with Cluster(sys.argv[1], sys.argv[2], Path(folder)) as processes:
+            globals()[sys.argv[3]](Case(processes, postgres))

@@ -1,0 +1,95 @@
+"""Starts PostgreSQL servers in temporary directories. `server.py COMMAND...` runs a command with $POSTGRES_URL."""
+
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+from contextlib import contextmanager, suppress
+from pathlib import Path
+from typing import Iterator, Optional
+
+PORT = 7680
+PASSWORD = "open-sesame"
+USER = {"user": "nobody"} if os.geteuid() == 0 else {}  # PostgreSQL refuses to run as root.
+
+
+def program(name: str) -> str:
+    return str(Path(subprocess.check_output(["pg_config", "--bindir"], text=True).strip()) / name)
+
+
+class Postgres:
+    def __init__(self, directory: Path, port: int) -> None:
+        self.directory, self.data, self.port = directory, directory / f"pg{port}", port
+        self.process: Optional[subprocess.Popen[bytes]] = None
+
+    def url(self, database: str = "postgres") -> str:
+        return f"postgresql://app:{PASSWORD}@127.0.0.1:{self.port}/{database}"
+
+    def run(self, name: str, *arguments: str) -> str:
+        return subprocess.check_output([program(name), *arguments], text=True, cwd=self.directory, **USER).strip()
+
+    def sql(self, statement: str, database: str = "postgres") -> str:
+        return self.run("psql", "-XqAt", "-v", "ON_ERROR_STOP=1", "-c", statement, self.url(database))
+
+    def create(self) -> None:
+        (self.directory / "password").write_text(PASSWORD)
+        self.run("initdb", "-D", str(self.data), "-U", "app", "-A", "scram-sha-256", "--pwfile=password", "-E", "UTF8",
+                 "--no-locale", "--no-sync")
+
+    def start(self, *settings: str) -> None:
+        """A start fails while processes of a killed server remain, so it is repeated."""
+        deadline = time.monotonic() + 180
+        while self.process is None or subprocess.call([program("pg_isready"), "-q", "-d", self.url()]) != 0:
+            if time.monotonic() > deadline:
+                raise TimeoutError("PostgreSQL doesn't start")
+            if self.process is None or self.process.poll() is not None:
+                with open(self.directory / f"pg{self.port}.log", "ab") as log:
+                    self.process = subprocess.Popen(
+                        [program("postgres"), "-D", str(self.data), "-p", str(self.port), "-k", "", "-h", "127.0.0.1",
+                         *(f"--{each}" for each in settings)], stderr=log, cwd=self.directory, **USER)
+            time.sleep(0.1)
+
+    def signal(self, signal_number: int) -> None:
+        """Signals all processes of the server, each of which has its own process group."""
+        if self.process is not None:
+            self.process.send_signal(signal.SIGSTOP)
+            children = subprocess.run(["pgrep", "-P", str(self.process.pid)], stdout=subprocess.PIPE, check=False)
+            for pid in [*map(int, children.stdout.split()), self.process.pid]:
+                with suppress(ProcessLookupError):
+                    os.kill(pid, signal_number)
+
+    def kill(self) -> None:
+        self.signal(signal.SIGKILL)
+        if self.process is not None:
+            self.process.wait()
+        self.process = None
+
+    def stop(self) -> None:
+        """Unlike a kill, this frees the server's shared memory."""
+        self.signal(signal.SIGCONT)
+        if self.process is not None:
+            self.process.send_signal(signal.SIGQUIT)
+            self.process.wait()
+        self.process = None
+
+
+@contextmanager
+def postgres_server(*settings: str) -> Iterator[Postgres]:
+    with tempfile.TemporaryDirectory() as directory:
+        if USER:
+            shutil.chown(directory, "nobody")
+        server = Postgres(Path(directory), PORT)
+        try:
+            server.create()
+            server.start(*settings)
+            yield server
+        finally:
+            server.stop()
+
+
+if __name__ == "__main__":
+    with postgres_server() as started:
+        sys.exit(subprocess.call(sys.argv[1:], env={**os.environ, "POSTGRES_URL": started.url()}))

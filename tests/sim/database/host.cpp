@@ -1,0 +1,152 @@
+#include "tests/sim/database/host.hpp"
+
+#include <algorithm>
+
+namespace quorate::sim {
+
+database_host::database_host(simulated_stores& stores, const failure_rates& rates,
+                             std::string process_name, const durable::engine_options& settings,
+                             base::random rng)
+  : name(std::move(process_name)),
+    options(settings),
+    stores_(stores),
+    rates_(rates),
+    cluster_(stores.cluster),
+    rng_(rng),
+    engine_(settings, rng.fork(1)) {
+  // nop
+}
+
+template <class Event>
+void database_host::update(Event event) {
+  if (!is_alive)
+    return;
+  const auto now_ms = stores_.time.now() / 1'000;
+  engine_.set_time({now_ms, now_ms});
+  event();
+  do {
+    while (const auto next = engine_.next_invocation())
+      run_handler(*next);
+    perform(engine_.take_effects());
+  } while (engine_.has_runnable());
+  require(engine_.due_ms() > now_ms, "an engine does what is due", name);
+  set_timer();
+}
+
+void database_host::set_timer() {
+  if (engine_.due_ms() >= timer_ms_)
+    return;
+  timer_ms_ = engine_.due_ms();
+  stores_.time.at(ms(timer_ms_), [this, fired_ms = timer_ms_] {
+    if (timer_ms_ == fired_ms)
+      update([this] { timer_ms_ = durable::never; });
+  });
+}
+
+void database_host::acquire(std::uint32_t shard, revision token) {
+  if (token < tokens[shard])
+    return;
+  tokens[shard] = token;
+  update([&] { engine_.acquire(shard, token); });
+}
+
+void database_host::release(std::uint32_t shard, revision token) {
+  if (const auto owned = tokens.find(shard); owned != tokens.end() && owned->second == token) {
+    tokens.erase(owned);
+    update([&] { engine_.release(shard); });
+  }
+}
+
+void database_host::request(const std::string& entity, action kind) {
+  const auto is_same = [&](const auto& x) { return x.second == entity; };
+  const sharding::shard_layout layout{options.shard_count, shard_hash::mixed};
+  if (tokens.count(layout.shard_of(entity)) == 0
+      || std::any_of(requests_.begin(), requests_.end(), is_same))
+    return;
+  const durable::call_id call{++last_call_};
+  requests_.emplace(call, entity);
+  update([&] {
+    engine_.request(call, entity, {{}, std::string(1, static_cast<char>(kind))}, durable::never);
+  });
+}
+
+void database_host::on_control(const kv::record& control) {
+  stores_.time.after(ms(rng_.below(rng_.chance(20) ? 300 : 10)), [this, control] {
+    if (control_watch_)
+      update([&] {
+        engine_.on_watch(*control_watch_, kv::watch_batch{*control_watch_, {{false, control, {}}}});
+      });
+  });
+}
+
+/// An entity has one request at a time, so its handler never sees staged changes.
+void database_host::run_handler(const durable::invocation& input) {
+  const sharding::shard_layout layout{options.shard_count, shard_hash::mixed};
+  const auto owner = stores_.find(
+    sharding::shard_keys{options.set}.ownership_key(layout.shard_of(input.key)));
+  if (owner.create_revision == input.token) {
+    require(options.database || !stores_.attachment().uses_database(),
+            "only a host with the database owns a shard of an attached set", name);
+    stores_.check_read(input.key, input.state.view());
+  }
+  inputs_[input.key] = input.state.view();
+  durable::handler_result out;
+  out.passivates = rng_.chance(50);
+  if (const auto kind = static_cast<action>(input.message.view().front()); kind != action::read)
+    out.state = kind == action::erase ? "" : "s" + std::to_string(rng_.below(1'000'000'000));
+  engine_.finished(input.activation, std::move(out));
+}
+
+void database_host::perform(const durable::effects& effects) {
+  for (const auto& [id, request] : effects.requests) {
+    const auto reply = std::make_shared<durable::store_response>(make_error(errc::unreachable));
+    stores_.submit(
+      [this, reply, sent = request] {
+        if (stores_.cluster == cluster_)
+          *reply = stores_.execute(sent, &inputs_);
+      },
+      [this, reply, sent = id](bool has_failed) {
+        update(
+          [&] { engine_.on_reply(sent, has_failed ? make_error(errc::outcome_unknown) : *reply); });
+      },
+      rates_.store_percent);
+  }
+  for (const auto& [id, request] : effects.database_requests)
+    submit(id, request);
+  for (const auto& watch : effects.opened_watches)
+    if (watch.keys.from == stores_.keys.control()) {
+      control_watch_ = watch.id;
+      if (const auto control = stores_.find(watch.keys.from);
+          control.mod_revision >= watch.start_revision)
+        on_control(control);
+    }
+  for (const auto& [call, reply] : effects.replies) {
+    const auto entity = requests_.extract(call).mapped();
+    replies[entity] += reply ? 1 : 0;
+    if (!reply && reply.error().code == errc::database_unavailable)
+      stores_.hit("request refused");
+  }
+  for (const auto& each : effects.problems)
+    stores_.log(" ", name, " reports: ", each.reason.message.substr(0, 110));
+}
+
+void database_host::submit(durable::request_id id, const durable::database_request& request) {
+  const auto failure = make_error(errc::database_unavailable);
+  const auto reply = std::make_shared<result<durable::database_reply>>(failure);
+  stores_.submit(
+    [this, reply, request, epoch = rates_.connection_epoch] {
+      if (epoch != rates_.connection_epoch)
+        return;
+      // An attachment to the wrong database would make that database the right one.
+      if (!wrong_database || std::holds_alternative<durable::bind_request>(request))
+        *reply = stores_.execute(request);
+      else
+        *reply = wrong_database->execute(request, 0);
+    },
+    [this, reply, failure, id](bool has_failed) {
+      update([&] { engine_.on_database_reply(id, has_failed ? failure : *reply); });
+    },
+    rates_.database_percent);
+}
+
+} // namespace quorate::sim

@@ -1,0 +1,18 @@
+// Simulates a set of durable entities with a database. Hosts crash, lose shards, lack the database
+// or have the wrong one. The database fails, and fails over to older copies. An operator removes
+// entities, detaches the set, and restores backups of the store.
+//
+// The store is a single replica, so that it can be restored. The durable workload of `quorate_sim`
+// runs the database on a whole cluster, with reminders and messages.
+#pragma once
+
+#include "tests/sim/database/stores.hpp"
+
+#include <cstdint>
+
+namespace quorate::sim {
+
+/// Runs one seed. Throws `violation`.
+void simulate_database(std::uint64_t seed, trace& lines, database_coverage& situations);
+
+} // namespace quorate::sim

@@ -1,0 +1,73 @@
+// QUORATE_DATABASE_SEEDS=FIRST,COUNT chooses other seeds.
+#include "tests/sim/database/simulation.hpp"
+
+#include "runtime/base/mutants.hpp"
+#include "tests/base/seeds.hpp"
+
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+#include <optional>
+
+namespace quorate::sim {
+namespace {
+
+std::optional<std::string> run_database_seed(std::uint64_t seed, trace& lines,
+                                             database_coverage& situations) {
+  try {
+    simulate_database(seed, lines, situations);
+  } catch (const violation& broken) {
+    return broken.what();
+  }
+  return std::nullopt;
+}
+
+TEST(simulated_database, never_yields_an_empty_or_older_state) {
+  std::uint64_t first = 1;
+  auto count = std::max<std::uint64_t>(base::scaled(1'000), 200);
+  if (char* chosen = std::getenv("QUORATE_DATABASE_SEEDS")) {
+    first = std::strtoull(chosen, &chosen, 10);
+    count = *chosen == ',' ? std::strtoull(chosen + 1, nullptr, 10) : 1;
+  }
+  database_coverage situations;
+  int failures = 0;
+  for (auto seed = first; seed < first + count; ++seed) {
+    trace silent{trace::mode::off};
+    if (!run_database_seed(seed, silent, situations))
+      continue;
+    trace lines{trace::mode::keep};
+    const auto why = run_database_seed(seed, lines, situations);
+    ADD_FAILURE() << lines.tail() << "\nseed " << seed << ": "
+                  << why.value_or("only without a trace");
+    ASSERT_LT(++failures, 5);
+  }
+  for (const auto* each : {"state evicted", "tombstone evicted", "state copied back",
+                           "request refused", "failover", "loss accepted", "plain host refused",
+                           "restored set refused", "rolled back", "detached", "detachment failed"})
+    EXPECT_TRUE(count < 200 || situations[each] > 0) << each;
+}
+
+class database_mutants : public testing::TestWithParam<int> {};
+
+TEST_P(database_mutants, are_found) {
+  if (!base::hunts_planted_bugs)
+    GTEST_SKIP() << "hunted in the plain build";
+  base::set_mutant(static_cast<base::mutant>(GetParam()));
+  std::optional<std::string> found;
+  for (std::uint64_t seed = 1; seed <= 3'000 && !found; ++seed) {
+    trace silent{trace::mode::off};
+    database_coverage situations;
+    if (found = run_database_seed(seed, silent, situations); found)
+      RecordProperty("found", "seed " + std::to_string(seed) + ": " + *found);
+  }
+  base::set_mutant(base::mutant::none);
+  EXPECT_TRUE(found);
+}
+
+INSTANTIATE_TEST_SUITE_P(planted, database_mutants,
+                         testing::Range(static_cast<int>(base::mutant::database_older_export_wins),
+                                        static_cast<int>(base::mutant::database_plain_host_joins)
+                                          + 1));
+
+} // namespace
+} // namespace quorate::sim
