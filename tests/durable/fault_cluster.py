@@ -85,7 +85,8 @@ class Cluster:
             with open(self.directory / f"n{node}.log", "ab") as log:
                 self.processes[node] = subprocess.Popen(
                     [self.program, "--name", f"n{node}", "--initial-nodes", initial,
-                     "--process-ttl", f"{LEASE_SECONDS}s", "--data-dir", str(self.directory / f"n{node}"),
+                     "--work-lease", f"{LEASE_SECONDS}s",  # Release 0.4.0 lacks the name --process-ttl.
+                     "--data-dir", str(self.directory / f"n{node}"),
                      "--api", f"127.0.0.1:{API_PORT + node}", "--http", f"127.0.0.1:{MONITOR_PORT + node}",
                      "--queue-http", f"127.0.0.1:{QUEUE_PORT + node}", *self.arguments], stderr=log)
 
