@@ -2,6 +2,7 @@
 
 #include "actors/process_exit.hpp"
 #include "api/process/single_line.hpp"
+#include "api/simulation_hooks.hpp"
 
 #include <caf/all.hpp>
 
@@ -15,9 +16,11 @@ namespace quorate::api {
 std::function<void(notice)> make_notice_reporter(const node_options& options,
                                                  std::shared_ptr<callback_queue> calls) {
   return [name = options.name, user = options.on_notice, calls = std::move(calls)](notice event) {
+    event.node = name;
+    if (active_simulation != nullptr)
+      active_simulation->on_notice(event);
     if (!user && !is_trouble(event))
       return;
-    event.node = name;
     calls->add_job([user, pending = std::move(event)] {
       if (user)
         invoke_user_callback(callback_kind::may_block, [&] { user(pending); });

@@ -1,10 +1,11 @@
-// The two things that quorate::simulation can't see from below the C library: a node's disk, and
-// the writes of clients. This header isn't installed.
+// What quorate::simulation can't see from below the C library: a node's disk, socket and notices,
+// the writes of clients, and ownership checks. This header isn't installed.
 //
 // Thread safety: the hooks are installed while the process has one thread.
 #pragma once
 
 #include "quorate/export.hpp"
+#include "quorate/notice.hpp"
 #include "quorate/storage.hpp"
 
 #include <cstdint>
@@ -23,6 +24,11 @@ struct simulation_hooks {
   /// Called for each operation on a snapshot file or a page of the log. Returns 0 if it succeeds,
   /// and otherwise a random number that selects its fault.
   std::function<std::uint64_t()> draw_file_fault;
+  /// Called with a node's listening socket, whose traffic isn't the service's own.
+  std::function<void(int socket)> on_listen;
+  std::function<void(const notice& event)> on_notice;
+  /// Called when user code is about to act on ownership that it may lose at any moment. May block.
+  std::function<void(const char* description)> after_ownership_check;
 };
 
 /// Returns false in a process that was forked while a node or client was running.
@@ -32,6 +38,13 @@ namespace api {
 
 /// Null outside a simulation.
 inline const simulation_hooks* active_simulation = nullptr;
+
+/// Lets a simulation inject a fault if the check has succeeded. Returns `is_owner`.
+inline bool report_ownership_check(const char* description, bool is_owner = true) {
+  if (is_owner && active_simulation != nullptr)
+    active_simulation->after_ownership_check(description);
+  return is_owner;
+}
 
 } // namespace api
 } // namespace quorate

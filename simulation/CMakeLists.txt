@@ -11,19 +11,29 @@ endif()
 add_library(
   quorate_simulation STATIC
   disk.cpp
+  kernel/file_locks.cpp
   kernel/files.cpp
   kernel/network.cpp
+  kernel/process_locals.cpp
   kernel/run_record.cpp
   kernel/scheduler.cpp
+  kernel/signals.cpp
   kernel/stream.cpp
   libc/clocks.cpp
+  libc/initializers.cpp
   libc/interpose.cpp
   libc/io.cpp
   libc/polling.cpp
   libc/process.cpp
+  libc/randomness.cpp
+  libc/real_files.cpp
+  libc/refusals.cpp
+  libc/signals.cpp
   libc/sockets.cpp
   libc/threads.cpp
+  libc/ubsan.cpp
   random_faults.cpp
+  runner/backtrace.cpp
   runner/child.cpp
   runner/replay.cpp
   runner/simulate.cpp

@@ -4,8 +4,10 @@ namespace quorate::simulated {
 
 namespace {
 
-/// A fault that finds no write for this long starts anyway.
-constexpr nanos write_wait = 5s;
+/// A fault that finds no operation for this long starts anyway.
+constexpr nanos operation_wait = 5s;
+constexpr std::size_t points_max = 1'000;
+constexpr std::size_t description_max = 100;
 /// About the time that a write takes on the simulated network and disks.
 constexpr nanos write_latency = 2ms;
 constexpr std::size_t planned_faults_max = 100'000;
@@ -38,7 +40,7 @@ void random_faults::run(nanos duration, testing::fault_options options) {
       start += planned.effect.duration;
   }
   os().threads.sleep(duration);
-  while (!armed_.empty() || processes_.has_temporary_fault())
+  while (!armed_.empty() || processes_.has_temporary_fault() || processes_.awaits_recovery())
     os().threads.sleep(100ms);
   os().record.add_event("the random faults have ended");
 }
@@ -52,7 +54,11 @@ random_faults::planned_fault& random_faults::plan(const testing::fault_options& 
   planned.number = plan_.size();
   planned.candidates = options.processes;
   auto& [kind, targets, duration] = planned.effect;
-  const bool is_aimed = planned.number % 2 == aimed_parity_;
+  if (planned.number % 2 == aimed_parity_)
+    planned.target = aim::store_write;
+  else if (!random_.one_in(3))
+    planned.target = aim::point;
+  const bool is_aimed = planned.target != aim::none;
   kind = random_.pick(options.kinds);
   // A write usually survives these two kinds, so aimed faults get a second draw.
   if (is_aimed && (kind == fault_kind::cut_link || kind == fault_kind::restart))
@@ -69,7 +75,8 @@ random_faults::planned_fault& random_faults::plan(const testing::fault_options& 
 
   // Long faults outlast leases and timeouts; short faults race with elections and retries. A pause
   // or partition must be long to change the outcome of a write.
-  const bool needs_time = is_aimed && (kind == fault_kind::pause || kind == fault_kind::partition);
+  const bool needs_time = (is_aimed && kind == fault_kind::pause)
+                          || (planned.target == aim::store_write && kind == fault_kind::partition);
   const auto longest = saturate(options.duration_max);
   if (random_.below(4) < (needs_time ? 3U : 1U))
     duration = random_.between(longest / 4 * 3, longest);
@@ -78,7 +85,8 @@ random_faults::planned_fault& random_faults::plan(const testing::fault_options& 
 
   if (is_aimed) {
     planned.moment = pick_trigger(kind);
-    planned.writes_to_skip = random_.below(4);
+    planned.point_choice = random_.next();
+    planned.to_skip = random_.below(4);
     planned.flight_time = random_.between(0ns, write_latency);
   }
   return planned;
@@ -98,33 +106,82 @@ void random_faults::on_due(planned_fault& planned) {
   os().record.faults_due = std::max(os().record.faults_due, planned.number);
   if (selection_ && selection_->count(planned.number) == 0)
     return;
-  if (planned.moment == trigger::time)
+  // A service that doesn't write to the store has its effects elsewhere.
+  if (planned.target == aim::store_write && !points_.empty()
+      && os().threads.now() - last_store_write_ > operation_wait)
+    planned.target = aim::point;
+  if (planned.target == aim::none || (planned.target == aim::point && points_.empty()))
     return inject(planned, trigger::time);
+  if (planned.target == aim::point)
+    planned.point = choose_point(planned.point_choice);
   armed_.push_back(&planned);
-  os().threads.call_after(write_wait / 2, [&planned] { planned.writes_to_skip = 0; });
-  os().threads.call_after(write_wait, [this, &planned] {
-    inject(planned, planned.write.empty() ? trigger::time : trigger::in_flight);
+  os().threads.call_after(operation_wait / 2, [&planned] {
+    planned.to_skip = 0;
+    planned.point.clear();
+  });
+  os().threads.call_after(operation_wait, [this, &planned] {
+    inject(planned, planned.operation.empty() ? trigger::time : trigger::in_flight);
   });
 }
 
-std::function<void()> random_faults::begin_write(const std::string& description) {
-  const auto& writer = os().current_host().name;
-  const auto found = std::find_if(armed_.begin(), armed_.end(), [&writer](const planned_fault* x) {
-    return x->write.empty() && std::count(x->candidates.begin(), x->candidates.end(), writer) != 0;
+/// Chooses evenly among the recent points, so that a frequent point doesn't attract every fault.
+std::string random_faults::choose_point(std::uint64_t choice) const {
+  std::vector<std::string> recent;
+  for (const auto& [description, time] : points_)
+    if (os().threads.now() - time < 2 * operation_wait)
+      recent.push_back(description);
+  return recent.empty() ? "" : recent[choice % recent.size()];
+}
+
+/// Records an operation of the calling process. Returns the fault that it triggers, or null.
+random_faults::planned_fault* random_faults::match(aim target, std::string description) {
+  if (&os().current_host() == &os().net.test_host())
+    return nullptr;
+  description.resize(std::min(description.size(), description_max));
+  if (target == aim::store_write)
+    last_store_write_ = os().threads.now();
+  else if (points_.size() < points_max || points_.count(description) != 0)
+    points_[description] = os().threads.now();
+  const auto& name = os().current_host().name;
+  const auto found = std::find_if(armed_.begin(), armed_.end(), [&](const planned_fault* x) {
+    return x->target == target && x->operation.empty()
+           && (x->point.empty() || x->point == description)
+           && std::count(x->candidates.begin(), x->candidates.end(), name) != 0;
   });
-  if (found == armed_.end() || (*found)->writes_to_skip-- != 0)
-    return {};
-  auto& planned = **found;
-  constexpr std::size_t description_max = 100;
-  planned.write = writer + "'s " + description.substr(0, description_max);
-  auto& targets = planned.effect.targets;
-  if (std::count(targets.begin(), targets.end(), writer) == 0)
-    targets.front() = writer;
+  if (found == armed_.end() || (*found)->to_skip-- != 0)
+    return nullptr;
+  (*found)->operation = name + "'s " + description;
+  auto& targets = (*found)->effect.targets;
+  if (std::count(targets.begin(), targets.end(), name) == 0)
+    targets.front() = name;
+  return *found;
+}
+
+void random_faults::start_at_send(planned_fault& planned) {
   if (planned.moment == trigger::before_send)
     os().threads.call_when_idle([&] { inject(planned, trigger::before_send); });
-  if (planned.moment == trigger::in_flight)
+  else
     os().threads.call_after(planned.flight_time,
                             [this, &planned] { inject(planned, trigger::in_flight); });
+}
+
+void random_faults::before_output(const std::string& description) {
+  if (auto* planned = match(aim::point, description))
+    start_at_send(*planned);
+}
+
+void random_faults::after_point(const std::string& description) {
+  if (auto* planned = match(aim::point, description))
+    os().threads.call_when_idle([&] { inject(*planned, trigger::after); });
+}
+
+std::function<void()> random_faults::begin_write(const std::string& description) {
+  auto* found = match(aim::store_write, description);
+  if (found == nullptr)
+    return {};
+  auto& planned = *found;
+  if (planned.moment != trigger::before_reply)
+    start_at_send(planned);
   return [this, &planned] {
     if (const system_call call; !planned.is_injected)
       os().threads.call_when_idle([&] { inject(planned, trigger::before_reply); });
@@ -137,11 +194,13 @@ void random_faults::inject(planned_fault& planned, trigger moment) {
   armed_.remove(&planned);
   std::string context;
   if (moment == trigger::before_send)
-    context = ", just before " + planned.write + " is sent";
+    context = ", just before " + planned.operation + " is sent";
   else if (moment == trigger::in_flight)
-    context = ", while " + planned.write + " is in flight";
+    context = ", while " + planned.operation + " is in flight";
   else if (moment == trigger::before_reply)
-    context = ", just before " + planned.write + " returns";
+    context = ", just before " + planned.operation + " returns";
+  else if (moment == trigger::after)
+    context = ", just after " + planned.operation;
   processes_.inject(planned.effect, "fault " + std::to_string(planned.number) + ": ", context);
 }
 

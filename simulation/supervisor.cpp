@@ -1,5 +1,7 @@
 #include "simulation/supervisor.hpp"
 
+#include "simulation/kernel/signals.hpp"
+
 #include <csignal>
 
 namespace quorate::simulated {
@@ -36,10 +38,20 @@ std::string describe(const fault& injected) {
                                          : " for " + seconds_text(injected.duration));
 }
 
+bool may_exit(const host& machine) {
+  return machine.allowed.count(process_failure::exit) != 0;
+}
+
+[[noreturn]] void fail_exit(const host& machine, const exit_history& exits, const char* context) {
+  os().record.fail(failure_kind::exit, "Process " + machine.name + ' ' + exits.describe() + context
+                                         + " If that is expected, call simulation::allow.");
+}
+
 } // namespace
 
 supervisor::supervisor(std::uint64_t seed, const std::vector<std::string>& initial_nodes)
-  : disk_random_(seed, random_use::disks) {
+  : initial_nodes_(initial_nodes),
+    disk_random_(seed, random_use::disks) {
   for (const auto& name : initial_nodes)
     host_for(name);
 }
@@ -88,13 +100,21 @@ void supervisor::start(const std::string& name, std::function<int()> main) {
   target.machine = &host_for(name);
   target.main = &programs_.emplace_back(std::move(main));
   target.is_enabled = true;
+  target.exits = exit_history{std::count(initial_nodes_.begin(), initial_nodes_.end(), name) != 0};
+  disturb();
   launch(target);
+}
+
+void supervisor::allow(process_failure failure, const std::string& name) {
+  host_for(name).allowed.insert(failure);
 }
 
 void supervisor::launch(process& target) {
   os().record.add_event(target.machine->name + " starts");
   target.machine->has_power = true;
   target.is_running = true;
+  target.exits.on_start(os().threads.now());
+  os().threads.add_process(*target.machine);
   const auto body = [this, &target]() -> void* {
     const auto main = *target.main; // A restart must not see changes to captured values.
     const int code = main();
@@ -106,15 +126,33 @@ void supervisor::launch(process& target) {
 }
 
 void supervisor::exit_current(int code) {
-  const auto& name = os().current_host().name;
   if (&os().current_host() == &os().net.test_host())
     os().record.fail(failure_kind::crash,
                      "The scenario called exit with code " + std::to_string(code) + '.');
+  end_current(code, false);
+}
+
+/// SIGTERM is no crash: a handler may raise it again after its cleanup.
+void supervisor::crash_current(int signal_number, const std::string& action) {
+  if (signal_number == SIGTERM)
+    return exit_current(killed_by_signal + SIGTERM);
+  os().report_crash(action);
+  end_current(killed_by_signal + signal_number, true);
+}
+
+void supervisor::end_current(int code, bool is_crash) {
+  auto& target = find(os().current_host().name);
   os().threads.call_when_idle([&] {
-    os().record.add_event(name + " exits with code " + std::to_string(code));
-    auto& target = find(name);
-    if (target.downtime_after_stop)
+    os().record.add_event(target.machine->name + " exits with code " + std::to_string(code));
+    if (target.downtime_after_stop) {
       extend_faults(*target.downtime_after_stop);
+    } else {
+      ++os().record.exits;
+      if (is_crash)
+        disturb();
+      else
+        check_exit(target, code);
+    }
     terminate(target, code, target.downtime_after_stop.value_or(restart_delay));
   });
 }
@@ -137,9 +175,14 @@ int supervisor::stop(const std::string& name) {
 void supervisor::request_stop(process& target, nanos downtime) {
   if (std::exchange(target.downtime_after_stop, downtime))
     return;
-  if (os().threads.wake(&target.machine->sigterm) != 0)
+  auto& is_requested = target.machine->process->is_stop_requested;
+  is_requested = true;
+  const bool survives = !is_lethal(*target.machine, SIGTERM);
+  if (survives)
+    send_signal(*target.machine, SIGTERM);
+  if (os().threads.wake(&is_requested) != 0 || survives)
     return watch_shutdown(target);
-  os().record.add_event(target.machine->name + " dies, because no thread waits for SIGTERM");
+  os().record.add_event(target.machine->name + " dies, because it doesn't handle SIGTERM");
   terminate(target, killed_by_signal + SIGTERM, downtime);
 }
 
@@ -157,6 +200,7 @@ void supervisor::terminate(process& target, int code, nanos downtime) {
   const auto& name = target.machine->name;
   os().threads.kill(*target.machine);
   os().files.close_all(*target.machine);
+  os().locks.release_all(*target.machine);
   for (const auto& entry : disks_[name])
     if (const auto lost = entry.second->crash(); lost != 0)
       os().record.add_event(name + " loses " + std::to_string(lost)
@@ -168,6 +212,42 @@ void supervisor::terminate(process& target, int code, nanos downtime) {
   if (target.is_enabled)
     target.timer = os().threads.call_after(downtime, [this, &target] { launch(target); });
   os().threads.wake(&target);
+}
+
+// -- exits that nothing requested -----------------------------------------------------------------
+
+void supervisor::disturb() {
+  last_disturbance_ = os().threads.now();
+}
+
+/// A stopped process counts as a fault, because other processes may need it.
+bool supervisor::is_under_fault() const {
+  return has_permanent_fault_ || has_temporary_fault()
+         || enabled_processes().size() != processes_.size();
+}
+
+void supervisor::check_exit(process& target, int code) {
+  const auto now = os().threads.now();
+  const bool is_error = target.exits.on_exit(code, now, is_under_fault());
+  const bool is_settling = now
+                           < std::max(faults_end_, last_disturbance_) + exit_history::settling_time;
+  if (is_error && !may_exit(*target.machine) && !is_under_fault() && !is_settling)
+    fail_exit(*target.machine, target.exits, ", although there was no fault in the last 30 s.");
+}
+
+bool supervisor::awaits_recovery() const {
+  return !is_under_fault()
+         && std::any_of(processes_.begin(), processes_.end(), [](const auto& entry) {
+              return entry.second.exits.is_recovering(os().threads.now())
+                     && !may_exit(*entry.second.machine);
+            });
+}
+
+void supervisor::require_recovery() const {
+  for (const auto& [name, target] : processes_)
+    if (target.is_enabled && !may_exit(*target.machine) && target.exits.is_stuck(is_under_fault()))
+      fail_exit(*target.machine, target.exits,
+                ", and hasn't recovered at the end of the scenario.");
 }
 
 // -- faults ---------------------------------------------------------------------------------------
@@ -182,6 +262,8 @@ void supervisor::inject(const fault& injected, const std::string& prefix,
   for (const auto& name : names)
     hosts.insert(find(name).machine);
   os().record.add_event(prefix + describe(injected) + suffix);
+  ++os().record.faults_injected;
+  has_permanent_fault_ = has_permanent_fault_ || duration >= forever;
   extend_faults(duration);
   if (kind == fault_kind::partition)
     return os().net.separate(hosts, {}, duration);

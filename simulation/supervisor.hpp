@@ -4,6 +4,7 @@
 #pragma once
 
 #include "simulation/disk.hpp"
+#include "simulation/exit_history.hpp"
 #include "simulation/kernel/kernel.hpp"
 
 #include <functional>
@@ -30,8 +31,11 @@ public:
   void start(const std::string& name, std::function<int()> main);
   /// Blocks until the process has exited, and returns its exit code.
   int stop(const std::string& name);
-  /// Ends the calling process, and doesn't return.
+  void allow(process_failure failure, const std::string& name);
+  /// These two end the calling process, and don't return. `action` continues a sentence whose
+  /// subject is the process.
   void exit_current(int code);
+  void crash_current(int signal_number, const std::string& action);
   /// May only be called by a timer. The two texts surround the fault's line in the timeline.
   void inject(const fault& injected, const std::string& prefix = {},
               const std::string& suffix = {});
@@ -45,6 +49,12 @@ public:
   void require_known(const std::string& name);
   /// Returns whether a fault that will end is still in effect.
   bool has_temporary_fault() const;
+  /// Returns whether a process has yet to recover from an exit, and no fault prevents that.
+  bool awaits_recovery() const;
+  /// Fails the seed if a process keeps exiting. Call it at the end of the scenario.
+  void require_recovery() const;
+  /// Excuses exits for a while, as the end of a fault does.
+  void disturb();
 
 private:
   struct process {
@@ -56,22 +66,29 @@ private:
     std::optional<nanos> downtime_after_stop; ///< Set during a graceful shutdown.
     timer_id timer{};                         ///< The next start, or the deadline of the shutdown.
     int exit_code = 0;
+    exit_history exits{};
   };
 
   process& find(const std::string& name);
   void launch(process& target);
+  void end_current(int code, bool is_crash);
+  void check_exit(process& target, int code);
+  bool is_under_fault() const;
   void request_stop(process& target, nanos downtime);
   void watch_shutdown(process& target);
   void terminate(process& target, int code, nanos downtime);
   void extend_faults(nanos duration);
 
+  const std::vector<std::string> initial_nodes_;
   random_stream disk_random_;
   std::uint64_t file_fault_odds_ = 50;
   std::map<std::string, process> processes_;
   std::deque<std::function<int()>> programs_;
   /// By host name and path.
   std::map<std::string, std::map<std::string, std::shared_ptr<disk>>> disks_;
-  nanos faults_end_{};
+  nanos faults_end_{-1};
+  nanos last_disturbance_{};
+  bool has_permanent_fault_ = false;
 };
 
 } // namespace quorate::simulated

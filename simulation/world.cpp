@@ -3,6 +3,9 @@
 #include "quorate/node.hpp"
 #include "quorate/remote_cluster.hpp"
 #include "api/simulation_hooks.hpp"
+#include "simulation/kernel/signals.hpp"
+#include "simulation/kernel/stream.hpp"
+#include "simulation/libc/interpose.hpp"
 
 #include <cstdlib>
 #include <exception>
@@ -35,12 +38,18 @@ std::string node_address(const std::string& name) {
   } catch (...) {
     action = "didn't catch an exception.";
   }
-  fail_seed(failure_kind::crash, "Process " + os().current_host().name + ' ' + action);
+  const system_call call;
+  os().crash_process(SIGABRT, action);
+  std::abort();
 }
 
 void record_notice(const notice& event) {
   const system_call call;
-  if (event.kind == notice_kind::halted)
+  const bool is_halt = event.kind == notice_kind::halted;
+  if (event.kind == notice_kind::state_diverged
+      || (is_halt && os().current_host().allowed.count(process_failure::halt) == 0))
+    os().record.fail(failure_kind::halt, to_string(event));
+  if (is_halt)
     os().record.add_event(to_string(event));
   else if (event.kind == notice_kind::leader && event.leader_name == event.node)
     os().record.add_event(event.node + " becomes the leader");
@@ -55,6 +64,20 @@ public:
       processes(request.seed, initial_nodes),
       faults(processes, request.seed, request.faults) {
     os().exit_process = [this](int code) { processes.exit_current(code); };
+    os().crash_process = [this](int signal_number, const std::string& action) {
+      processes.crash_current(signal_number, action);
+    };
+    os().before_output = [this](const std::string& output) { faults.before_output(output); };
+    hooks_.on_notice = record_notice;
+    hooks_.on_listen = [](int socket) {
+      const system_call call;
+      if (const auto listener = os().files.find<stream>(socket))
+        listener->is_node_socket = true;
+    };
+    hooks_.after_ownership_check = [this](const char* description) {
+      const system_call call;
+      faults.after_point(description);
+    };
     hooks_.open_disk = [this](const std::string& path) {
       const system_call call;
       return processes.open_disk(path);
@@ -81,7 +104,7 @@ public:
       options.initial_nodes.push_back(member + '=' + node_address(member));
     options.data_dir = "/simulated/" + name;
     options.insecure = true;
-    options.on_notice = record_notice;
+    options.on_notice = [](const notice&) {}; // Callable, for a service that wraps it.
     return options;
   }
 
@@ -167,7 +190,13 @@ int simulation::stop(const std::string& name) {
 
 void simulation::wait_for_stop() {
   const system_call call;
-  os().threads.wait(&os().current_host().sigterm);
+  for (const auto& is_requested = os().current_process().is_stop_requested; !is_requested;)
+    os().threads.wait(&is_requested);
+}
+
+void simulation::allow(process_failure failure, const std::string& name) {
+  const system_call call;
+  state_.processes.allow(failure, name);
 }
 
 // -- faults ---------------------------------------------------------------------------------------
@@ -201,6 +230,7 @@ void simulation::step_wall_clock(milliseconds offset) {
   const system_call call;
   const auto step = saturate(offset);
   os().wall_offset += step;
+  state_.processes.disturb();
   if (std::chrono::abs(os().wall_offset - wall_start) > forever / 2)
     fail_seed(failure_kind::usage, "The wall clock can be stepped by at most 25 years in total.");
   os().record.add_event(step < 0ns ? "step the wall clock back by " + seconds_text(-step)
@@ -210,6 +240,11 @@ void simulation::step_wall_clock(milliseconds offset) {
 void simulation::run_with_faults(milliseconds duration, const fault_options& options) {
   const system_call call;
   state_.faults.run(saturate(duration), options);
+}
+
+void simulation::fault_point(const std::string& name) {
+  const system_call call;
+  state_.faults.after_point("fault point " + name);
 }
 
 // -- checks ---------------------------------------------------------------------------------------
@@ -275,7 +310,9 @@ void run_scenario(const run_request& request, run_record& record) noexcept {
   kernel simulated_os{record, request.seed, saturate(request.options.time_limit)};
   testing::simulation::state state{request};
   testing::simulation world{state};
-  std::srand(static_cast<unsigned>(simulated_os.entropy.next()));
+  seed_libraries();
+  inherit_signal_actions();
+  catch_real_crashes();
   std::set_terminate(testing::report_termination);
   system_call::intercept_this_thread();
   try {
@@ -284,6 +321,7 @@ void run_scenario(const run_request& request, run_record& record) noexcept {
     testing::report_termination();
   }
   const system_call call;
+  state.processes.require_recovery();
   record.finish();
 }
 

@@ -2,6 +2,7 @@
 
 #include "quorate/client.hpp"
 #include "api/replies.hpp"
+#include "api/simulation_hooks.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -149,7 +150,9 @@ std::chrono::milliseconds lease::ttl() const {
 }
 
 std::chrono::milliseconds lease::left() const {
-  return state_->remaining_ttl();
+  const auto remaining = state_->remaining_ttl();
+  api::report_ownership_check("check of a lease", remaining.count() > 0);
+  return remaining;
 }
 
 result<void> lease::revoke() {

@@ -3,6 +3,7 @@
 #include "api/leases/lease.hpp"
 #include "api/records.hpp"
 #include "api/replies.hpp"
+#include "api/simulation_hooks.hpp"
 
 #include <limits>
 #include <utility>
@@ -362,7 +363,7 @@ lock::~lock() {
 }
 
 bool lock::held() const {
-  return state_->is_held();
+  return api::report_ownership_check("call of lock::held", state_->is_held());
 }
 
 fencing_token lock::token() const {

@@ -7,6 +7,7 @@
 #include "api/records.hpp"
 #include "api/sharding/participant_actor.hpp"
 #include "api/sharding/sharding_host.hpp"
+#include "api/simulation_hooks.hpp"
 #include "runtime/base/limits.hpp"
 
 #include <atomic>
@@ -177,7 +178,9 @@ private:
     std::function<void()> run = [self = shared_from_this(), started = std::move(started),
                                  validity = std::move(validity)]() mutable {
       auto content = api::to_public(std::move(started.job), self->keys_);
-      content.is_wanted = [validity] { return validity->is_wanted(); };
+      content.is_wanted = [validity] {
+        return api::report_ownership_check("call of job::is_wanted", validity->is_wanted());
+      };
       self->finish_attempt(started.id, validity->check(self->call_handler(content)));
     };
     if (actors::process_exit::is_exiting())
@@ -196,6 +199,7 @@ private:
                                             "The worker stopped before the handler returned.");
     callback_queue_->invoke_unless_closed(api::callback_kind::may_block, [&] {
       out = make_error(errc::outcome_unknown, "The handler threw an exception.");
+      api::report_ownership_check("claim of a job");
       try {
         out = job_handler_(content);
       } catch (const std::exception& thrown) {

@@ -1,6 +1,7 @@
 #include "api/sharding/shards.hpp"
 
 #include "api/sharding/calls/call_host.hpp"
+#include "api/simulation_hooks.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/shard_of.hpp"
 
@@ -332,7 +333,9 @@ std::optional<shard_holder> shards::holder(std::uint32_t number) const {
 }
 
 std::vector<shard> shards::mine() const {
-  return state_->owned_shards();
+  auto owned = state_->owned_shards();
+  api::report_ownership_check("call of shards::owned", !owned.empty());
+  return owned;
 }
 
 result<void> shards::takes_part() const {

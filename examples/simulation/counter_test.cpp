@@ -43,7 +43,8 @@ void count_under_faults(simulation& world, bool is_fenced) {
 
   world.run_with_faults(60s);
 
-  world.eventually([&] { return confirmed > 0; }, "The service never counted.");
+  const int before = confirmed;
+  world.eventually([&] { return confirmed > before; }, "The service doesn't recover.");
   const int expected = confirmed;
   const int stored = std::stoi(world.client().get("count").value()->value);
   EXPECT_GE(stored, expected) << "Confirmed increments were lost.";

@@ -2,8 +2,10 @@
 
 #include "simulation/kernel/kernel.hpp"
 #include "simulation/kernel/real_function.hpp"
+#include "simulation/kernel/signals.hpp"
 
 #include <fcntl.h>
+#include <sys/signalfd.h>
 #include <unistd.h>
 
 #include <cstring>
@@ -60,7 +62,7 @@ void file_table::close_all(const host& owner) {
       close(current->first);
 }
 
-// -- eventfd and timerfd --------------------------------------------------------------------------
+// -- eventfd, timerfd and signalfd ----------------------------------------------------------------
 
 std::uint32_t event_file::events() const {
   return count_ != 0 ? EPOLLIN | EPOLLOUT : std::uint32_t{EPOLLOUT};
@@ -112,6 +114,22 @@ void timer_file::arm(nanos due) {
     arm(interval_ == 0ns ? forever : due + interval_);
     notify();
   });
+}
+
+std::uint32_t signal_file::events() const {
+  const auto pending = owner->process->pending_signals | os().threads.running().pending_signals;
+  return (pending & accepted) != 0 ? std::uint32_t{EPOLLIN} : 0;
+}
+
+ssize_t signal_file::read(char* buffer, std::size_t size) {
+  signalfd_siginfo details{};
+  if (size < sizeof details)
+    return -EINVAL;
+  details.ssi_signo = take_signal(accepted);
+  if (details.ssi_signo == 0)
+    return -EAGAIN;
+  std::memcpy(buffer, &details, sizeof details);
+  return sizeof details;
 }
 
 // -- epoll ----------------------------------------------------------------------------------------

@@ -1,4 +1,5 @@
-// Simulated file descriptors, and the kinds that aren't streams: eventfd, timerfd and epoll.
+// Simulated file descriptors, and the kinds that aren't streams: eventfd, timerfd, signalfd and
+// epoll.
 // Operations never block, and return a negative `errno` on failure.
 #pragma once
 
@@ -110,6 +111,14 @@ private:
 
   timer_id timer_{forever, 0};
   nanos interval_{};
+};
+
+class signal_file final : public file {
+public:
+  std::uint32_t events() const override;
+  ssize_t read(char* buffer, std::size_t size) override;
+
+  signal_bits accepted = 0;
 };
 
 class epoll_file final : public file {

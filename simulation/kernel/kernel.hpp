@@ -1,10 +1,12 @@
 // The simulated operating system of one run. It exists only in the child, and is never destroyed.
 #pragma once
 
+#include "simulation/kernel/file_locks.hpp"
 #include "simulation/kernel/files.hpp"
 #include "simulation/kernel/network.hpp"
 #include "simulation/kernel/scheduler.hpp"
 
+#include <cstring>
 #include <functional>
 #include <string>
 
@@ -22,11 +24,37 @@ struct kernel {
   host& current_host() noexcept {
     return *threads.running().owner;
   }
+  process_state& current_process() noexcept {
+    return *current_host().process;
+  }
 
-  /// Fails the seed. `action` continues a sentence whose subject is the calling process.
+  /// These two fail the seed. `action` continues a sentence whose subject is the calling process.
   [[noreturn]] void unsupported(const std::string& action) {
+    record.capture_backtrace();
     record.fail(failure_kind::unsupported, "Process " + current_host().name + ' ' + action
                                              + ", which can't be simulated. Use a fake in tests.");
+  }
+  [[noreturn]] void fail_shared_object(const std::string& action) {
+    record.capture_backtrace();
+    record.fail(failure_kind::unsupported,
+                "Process " + current_host().name + ' ' + action
+                  + ". Simulated processes share static objects; create the object in the "
+                    "service's main function.");
+  }
+
+  /// These two fail the seed, unless the scenario allows that failure of the calling process.
+  void report_crash(const std::string& action) {
+    report(process_failure::crash, failure_kind::crash,
+           "Process " + current_host().name + ' ' + action);
+  }
+  void report_deadlock(const std::string& details) {
+    report(process_failure::deadlock, failure_kind::hang,
+           "Deadlock in process " + current_host().name + ". " + details);
+  }
+
+  /// Ends the calling process as the default action of a signal does.
+  void kill_process(int number) const {
+    crash_process(number, std::string{"crashed: "} + ::strsignal(number) + '.');
   }
 
   static inline kernel* instance = nullptr;
@@ -35,10 +63,22 @@ struct kernel {
   network net;
   scheduler threads;
   file_table files;
+  file_locks locks;
   random_stream entropy;
   nanos wall_offset = wall_start;
-  /// Ends the calling process with an exit code, and doesn't return.
-  std::function<void(int)> exit_process;
+  /// These two end the calling process, and don't return.
+  std::function<void(int code)> exit_process;
+  std::function<void(int signal_number, const std::string& action)> crash_process;
+  /// Called before the service itself writes to a socket or file, with a description. May block.
+  std::function<void(const std::string&)> before_output;
+
+private:
+  void report(process_failure failure, failure_kind kind, const std::string& reason) {
+    if (current_host().allowed.count(failure) != 0)
+      return record.add_event(reason);
+    record.capture_backtrace();
+    record.fail(kind, reason);
+  }
 };
 
 inline kernel& os() noexcept {

@@ -1,11 +1,35 @@
 #include "simulation/kernel/run_record.hpp"
 
+#include <execinfo.h>
 #include <unistd.h>
 
 #include <cstdio>
 #include <map>
 
+/// Each address is null unless the program is built for that kind of coverage.
+extern "C" {
+__attribute__((weak, visibility("default"))) void quorate_gcov_dump() __asm__("__gcov_dump");
+__attribute__((weak, visibility("default"))) void quorate_gcov_exit() __asm__("__gcov_exit");
+__attribute__((weak, visibility("default"))) int quorate_write_llvm_profile() __asm__(
+  "__llvm_profile_write_file");
+}
+
 namespace quorate::simulated {
+
+namespace {
+
+/// `_exit` skips the handlers that would do this. GCC links `__gcov_dump` only on request, and
+/// `__gcov_exit` covers only the executable.
+void write_coverage() {
+  if (&quorate_gcov_dump != nullptr)
+    quorate_gcov_dump();
+  else if (&quorate_gcov_exit != nullptr)
+    quorate_gcov_exit();
+  if (&quorate_write_llvm_profile != nullptr)
+    quorate_write_llvm_profile();
+}
+
+} // namespace
 
 void run_record::add_to_fingerprint(std::uint64_t value) {
   constexpr std::uint64_t odd_multiplier = 0x9e3779b97f4a7c15;
@@ -49,10 +73,15 @@ std::vector<std::string> run_record::timeline() const {
   return lines;
 }
 
+void run_record::capture_backtrace() {
+  ::backtrace(frames.data(), static_cast<int>(frames.size()));
+}
+
 void run_record::finish() {
   add_to_fingerprint(now.count());
   is_finished = true;
   ::fflush_unlocked(stdout); // A suspended thread may hold the stream's lock.
+  write_coverage();
   ::_exit(0);
 }
 

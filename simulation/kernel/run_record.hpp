@@ -54,11 +54,14 @@ struct run_record {
   /// The fingerprint at the end of each virtual second. The last element covers all later time.
   std::array<std::uint64_t, 4'096> checkpoints{};
   std::size_t faults_due = 0; ///< The number of the last random fault whose time has come.
+  std::uint64_t faults_injected = 0;
+  std::uint64_t exits = 0; ///< Exits that neither a fault nor the scenario requested.
   timeline_ring events;
   timeline_ring notes; ///< Separate, so that a flood of notes doesn't displace the faults.
   bool is_finished = false;
   std::optional<failure_kind> failure;
   inline_text<8'192> reason;
+  std::array<void*, 40> frames{}; ///< The return addresses of the failing thread, and then nulls.
 
   void add_to_fingerprint(std::uint64_t value);
   void add_event(std::string_view text);
@@ -66,6 +69,7 @@ struct run_record {
   /// Returns events and notes in order, each with its time.
   std::vector<std::string> timeline() const;
 
+  void capture_backtrace();
   /// These two exit the child.
   [[noreturn]] void finish();
   [[noreturn]] void fail(failure_kind kind, std::string_view message);

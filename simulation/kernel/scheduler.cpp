@@ -2,6 +2,7 @@
 
 #include "simulation/kernel/kernel.hpp"
 #include "simulation/kernel/real_function.hpp"
+#include "simulation/kernel/signals.hpp"
 
 #include <unistd.h>
 
@@ -17,6 +18,8 @@ namespace {
 constexpr nanos timer_slack = 50us;
 /// After this many calls without an idle moment, the ready threads are assumed to poll.
 constexpr std::uint64_t busy_calls = 2'000;
+/// Above Linux's largest process id, so that no real process has a simulated id.
+constexpr pid_t first_process_id = 5'000'000;
 
 void wait_for_turn(thread& self) {
   while (QUORATE_REAL(sem_wait)(&self.may_run) != 0) {
@@ -32,7 +35,10 @@ scheduler::scheduler(run_record& record, std::uint64_t seed, host& test_host, na
     time_limit_(time_limit) {
   if (::pthread_key_create(&exit_key_, on_thread_exit) != 0)
     record_.fail(failure_kind::usage, "The process has no thread-specific key left.");
+  locals_.load(add_process(test_host));
   running_ = &add_thread(test_host);
+  running_->handle = ::pthread_self();
+  running_->real_id = ::gettid();
   record_.running_process.assign(test_host.name);
 }
 
@@ -46,13 +52,16 @@ timer_id scheduler::call_at(nanos due, std::function<void()> action) {
 }
 
 void scheduler::call_when_idle(const std::function<void()>& action) {
-  call_at(now(), [this, &action, caller = running_] {
+  bool has_run = false;
+  call_at(now(), [this, &action, &has_run, caller = running_] {
     if (caller->is_killed)
       return;
     action();
-    wake(&action);
+    has_run = true;
+    wake(&has_run);
   });
-  wait(&action);
+  while (!has_run)
+    wait(&has_run);
 }
 
 void scheduler::fire_next_timer() {
@@ -76,6 +85,8 @@ void scheduler::fire_next_timer() {
 void scheduler::switch_threads() {
   const int saved_errno = errno;
   auto& self = *running_;
+  if (ready_.empty())
+    ready_.swap(yielding_);
   while (ready_.empty())
     fire_next_timer();
   std::swap(ready_[random_.below(ready_.size())], ready_.back());
@@ -84,6 +95,7 @@ void scheduler::switch_threads() {
   record_.add_to_fingerprint(running_->id ^ (static_cast<std::uint64_t>(now().count()) << 16));
   if (running_ != &self) {
     record_.running_process.assign(running_->owner->name);
+    locals_.load(*running_->owner->process);
     QUORATE_REAL(sem_post)(&running_->may_run);
     wait_for_turn(self);
   }
@@ -92,20 +104,54 @@ void scheduler::switch_threads() {
 
 bool scheduler::wait(const void* channel, nanos deadline) {
   auto& self = *running_;
-  self.channel = channel;
   self.has_timed_out = false;
-  waiters_[channel].push_back(&self);
-  self.timeout = call_at(std::max(deadline, now()) + random_.between(1us, timer_slack),
-                         [this, &self] {
-                           self.has_timed_out = true;
-                           make_ready(self);
-                         });
-  switch_threads();
-  return !self.has_timed_out;
+  if (deliverable_signals(self) == 0) {
+    self.channel = channel;
+    waiters_[channel].push_back(&self);
+    self.timeout = call_at(std::max(deadline, now()) + random_.between(1us, timer_slack),
+                           [this, &self] {
+                             self.has_timed_out = true;
+                             make_ready(self);
+                           });
+    switch_threads();
+  }
+  const bool is_woken = !self.has_timed_out; // A signal handler may wait too.
+  self.last_wait = deliver_signals();
+  return is_woken;
+}
+
+void scheduler::wait_for_threads(const void* channel, const thread_filter& blockers) {
+  auto& self = *running_;
+  self.waits_for = &blockers;
+  if (waits_for_itself(self))
+    os().report_deadlock("A thread waits for a lock or a join that depends on the thread itself.");
+  wait(channel);
+  self.waits_for = nullptr;
+}
+
+bool scheduler::waits_for_itself(const thread& waiter) const {
+  std::vector<const thread*> reached{&waiter};
+  for (std::size_t i = 0; i < reached.size(); ++i)
+    for (const auto& next : threads_) {
+      if (next.waits_for == nullptr || next.is_killed || !(*reached[i]->waits_for)(next))
+        continue;
+      if (&next == &waiter)
+        return true;
+      if (std::count(reached.begin(), reached.end(), &next) == 0)
+        reached.push_back(&next);
+    }
+  return false;
 }
 
 void scheduler::sleep(nanos duration) {
-  wait(&duration, now() + duration);
+  for (const auto deadline = now() + duration; wait(&deadline, deadline);) {
+    // A signal interrupted the wait.
+  }
+}
+
+void scheduler::interrupt(thread& target) {
+  if (target.channel != nullptr)
+    make_ready(target);
 }
 
 int scheduler::wake(const void* channel, int count) {
@@ -148,6 +194,17 @@ void scheduler::preempt() {
   switch_threads();
 }
 
+void scheduler::yield_sometimes() {
+  if (running_ == &threads_.front() || ready_.empty() || !random_.one_in(8))
+    return;
+  yielding_.push_back(running_);
+  switch_threads();
+}
+
+nanos scheduler::draw_spurious_wakeup() {
+  return random_.one_in(32) ? now() + random_.between(0ms, 5ms) : forever;
+}
+
 void scheduler::charge_call() {
   record_.now += 20ns;
   // A thread that sleeps can be hit by a fault, so let it leave its critical section first.
@@ -156,6 +213,19 @@ void scheduler::charge_call() {
 }
 
 // -- threads --------------------------------------------------------------------------------------
+
+process_state& scheduler::add_process(host& owner) {
+  owner.process = &processes_.emplace_back();
+  owner.process->id = first_process_id + static_cast<pid_t>(processes_.size());
+  owner.process->actions = initial_actions_;
+  return *owner.process;
+}
+
+void scheduler::set_action_everywhere(int number, const struct sigaction& action) {
+  initial_actions_.at(number) = action;
+  for (auto& process : processes_)
+    process.actions.at(number) = action;
+}
 
 thread& scheduler::add_thread(host& owner) {
   auto& added = threads_.emplace_back();
@@ -217,8 +287,11 @@ void scheduler::on_thread_exit(void* argument) {
 }
 
 void* scheduler::join(thread& target) {
-  while (!target.is_finished)
-    wait(&target);
+  while (!target.is_finished) {
+    if (target.is_killed)
+      os().fail_shared_object("joins a thread of the dead process " + target.owner->name);
+    wait_for_threads(&target, [&target](const thread& x) { return &x == &target; });
+  }
   void* returned = nullptr;
   QUORATE_REAL(sem_post)(&target.may_run);
   QUORATE_REAL(pthread_join)(target.handle, &returned);
@@ -226,7 +299,7 @@ void* scheduler::join(thread& target) {
   return returned;
 }
 
-thread* scheduler::find(const std::function<bool(const thread&)>& matches) {
+thread* scheduler::find(const thread_filter& matches) {
   const auto found = std::find_if(threads_.begin(), threads_.end(), matches);
   return found == threads_.end() ? nullptr : &*found;
 }
@@ -245,12 +318,17 @@ void scheduler::pause(host& target, nanos duration) {
 /// The real threads stay blocked until the child exits, because unwinding would run destructors.
 void scheduler::kill(host& target) {
   target.paused_until = {};
+  cancel(target.process->alarm);
   for (auto& each : threads_)
     if (each.owner == &target) {
       stop_waiting(each);
       each.is_suspended = false;
       each.is_killed = true;
     }
+  for (auto& each : threads_)
+    if (each.owner == &target)
+      for (const auto& abandon : std::exchange(each.initializers, {}))
+        abandon();
   ready_.erase(
     std::remove_if(ready_.begin(), ready_.end(), [](const thread* x) { return x->is_killed; }),
     ready_.end());

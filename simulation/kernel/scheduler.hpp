@@ -6,51 +6,19 @@
 // simulated kernel.
 #pragma once
 
+#include "simulation/kernel/process_locals.hpp"
 #include "simulation/kernel/random_stream.hpp"
 #include "simulation/kernel/run_record.hpp"
 
-#include <pthread.h>
-#include <semaphore.h>
-
+#include <deque>
 #include <functional>
 #include <list>
 #include <map>
-#include <string>
 #include <unordered_map>
 #include <utility>
 #include <vector>
 
 namespace quorate::simulated {
-
-/// A machine, which runs one process at a time.
-struct host {
-  std::string name;
-  std::uint32_t address = 0; ///< IPv4, in host byte order.
-  nanos paused_until{};
-  bool has_power = true;
-  char sigterm = 0; ///< Threads in `sigwait` wait on this member's address.
-};
-
-/// The due time, and a sequence number that breaks ties.
-using timer_id = std::pair<nanos, std::uint64_t>;
-
-struct thread {
-  std::uint64_t id = 0;
-  host* owner = nullptr;
-  std::function<void*()> body;
-  pthread_t handle{};
-  pid_t real_id = 0;
-  sem_t may_run{};
-  const void* channel = nullptr; ///< The address that the thread waits on.
-  timer_id timeout{};
-  int locks_held = 0;
-  int destructor_rounds = 0;
-  bool has_timed_out = false;
-  bool is_suspended = false; ///< The thread would be ready, but its process is paused.
-  bool is_detached = false;
-  bool is_finished = false;
-  bool is_killed = false;
-};
 
 /// Enters the simulated kernel. Converts to false outside a simulation, and inside another
 /// `system_call`, so the kernel's own calls reach the real C library.
@@ -75,6 +43,13 @@ public:
   /// From now on, the calling thread's calls of the C library are simulated.
   static void intercept_this_thread() noexcept {
     is_simulated_ = true;
+  }
+  /// Leaves the kernel for the duration of `code`.
+  template <class Code>
+  static void run_user_code(Code code) {
+    const system_call restores_kernel;
+    intercept_this_thread();
+    code();
   }
 
 private:
@@ -105,21 +80,35 @@ public:
   /// Blocks until `action` has run as a timer. Never returns if `action` kills the caller.
   void call_when_idle(const std::function<void()>& action);
 
-  /// Blocks until `channel` is woken, or returns false at the deadline.
+  /// Blocks until `channel` is woken or a signal arrives, or returns false at the deadline. Runs
+  /// the signal handlers, and sets `thread::last_wait`.
   bool wait(const void* channel, nanos deadline = forever);
+  /// Waits without a deadline for an action of the selected threads, and reports a deadlock if one
+  /// of them waits for the caller.
+  void wait_for_threads(const void* channel, const thread_filter& blockers);
   void sleep(nanos duration);
+  /// Ends the current wait of a thread.
+  void interrupt(thread& target);
   /// Wakes up to `count` random waiters, and returns their number.
   int wake(const void* channel, int count = INT32_MAX);
   /// May run other threads first, or delay the caller as a busy machine would.
   void preempt();
+  /// May let all other ready threads run until they wait. No time passes.
+  void yield_sometimes();
+  /// Returns the time of a spurious wakeup for a wait that starts now, which is usually `forever`.
+  nanos draw_spurious_wakeup();
   /// Charges a little time for a call that doesn't block, so that polling loops let time advance.
   void charge_call();
 
+  /// Gives the host a new process, without threads.
+  process_state& add_process(host& owner);
+  /// Sets a signal's action in all current and future processes.
+  void set_action_everywhere(int number, const struct sigaction& action);
   thread& spawn(host& owner, std::function<void*()> body, const pthread_attr_t* attributes);
   /// Waits for the thread to finish, frees it, and returns its result.
   void* join(thread& target);
   /// Returns null if no thread matches.
-  thread* find(const std::function<bool(const thread&)>& matches);
+  thread* find(const thread_filter& matches);
 
   /// These two may only be called by timers.
   void pause(host& target, nanos duration);
@@ -129,6 +118,7 @@ private:
   static void* thread_main(void* argument);
   static void on_thread_exit(void* argument);
   thread& add_thread(host& owner);
+  bool waits_for_itself(const thread& waiter) const;
   void stop_waiting(thread& waiter);
   void make_ready(thread& waiter);
   void fire_next_timer();
@@ -138,9 +128,13 @@ private:
   random_stream random_;
   const nanos time_limit_;
   pthread_key_t exit_key_{};
+  signal_actions initial_actions_{};
+  std::deque<process_state> processes_;
+  process_locals locals_;
   std::list<thread> threads_;
   thread* running_ = nullptr;
   std::vector<thread*> ready_;
+  std::vector<thread*> yielding_; ///< These threads become ready when no other thread is.
   std::unordered_map<const void*, std::vector<thread*>> waiters_; ///< Never iterated.
   std::map<timer_id, std::function<void()>> timers_;
   std::uint64_t timers_created_ = 0;

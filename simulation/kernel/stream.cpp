@@ -28,6 +28,17 @@ void await_loopback_server(const host& client, socket_name server, std::function
   });
 }
 
+/// Returns the size of the next part of a write. TCP keeps no message boundaries, so any write may
+/// be split anywhere; a write that exceeds a segment, and a header, are split more often.
+std::size_t draw_packet_size(std::size_t size) {
+  constexpr std::size_t segment_bytes = 1'448;
+  constexpr std::size_t header_bytes = 8;
+  auto& random = os().net.random;
+  if (size < 2 || !random.one_in(size > segment_bytes ? 2 : 16))
+    return size;
+  return 1 + random.below(random.one_in(3) ? std::min(size - 1, header_bytes) : size - 1);
+}
+
 } // namespace
 
 std::pair<std::shared_ptr<stream>, std::shared_ptr<stream>> stream::make_pair() {
@@ -62,6 +73,8 @@ std::uint32_t stream::events() const {
 ssize_t stream::peek(char* buffer, std::size_t size) {
   if (phase_ == phase::unconnected || phase_ == phase::listening)
     return -ENOTCONN;
+  if (received_.empty() && has_received_end_)
+    return 0;
   if (received_.empty() && size != 0)
     return phase_ == phase::broken || is_read_shut_ ? -take_error() : -EAGAIN;
   size = std::min(size, received_.size());
@@ -91,17 +104,23 @@ ssize_t stream::write(std::string_view bytes) {
   // Small writes to a pipe are atomic.
   bytes = bytes.substr(0, std::max<std::size_t>(window_bytes - unread_by_peer_, PIPE_BUF));
   unread_by_peer_ += bytes.size();
-  // TCP keeps no message boundaries, so some writes arrive in two parts.
-  const bool splits = route_ != nullptr && os().net.random.one_in(32);
-  const std::size_t head = splits ? std::min<std::size_t>(bytes.size() / 2, 3) : 0;
-  send_data(bytes.substr(0, head));
-  send_data(bytes.substr(head));
+  for (auto rest = bytes; !rest.empty();) {
+    const auto size = route_ != nullptr ? draw_packet_size(rest.size()) : rest.size();
+    send_data(rest.substr(0, size));
+    rest.remove_prefix(size);
+  }
   return static_cast<ssize_t>(bytes.size());
 }
 
+std::string stream::describe_output() const {
+  if (route_ == nullptr || is_node_socket || phase_ != phase::connected)
+    return {};
+  if (is_accepted_)
+    return "reply on port " + std::to_string(local_.port);
+  return "write to " + peer_->owner->name + ':' + std::to_string(remote_.port);
+}
+
 void stream::send_data(std::string_view bytes) {
-  if (bytes.empty())
-    return;
   transmit([data = std::string{bytes}](stream& peer) {
     if (peer.is_closed)
       return peer.send_reset();
@@ -125,6 +144,9 @@ int stream::bind(socket_name name) {
     return -EINVAL;
   if (!name.is_local() && name.address != owner->address)
     return -EADDRNOTAVAIL;
+  if (const auto* other = os().net.bound_socket(*owner, name.port);
+      other != nullptr && other->reuses_port && reuses_port)
+    os().unsupported("shares a port through SO_REUSEPORT");
   local_ = {name.address, os().net.bind(*owner, name.port, *this)};
   return local_.port != 0 ? 0 : -EADDRINUSE;
 }
@@ -169,6 +191,8 @@ void stream::on_handshake(host& server) {
     return return_route->send([self] { self->on_reset(ECONNREFUSED); });
   peer_ = std::make_shared<stream>();
   peer_->owner = &server;
+  peer_->is_accepted_ = true;
+  peer_->is_node_socket = is_node_socket = listener->is_node_socket;
   peer_->phase_ = phase::connected;
   peer_->local_ = remote_;
   peer_->remote_ = local_;
@@ -204,7 +228,7 @@ int stream::shutdown(int direction) {
   is_read_shut_ = is_read_shut_ || direction != SHUT_WR;
   if (direction != SHUT_RD && !std::exchange(is_write_shut_, true))
     transmit([](stream& peer) {
-      peer.is_read_shut_ = true;
+      peer.is_read_shut_ = peer.has_received_end_ = true;
       peer.notify();
     });
   notify();
@@ -240,7 +264,7 @@ void stream::send_reset() {
 
 void stream::on_reset(int error_number) {
   if (std::exchange(phase_, phase::broken) != phase::broken)
-    error_ = error_number;
+    error_ = has_received_end_ ? EPIPE : error_number;
   notify();
 }
 

@@ -48,6 +48,13 @@ public:
     return remote_;
   }
 
+  /// Describes a write to this stream, or returns an empty string for a pipe and for quorate's own
+  /// connections.
+  std::string describe_output() const;
+
+  bool is_node_socket = false; ///< A node's listener, or a connection to it.
+  bool reuses_port = false;    ///< SO_REUSEPORT
+
   /// Writes block while this many bytes are in flight or unread.
   static constexpr std::size_t window_bytes = std::size_t{256} << 10;
 
@@ -68,6 +75,8 @@ private:
   std::deque<char> received_;
   std::size_t unread_by_peer_ = 0;
   int error_ = 0;
+  bool is_accepted_ = false;
+  bool has_received_end_ = false;
   bool is_read_shut_ = false;
   bool is_write_shut_ = false;
 };

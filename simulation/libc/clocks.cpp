@@ -27,9 +27,11 @@ timespec read_clock(clockid_t clock) {
   return to_timespec(os().threads.now() + clock_offset(clock));
 }
 
-int sleep_until(nanos deadline) {
-  os().threads.wait(&deadline, deadline);
-  return 0;
+int sleep_with_remainder(nanos deadline, timespec* remaining) {
+  const int outcome = sleep_until(deadline);
+  if (outcome != 0 && remaining != nullptr)
+    *remaining = to_timespec(std::max(deadline - os().threads.now(), 0ns));
+  return outcome;
 }
 
 itimerspec setting_of(const timer_file& timer) {
@@ -43,6 +45,14 @@ nanos to_duration(const timespec& time) {
   return std::chrono::seconds{std::clamp<time_t>(time.tv_sec, -1, limit)} + nanos{time.tv_nsec};
 }
 
+nanos to_duration(const timeval& time) {
+  return to_duration(timespec{time.tv_sec, time.tv_usec * 1'000});
+}
+
+timeval to_timeval(nanos time) {
+  return {time / 1s, time % 1s / 1us};
+}
+
 timespec to_timespec(nanos time) {
   return {time / 1s, (time % 1s).count()};
 }
@@ -53,6 +63,13 @@ nanos deadline_at(clockid_t clock, const timespec* time) {
 
 nanos deadline_after(const timespec* timeout) {
   return timeout == nullptr ? forever : os().threads.now() + to_duration(*timeout);
+}
+
+int sleep_until(nanos deadline) {
+  while (os().threads.wait(&deadline, deadline))
+    if (was_interrupted())
+      return -EINTR;
+  return 0;
 }
 
 } // namespace quorate::simulated
@@ -96,33 +113,36 @@ QUORATE_INTERPOSE time_t time(time_t* reading) noexcept {
 
 QUORATE_INTERPOSE int nanosleep(const timespec* duration, timespec* remaining) {
   if (const system_call call{})
-    return sleep_until(deadline_after(duration));
+    return with_errno(sleep_with_remainder(deadline_after(duration), remaining));
   return QUORATE_REAL(nanosleep)(duration, remaining);
 }
 
 QUORATE_INTERPOSE int clock_nanosleep(clockid_t clock, int flags, const timespec* time,
                                       timespec* remaining) {
   if (const system_call call{})
-    return sleep_until((flags & TIMER_ABSTIME) != 0 ? deadline_at(clock, time)
-                                                    : deadline_after(time));
+    return (flags & TIMER_ABSTIME) != 0 ? -sleep_until(deadline_at(clock, time))
+                                        : -sleep_with_remainder(deadline_after(time), remaining);
   return QUORATE_REAL(clock_nanosleep)(clock, flags, time, remaining);
 }
 
 QUORATE_INTERPOSE int usleep(useconds_t microseconds) {
   if (const system_call call{})
-    return sleep_until(os().threads.now() + microseconds * 1us);
+    return with_errno(sleep_until(os().threads.now() + microseconds * 1us));
   return QUORATE_REAL(usleep)(microseconds);
 }
 
 QUORATE_INTERPOSE unsigned sleep(unsigned seconds) {
-  if (const system_call call{})
-    return sleep_until(os().threads.now() + seconds * 1s);
+  if (const system_call call{}) {
+    timespec remaining{};
+    sleep_with_remainder(os().threads.now() + seconds * 1s, &remaining);
+    return remaining.tv_sec;
+  }
   return QUORATE_REAL(sleep)(seconds);
 }
 
 QUORATE_INTERPOSE int pause() {
   if (const system_call call{})
-    return sleep_until(forever);
+    return with_errno(sleep_until(forever));
   return QUORATE_REAL(pause)();
 }
 

@@ -6,9 +6,14 @@ namespace quorate::simulated {
 
 const char* interposition_problem() {
   link_clocks();
+  link_initializers();
   link_io();
   link_polling();
   link_process();
+  link_randomness();
+  link_real_files();
+  link_refusals();
+  link_signals();
   link_sockets();
   link_threads();
   for (const auto* sanitizer : {"__asan_init", "__tsan_init", "__msan_init"})

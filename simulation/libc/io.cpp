@@ -1,15 +1,19 @@
 // Reads, writes and descriptor control. Regular files and the standard streams stay real.
+#include "simulation/kernel/signals.hpp"
 #include "simulation/kernel/stream.hpp"
 #include "simulation/libc/interpose.hpp"
 
 #include <fcntl.h>
 #include <sys/eventfd.h>
 #include <sys/ioctl.h>
+#include <sys/sendfile.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
 #include <cstdarg>
+#include <cstdio>
 
 namespace quorate::simulated {
 
@@ -50,17 +54,37 @@ ssize_t write_bytes(int descriptor, const void* buffer, std::size_t size, int fl
   const auto sink = os().files.find(descriptor);
   if (sink == nullptr)
     return with_errno(reject_real_socket(descriptor));
+  if (const auto* connection = dynamic_cast<stream*>(sink.get()))
+    if (const auto output = connection->describe_output(); !output.empty())
+      os().before_output(output);
   const std::string_view bytes{static_cast<const char*>(buffer), size};
   const auto timeout = (flags & MSG_DONTWAIT) != 0 ? 0ns : sink->write_timeout;
   std::size_t total = 0;
   do {
     const auto count = retry_blocking(*sink, timeout,
                                       [&] { return sink->write(bytes.substr(total)); });
+    if (count == -EPIPE && total == 0 && (flags & MSG_NOSIGNAL) == 0)
+      send_signal(os().threads.running(), SIGPIPE);
     if (count < 0)
       return total != 0 ? static_cast<ssize_t>(total) : with_errno(count);
     total += count;
   } while (total < size);
   return static_cast<ssize_t>(total);
+}
+
+/// A fault must not hit the holder of a lock here, because loggers have static locks.
+void before_real_write(int descriptor) {
+  reject_real_socket(descriptor);
+  struct stat status {};
+  if (os().threads.running().locks_held == 0 && ::fstat(descriptor, &status) == 0
+      && S_ISREG(status.st_mode))
+    os().before_output("write to a file");
+}
+
+/// For the functions that would bypass the simulated descriptor inside the C library or Linux.
+void refuse_on_simulated(int descriptor, const char* function) {
+  if (const system_call call; call && is_simulated(descriptor))
+    os().unsupported(std::string{"calls "} + function + " on a socket or pipe");
 }
 
 ssize_t read_parts(int descriptor, const iovec* parts, std::size_t count, int flags) {
@@ -89,6 +113,10 @@ int open_pair(int* descriptors, bool is_nonblocking) {
 }
 
 int control_file(int (*real)(int, int, ...), int descriptor, int command, long argument) {
+  if (const system_call call;
+      call && file_locks::is_lock_command(command) && !is_simulated(descriptor))
+    return with_errno(
+      os().locks.lock_range(descriptor, command, *reinterpret_cast<struct flock*>(argument)));
   if (const system_call call; call && is_simulated(descriptor)) {
     auto& is_nonblocking = os().files.find(descriptor)->is_nonblocking;
     if (command == F_GETFL)
@@ -113,8 +141,14 @@ using namespace quorate::simulated;
 // -- reading --------------------------------------------------------------------------------------
 
 QUORATE_INTERPOSE ssize_t read(int descriptor, void* buffer, size_t size) {
-  if (const system_call call; call && is_simulated(descriptor))
-    return read_bytes(descriptor, buffer, size, 0);
+  if (const system_call call{}) {
+    if (is_simulated(descriptor))
+      return read_bytes(descriptor, buffer, size, 0);
+    if (is_random_device(descriptor)) {
+      fill_randomly(buffer, size);
+      return static_cast<ssize_t>(size);
+    }
+  }
   return QUORATE_REAL(read)(descriptor, buffer, size);
 }
 
@@ -155,8 +189,8 @@ QUORATE_INTERPOSE int eventfd_read(int descriptor, eventfd_t* value) {
 
 /// Code that is compiled with _FORTIFY_SOURCE calls this variant and the next.
 QUORATE_INTERPOSE ssize_t __read_chk(int descriptor, void* buffer, size_t size, size_t capacity) {
-  if (const system_call call; call && size <= capacity && is_simulated(descriptor))
-    return read_bytes(descriptor, buffer, size, 0);
+  if (size <= capacity)
+    return ::read(descriptor, buffer, size);
   return QUORATE_REAL(__read_chk)(descriptor, buffer, size, capacity);
 }
 
@@ -173,7 +207,7 @@ QUORATE_INTERPOSE ssize_t write(int descriptor, const void* buffer, size_t size)
   if (const system_call call{}) {
     if (is_simulated(descriptor))
       return write_bytes(descriptor, buffer, size, 0);
-    reject_real_socket(descriptor);
+    before_real_write(descriptor);
   }
   return QUORATE_REAL(write)(descriptor, buffer, size);
 }
@@ -182,7 +216,7 @@ QUORATE_INTERPOSE ssize_t writev(int descriptor, const iovec* parts, int count) 
   if (const system_call call{}) {
     if (is_simulated(descriptor))
       return write_parts(descriptor, parts, count, 0);
-    reject_real_socket(descriptor);
+    before_real_write(descriptor);
   }
   return QUORATE_REAL(writev)(descriptor, parts, count);
 }
@@ -212,10 +246,49 @@ QUORATE_INTERPOSE int eventfd_write(int descriptor, eventfd_t value) {
   return QUORATE_REAL(eventfd_write)(descriptor, value);
 }
 
+QUORATE_INTERPOSE ssize_t sendfile(int descriptor, int source, off_t* offset,
+                                   size_t size) noexcept {
+  refuse_on_simulated(descriptor, "sendfile");
+  return QUORATE_REAL(sendfile)(descriptor, source, offset, size);
+}
+
+QUORATE_INTERPOSE ssize_t sendfile64(int descriptor, int source, off64_t* offset,
+                                     size_t size) noexcept {
+  return ::sendfile(descriptor, source, offset, size);
+}
+
+QUORATE_INTERPOSE ssize_t splice(int source, loff_t* source_offset, int descriptor, loff_t* offset,
+                                 size_t size, unsigned flags) {
+  refuse_on_simulated(source, "splice");
+  refuse_on_simulated(descriptor, "splice");
+  return QUORATE_REAL(splice)(source, source_offset, descriptor, offset, size, flags);
+}
+
+QUORATE_INTERPOSE int dprintf(int descriptor, const char* format, ...) {
+  refuse_on_simulated(descriptor, "dprintf");
+  va_list list;
+  va_start(list, format);
+  const int count = ::vdprintf(descriptor, format, list);
+  va_end(list);
+  return count;
+}
+
+extern "C" int __vdprintf_chk(int descriptor, int flags, const char* format, va_list list);
+
+/// Code that is compiled with _FORTIFY_SOURCE calls this variant.
+QUORATE_INTERPOSE int __dprintf_chk(int descriptor, int flags, const char* format, ...) {
+  refuse_on_simulated(descriptor, "dprintf");
+  va_list list;
+  va_start(list, format);
+  const int count = __vdprintf_chk(descriptor, flags, format, list);
+  va_end(list);
+  return count;
+}
+
 // -- descriptors ----------------------------------------------------------------------------------
 
 QUORATE_INTERPOSE int pipe(int descriptors[2]) noexcept {
-  if (const system_call call{})
+  if (const system_call call; call && !is_ubsan_code(__builtin_return_address(0)))
     return open_pair(descriptors, false);
   return QUORATE_REAL(pipe)(descriptors);
 }
@@ -243,9 +316,12 @@ QUORATE_INTERPOSE int eventfd(unsigned count, int flags) noexcept {
 }
 
 QUORATE_INTERPOSE int close(int descriptor) {
-  if (const system_call call; call && is_simulated(descriptor)) {
-    os().files.close(descriptor);
-    return 0;
+  if (const system_call call{}) {
+    if (is_simulated(descriptor)) {
+      os().files.close(descriptor);
+      return 0;
+    }
+    os().locks.before_close(descriptor);
   }
   return QUORATE_REAL(close)(descriptor);
 }
@@ -257,8 +333,8 @@ QUORATE_INTERPOSE int dup(int descriptor) noexcept {
 }
 
 QUORATE_INTERPOSE int dup2(int descriptor, int replaced) noexcept {
-  if (const system_call call; call && (is_simulated(descriptor) || is_simulated(replaced)))
-    os().unsupported("calls dup2 on a socket or pipe");
+  refuse_on_simulated(descriptor, "dup2");
+  refuse_on_simulated(replaced, "dup2");
   return QUORATE_REAL(dup2)(descriptor, replaced);
 }
 

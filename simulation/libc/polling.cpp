@@ -34,6 +34,8 @@ int wait_until_ready(const void* channel, nanos deadline, Count count_ready) {
     if (const int count = count_ready(); count != 0 || os().threads.now() >= deadline)
       return count;
     os().threads.wait(channel, deadline);
+    if (was_interrupted())
+      return with_errno(-EINTR);
   }
 }
 
@@ -80,7 +82,8 @@ int simulate_select(int limit, const std::array<fd_set*, 3>& sets, nanos deadlin
         entries.push_back({descriptor, events_of_set[i], 0});
         set_of_entry.push_back(sets[i]);
       }
-  simulate_poll(entries.data(), entries.size(), deadline);
+  if (simulate_poll(entries.data(), entries.size(), deadline) < 0)
+    return -1;
   int count = 0;
   for (std::size_t i = 0; i < entries.size(); ++i) {
     if (entries[i].revents == POLLNVAL)
@@ -131,8 +134,10 @@ QUORATE_INTERPOSE int epoll_wait(int descriptor, epoll_event* ready, int capacit
 
 QUORATE_INTERPOSE int epoll_pwait(int descriptor, epoll_event* ready, int capacity, int timeout_ms,
                                   const sigset_t* mask) {
-  if (const system_call call{})
+  if (const system_call call{}) {
+    const temporary_mask masked{mask};
     return simulate_epoll(descriptor, ready, capacity, timeout_ms);
+  }
   return QUORATE_REAL(epoll_pwait)(descriptor, ready, capacity, timeout_ms, mask);
 }
 
@@ -144,26 +149,31 @@ QUORATE_INTERPOSE int poll(pollfd* entries, nfds_t size, int timeout_ms) {
 
 QUORATE_INTERPOSE int ppoll(pollfd* entries, nfds_t size, const timespec* timeout,
                             const sigset_t* mask) {
-  if (const system_call call{})
+  if (const system_call call{}) {
+    const temporary_mask masked{mask};
     return simulate_poll(entries, size, deadline_after(timeout));
+  }
   return QUORATE_REAL(ppoll)(entries, size, timeout, mask);
 }
 
 QUORATE_INTERPOSE int select(int limit, fd_set* readable, fd_set* writable, fd_set* urgent,
                              timeval* timeout) {
   if (const system_call call{}) {
-    const auto duration = timeout == nullptr
-                            ? forever
-                            : to_duration({timeout->tv_sec, timeout->tv_usec * 1'000});
-    return simulate_select(limit, {readable, writable, urgent}, os().threads.now() + duration);
+    const auto deadline = timeout == nullptr ? forever : os().threads.now() + to_duration(*timeout);
+    const int count = simulate_select(limit, {readable, writable, urgent}, deadline);
+    if (timeout != nullptr)
+      *timeout = to_timeval(std::max(deadline - os().threads.now(), 0ns));
+    return count;
   }
   return QUORATE_REAL(select)(limit, readable, writable, urgent, timeout);
 }
 
 QUORATE_INTERPOSE int pselect(int limit, fd_set* readable, fd_set* writable, fd_set* urgent,
                               const timespec* timeout, const sigset_t* mask) {
-  if (const system_call call{})
+  if (const system_call call{}) {
+    const temporary_mask masked{mask};
     return simulate_select(limit, {readable, writable, urgent}, deadline_after(timeout));
+  }
   return QUORATE_REAL(pselect)(limit, readable, writable, urgent, timeout, mask);
 }
 

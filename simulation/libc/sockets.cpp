@@ -75,12 +75,13 @@ int accept_socket(int descriptor, sockaddr* address, socklen_t* size, int flags)
 
 /// Accepts every option, and applies only the timeouts.
 int set_socket_option(stream& socket, int level, int option, const void* value, socklen_t size) {
+  if (level == SOL_SOCKET && option == SO_REUSEPORT && size >= sizeof(int))
+    socket.reuses_port = *static_cast<const int*>(value) != 0;
   if (level != SOL_SOCKET || (option != SO_RCVTIMEO && option != SO_SNDTIMEO))
     return 0;
   if (size < sizeof(timeval))
     return -EINVAL;
-  const auto& time = *static_cast<const timeval*>(value);
-  const auto timeout = to_duration({time.tv_sec, time.tv_usec * 1'000});
+  const auto timeout = to_duration(*static_cast<const timeval*>(value));
   (option == SO_RCVTIMEO ? socket.read_timeout : socket.write_timeout) = timeout == 0ns ? forever
                                                                                         : timeout;
   return 0;
@@ -225,12 +226,6 @@ QUORATE_INTERPOSE int getaddrinfo(const char* name, const char* service, const a
     return QUORATE_REAL(getaddrinfo)(resolve_host(name).c_str(), service, &numeric, found);
   }
   return QUORATE_REAL(getaddrinfo)(name, service, hints, found);
-}
-
-QUORATE_INTERPOSE hostent* gethostbyname(const char* name) {
-  if (const system_call call{})
-    os().unsupported("calls gethostbyname instead of getaddrinfo");
-  return QUORATE_REAL(gethostbyname)(name);
 }
 
 // NOLINTNEXTLINE(readability-function-size): the C library sets the number of parameters.

@@ -8,7 +8,6 @@
 
 #include <array>
 #include <cstdarg>
-#include <set>
 
 namespace quorate::simulated {
 
@@ -16,13 +15,24 @@ void link_threads() {
   // nop
 }
 
-namespace {
-
 thread& thread_of(pthread_t handle) {
   auto* found = os().threads.find([handle](const thread& x) { return x.handle == handle; });
   if (found == nullptr)
     os().unsupported("uses a thread that was started before the simulation");
   return *found;
+}
+
+namespace {
+
+int join_until(pthread_t handle, void** returned, nanos deadline) {
+  auto& target = thread_of(handle);
+  while (deadline < forever && !target.is_finished)
+    if (!os().threads.wait(&target, deadline))
+      return ETIMEDOUT;
+  auto* value = os().threads.join(target);
+  if (returned != nullptr)
+    *returned = value;
+  return 0;
 }
 
 int count_lock(int outcome) {
@@ -39,37 +49,67 @@ int count_unlock(const void* lock, int outcome) {
   return outcome;
 }
 
-template <class Lock, class TryLock>
-int acquire(Lock* lock, TryLock try_lock, nanos deadline) {
+/// Waits for the release of a lock, or returns false at the deadline.
+bool wait_for_lock(const void* lock, const thread_filter& is_holder, nanos deadline) {
+  const auto* dead = os().threads.find(
+    [&](const thread& x) { return !x.is_alive() && is_holder(x); });
+  if (dead != nullptr && dead->is_killed)
+    os().fail_shared_object("waits for a lock that process " + dead->owner->name
+                            + " held when it died");
+  if (deadline < forever)
+    return os().threads.wait(lock, deadline);
+  if (dead != nullptr || os().threads.find(is_holder) == nullptr)
+    os().report_deadlock("A thread waits for a lock whose holder has exited.");
+  os().threads.wait_for_threads(lock, is_holder);
+  return true;
+}
+
+int lock_mutex(pthread_mutex_t* mutex, nanos deadline) {
+  constexpr int type_bits = 3;
+  const auto is_holder = [mutex](const thread& x) { return x.real_id == mutex->__data.__owner; };
   os().threads.preempt();
   for (;;) {
-    if (const int outcome = try_lock(lock); outcome != EBUSY)
+    if (const int outcome = ::pthread_mutex_trylock(mutex); outcome != EBUSY)
       return count_lock(outcome);
-    if (!os().threads.wait(lock, deadline))
+    if ((mutex->__data.__kind & type_bits) == PTHREAD_MUTEX_ERRORCHECK
+        && is_holder(os().threads.running()))
+      return EDEADLK;
+    if (!wait_for_lock(mutex, is_holder, deadline))
       return ETIMEDOUT;
   }
 }
 
-/// Fails the seed if a crashed process holds the mutex, since nothing would ever release it.
-int try_shared_mutex(pthread_mutex_t* mutex) {
-  const int outcome = ::pthread_mutex_trylock(mutex);
-  if (outcome != EBUSY)
-    return outcome;
-  if (const auto* holder = os().threads.find(
-        [mutex](const thread& x) { return x.is_killed && x.real_id == mutex->__data.__owner; }))
-    os().record.fail(failure_kind::unsupported,
-                     "Process " + os().current_host().name + " waits for a mutex that process "
-                       + holder->owner->name
-                       + " held when it died. Simulated processes share static objects; create the "
-                         "mutex in the service's main function.");
-  return outcome;
+/// A read-write lock doesn't record its readers.
+int count_rwlock(const pthread_rwlock_t* lock, int outcome) {
+  if (outcome == 0)
+    os().threads.running().rwlocks_held.push_back(lock);
+  return count_lock(outcome);
 }
 
+int lock_rwlock(pthread_rwlock_t* lock, int (*try_lock)(pthread_rwlock_t*), nanos deadline) {
+  const auto is_holder = [lock](const thread& x) {
+    return std::count(x.rwlocks_held.begin(), x.rwlocks_held.end(), lock) != 0;
+  };
+  os().threads.preempt();
+  for (;;) {
+    if (const int outcome = try_lock(lock); outcome != EBUSY)
+      return count_rwlock(lock, outcome);
+    if (lock->__data.__cur_writer == os().threads.running().real_id)
+      return EDEADLK;
+    if (!wait_for_lock(lock, is_holder, deadline))
+      return ETIMEDOUT;
+  }
+}
+
+/// A notification can fall between the caller's check and its wait, unless the notifier locks the
+/// mutex first.
 int wait_on_condition(pthread_cond_t* condition, pthread_mutex_t* mutex, nanos deadline) {
+  os().threads.yield_sometimes();
   count_unlock(mutex, ::pthread_mutex_unlock(mutex));
-  const bool is_woken = os().threads.wait(condition, deadline);
-  acquire(mutex, try_shared_mutex, forever);
-  return is_woken ? 0 : ETIMEDOUT;
+  const auto spurious = os().threads.draw_spurious_wakeup();
+  const bool is_woken = os().threads.wait(condition, std::min(deadline, spurious));
+  lock_mutex(mutex, forever);
+  return is_woken || spurious < deadline ? 0 : ETIMEDOUT;
 }
 
 /// A condition variable's clock is stored in a private field that moves between glibc versions. The
@@ -80,39 +120,14 @@ clockid_t clock_of(const timespec& deadline) {
 
 int wait_on_semaphore(sem_t* semaphore, nanos deadline) {
   os().threads.preempt();
-  while (::sem_trywait(semaphore) != 0)
+  while (::sem_trywait(semaphore) != 0) {
     if (!os().threads.wait(semaphore, deadline))
       return with_errno(-ETIMEDOUT);
+    if (was_interrupted(deadline >= forever))
+      return with_errno(-EINTR);
+  }
   return 0;
 }
-
-/// Admits one thread at a time to the real `pthread_once`, which would block in the real kernel.
-class once_guard {
-public:
-  explicit once_guard(const pthread_once_t* once) : once_(once) {
-    if (const system_call call{}) {
-      while (!entered().insert(once_).second)
-        os().threads.wait(once_);
-      count_lock(0);
-    }
-  }
-  once_guard(const once_guard&) = delete;
-  once_guard& operator=(const once_guard&) = delete;
-  ~once_guard() {
-    if (const system_call call{}) {
-      entered().erase(once_);
-      count_unlock(once_, 0);
-    }
-  }
-
-private:
-  static std::set<const void*>& entered() {
-    static std::set<const void*> flags;
-    return flags;
-  }
-
-  const pthread_once_t* once_;
-};
 
 long simulate_futex(const int* word, int operation, int value, const timespec* time) {
   const int command = operation & FUTEX_CMD_MASK;
@@ -138,7 +153,9 @@ QUORATE_INTERPOSE int pthread_create(pthread_t* handle, const pthread_attr_t* at
                                      void* (*body)(void*), void* argument) noexcept {
   if (const system_call call{}) {
     const auto run = [body, argument] { return body(argument); };
-    *handle = os().threads.spawn(os().current_host(), run, attributes).handle;
+    auto& created = os().threads.spawn(os().current_host(), run, attributes);
+    created.blocked_signals = os().threads.running().blocked_signals;
+    *handle = created.handle;
     os().threads.preempt();
     return 0;
   }
@@ -146,13 +163,29 @@ QUORATE_INTERPOSE int pthread_create(pthread_t* handle, const pthread_attr_t* at
 }
 
 QUORATE_INTERPOSE int pthread_join(pthread_t handle, void** returned) {
-  if (const system_call call; call && handle != pthread_self()) {
-    auto* value = os().threads.join(thread_of(handle));
-    if (returned != nullptr)
-      *returned = value;
-    return 0;
-  }
+  if (const system_call call; call && handle != pthread_self())
+    return join_until(handle, returned, forever);
   return QUORATE_REAL(pthread_join)(handle, returned);
+}
+
+QUORATE_INTERPOSE int pthread_tryjoin_np(pthread_t handle, void** returned) noexcept {
+  if (const system_call call{})
+    return join_until(handle, returned, 0ns) == 0 ? 0 : EBUSY;
+  return QUORATE_REAL(pthread_tryjoin_np)(handle, returned);
+}
+
+QUORATE_INTERPOSE int pthread_timedjoin_np(pthread_t handle, void** returned,
+                                           const timespec* time) {
+  if (const system_call call{})
+    return join_until(handle, returned, deadline_at(CLOCK_REALTIME, time));
+  return QUORATE_REAL(pthread_timedjoin_np)(handle, returned, time);
+}
+
+QUORATE_INTERPOSE int pthread_clockjoin_np(pthread_t handle, void** returned, clockid_t clock,
+                                           const timespec* time) {
+  if (const system_call call{})
+    return join_until(handle, returned, deadline_at(clock, time));
+  return QUORATE_REAL(pthread_clockjoin_np)(handle, returned, clock, time);
 }
 
 QUORATE_INTERPOSE int pthread_detach(pthread_t handle) noexcept {
@@ -163,18 +196,6 @@ QUORATE_INTERPOSE int pthread_detach(pthread_t handle) noexcept {
   return QUORATE_REAL(pthread_detach)(handle);
 }
 
-QUORATE_INTERPOSE int pthread_cancel(pthread_t handle) {
-  if (const system_call call{})
-    os().unsupported("calls pthread_cancel");
-  return QUORATE_REAL(pthread_cancel)(handle);
-}
-
-QUORATE_INTERPOSE int pthread_barrier_wait(pthread_barrier_t* barrier) noexcept {
-  if (const system_call call{})
-    os().unsupported("calls pthread_barrier_wait");
-  return QUORATE_REAL(pthread_barrier_wait)(barrier);
-}
-
 QUORATE_INTERPOSE int sched_yield() noexcept {
   if (const system_call call{}) {
     os().threads.sleep(0ns);
@@ -183,30 +204,25 @@ QUORATE_INTERPOSE int sched_yield() noexcept {
   return QUORATE_REAL(sched_yield)();
 }
 
-QUORATE_INTERPOSE int pthread_once(pthread_once_t* once, void (*initialize)()) {
-  const once_guard guard{once};
-  return QUORATE_REAL(pthread_once)(once, initialize);
-}
-
 // -- locks ----------------------------------------------------------------------------------------
 
 QUORATE_INTERPOSE int pthread_mutex_lock(pthread_mutex_t* mutex) noexcept {
   if (const system_call call{})
-    return acquire(mutex, try_shared_mutex, forever);
+    return lock_mutex(mutex, forever);
   return QUORATE_REAL(pthread_mutex_lock)(mutex);
 }
 
 QUORATE_INTERPOSE int pthread_mutex_timedlock(pthread_mutex_t* mutex,
                                               const timespec* time) noexcept {
   if (const system_call call{})
-    return acquire(mutex, try_shared_mutex, deadline_at(CLOCK_REALTIME, time));
+    return lock_mutex(mutex, deadline_at(CLOCK_REALTIME, time));
   return QUORATE_REAL(pthread_mutex_timedlock)(mutex, time);
 }
 
 QUORATE_INTERPOSE int pthread_mutex_clocklock(pthread_mutex_t* mutex, clockid_t clock,
                                               const timespec* time) noexcept {
   if (const system_call call{})
-    return acquire(mutex, try_shared_mutex, deadline_at(clock, time));
+    return lock_mutex(mutex, deadline_at(clock, time));
   return QUORATE_REAL(pthread_mutex_clocklock)(mutex, clock, time);
 }
 
@@ -230,47 +246,63 @@ QUORATE_INTERPOSE int pthread_mutex_unlock(pthread_mutex_t* mutex) noexcept {
 
 QUORATE_INTERPOSE int pthread_rwlock_rdlock(pthread_rwlock_t* lock) noexcept {
   if (const system_call call{})
-    return acquire(lock, pthread_rwlock_tryrdlock, forever);
+    return lock_rwlock(lock, pthread_rwlock_tryrdlock, forever);
   return QUORATE_REAL(pthread_rwlock_rdlock)(lock);
 }
 
 QUORATE_INTERPOSE int pthread_rwlock_wrlock(pthread_rwlock_t* lock) noexcept {
   if (const system_call call{})
-    return acquire(lock, pthread_rwlock_trywrlock, forever);
+    return lock_rwlock(lock, pthread_rwlock_trywrlock, forever);
   return QUORATE_REAL(pthread_rwlock_wrlock)(lock);
 }
 
 QUORATE_INTERPOSE int pthread_rwlock_timedrdlock(pthread_rwlock_t* lock,
                                                  const timespec* time) noexcept {
   if (const system_call call{})
-    return acquire(lock, pthread_rwlock_tryrdlock, deadline_at(CLOCK_REALTIME, time));
+    return lock_rwlock(lock, pthread_rwlock_tryrdlock, deadline_at(CLOCK_REALTIME, time));
   return QUORATE_REAL(pthread_rwlock_timedrdlock)(lock, time);
 }
 
 QUORATE_INTERPOSE int pthread_rwlock_timedwrlock(pthread_rwlock_t* lock,
                                                  const timespec* time) noexcept {
   if (const system_call call{})
-    return acquire(lock, pthread_rwlock_trywrlock, deadline_at(CLOCK_REALTIME, time));
+    return lock_rwlock(lock, pthread_rwlock_trywrlock, deadline_at(CLOCK_REALTIME, time));
   return QUORATE_REAL(pthread_rwlock_timedwrlock)(lock, time);
 }
 
 QUORATE_INTERPOSE int pthread_rwlock_clockrdlock(pthread_rwlock_t* lock, clockid_t clock,
                                                  const timespec* time) noexcept {
   if (const system_call call{})
-    return acquire(lock, pthread_rwlock_tryrdlock, deadline_at(clock, time));
+    return lock_rwlock(lock, pthread_rwlock_tryrdlock, deadline_at(clock, time));
   return QUORATE_REAL(pthread_rwlock_clockrdlock)(lock, clock, time);
 }
 
 QUORATE_INTERPOSE int pthread_rwlock_clockwrlock(pthread_rwlock_t* lock, clockid_t clock,
                                                  const timespec* time) noexcept {
   if (const system_call call{})
-    return acquire(lock, pthread_rwlock_trywrlock, deadline_at(clock, time));
+    return lock_rwlock(lock, pthread_rwlock_trywrlock, deadline_at(clock, time));
   return QUORATE_REAL(pthread_rwlock_clockwrlock)(lock, clock, time);
 }
 
-QUORATE_INTERPOSE int pthread_rwlock_unlock(pthread_rwlock_t* lock) noexcept {
+QUORATE_INTERPOSE int pthread_rwlock_tryrdlock(pthread_rwlock_t* lock) noexcept {
   if (const system_call call{})
+    return count_rwlock(lock, QUORATE_REAL(pthread_rwlock_tryrdlock)(lock));
+  return QUORATE_REAL(pthread_rwlock_tryrdlock)(lock);
+}
+
+QUORATE_INTERPOSE int pthread_rwlock_trywrlock(pthread_rwlock_t* lock) noexcept {
+  if (const system_call call{})
+    return count_rwlock(lock, QUORATE_REAL(pthread_rwlock_trywrlock)(lock));
+  return QUORATE_REAL(pthread_rwlock_trywrlock)(lock);
+}
+
+QUORATE_INTERPOSE int pthread_rwlock_unlock(pthread_rwlock_t* lock) noexcept {
+  if (const system_call call{}) {
+    auto& held = os().threads.running().rwlocks_held;
+    if (const auto found = std::find(held.begin(), held.end(), lock); found != held.end())
+      held.erase(found);
     return count_unlock(lock, QUORATE_REAL(pthread_rwlock_unlock)(lock));
+  }
   return QUORATE_REAL(pthread_rwlock_unlock)(lock);
 }
 
@@ -352,6 +384,12 @@ QUORATE_INTERPOSE long syscall(long number, ...) noexcept {
       return with_errno(simulate_futex(reinterpret_cast<const int*>(args[0]),
                                        static_cast<int>(args[1]), static_cast<int>(args[2]),
                                        reinterpret_cast<const timespec*>(args[3])));
+    if (number == SYS_getrandom) {
+      fill_randomly(reinterpret_cast<void*>(args[0]), args[1]);
+      return args[1];
+    }
+    if (number == SYS_getpid)
+      return os().current_process().id;
     if (number == SYS_clone || number == SYS_connect || number == SYS_io_uring_setup)
       os().unsupported("makes the raw system call " + std::to_string(number));
   }

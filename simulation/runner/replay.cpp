@@ -12,6 +12,8 @@ namespace {
 
 constexpr const char* seeds_variable = "QUORATE_SIMULATION_SEEDS";
 constexpr const char* faults_variable = "QUORATE_SIMULATION_FAULTS";
+constexpr const char* jobs_variable = "QUORATE_SIMULATION_JOBS";
+constexpr std::size_t jobs_max = 1'024;
 
 std::string environment_value(const char* name) {
   const auto* value = std::getenv(name);
@@ -37,6 +39,8 @@ error invalid_variable(const char* name, const char* expected) {
                                               + "', but must be " + expected + '.');
 }
 
+} // namespace
+
 std::string shell_word(const std::string& text) {
   const auto is_plain = [](unsigned char x) {
     return std::isalnum(x) != 0 || std::string_view{"-_=./,:"}.find(x) != std::string_view::npos;
@@ -49,7 +53,11 @@ std::string shell_word(const std::string& text) {
   return quoted + '\'';
 }
 
-} // namespace
+std::string program_path() {
+  std::error_code problem;
+  const auto path = std::filesystem::read_symlink("/proc/self/exe", problem);
+  return problem ? program_invocation_name : path.string();
+}
 
 result<seed_selection> select_seeds(const testing::simulation_options& options) {
   seed_selection selected{options.first_seed, options.seeds, std::nullopt};
@@ -67,6 +75,13 @@ result<seed_selection> select_seeds(const testing::simulation_options& options) 
       return invalid_variable(seeds_variable, "a single seed when faults are selected");
     selected.faults.emplace(numbers.begin(), numbers.end());
   }
+  selected.jobs = std::min(options.jobs, jobs_max);
+  if (const auto text = environment_value(jobs_variable); !text.empty()) {
+    const auto numbers = parse_numbers(text, ',');
+    if (text != "all" && (numbers.size() != 1 || numbers[0] == 0 || numbers[0] > jobs_max))
+      return invalid_variable(jobs_variable, "'all', or a number from 1 to 1024");
+    selected.jobs = text == "all" ? 0 : numbers[0];
+  }
   if (selected.count == 0)
     return make_error(errc::invalid_argument, "The number of seeds must be at least 1.");
   return selected;
@@ -81,9 +96,7 @@ std::string replay_command(std::uint64_t seed, const fault_selection& faults,
       numbers += (numbers.empty() ? "" : ",") + std::to_string(number);
     command += std::string{faults_variable} + '=' + (numbers.empty() ? "none" : numbers) + ' ';
   }
-  std::error_code problem;
-  const auto program = std::filesystem::read_symlink("/proc/self/exe", problem);
-  command += shell_word(problem ? program_invocation_name : program.string());
+  command += shell_word(program_path());
   if (!test_argument.empty())
     return command + ' ' + shell_word(test_argument);
   std::ifstream arguments{"/proc/self/cmdline"};

@@ -1,6 +1,7 @@
 // The loop over the seeds: replay checks, shrinking and the report.
 #include "quorate/testing/simulation.hpp"
 #include "simulation/libc/interpose.hpp"
+#include "simulation/runner/backtrace.hpp"
 #include "simulation/runner/child.hpp"
 #include "simulation/runner/replay.hpp"
 
@@ -30,9 +31,8 @@ const char* setup_problem(const simulation_options& options) {
   return interposition_problem();
 }
 
-/// Runs the request again. Returns where it differs from `first`, or an empty string.
-std::string find_divergence(const run_request& request, const run_outcome& first) {
-  const auto second = run_in_child(request);
+/// Returns where two runs of a request differ, or an empty string.
+std::string find_divergence(const run_outcome& first, const run_outcome& second) {
   if (first.fingerprint == second.fingerprint && first.failure == second.failure)
     return {};
   const auto& expected = first.checkpoints;
@@ -42,7 +42,7 @@ std::string find_divergence(const run_request& request, const run_outcome& first
   const auto equal_time = std::min<nanos>((differing - expected.begin()) * 1s, first.virtual_time);
   auto text =
     "The replay diverged after " + std::to_string(equal_time / 1s)
-    + " s of virtual time. Look for a dependency on real files, process ids, memory addresses or uninitialized memory.";
+    + " s of virtual time. Look for a dependency on real files, thread ids, memory addresses or uninitialized memory.";
   if (second.failure && second.reason != first.reason)
     text += " The replay failed: " + second.reason;
   return text;
@@ -98,12 +98,13 @@ failed_seed investigate(run_request request, run_outcome outcome) {
       request.faults = outcome.faults; // The replay command then skips the shrinking.
       shrink(request, outcome);
     }
-    failure.divergence = find_divergence(request, outcome);
+    failure.divergence = find_divergence(outcome, run_in_child(request));
   }
   failure.faults = outcome.faults.size();
   failure.reason = std::move(outcome.reason);
   failure.timeline = std::move(outcome.timeline);
   failure.output = std::move(outcome.output);
+  failure.backtrace = describe_frames(outcome.frames);
   const auto test_argument = connected_framework.current_test_argument;
   failure.replay_command = replay_command(request.seed, request.faults,
                                           test_argument != nullptr ? test_argument() : "");
@@ -130,6 +131,46 @@ std::vector<std::string> last_lines(const std::string& text) {
   return lines;
 }
 
+/// Adds the passing seeds to `total`, and returns the first failing run.
+std::optional<std::pair<run_request, run_outcome>> run_seeds(const run_request& first,
+                                                             const seed_selection& seeds,
+                                                             simulation_result& total) {
+  const auto request_for = [&first](std::uint64_t index) {
+    auto request = first;
+    request.seed += index;
+    return request;
+  };
+  const auto replays = first.options.replay_checks;
+  std::uint64_t started = 0;
+  bool is_replay_next = false;
+  child_pool children{seeds.jobs, [&]() -> std::optional<run_request> {
+                        if (std::exchange(is_replay_next, false))
+                          return request_for(started - 1);
+                        if (started == seeds.count)
+                          return std::nullopt;
+                        is_replay_next = started < replays;
+                        return request_for(started++);
+                      }};
+  for (std::uint64_t i = 0; i < seeds.count; ++i) {
+    auto outcome = children.next_outcome();
+    if (seeds.is_replay)
+      std::cerr << outcome.output << (outcome.failure ? "" : indented(outcome.timeline));
+    if (!outcome.failure && i < replays) {
+      outcome.reason = find_divergence(outcome, children.next_outcome());
+      if (!outcome.reason.empty())
+        outcome.failure = failure_kind::divergence;
+    }
+    if (outcome.failure)
+      return {{request_for(i), std::move(outcome)}};
+    total.fingerprints.push_back(outcome.fingerprint);
+    total.virtual_time += std::chrono::round<std::chrono::milliseconds>(outcome.virtual_time);
+    total.cpu_time += std::chrono::round<std::chrono::milliseconds>(outcome.cpu_time);
+    total.faults += outcome.faults_injected;
+    total.exits += outcome.exits;
+  }
+  return std::nullopt;
+}
+
 } // namespace
 
 void set_test_framework(test_framework framework) noexcept {
@@ -149,24 +190,9 @@ simulation_result simulate(const simulation_options& options,
       connected_framework.forward_failures(world);
     scenario(world);
   };
-  for (std::uint64_t i = 0; i < seeds->count; ++i) {
-    const run_request request{options, connected_scenario, seeds->first + i, seeds->faults};
-    auto outcome = run_in_child(request);
-    if (seeds->is_replay)
-      std::cerr << outcome.output << (outcome.failure ? "" : indented(outcome.timeline));
-    if (!outcome.failure && i < options.replay_checks) {
-      outcome.reason = find_divergence(request, outcome);
-      if (!outcome.reason.empty())
-        outcome.failure = failure_kind::divergence;
-    }
-    if (outcome.failure) {
-      total.failure = investigate(request, std::move(outcome));
-      break;
-    }
-    total.fingerprints.push_back(outcome.fingerprint);
-    total.virtual_time += std::chrono::round<std::chrono::milliseconds>(outcome.virtual_time);
-    total.cpu_time += std::chrono::round<std::chrono::milliseconds>(outcome.cpu_time);
-  }
+  if (auto failed = run_seeds({options, connected_scenario, seeds->first, seeds->faults}, *seeds,
+                              total))
+    total.failure = investigate(std::move(failed->first), std::move(failed->second));
   return total;
 }
 
@@ -179,6 +205,8 @@ std::string to_string(const failed_seed& failure) {
               + std::to_string(failure.faults_before_shrinking) + " random faults";
     text += ":\n" + indented(failure.timeline);
   }
+  if (!failure.backtrace.empty())
+    text += "Backtrace:\n" + indented(failure.backtrace);
   if (!failure.output.empty())
     text += "End of the output:\n" + indented(last_lines(failure.output));
   if (!failure.divergence.empty() && failure.kind != failure_kind::divergence)
@@ -186,6 +214,15 @@ std::string to_string(const failed_seed& failure) {
   if (!failure.replay_command.empty())
     text += "Replay:\n  " + failure.replay_command + '\n';
   return text;
+}
+
+std::string to_string(const simulation_result& outcome) {
+  if (outcome.failure)
+    return to_string(*outcome.failure);
+  return "Seeds passed: " + std::to_string(outcome.fingerprints.size())
+         + ". Virtual time: " + std::to_string(outcome.virtual_time / 1s)
+         + " s. Faults: " + std::to_string(outcome.faults)
+         + ". Unrequested exits: " + std::to_string(outcome.exits) + ".\n";
 }
 
 } // namespace quorate::testing

@@ -8,11 +8,13 @@ function(quorate_many_seeds program suite seeds)
   set_tests_properties(
     simulation.${suite}_with_${seeds}_seeds
     PROPERTIES LABELS long TIMEOUT 7200
-               ENVIRONMENT "QUORATE_SIMULATION_SEEDS=1-${seeds};GLIBC_TUNABLES=glibc.malloc.tcache_count=0")
+               ENVIRONMENT
+               "QUORATE_SIMULATION_SEEDS=1-${seeds};QUORATE_SIMULATION_JOBS=all;GLIBC_TUNABLES=glibc.malloc.tcache_count=0")
 endfunction()
 
-quorate_test(NAME simulation_tests PLAIN TIMEOUT 600 LIBRARIES quorate::simulation
-             SOURCES faults_test.cpp libc_test.cpp runner_test.cpp user_bugs.cpp)
+quorate_test(NAME simulation_tests PLAIN TIMEOUT 600 LIBRARIES quorate::simulation Boost::headers OpenSSL::Crypto
+             SOURCES failures_test.cpp faults_test.cpp isolation_test.cpp libc_test.cpp runner_test.cpp signals_test.cpp
+                     user_bugs.cpp)
 quorate_test(NAME simulated_cluster_tests PLAIN TIMEOUT 600 LABEL ci LIBRARIES quorate::simulation
              SOURCES failover_test.cpp jobs_test.cpp reports_test.cpp shutdown_test.cpp stack_test.cpp)
 foreach(program simulation_tests simulated_cluster_tests)

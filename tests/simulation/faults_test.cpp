@@ -2,7 +2,7 @@
 #include "tests/simulation/helpers.hpp"
 #include "tests/simulation/sockets.hpp"
 
-#include <algorithm>
+#include <sys/mman.h>
 
 namespace simulation_test {
 namespace {
@@ -16,11 +16,6 @@ void start_listener(simulation& world, const std::string& name) {
     for (;;)
       ::accept(listener.fd, nullptr, nullptr);
   });
-}
-
-int count_lines(const failed_seed& failure, const std::string& text) {
-  return std::count_if(failure.timeline.begin(), failure.timeline.end(),
-                       [&](const std::string& x) { return x.find(text) != std::string::npos; });
 }
 
 TEST(faults, a_pause_suspends_threads_while_their_clock_runs) {
@@ -137,6 +132,34 @@ TEST(faults, every_second_random_fault_hits_a_write_of_a_chosen_process) {
   EXPECT_GT(failure.faults, 15U);
   EXPECT_NEAR(count_lines(failure, "app's put of key"), failure.faults / 2.0, 0.5);
   EXPECT_EQ(count_lines(failure, "n1 for"), 0);
+}
+
+TEST(faults, random_faults_hit_each_kind_of_point_but_not_the_traffic_of_nodes) {
+  simulation_options options;
+  options.initial_nodes = {"n1"};
+  options.shrink_runs_max = 0;
+  const auto scenario = [](simulation& world) {
+    world.start_node("n1");
+    start_listener(world, "database");
+    world.start("app", [&](const node_options& own) {
+      with_client(world, own, true, [&](const client& store) {
+        const auto set = shards::join(store, "set", {}, {1}).value();
+        const test_socket file{::memfd_create("file", 0)};
+        const test_socket database;
+        ASSERT_EQ(database.connect("database", listener_port), 0);
+        for (; ::write(database.fd, "x", 1) + ::write(file.fd, "x", 1) == 2; sleep_for(100ms))
+          if (!set.owned().empty())
+            world.fault_point("upload");
+      });
+    });
+    world.run_with_faults(2min, {{fault_kind::pause}, {"app"}, 500ms, 100ms});
+    world.require(false, "End.");
+  };
+  const auto failure = expect_failure(failure_kind::check, "End.", scenario, options);
+  for (const auto* point : {"after app's call of shards::owned", "after app's fault point upload",
+                            "app's write to database:9000", "app's write to a file"})
+    EXPECT_GT(count_lines(failure, point), 10) << point;
+  EXPECT_EQ(count_lines(failure, "7400"), 0);
 }
 
 TEST(faults, a_step_of_the_wall_clock_makes_a_delayed_job_due) {

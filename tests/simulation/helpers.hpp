@@ -5,6 +5,7 @@
 #include <quorate/quorate.hpp>
 #include <quorate/testing/simulation_gtest.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <functional>
 #include <string>
@@ -36,6 +37,25 @@ inline failed_seed expect_failure(failure_kind kind, const std::string& reason,
   EXPECT_EQ(failure.kind, kind) << to_string(failure);
   EXPECT_THAT(failure.reason, HasSubstr(reason));
   return failure;
+}
+
+/// Returns a scenario that runs `main` in the process `app` for five seconds.
+inline scenario_function in_process(const std::function<void()>& main) {
+  return [main](simulation& world) {
+    world.start("app", [main](const node_options&) { main(); });
+    sleep_for(5s);
+  };
+}
+
+inline int count_lines(const failed_seed& failure, const std::string& text) {
+  return std::count_if(failure.timeline.begin(), failure.timeline.end(),
+                       [&](const std::string& x) { return x.find(text) != std::string::npos; });
+}
+
+/// Runs a check on Linux too, which shows that the simulated kernel agrees with Linux.
+inline void expect_real_and_simulated(const std::function<void()>& check) {
+  check();
+  expect_pass([&](simulation&) { check(); }, 5);
 }
 
 inline void start_three_nodes(simulation& world) {

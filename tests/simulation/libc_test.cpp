@@ -3,16 +3,22 @@
 #include "tests/simulation/helpers.hpp"
 #include "tests/simulation/sockets.hpp"
 
+#include <openssl/rand.h>
 #include <poll.h>
 #include <semaphore.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
+#include <sys/syscall.h>
 #include <sys/timerfd.h>
 #include <sys/uio.h>
 #include <sys/wait.h>
 
 #include <condition_variable>
+#include <cstdio>
+#include <cstring>
+#include <fstream>
 #include <future>
+#include <map>
 #include <random>
 #include <set>
 #include <shared_mutex>
@@ -22,11 +28,6 @@ namespace {
 
 using std::chrono::steady_clock;
 using std::chrono::system_clock;
-
-void expect_real_and_simulated(const std::function<void()>& check) {
-  check();
-  expect_pass([&](simulation&) { check(); }, 5);
-}
 
 void run_on_threads(int count, const std::function<void()>& work) {
   std::vector<std::future<void>> running(count);
@@ -81,8 +82,9 @@ TEST(libc, every_kind_of_timeout_passes_in_virtual_time) {
   expect_pass([](simulation& world) {
     std::mutex mutex;
     std::unique_lock lock{mutex};
-    std::condition_variable{}.wait_for(lock, 1min);
-    std::condition_variable{}.wait_until(lock, system_clock::now() + 1min);
+    const auto never = [] { return false; };
+    std::condition_variable{}.wait_for(lock, 1min, never);
+    std::condition_variable{}.wait_until(lock, system_clock::now() + 1min, never);
     std::promise<void>{}.get_future().wait_for(1min);
     std::timed_mutex held;
     const std::lock_guard guard{held};
@@ -90,6 +92,7 @@ TEST(libc, every_kind_of_timeout_passes_in_virtual_time) {
     ::poll(nullptr, 0, 60'000);
     timeval minute{60, 0};
     ::select(0, nullptr, nullptr, nullptr, &minute);
+    EXPECT_EQ(minute.tv_sec, 0);
     ::sleep(60);
     sem_t semaphore;
     ::sem_init(&semaphore, 0, 0);
@@ -111,6 +114,88 @@ TEST(libc, a_loop_that_polls_a_clock_or_lock_lets_time_advance) {
       const std::lock_guard guard{mutex};
     waiter.join();
     EXPECT_GE(world.elapsed(), 50ms);
+  });
+}
+
+TEST(libc, an_error_checking_mutex_and_a_timed_join_return_their_errors) {
+  expect_real_and_simulated([] {
+    pthread_mutex_t mutex = PTHREAD_ERRORCHECK_MUTEX_INITIALIZER_NP;
+    EXPECT_EQ(::pthread_mutex_lock(&mutex), 0);
+    EXPECT_EQ(::pthread_mutex_lock(&mutex), EDEADLK);
+    std::thread waiter{[&] { EXPECT_EQ(::pthread_mutex_lock(&mutex), 0); }};
+    const timespec soon{::time(nullptr), 0};
+    EXPECT_EQ(::pthread_tryjoin_np(waiter.native_handle(), nullptr), EBUSY);
+    EXPECT_EQ(::pthread_timedjoin_np(waiter.native_handle(), nullptr, &soon), ETIMEDOUT);
+    ::pthread_mutex_unlock(&mutex);
+    waiter.join();
+  });
+}
+
+TEST(libc, a_notification_without_the_mutex_can_be_lost) {
+  const auto notify_in_rounds = [](bool locks) {
+    for (int round = 0; round < 100; ++round) {
+      std::mutex mutex;
+      std::condition_variable changed;
+      std::atomic<bool> is_set{false};
+      std::thread waiter{[&] {
+        std::unique_lock lock{mutex};
+        changed.wait(lock, [&] { return is_set.load(); });
+      }};
+      std::thread{[&] {
+        const auto lock = locks ? std::unique_lock{mutex} : std::unique_lock<std::mutex>{};
+        is_set = true;
+        changed.notify_one();
+      }}.join();
+      waiter.join();
+    }
+  };
+  expect_failure(failure_kind::hang, "Deadlock", [&](simulation&) { notify_in_rounds(false); },
+                 {2});
+  expect_pass([&](simulation&) { notify_in_rounds(true); }, 20);
+}
+
+TEST(libc, a_condition_variable_can_wake_spuriously) {
+  expect_pass([](simulation& world) {
+    std::mutex mutex;
+    std::unique_lock lock{mutex};
+    for (int i = 0; i < 500; ++i)
+      std::condition_variable{}.wait_for(lock, 1s); // NOLINT(bugprone-spuriously-wake-up-functions)
+    EXPECT_LT(world.elapsed(), 499s);
+    EXPECT_GT(world.elapsed(), 400s);
+  });
+}
+
+TEST(libc, a_read_can_end_anywhere_in_a_message) {
+  for (const std::size_t size : {10, 30'000})
+    expect_pass([size](simulation&) {
+      const test_socket listener;
+      const test_socket client;
+      ASSERT_EQ(client.connect("127.0.0.1", listener.listen("127.0.0.1")), 0);
+      const auto server = listener.accept();
+      std::string message(size, 'x');
+      std::set<std::size_t> tenths;
+      for (int i = 0; i < 10'000 && tenths.size() < 9; ++i) {
+        ASSERT_EQ(::write(client.fd, message.data(), size), static_cast<ssize_t>(size));
+        const std::size_t count = ::read(server.fd, message.data(), size);
+        ::recv(server.fd, message.data(), size - count, MSG_WAITALL);
+        if (count >= size / 10 && count < size)
+          tenths.insert(count * 10 / size);
+      }
+      EXPECT_EQ(tenths.size(), 9U);
+    });
+}
+
+TEST(libc, c_streams_work_on_pipes) {
+  expect_real_and_simulated([] {
+    std::array<int, 2> ends{};
+    ASSERT_EQ(::pipe(ends.data()), 0);
+    auto* reader = ::fdopen(ends[0], "r");
+    auto* writer = ::fdopen(ends[1], "w");
+    EXPECT_EQ(std::fputc('x', writer), 'x');
+    EXPECT_EQ(std::fclose(writer), 0);
+    EXPECT_EQ(std::fgetc(reader), 'x');
+    EXPECT_EQ(std::fgetc(reader), EOF);
+    EXPECT_EQ(std::fclose(reader), 0);
   });
 }
 
@@ -203,18 +288,37 @@ TEST(libc, select_reports_a_periodic_timer_and_the_end_of_a_pipe) {
   });
 }
 
-TEST(libc, randomness_follows_the_seed) {
-  const auto drawn = [](std::uint64_t seed) {
-    const auto report = [](simulation& world) {
-      unsigned entropy = 0;
-      ASSERT_EQ(::getentropy(&entropy, sizeof entropy), 0);
-      FAIL() << std::random_device{}() << ' ' << std::rand() << ' ' << entropy << ' '
-             << world.random(1'000);
-    };
-    return simulate({1, seed}, report).failure.value().reason;
+TEST(libc, each_source_of_randomness_follows_the_seed) {
+  using bytes = std::array<char, 8>;
+  const auto store = [](bytes& x, std::uint64_t value) { std::memcpy(x.data(), &value, x.size()); };
+  const std::map<std::string, std::function<void(bytes&)>> sources {
+    {"random_device", [&](bytes& x) { store(x, std::random_device{}()); }},
+      {"rand", [&](bytes& x) { store(x, std::rand()); }},
+      {"getentropy", [](bytes& x) { ASSERT_EQ(::getentropy(x.data(), x.size()), 0); }},
+      {"syscall", [](bytes& x) { ::syscall(SYS_getrandom, x.data(), x.size(), 0); }},
+#if __GLIBC_PREREQ(2, 36)
+      {"arc4random", [](bytes& x) { ::arc4random_buf(x.data(), x.size()); }},
+#endif
+      {"ifstream", [](bytes& x) { std::ifstream{"/dev/urandom"}.read(x.data(), x.size()); }},
+      {"fread",
+       [](bytes& x) { ASSERT_EQ(std::fread(x.data(), 8, 1, std::fopen("/dev/random", "r")), 1U); }},
+    {
+      "OpenSSL", [](bytes& x) { ::RAND_bytes(reinterpret_cast<unsigned char*>(x.data()), 8); }
+    }
   };
-  EXPECT_EQ(drawn(1), drawn(1));
-  EXPECT_NE(drawn(1), drawn(2));
+  for (const auto& source : sources) {
+    const auto drawn = [&source](std::uint64_t seed) {
+      bytes value{};
+      source.second(value); // The state outside the simulation must not matter.
+      const auto report = [&](simulation&) {
+        source.second(value);
+        FAIL() << ::testing::PrintToString(value);
+      };
+      return simulate({1, seed}, report).failure.value().reason;
+    };
+    EXPECT_EQ(drawn(1), drawn(1)) << source.first;
+    EXPECT_NE(drawn(1), drawn(2)) << source.first;
+  }
 }
 
 TEST(libc, clusters_randomness_and_fork_are_real_outside_a_simulation) {

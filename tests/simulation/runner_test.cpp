@@ -4,6 +4,9 @@
 #include "tests/simulation/user_bugs.hpp"
 
 #include <poll.h>
+#include <sys/mman.h>
+#include <sys/sendfile.h>
+#include <sys/syscall.h>
 
 #include <csignal>
 #include <cstdio>
@@ -11,13 +14,6 @@
 
 namespace simulation_test {
 namespace {
-
-scenario_function in_process(const std::function<void()>& main) {
-  return [main](simulation& world) {
-    world.start("app", [main](const node_options&) { main(); });
-    sleep_for(5s);
-  };
-}
 
 simulation_options with_short_stall_limit() {
   simulation_options options{1};
@@ -61,7 +57,7 @@ TEST(runner, reports_when_a_replay_diverges) {
     const auto kind = passes ? failure_kind::divergence : failure_kind::check;
     const auto failure = expect_failure(kind, "", [passes](simulation& world) {
       sleep_for(7500ms);
-      world.note(std::to_string(::getpid()));
+      world.note(std::to_string(::gettid()));
       world.require(passes, "A check failed.");
     });
     EXPECT_THAT(to_string(failure), HasSubstr("The replay diverged after 7 s"));
@@ -131,6 +127,63 @@ TEST(runner, rejects_child_processes) {
                  in_process([] { return std::system("true"); }));
   expect_failure(failure_kind::unsupported, "app calls popen",
                  in_process([] { return ::popen("true", "r"); }));
+}
+
+TEST(runner, names_the_calls_that_it_cannot_simulate) {
+  const auto rejects = [](const std::string& reason, const std::function<void()>& main) {
+    expect_failure(failure_kind::unsupported, reason, in_process(main));
+  };
+  rejects("sendfile", [] { ::sendfile(test_socket{}.fd, 0, nullptr, 1); });
+  rejects("dprintf", [] { ::dprintf(test_socket{}.fd, "%d", 1); });
+  rejects("kill for another process", [] { ::kill(::getpid() + 1, 0); });
+  rejects("execvp", [] { ::execvp("true", std::array<char*, 2>{program_invocation_name}.data()); });
+  rejects("timer_create", [] {
+    timer_t timer{};
+    ::timer_create(CLOCK_MONOTONIC, nullptr, &timer);
+  });
+  rejects("SO_REUSEPORT", [] {
+    const int enabled = 1;
+    for (const auto& each : std::array<test_socket, 2>{test_socket{}, test_socket{}}) {
+      ::setsockopt(each.fd, SOL_SOCKET, SO_REUSEPORT, &enabled, sizeof enabled);
+      each.listen("127.0.0.1", 80);
+    }
+  });
+}
+
+TEST(runner, concurrent_seeds_have_the_same_results_in_the_same_order) {
+  const auto scenario = [](simulation& world) {
+    world.note(std::to_string(test_socket{}.fd));
+    in_process(::pause)(world);
+    world.run_with_faults(1s * world.random(300));
+    world.require(world.random(10) != 0, "One seed in ten fails.");
+  };
+  simulation_options options{200};
+  options.replay_checks = 3;
+  options.shrink_runs_max = 0;
+  const auto sequential = simulate(options, scenario);
+  ASSERT_TRUE(sequential.failure);
+  for (const std::size_t jobs : {0, 5}) {
+    options.jobs = jobs;
+    const auto concurrent = simulate(options, scenario);
+    EXPECT_EQ(concurrent.fingerprints, sequential.fingerprints);
+    EXPECT_EQ(to_string(concurrent), to_string(sequential));
+  }
+}
+
+TEST(runner, runs_as_many_seeds_at_a_time_as_it_has_jobs) {
+  auto* memory = ::mmap(nullptr, sizeof(int), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS,
+                        -1, 0);
+  auto* started = new (memory) std::atomic<int>{0};
+  simulation_options options{3};
+  options.replay_checks = 0;
+  ::setenv("QUORATE_SIMULATION_JOBS", "3", 1);
+  EXPECT_TRUE(passes_simulation(options, [started](simulation&) {
+    for (++*started; *started < 3;) {} // The watchdog ends a seed that runs alone.
+  }));
+  ::setenv("QUORATE_SIMULATION_JOBS", "0", 1);
+  expect_failure(failure_kind::usage, "'all', or a number", [](simulation&) {});
+  ::unsetenv("QUORATE_SIMULATION_JOBS");
+  ::munmap(memory, sizeof(int));
 }
 
 TEST(runner, rejects_outside_sockets_without_using_them) {
@@ -216,16 +269,16 @@ TEST(watchdog, ends_a_seed_at_its_cpu_limit) {
 TEST(watchdog, tolerates_a_child_that_gets_no_cpu) {
   auto options = with_short_stall_limit();
   options.replay_checks = 0;
+  ASSERT_NE(std::signal(SIGCONT, [](int) {}), SIG_ERR); // An ignored timer wouldn't repeat.
   EXPECT_TRUE(passes_simulation(options, [](simulation&) {
-    sigevent resume{}; // POSIX timers are real.
+    sigevent resume{}; // These raw system calls are real.
     resume.sigev_notify = SIGEV_SIGNAL;
     resume.sigev_signo = SIGCONT;
-    ASSERT_NE(std::signal(SIGCONT, [](int) {}), SIG_ERR); // An ignored timer wouldn't repeat.
-    timer_t timer{};
+    int timer = 0;
     const itimerspec every_two_seconds{{2, 0}, {2, 0}};
-    ASSERT_EQ(::timer_create(CLOCK_MONOTONIC, &resume, &timer), 0);
-    ::timer_settime(timer, 0, &every_two_seconds, nullptr);
-    std::raise(SIGSTOP);
+    ASSERT_EQ(::syscall(SYS_timer_create, CLOCK_MONOTONIC, &resume, &timer), 0);
+    ASSERT_EQ(::syscall(SYS_timer_settime, timer, 0, &every_two_seconds, nullptr), 0);
+    ASSERT_EQ(::syscall(SYS_tkill, ::gettid(), SIGSTOP), 0);
   }));
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <string>
 #include <thread>
+#include <utility>
 
 namespace simulation_test {
 
@@ -172,14 +173,44 @@ bool dual_write(simulation& world, bool is_fixed) {
   return queue{world.client(), "shipments"}.list(job_state::waiting).value().jobs.size() >= orders;
 }
 
+/// An elected process writes to another database, which doesn't check the fencing token. All
+/// options have their defaults.
+bool unfenced_external_write(simulation& world, bool is_fixed) {
+  std::uint64_t row_token = 0;
+  bool is_ordered = true;
+  int writes = 0;
+  const auto write_row = [&](std::uint64_t token) {
+    std::this_thread::sleep_for(2ms);
+    if (is_fixed && token < row_token)
+      return;
+    is_ordered &= token >= std::exchange(row_token, token);
+    ++writes;
+  };
+  for (const auto* name : {"n1", "n2", "n3"})
+    world.start(name, [&](const node_options& options) {
+      auto started = node::start(options).value();
+      election writer{started.client(), "writer"};
+      for (;; std::this_thread::sleep_for(500ms))
+        if (const auto elected = writer.campaign(options.name))
+          for (; elected->held(); std::this_thread::sleep_for(500ms))
+            write_row(elected->token().value);
+    });
+  world.run_with_faults(60s);
+  world.eventually([&, before = writes] { return writes > before + 3; },
+                   "The service doesn't recover.");
+  return is_ordered;
+}
+
 } // namespace
 
 std::vector<user_bug> user_bugs() {
-  return {{"unfenced_write", "An increment was lost.", unfenced_write},
-          {"handler_not_idempotent", "An invoice was charged twice.", handler_not_idempotent},
-          {"blind_retry", "A payment was made twice.", blind_retry},
-          {"early_acknowledgement", "An acknowledged note is missing.", early_acknowledgement},
-          {"dual_write", "An order has no shipment.", dual_write}};
+  return {
+    {"unfenced_write", "An increment was lost.", unfenced_write},
+    {"handler_not_idempotent", "An invoice was charged twice.", handler_not_idempotent},
+    {"blind_retry", "A payment was made twice.", blind_retry},
+    {"early_acknowledgement", "An acknowledged note is missing.", early_acknowledgement},
+    {"dual_write", "An order has no shipment.", dual_write},
+    {"unfenced_external_write", "A deposed leader overwrote a row.", unfenced_external_write}};
 }
 
 } // namespace simulation_test

@@ -1,5 +1,4 @@
-// Five services with a typical user's bug, each with its correction. They use only installed
-// headers. Their leases and timeouts are short, so that a short seed has many faults.
+// Services with a typical user's bug, each with its correction. They use only installed headers.
 #pragma once
 
 #include <quorate/testing/simulation.hpp>
@@ -21,6 +20,10 @@ struct user_bug {
   }
 };
 
+/// The random faults are tuned on these bugs. Most have short leases and timeouts, so that a short
+/// seed has many faults.
 std::vector<user_bug> user_bugs();
+/// The random faults aren't tuned on these bugs. All options have their defaults.
+std::vector<user_bug> held_out_bugs();
 
 } // namespace simulation_test

@@ -3,6 +3,7 @@
 #include "api/callbacks/completion.hpp"
 #include "api/sharding/calls/call_host.hpp"
 #include "api/sharding/calls/incoming_call.hpp"
+#include "api/simulation_hooks.hpp"
 #include "api/user_callbacks.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/tables/metrics.hpp"
@@ -266,6 +267,7 @@ void shard_set_calls::run_handlers() {
                                                               std::move(caller), std::move(owned))};
     callback_queue_->invoke_unless_closed(callback_kind::may_block, [&] {
       const call_origin_scope scope{&origin};
+      report_ownership_check("receipt of a shard call");
       settings_.on_call(std::move(call));
     });
   }

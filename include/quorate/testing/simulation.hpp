@@ -1,4 +1,4 @@
-// Deterministic simulation testing: a service's unchanged code on real nodes, in virtual time, with
+// Deterministic simulation testing: a service's own code on real nodes, in virtual time, with
 // seeded faults (docs/simulation.md). Link `quorate::simulation`, into test programs only. With
 // GoogleTest, include quorate/testing/simulation_gtest.hpp instead.
 //
@@ -29,6 +29,16 @@ namespace quorate::testing {
 
 /// The kinds of random faults. Each has the effect of the `simulation` method of the same name.
 enum class fault_kind : std::uint8_t { pause, partition, cut_link, crash, power_off, restart };
+
+/// The failures of a process that fail the seed, unless `simulation::allow` permits them.
+enum class process_failure : std::uint8_t {
+  /// An exit with a code other than zero, unless a fault or a start explains the exit and the
+  /// process recovers.
+  exit,
+  crash,    ///< An uncaught exception, or a fatal signal such as SIGSEGV or SIGPIPE.
+  halt,     ///< The process's node halts.
+  deadlock, ///< Threads wait for each other's locks.
+};
 
 /// Options of `simulation::run_with_faults`.
 struct fault_options {
@@ -66,7 +76,7 @@ public:
   // -- processes ------------------------------------------------------------------------------------
 
   /// Starts a process; `name` is also its host name. A process that returns or calls `exit` is
-  /// restarted after one second. An uncaught exception or `abort` fails the seed.
+  /// restarted after one second. Each `process_failure` fails the seed.
   void start(const std::string& name, service main);
   /// Starts a process with the options `--name`, `--initial-nodes`, `--listen`, `--data-dir` and
   /// `--insecure`, followed by `arguments`.
@@ -74,12 +84,16 @@ public:
   /// Starts a process that runs only a node.
   void start_node(const std::string& name);
 
-  /// Sends SIGTERM, waits for the process to exit, and returns its exit code. A process with no
-  /// thread in `sigwait` or `wait_for_stop` dies immediately, with code 143. The seed fails if the
-  /// shutdown takes two minutes. `start` may then reuse the name and its disk.
+  /// Sends SIGTERM, waits for the process to exit, and returns its exit code. A process that
+  /// neither handles nor blocks the signal, and isn't in `wait_for_stop`, dies immediately with
+  /// code 143. The seed fails if the shutdown takes two minutes. `start` may then reuse the name
+  /// and its disk.
   int stop(const std::string& name);
   /// Blocks until the calling process receives SIGTERM.
   void wait_for_stop();
+  /// Permits a failure of a process from now on; the process needn't be started yet. The failure
+  /// then only appears in the timeline, and a crashed process is restarted.
+  void allow(process_failure failure, const std::string& name);
 
   // -- faults ---------------------------------------------------------------------------------------
   // These methods return when the fault has started. `milliseconds::max()` makes a fault permanent.
@@ -102,9 +116,13 @@ public:
   /// already started, are unaffected.
   void step_wall_clock(std::chrono::milliseconds offset);
 
-  /// Injects random faults for `duration`, and returns when the last fault has ended. Every second
-  /// fault hits a process between a write to the store and the reply.
+  /// Injects random faults for `duration`. Returns when the last fault has ended, and the processes
+  /// that exited with an error have recovered. Most faults hit a process at a write to the store,
+  /// after an ownership check, at its own output to a socket or file, or at a `fault_point`.
   void run_with_faults(std::chrono::milliseconds duration, const fault_options& options = {});
+  /// Marks a moment at which a random fault should hit the calling process, such as the start of a
+  /// request to a fake database. Faults choose evenly among the names, so use few of them.
+  void fault_point(const std::string& name);
 
   // -- checks ---------------------------------------------------------------------------------------
 
@@ -153,17 +171,22 @@ struct simulation_options {
   /// How long a seed may use the CPU, or block in the real kernel, while virtual time stands still.
   /// Time spent waiting for a CPU doesn't count.
   std::chrono::milliseconds stall_limit = std::chrono::seconds{10};
+  /// How many seeds run concurrently; zero means one per CPU. Concurrent seeds must not share real
+  /// files. `QUORATE_SIMULATION_JOBS=4` or `=all` in the environment overrides this field.
+  std::size_t jobs = 1;
 };
 
 /// The reason why a seed failed.
 enum class failure_kind : std::uint8_t {
   check,       ///< `require`, `eventually` or an assertion of the test framework failed.
-  crash,       ///< An uncaught exception or a fatal signal.
+  crash,       ///< An uncaught exception, a fatal signal, or a report of UBSan or valgrind.
   hang,        ///< A deadlock, an endless shutdown, or `time_limit`.
   unsupported, ///< The code did something that can't be simulated.
   stall,       ///< `stall_limit` or `cpu_limit`.
   divergence,  ///< The seed passed, but its replay differed.
   usage,       ///< An invalid argument, or an environment in which no simulation can run.
+  exit,        ///< A process exited with an error, and no fault explains that.
+  halt,        ///< A node halted, or found that a replica's data differs.
 };
 
 /// A failed seed, after shrinking.
@@ -177,6 +200,8 @@ struct failed_seed {
   std::string output{};     ///< The last MiB of standard output and standard error.
   std::string divergence{}; ///< Where the replay differed; empty: no difference was found.
   std::string replay_command{};
+  /// The failing thread's calls, innermost first, after a crash, deadlock or unsupported call.
+  std::vector<std::string> backtrace{};
 };
 
 /// The result of `simulate`.
@@ -187,10 +212,14 @@ struct [[nodiscard]] simulation_result {
   /// Totals over the passing seeds, without replays.
   std::chrono::milliseconds virtual_time{};
   std::chrono::milliseconds cpu_time{};
+  std::uint64_t faults = 0; ///< Random and hand-placed.
+  std::uint64_t exits = 0;  ///< The exits and allowed crashes that nothing requested.
 };
 
 /// Formats the seed, the reason, the timeline, the end of the output and the replay command.
 QUORATE_EXPORT std::string to_string(const failed_seed& failure);
+/// Formats the failure, or else a line with the totals.
+QUORATE_EXPORT std::string to_string(const simulation_result& outcome);
 
 /// Runs `scenario` once per seed, each time in a forked child, so the caller doesn't see changes to
 /// its variables. The seed ends when `scenario` returns. No node or client may be running in the

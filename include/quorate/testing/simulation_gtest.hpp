@@ -10,16 +10,19 @@
 #include <quorate/testing/simulation.hpp>
 
 #include <functional>
+#include <iostream>
 #include <string>
 
 namespace quorate::testing {
 
-/// Calls `simulate`, and returns the report of a failed seed as the failure message.
+/// Calls `simulate`. Returns the report of a failed seed as the failure message, or prints the
+/// totals.
 [[nodiscard]] inline ::testing::AssertionResult passes_simulation(
   const simulation_options& options, const std::function<void(simulation&)>& scenario) {
   const auto outcome = simulate(options, scenario);
   if (outcome.failure)
     return ::testing::AssertionFailure() << '\n' << to_string(*outcome.failure);
+  std::cout << to_string(outcome);
   return ::testing::AssertionSuccess();
 }
 

@@ -1,0 +1,72 @@
+// Decides whether a process's exits are a defect. A service may exit when a fault takes its lease
+// or its peers, but it must stay up when nothing is wrong.
+#pragma once
+
+#include "simulation/kernel/time.hpp"
+
+#include <string>
+
+namespace quorate::simulated {
+
+class exit_history {
+public:
+  /// An exit is excused for this long after a fault, or after the scenario starts a process.
+  static constexpr nanos settling_time = 30s;
+  /// A process has recovered when it has run for this long.
+  static constexpr nanos stable_uptime = 10s;
+
+  explicit exit_history(bool is_initial_node = false) : is_initial_node_(is_initial_node) {
+    // nop
+  }
+
+  void on_start(nanos now) {
+    started_at_ = now;
+    is_down_ = false;
+    ++starts_;
+  }
+
+  /// Records an exit that nothing requested, and returns whether the exit is an error. Code zero is
+  /// an error only for an initial node that keeps exiting, because other processes may be batch
+  /// jobs.
+  bool on_exit(int code, nanos now, bool is_under_fault) {
+    constexpr int short_runs_max = 10;
+    if (now - started_at_ >= stable_uptime)
+      short_runs_ = errors_ = 0;
+    ++short_runs_;
+    code_ = code;
+    is_down_ = code != 0 || (is_initial_node_ && short_runs_ >= short_runs_max);
+    errors_ = is_down_ ? errors_ + 1 : 0;
+    if (errors_ == 1)
+      began_under_fault_ = is_under_fault;
+    return is_down_;
+  }
+
+  bool is_recovering(nanos now) const {
+    return errors_ != 0 && (is_down_ || now - started_at_ < stable_uptime);
+  }
+
+  /// Returns whether the process is down after an error in its only run or its last two runs, and
+  /// no current fault explains that.
+  bool is_stuck(bool is_under_fault) const {
+    return is_down_ && errors_ >= std::min(starts_, 2) && !(began_under_fault_ && is_under_fault);
+  }
+
+  /// Continues a sentence whose subject is the process.
+  std::string describe() const {
+    const int count = code_ == 0 ? short_runs_ : errors_;
+    return "exited with code " + std::to_string(code_)
+           + " (exits in a row: " + std::to_string(count) + ')';
+  }
+
+private:
+  bool is_initial_node_;
+  nanos started_at_{};
+  int starts_ = 0;
+  int short_runs_ = 0; ///< This count and the next start again after a stable run.
+  int errors_ = 0;
+  int code_ = 0;
+  bool is_down_ = false; ///< The latest run has ended with an error.
+  bool began_under_fault_ = false;
+};
+
+} // namespace quorate::simulated
