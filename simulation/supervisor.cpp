@@ -133,7 +133,7 @@ void supervisor::exit_current(int code) {
 }
 
 /// SIGTERM is no crash: a handler may raise it again after its cleanup.
-void supervisor::crash_current(int signal_number, const std::string& action) {
+void supervisor::crash_current(int signal_number, const char* action) {
   if (signal_number == SIGTERM)
     return exit_current(killed_by_signal + SIGTERM);
   os().report_crash(action);

@@ -35,7 +35,7 @@ public:
   /// These two end the calling process, and don't return. `action` continues a sentence whose
   /// subject is the process.
   void exit_current(int code);
-  void crash_current(int signal_number, const std::string& action);
+  void crash_current(int signal_number, const char* action);
   /// May only be called by a timer. The two texts surround the fault's line in the timeline.
   void inject(const fault& injected, const std::string& prefix = {},
               const std::string& suffix = {});

@@ -39,7 +39,7 @@ std::string node_address(const std::string& name) {
     action = "didn't catch an exception.";
   }
   const system_call call;
-  os().crash_process(SIGABRT, action);
+  os().crash_process(SIGABRT, action.c_str());
   std::abort();
 }
 
@@ -64,7 +64,7 @@ public:
       processes(request.seed, initial_nodes),
       faults(processes, request.seed, request.faults) {
     os().exit_process = [this](int code) { processes.exit_current(code); };
-    os().crash_process = [this](int signal_number, const std::string& action) {
+    os().crash_process = [this](int signal_number, const char* action) {
       processes.crash_current(signal_number, action);
     };
     os().before_output = [this](const std::string& output) { faults.before_output(output); };

@@ -1,6 +1,7 @@
 #include "simulation/kernel/file_locks.hpp"
 
 #include "simulation/kernel/kernel.hpp"
+#include "simulation/kernel/real_function.hpp"
 
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -30,7 +31,7 @@ int poll_lock(bool blocks, Attempt attempt) {
 int file_locks::lock_file(int descriptor, int operation) {
   lock_owners_[descriptor] = &os().current_host();
   return poll_lock((operation & LOCK_NB) == 0,
-                   [&] { return ::flock(descriptor, operation | LOCK_NB); });
+                   [&] { return QUORATE_REAL(flock)(descriptor, operation | LOCK_NB); });
 }
 
 bool file_locks::is_lock_command(int command) {
@@ -45,7 +46,7 @@ int file_locks::lock_range(int descriptor, int command, struct flock& range) {
     descriptor = find_proxy(descriptor);
   range.l_pid = 0;
   return poll_lock(command == F_SETLKW || command == F_OFD_SETLKW, [&] {
-    return ::fcntl(descriptor, command == F_GETLK ? F_OFD_GETLK : F_OFD_SETLK, &range);
+    return QUORATE_REAL(fcntl)(descriptor, command == F_GETLK ? F_OFD_GETLK : F_OFD_SETLK, &range);
   });
 }
 
@@ -70,7 +71,7 @@ void file_locks::before_close(int descriptor) {
   if (proxies_.empty())
     return;
   if (const auto closed = proxies_.extract(key_of(descriptor)))
-    ::close(closed.mapped());
+    QUORATE_REAL(close)(closed.mapped());
 }
 
 /// The process's own descriptors stay open, because a static object may still use them.

@@ -6,6 +6,8 @@
 #include "simulation/kernel/network.hpp"
 #include "simulation/kernel/scheduler.hpp"
 
+#include <array>
+#include <cstdio>
 #include <cstring>
 #include <functional>
 #include <string>
@@ -43,9 +45,11 @@ struct kernel {
   }
 
   /// These two fail the seed, unless the scenario allows that failure of the calling process.
-  void report_crash(const std::string& action) {
-    report(process_failure::crash, failure_kind::crash,
-           "Process " + current_host().name + ' ' + action);
+  void report_crash(const char* action) {
+    std::array<char, 8'192> reason{}; // The crashed thread may hold the allocator's lock.
+    static_cast<void>(std::snprintf(reason.data(), reason.size(), "Process %s %s",
+                                    current_host().name.c_str(), action));
+    report(process_failure::crash, failure_kind::crash, reason.data());
   }
   void report_deadlock(const std::string& details) {
     report(process_failure::deadlock, failure_kind::hang,
@@ -54,7 +58,11 @@ struct kernel {
 
   /// Ends the calling process as the default action of a signal does.
   void kill_process(int number) const {
-    crash_process(number, std::string{"crashed: "} + ::strsignal(number) + '.');
+    const auto* name = ::sigdescr_np(number);
+    std::array<char, 64> action{};
+    static_cast<void>(std::snprintf(action.data(), action.size(), "crashed: %s.",
+                                    name != nullptr ? name : "Real-time signal"));
+    crash_process(number, action.data());
   }
 
   static inline kernel* instance = nullptr;
@@ -68,12 +76,12 @@ struct kernel {
   nanos wall_offset = wall_start;
   /// These two end the calling process, and don't return.
   std::function<void(int code)> exit_process;
-  std::function<void(int signal_number, const std::string& action)> crash_process;
+  std::function<void(int signal_number, const char* action)> crash_process;
   /// Called before the service itself writes to a socket or file, with a description. May block.
   std::function<void(const std::string&)> before_output;
 
 private:
-  void report(process_failure failure, failure_kind kind, const std::string& reason) {
+  void report(process_failure failure, failure_kind kind, std::string_view reason) {
     if (current_host().allowed.count(failure) != 0)
       return record.add_event(reason);
     record.capture_backtrace();

@@ -6,6 +6,7 @@
 
 #include <csignal>
 #include <cstdio>
+#include <cstdlib>
 #include <mutex>
 #include <shared_mutex>
 
@@ -143,6 +144,15 @@ TEST(failures, a_crash_reporter_hides_no_crash) {
   expect_failure(failure_kind::crash, "app didn't catch an exception: bad", in_process([] {
                    std::set_terminate([] { std::_Exit(0); });
                    throw std::runtime_error{"bad"};
+                 }));
+}
+
+TEST(failures, a_crash_inside_the_allocator_is_reported_as_a_crash) {
+  expect_failure(failure_kind::crash, "app crashed: Aborted", in_process([] {
+                   void* volatile block = std::malloc(10'000);
+                   [[maybe_unused]] void* volatile neighbour = std::malloc(10'000);
+                   std::free(block);
+                   std::free(block);
                  }));
 }
 
