@@ -19,6 +19,8 @@ namespace quorate::actors {
 /// Membership transitions that a node has applied, in order.
 struct transitions_applied {
   std::vector<transition> transitions;
+  /// The node's config version afterwards. A snapshot raises it without any transition.
+  config_version version{};
 };
 
 struct subscribe_transitions {

@@ -160,6 +160,8 @@ public:
   ops::nodes_reply nodes() const;
   /// Returns the locally applied nodes config without its history. The version is 0 without a log.
   nodes_view applied_nodes_config() const;
+  /// Returns only the version of `applied_nodes_config`.
+  config_version applied_config_version() const noexcept;
   std::vector<slow_procedure> slow_procedures() const {
     return procedures_.catalog().slow_procedures();
   }

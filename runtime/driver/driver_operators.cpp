@@ -188,6 +188,10 @@ ops::nodes_reply driver::nodes() const {
   return out;
 }
 
+config_version driver::applied_config_version() const noexcept {
+  return node_.replica != nullptr ? node_.replica->state.nodes().version() : config_version{};
+}
+
 nodes_view driver::applied_nodes_config() const {
   nodes_view out;
   if (node_.replica == nullptr)

@@ -144,6 +144,20 @@ TEST(event_feed, tells_the_table_where_versions_are_missing) {
   EXPECT_EQ(x.heard[one], (list{"1", "2", "t5", "6"}));
 }
 
+TEST(event_feed, sends_the_table_in_place_of_skipped_versions) {
+  listeners x;
+  x.subscribe(one);
+  x.add(1, 2);
+  x.feed.skip_to(config_version{2});
+  x.take();
+  EXPECT_FALSE(x.feed.needs_nodes_table());
+  x.feed.skip_to(config_version{4});
+  x.take();
+  x.add_table(4);
+  x.add(5, 5);
+  EXPECT_EQ(x.heard[one], (list{"1", "2", "t4", "5"}));
+}
+
 TEST(event_feed, takes_no_table_of_a_node_that_has_none) {
   listeners x;
   x.subscribe(one, true);

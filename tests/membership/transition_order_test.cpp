@@ -52,6 +52,22 @@ TEST(transition_order, waits_for_a_missing_version_and_then_skips_it) {
   EXPECT_EQ(x.versions(), (versions{1, 3}));
 }
 
+TEST(transition_order, skips_the_versions_in_a_snapshot_unless_another_node_reports_them) {
+  delivery x;
+  x.add(1);
+  x.order.add_applied_version(config_version{1}, 0);
+  EXPECT_FALSE(x.order.next_due_ms());
+  x.order.add_applied_version(config_version{4}, 0);
+  x.add(2, 100);
+  x.order.tick(99 + transition_order::gap_timeout_ms, x.heard);
+  EXPECT_EQ(x.order.passed_version().value, 2U);
+  x.order.tick(100 + transition_order::gap_timeout_ms, x.heard);
+  EXPECT_EQ(x.order.passed_version().value, 4U);
+  EXPECT_FALSE(x.order.next_due_ms());
+  x.add(5, 2'000);
+  EXPECT_EQ(x.versions(), (versions{1, 2, 5}));
+}
+
 TEST(transition_order, holds_a_bounded_number) {
   delivery x;
   for (std::uint64_t value = 2; value < 2 + transition_order::buffered_transitions_max; ++value)

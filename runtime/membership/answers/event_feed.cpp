@@ -54,6 +54,18 @@ void event_feed::add(transition change) {
     buffered_transitions_.pop_front();
 }
 
+void event_feed::skip_to(config_version version) {
+  if (version <= newest_version_)
+    return;
+  buffered_transitions_.clear();
+  newest_version_ = version;
+  for (auto& [id, state] : subscribers_) {
+    if (!state.awaits_nodes_table && !state.next_version)
+      state.next_version = config_version{version.value + 1};
+    subscribers_to_flush_.insert(subscribers_to_flush_.end(), id);
+  }
+}
+
 void event_feed::add(nodes_view table) {
   const auto version = table.version;
   // A table is useful only if the transitions after it are buffered or still to come.

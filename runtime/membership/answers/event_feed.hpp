@@ -48,6 +48,9 @@ public:
   /// Adds the next transition. If versions were skipped, all subscribers must resynchronize from a
   /// nodes table.
   void add(transition change);
+  /// Records that no more transitions up to `version` will be added. Subscribers that lack any of
+  /// them must resynchronize from a nodes table.
+  void skip_to(config_version version);
   /// Delivers a nodes table to the subscribers that wait for one. Skips subscribers that have
   /// already seen a newer version, and ignores a table that is too old for the buffered transitions
   /// to continue from.

@@ -27,6 +27,10 @@ public:
   /// Adds a transition, and appends all deliverable transitions to `out`.
   void add(transition x, std::uint64_t now_ms, std::vector<transition>& out);
 
+  /// Records that a node has reached `version`. If that node loaded a snapshot, there is a gap even
+  /// though no later transition follows.
+  void add_applied_version(config_version version, std::uint64_t now_ms);
+
   /// Skips a gap that has timed out, and appends the transitions after it to `out`.
   void tick(std::uint64_t now_ms, std::vector<transition>& out);
 
@@ -35,11 +39,17 @@ public:
     return gap_deadline_ms_;
   }
 
+  /// Returns the newest version that was delivered or skipped.
+  config_version passed_version() const noexcept {
+    return config_version{next_version_.value - 1};
+  }
+
 private:
   void deliver_consecutive(std::uint64_t now_ms, std::vector<transition>& out);
   void skip_gap(std::uint64_t now_ms, std::vector<transition>& out);
 
   config_version next_version_{1};
+  config_version applied_version_{}; ///< The newest version that any node has reached.
   std::map<config_version, transition> buffered_by_version_;
   std::optional<std::uint64_t> gap_deadline_ms_;
 };
