@@ -57,6 +57,8 @@ caf::behavior outbound_connection_actor::make_behavior() {
     [this](node_mail& message) {
       if (is_open())
         return send_message(message);
+      if (std::holds_alternative<raft::envelope>(message.message))
+        next_dial_ms_ = std::min(next_dial_ms_, next_raft_dial_ms_);
       if (!dial_and_check_queue_space() || queued_node_message_count_ == queued_node_messages_max)
         return;
       ++queued_node_message_count_;
@@ -216,7 +218,8 @@ void outbound_connection_actor::dial() {
   if (!network_->own_hello->has_identity())
     return; // Callers retry requests that arrive before the node has its identity.
   dialing_ = true;
-  dial_deadline_ms_ = earliest_queued_deadline_ms_ = actors::never;
+  has_connected_ = false;
+  dial_deadline_ms_ = earliest_queued_deadline_ms_ = next_raft_dial_ms_ = actors::never;
   set_dial_alarm();
   dns_lookup_ = resolve(address_, caf::actor_cast<caf::actor>(this));
 }
@@ -247,6 +250,7 @@ void outbound_connection_actor::connect_to_next_address() {
 }
 
 void outbound_connection_actor::on_connected() {
+  has_connected_ = true;
   start_handshake(true, host_in(address_));
 }
 
@@ -318,6 +322,8 @@ void outbound_connection_actor::on_connect_failed(const error& reason) {
   untried_addresses_.clear();
   abort_connection();
   back_off(reason);
+  if (!has_connected_ && now_ms() < dial_deadline_ms_)
+    next_raft_dial_ms_ = now_ms() + raft_backoff_ms;
   last_failure_ = error_for_callers(reason);
   network_->links->record_result(address_, last_failure_);
   network_->foreign_clusters->add(address_, last_failure_);

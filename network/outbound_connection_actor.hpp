@@ -63,6 +63,9 @@ public:
   /// The reconnect backoff doubles up to the maximum, with jitter.
   static constexpr std::uint64_t backoff_ms_min = 50;
   static constexpr std::uint64_t backoff_ms_max = 2'000;
+  /// The backoff for Raft messages while nothing listens at the address. Such an attempt costs the
+  /// peer nothing, and a member that restarts has no leader until the next attempt.
+  static constexpr std::uint64_t raft_backoff_ms = 100;
   /// Maximum backoff for a client that a node refused as overloaded: thousands may reconnect, and
   /// each attempt costs the node a handshake.
   static constexpr std::uint64_t overloaded_backoff_ms_max = 16'000;
@@ -169,6 +172,9 @@ private:
                                                             ///< order.
   std::uint64_t backoff_ms_ = backoff_ms_min;
   std::uint64_t next_dial_ms_ = 0;
+  /// When a Raft message may start an attempt before `next_dial_ms_`.
+  std::uint64_t next_raft_dial_ms_ = actors::never;
+  bool has_connected_ = false; ///< The current attempt has reached the handshake.
   error last_failure_;
   std::uint64_t last_used_ms_ = 0; ///< When this actor was last used.
   std::deque<queued_item> connect_queue_;
