@@ -17,10 +17,11 @@ quorate_test(NAME simulation_tests PLAIN TIMEOUT 600 LIBRARIES quorate::simulati
                      user_bugs.cpp)
 quorate_test(NAME simulated_cluster_tests PLAIN TIMEOUT 600 LABEL ci LIBRARIES quorate::simulation
              SOURCES failover_test.cpp jobs_test.cpp reports_test.cpp shutdown_test.cpp stack_test.cpp)
+target_sources(simulated_cluster_tests PRIVATE leader_tasks_test.cpp membership_test.cpp schedules_test.cpp tls_test.cpp)
 foreach(program simulation_tests simulated_cluster_tests)
   target_include_directories(${program} PRIVATE "${PROJECT_SOURCE_DIR}")
 endforeach()
-foreach(suite failover jobs reports shutdown stack)
+foreach(suite failover features jobs reports shutdown stack)
   quorate_many_seeds(simulated_cluster_tests ${suite} 50)
 endforeach()
 

@@ -1,66 +1,12 @@
 // The guarantees of the public API under random faults, through api/, actors/ and network/. Each
 // test has three members, a spare node and a remote client.
-#include "tests/simulation/helpers.hpp"
+#include "tests/simulation/stack_run.hpp"
 
 #include <map>
 #include <set>
 
 namespace simulation_test {
 namespace {
-
-const std::vector<std::string> stack_names{"n1", "n2", "n3", "spare", "remote"};
-
-/// Runs a service on all processes, and requires that each makes progress after the faults.
-class stack_run {
-public:
-  explicit stack_run(simulation& world) : world_(world) {
-    // nop
-  }
-
-  void run(const std::function<void(client, const std::string& name)>& service,
-           const procedure_table& procedures = {}) {
-    const auto lease = world_.random(2) == 0 ? 3s : 10s;
-    for (const auto& name : stack_names)
-      world_.start(name, [this, service, procedures, lease, name](node_options options) {
-        options.work_lease = lease;
-        options.snapshot_entries = 50;
-        options.procedures = procedures;
-        with_client(world_, options, name == "remote",
-                    [&](const client& store) { service(store, name); });
-      });
-    world_.run_with_faults(40s);
-    successes_.clear();
-    for (const auto& name : stack_names)
-      world_.eventually([&] { return successes_[name] >= 5; }, name + " doesn't recover.");
-    has_load_ = false;
-    world_.eventually([this] { return world_.elapsed() > last_step_ + 2s; }, "The load continues.");
-  }
-
-  /// Repeats `step` with unique, increasing numbers until SIGTERM.
-  void repeat(const std::string& name, const std::function<bool(int)>& step) {
-    const background_load load{400ms, [&] {
-                                 if (!has_load_)
-                                   return;
-                                 const bool succeeded = step(++steps_);
-                                 successes_[name] = succeeded ? successes_[name] + 1 : 0;
-                                 last_step_ = world_.elapsed();
-                               }};
-    world_.wait_for_stop();
-  }
-
-  /// The last processes shut down without a quorum.
-  void stop_all() {
-    for (const auto& name : stack_names)
-      EXPECT_EQ(world_.stop(name), 0);
-  }
-
-private:
-  simulation& world_;
-  std::map<std::string, int> successes_; ///< Consecutive.
-  std::chrono::milliseconds last_step_{};
-  int steps_ = 0;
-  bool has_load_ = true;
-};
 
 TEST(stack, writes_take_effect_as_their_results_say) {
   expect_pass([](simulation& world) {
