@@ -20,7 +20,9 @@ namespace quorate {
 
 /// What became of an intent.
 struct membership_change {
-  bool changed = false;     ///< False: it was so already.
+  /// False if there was nothing to change, also if an earlier attempt with the same op id made the
+  /// change. The client retries by itself, so use `membership_client::op` to tell these apart.
+  bool changed = false;
   config_version version{}; ///< The nodes config in which it is so.
   op_id op{};               ///< The intent's; see `membership_client::op`.
 };
