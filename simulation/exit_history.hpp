@@ -15,30 +15,27 @@ public:
   /// A process has recovered when it has run for this long.
   static constexpr nanos stable_uptime = 10s;
 
-  explicit exit_history(bool is_initial_node = false) : is_initial_node_(is_initial_node) {
-    // nop
-  }
-
   void on_start(nanos now) {
     started_at_ = now;
     is_down_ = false;
     ++starts_;
   }
 
-  /// Records an exit that nothing requested, and returns whether the exit is an error. Code zero is
-  /// an error only for an initial node that keeps exiting, because other processes may be batch
-  /// jobs.
-  bool on_exit(int code, nanos now, bool is_under_fault) {
-    constexpr int short_runs_max = 10;
+  /// Records an exit that nothing requested.
+  void on_exit(int code, nanos now, bool is_under_fault) {
     if (now - started_at_ >= stable_uptime)
       short_runs_ = errors_ = 0;
     ++short_runs_;
     code_ = code;
-    is_down_ = code != 0 || (is_initial_node_ && short_runs_ >= short_runs_max);
+    is_down_ = code != 0;
     errors_ = is_down_ ? errors_ + 1 : 0;
     if (errors_ == 1)
       began_under_fault_ = is_under_fault;
-    return is_down_;
+  }
+
+  /// Returns whether the last ten runs, and the current run so far, were short.
+  bool keeps_exiting(nanos now) const {
+    return short_runs_ >= 10 && now - started_at_ < stable_uptime;
   }
 
   bool is_recovering(nanos now) const {
@@ -59,7 +56,6 @@ public:
   }
 
 private:
-  bool is_initial_node_;
   nanos started_at_{};
   int starts_ = 0;
   int short_runs_ = 0; ///< This count and the next start again after a stable run.

@@ -100,7 +100,7 @@ void supervisor::start(const std::string& name, std::function<int()> main) {
   target.machine = &host_for(name);
   target.main = &programs_.emplace_back(std::move(main));
   target.is_enabled = true;
-  target.exits = exit_history{std::count(initial_nodes_.begin(), initial_nodes_.end(), name) != 0};
+  target.exits = {};
   disturb();
   launch(target);
 }
@@ -228,10 +228,10 @@ bool supervisor::is_under_fault() const {
 
 void supervisor::check_exit(process& target, int code) {
   const auto now = os().threads.now();
-  const bool is_error = target.exits.on_exit(code, now, is_under_fault());
+  target.exits.on_exit(code, now, is_under_fault());
   const bool is_settling = now
                            < std::max(faults_end_, last_disturbance_) + exit_history::settling_time;
-  if (is_error && !may_exit(*target.machine) && !is_under_fault() && !is_settling)
+  if (code != 0 && !may_exit(*target.machine) && !is_under_fault() && !is_settling)
     fail_exit(*target.machine, target.exits, ", although there was no fault in the last 30 s.");
 }
 
@@ -248,6 +248,17 @@ void supervisor::require_recovery() const {
     if (target.is_enabled && !may_exit(*target.machine) && target.exits.is_stuck(is_under_fault()))
       fail_exit(*target.machine, target.exits,
                 ", and hasn't recovered at the end of the scenario.");
+  // Code zero is no error, because a process may be a batch job; but then there is no cluster.
+  const auto keeps_exiting = [this](const std::string& name) {
+    const auto found = processes_.find(name);
+    return found != processes_.end() && !may_exit(*found->second.machine)
+           && found->second.exits.keeps_exiting(os().threads.now());
+  };
+  if (!initial_nodes_.empty() && !is_under_fault()
+      && std::all_of(initial_nodes_.begin(), initial_nodes_.end(), keeps_exiting)) {
+    const auto& first = processes_.at(initial_nodes_.front());
+    fail_exit(*first.machine, first.exits, ", and no initial node stays up.");
+  }
 }
 
 // -- faults ---------------------------------------------------------------------------------------

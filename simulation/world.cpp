@@ -46,8 +46,9 @@ std::string node_address(const std::string& name) {
 void record_notice(const notice& event) {
   const system_call call;
   const bool is_halt = event.kind == notice_kind::halted;
-  if (event.kind == notice_kind::state_diverged
-      || (is_halt && os().current_host().allowed.count(process_failure::halt) == 0))
+  const bool may_halt = event.why.code == errc::node_removed
+                        || os().current_host().allowed.count(process_failure::halt) != 0;
+  if (event.kind == notice_kind::state_diverged || (is_halt && !may_halt))
     os().record.fail(failure_kind::halt, to_string(event));
   if (is_halt)
     os().record.add_event(to_string(event));

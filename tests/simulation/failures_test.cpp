@@ -119,14 +119,15 @@ TEST(failures, random_faults_end_only_when_the_processes_have_recovered) {
                  [&](simulation& world) { exit_after_first_crash(world, 1'000); });
 }
 
-TEST(failures, only_an_initial_node_must_not_keep_returning) {
-  const auto keep_returning = [](simulation& world, const std::string& name) {
-    world.start(name, [](const node_options&) {});
-    sleep_for(1min);
+TEST(failures, processes_may_keep_returning_unless_all_initial_nodes_do) {
+  const auto keep_returning = [](simulation& world, const std::vector<std::string>& names) {
+    for (const auto& name : names)
+      world.start(name, [](const node_options&) {});
+    world.run_with_faults(1min);
   };
-  expect_pass([&](simulation& world) { keep_returning(world, "batch"); });
+  expect_pass([&](simulation& world) { keep_returning(world, {"batch", "n1"}); });
   expect_failure(failure_kind::exit, "n1 exited with code 0",
-                 [&](simulation& world) { keep_returning(world, "n1"); });
+                 [&](simulation& world) { keep_returning(world, three_names); });
 }
 
 TEST(failures, a_crash_reporter_hides_no_crash) {

@@ -144,11 +144,6 @@ TEST(features, membership_changes_happen_once_reach_subscribers_and_lose_no_writ
     stack_run stack{world, {"n1", "n2", "n3", "n4", "n5"}};
     stack.start([&](node_options options) {
       options.initial_policy = {"stabilization=1s", "pairing_wait=1s"};
-      world.allow(process_failure::halt, options.name);
-      options.on_notice = [](const notice& event) {
-        EXPECT_TRUE(event.kind != notice_kind::halted || event.why.code == errc::node_removed)
-          << to_string(event);
-      };
       options.snapshot_log_ratio = 0;
       auto local = node::start(options).value();
       auto store = local.client();

@@ -36,7 +36,7 @@ enum class process_failure : std::uint8_t {
   /// process recovers.
   exit,
   crash,    ///< An uncaught exception, or a fatal signal such as SIGSEGV or SIGPIPE.
-  halt,     ///< The process's node halts.
+  halt,     ///< The process's node halts, other than after its removal.
   deadlock, ///< Threads wait for each other's locks.
 };
 
