@@ -155,13 +155,12 @@ comparison to_store_request(const pb::Compare& request) {
   out.value = request.value();
   const auto number = numeric_operand_of(request);
   out.number = static_cast<std::uint64_t>(number);
-  // The store compares unsigned numbers, so a negative operand wraps to a huge value. "Greater than
-  // a negative number" is always true, so it becomes "unequal"; "less" is always false, so it
-  // becomes "equal".
+  // The store compares unsigned numbers, so a negative operand wraps to a huge value. Every other
+  // number counts as greater than a negative operand, and none as less. A lease id can equal it.
   if (number < 0 && out.field != compared_field::value && out.how == relation::greater)
     out.how = relation::unequal;
   else if (number < 0 && out.field != compared_field::value && out.how == relation::less)
-    out.how = relation::equal;
+    out.number = 0;
   return out;
 }
 

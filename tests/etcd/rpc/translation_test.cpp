@@ -142,7 +142,20 @@ TEST(etcd_transactions, compare_with_numbers_below_zero) {
   }
   const auto change = to_store_request(request);
   EXPECT_EQ(change.when[0].how, relation::unequal) << "which all versions are";
-  EXPECT_EQ(change.when[1].how, relation::equal) << "which none is";
+  EXPECT_EQ(change.when[1].how, relation::less);
+  EXPECT_EQ(change.when[1].number, 0U) << "which no version is less than";
+}
+
+TEST(etcd_transactions, do_not_find_a_negative_lease_id_less_than_itself) {
+  pb::TxnRequest request;
+  auto& condition = *request.add_compare();
+  condition.set_key("a");
+  condition.set_target(pb::Compare::LEASE);
+  condition.set_result(pb::Compare::LESS);
+  condition.set_lease(-5);
+  const auto change = to_store_request(request);
+  EXPECT_EQ(change.when[0].how, relation::less);
+  EXPECT_EQ(change.when[0].number, 0U);
 }
 
 TEST(etcd_watches, convert_key_ranges_and_filters) {
