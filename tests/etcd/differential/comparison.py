@@ -101,8 +101,11 @@ class Comparison:
         if known.is_put_after_delete(request, actual):
             self.tolerated[known.PUT_AFTER_DELETE] += 1
             return
-        expected = normalize(path, self.etcd.call(path, request))
-        if expected != actual and (equivalent := known.without_negative_revisions(request, expected)):
+        etcd_request = known.with_quorates_lease_order(request, self.leases_of)
+        if etcd_request != request:
+            self.tolerated[known.NEGATIVE_LEASE] += 1
+        expected = normalize(path, self.etcd.call(path, etcd_request))
+        if expected != actual and (equivalent := known.without_negative_revisions(etcd_request, expected)):
             self.tolerated[known.NEGATIVE_REVISION] += 1
             expected = normalize(path, self.etcd.call(path, equivalent))
         if path == "lease/timetolive" and request["ID"] in self.state.leases and "grantedTTL" in actual:
@@ -115,6 +118,11 @@ class Comparison:
             actual = normalize(path, member.call(path, request))
         if "code" not in expected:
             self.record(path, request, expected, sent_at)
+
+    def leases_of(self, comparison: Json) -> list[int]:
+        """Returns the lease id of each key in the comparison's range, according to etcd."""
+        keys = {name: comparison[name] for name in ("key", "range_end") if name in comparison}
+        return [int(entry.get("lease", 0)) for entry in self.etcd.call("kv/range", keys).get("kvs", [])]
 
     def may_be_stale(self, path: str, request: Json) -> bool:
         steps = request.get("success", []) + request.get("failure", [])

@@ -2,7 +2,7 @@
 
 import copy
 import itertools
-from typing import Any, Iterator, Optional
+from typing import Any, Callable, Iterator, Optional
 
 from random_requests import StoreState
 from servers import Json, decode, encode
@@ -12,15 +12,17 @@ SEVERAL_ERRORS = "A request with several errors"
 PUT_AFTER_DELETE = "`ignore_value` or `ignore_lease` after a delete"
 PREVIOUS_IN_TXN = "`prev_kv` of a key that one transaction puts and deletes"
 NEGATIVE_REVISION = "A negative revision of a range in a transaction"
+NEGATIVE_LEASE = "`<` or `>` on a key with a negative lease id"
 COMPACTION_AT_ZERO = "A compaction at revision 0"
 LARGE_TXN_RESPONSE = "The response to a transaction"
 LARGE_SORTED_RANGE = "A sorted range with a limit"
-ALL = (SORT_TIES, SEVERAL_ERRORS, PUT_AFTER_DELETE, PREVIOUS_IN_TXN, NEGATIVE_REVISION, COMPACTION_AT_ZERO,
-       LARGE_TXN_RESPONSE, LARGE_SORTED_RANGE)
+ALL = (SORT_TIES, SEVERAL_ERRORS, PUT_AFTER_DELETE, PREVIOUS_IN_TXN, NEGATIVE_REVISION, NEGATIVE_LEASE,
+       COMPACTION_AT_ZERO, LARGE_TXN_RESPONSE, LARGE_SORTED_RANGE)
 
 STABLE_SORT_KEYS_MAX = 12
 RESPONSE_BYTES_MAX = 8 << 20
 RESOURCE_EXHAUSTED = 8
+UNUSED_LEASE_ID = -1
 COMPACTED = "etcdserver: mvcc: required revision has been compacted"
 SORT_FIELDS = {"VERSION": "version", "CREATE": "create_revision", "MOD": "mod_revision", "VALUE": "value"}
 
@@ -63,6 +65,21 @@ def without_negative_revisions(request: Json, expected: Json) -> Optional[Json]:
         if read.get("revision", 0) < 0:
             del read["revision"]
     return equivalent if expected.get("message") == COMPACTED and equivalent != request else None
+
+
+def with_quorates_lease_order(request: Json, leases_of: Callable[[Json], list[int]]) -> Json:
+    """Returns the request for etcd, with a constant for each comparison that a key's negative lease id reverses."""
+    equivalent = copy.deepcopy(request)
+    for txn in (equivalent, *operations(equivalent, "request_txn")):
+        for comparison in txn.get("compare", []):
+            if comparison["target"] != "LEASE" or comparison["result"] not in ("LESS", "GREATER"):
+                continue
+            leases, operand, greater = leases_of(comparison), comparison["lease"], comparison["result"] == "GREATER"
+            in_etcd = all(lease != operand and (lease > operand) == greater for lease in leases)
+            in_quorate = all(lease != operand and (lease > operand or lease < 0) == greater for lease in leases)
+            if in_etcd != in_quorate:
+                comparison.update(result="NOT_EQUAL" if in_quorate else "EQUAL", lease=UNUSED_LEASE_ID)
+    return equivalent
 
 
 def possible_errors(path: str, request: Json, state: StoreState) -> set[str]:
