@@ -74,6 +74,16 @@ class LargeStore(QuorateLikeEtcd):
         words += ["--keys", keys, "--batch", KEYS_PER_TRANSACTION, "--value-bytes", value_bytes]
         figures_of("etcd_load", self.stage.run(words, TIMEOUT_SECONDS), ("errors",))  # Raises if a write failed.
 
+    def write_until_snapshot(self, which: int, keys: int, value_bytes: int) -> None:
+        """A snapshot is due at a log of twice its size. It includes the history, so a small store needs more writes."""
+        def has_snapshot() -> bool:
+            if self.metric(which, "snapshot_index"):
+                return True
+            self.write_all_keys(keys, value_bytes)
+            return False
+
+        wait_for("a snapshot", has_snapshot, TIMEOUT_SECONDS)
+
     def wait_until_caught_up(self, which: int) -> None:
         committed = wait_for("a leader's answer", lambda: self.metric(self.wait_for_leader(), "commit_index"))
         wait_for("catching up", lambda: self.metric(which, "applied_index") >= committed, TIMEOUT_SECONDS, 0.1)
@@ -92,7 +102,7 @@ class LargeStore(QuorateLikeEtcd):
         with phase("snapshots", lambda: self.pid(leader)):
             for _ in range(4):
                 self.write_all_keys(keys, value_bytes)
-        wait_for("a snapshot", lambda: self.metric(leader, "snapshot_index"))
+        self.write_until_snapshot(leader, keys, value_bytes)
         with phase("late follower", lambda: self.pid(follower)):
             self.start_server(follower)
             self.wait_until_caught_up(follower)
