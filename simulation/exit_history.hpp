@@ -12,8 +12,6 @@ class exit_history {
 public:
   /// An exit is excused for this long after a fault, or after the scenario starts a process.
   static constexpr nanos settling_time = 30s;
-  /// A process has recovered when it has run for this long.
-  static constexpr nanos stable_uptime = 10s;
 
   void on_start(nanos now) {
     started_at_ = now;
@@ -23,9 +21,11 @@ public:
 
   /// Records an exit that nothing requested.
   void on_exit(int code, nanos now, bool is_under_fault) {
-    if (now - started_at_ >= stable_uptime)
-      short_runs_ = errors_ = 0;
-    ++short_runs_;
+    const auto uptime = now - started_at_;
+    if (uptime >= recovery_time_)
+      errors_ = 0;
+    recovery_time_ = std::min<nanos>(uptime + short_run, 1min);
+    short_runs_ = uptime < short_run ? short_runs_ + 1 : 0;
     code_ = code;
     is_down_ = code != 0;
     errors_ = is_down_ ? errors_ + 1 : 0;
@@ -35,11 +35,11 @@ public:
 
   /// Returns whether the last ten runs, and the current run so far, were short.
   bool keeps_exiting(nanos now) const {
-    return short_runs_ >= 10 && now - started_at_ < stable_uptime;
+    return short_runs_ >= 10 && now - started_at_ < short_run;
   }
 
   bool is_recovering(nanos now) const {
-    return errors_ != 0 && (is_down_ || now - started_at_ < stable_uptime);
+    return errors_ != 0 && (is_down_ || now - started_at_ < recovery_time_);
   }
 
   /// Returns whether the process is down after an error in its only run or its last two runs, and
@@ -56,10 +56,14 @@ public:
   }
 
 private:
+  static constexpr nanos short_run = 10s;
+
   nanos started_at_{};
+  /// The next run must outlast the previous run, whose error may have been a timeout.
+  nanos recovery_time_{};
   int starts_ = 0;
-  int short_runs_ = 0; ///< This count and the next start again after a stable run.
-  int errors_ = 0;
+  int short_runs_ = 0;
+  int errors_ = 0; ///< Since the last recovery.
   int code_ = 0;
   bool is_down_ = false; ///< The latest run has ended with an error.
   bool began_under_fault_ = false;

@@ -119,6 +119,18 @@ TEST(failures, random_faults_end_only_when_the_processes_have_recovered) {
                  [&](simulation& world) { exit_after_first_crash(world, 1'000); });
 }
 
+TEST(failures, faults_do_not_excuse_a_timeout_at_every_start) {
+  expect_failure(failure_kind::exit, "app exited with code 1",
+                 [](simulation& world) {
+                   world.start("app", [](int, char**) {
+                     sleep_for(25s);
+                     return 1;
+                   });
+                   world.run_with_faults(60s, {{fault_kind::partition}});
+                 },
+                 {1});
+}
+
 TEST(failures, processes_may_keep_returning_unless_all_initial_nodes_do) {
   const auto keep_returning = [](simulation& world, const std::vector<std::string>& names) {
     for (const auto& name : names)
