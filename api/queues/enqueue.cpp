@@ -187,8 +187,8 @@ result<void> enqueue(txn& transaction, const std::string& queue, const std::stri
     adding->when.push_back(is_present(key));
     block->then.clear();
   }
-  for (const auto& absent : block->conditions)
-    adding->when.push_back(is_absent(absent.keys.from));
+  for (const auto& condition : block->conditions)
+    adding->when.push_back(is_absent(condition.keys.from));
   for (const auto& step : block->then) {
     const auto& put = std::get<kv::put_step>(step);
     adding->then.emplace_back(put_request{put.key, std::string{put.value.view()}});
@@ -203,8 +203,8 @@ result<bool> enqueue(procedure_call& call, const std::string& queue, const std::
                                              api::next_job_position(call));
   if (!block)
     return block.error();
-  for (const auto& absent : block->conditions)
-    if (call.get(absent.keys.from))
+  for (const auto& condition : block->conditions)
+    if (call.get(condition.keys.from))
       return false;
   for (const auto& step : block->then) {
     const auto& put = std::get<kv::put_step>(step);

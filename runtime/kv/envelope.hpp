@@ -22,7 +22,7 @@ namespace quorate::kv {
 enum class envelope_kind : std::uint8_t {
   message = 1,
   question, ///< A message whose outcome goes back to the sender.
-  reply,
+  entity_reply,
   job_reply, ///< The content is the job's result.
   periodic_reminder,
   expiry,

@@ -51,8 +51,8 @@ bool may_exceed_sort_limits(const store& source, const txn& transaction, const r
 } // namespace
 
 bool may_abort_old_releases(const store& source, const shared_bytes& command) {
-  const auto change = read_change_request({command});
-  const auto* transaction = change ? std::get_if<txn>(&change->content) : nullptr;
+  const auto decoded = read_change_request({command});
+  const auto* transaction = decoded ? std::get_if<txn>(&decoded->content) : nullptr;
   std::uint64_t visited_keys = 0;
   return transaction != nullptr && any_step_matches(*transaction, [&](const txn_step& step) {
            const auto* query = std::get_if<range_query>(&step);

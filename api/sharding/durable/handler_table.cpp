@@ -37,7 +37,7 @@ void fail_handler_call(durable::handler_result& output, error reason, failure_ki
 
 std::string subject_of(const durable::invocation& input) {
   const auto kind = input.envelope.kind;
-  return kind == kv::envelope_kind::reply || kind == kv::envelope_kind::job_reply
+  return kind == kv::envelope_kind::entity_reply || kind == kv::envelope_kind::job_reply
            ? "the reply to " + describe_tag(input.envelope.subject)
            : describe_tag(input.message.view());
 }
@@ -267,7 +267,8 @@ durable::handler_result handler_table::run(const durable::invocation& input) con
     current.output.state.emplace();
     return std::move(current.output);
   }
-  const bool is_reply = kind == kv::envelope_kind::reply || kind == kv::envelope_kind::job_reply;
+  const bool is_reply = kind == kv::envelope_kind::entity_reply
+                        || kind == kv::envelope_kind::job_reply;
   try {
     const call_scope scope{current};
     is_reply ? run_reply_handler(current) : run_message_handler(current);

@@ -24,7 +24,7 @@ std::string note_of(const kv::envelope& x) {
   switch (x.kind) {
   case kv::envelope_kind::question:
     return "question" + from;
-  case kv::envelope_kind::reply:
+  case kv::envelope_kind::entity_reply:
   case kv::envelope_kind::job_reply:
     return (x.code == 0 ? "reply" : std::string{to_string(static_cast<errc>(x.code))}) + from;
   case kv::envelope_kind::periodic_reminder:

@@ -137,7 +137,7 @@ private:
     const auto opened = durable::read_delivery(created.value).open();
     if (*set == sending_set)
       answer_ = opened;
-    else if (opened.sender_set == handlers_.set() && opened.kind != kv::envelope_kind::reply)
+    else if (opened.sender_set == handlers_.set() && opened.kind != kv::envelope_kind::entity_reply)
       messages.push_back({*set, *receiver, std::string{opened.content.view()}});
   }
 
@@ -229,7 +229,7 @@ result<std::string> durable_set_base::run_question(const std::string& key,
 
 void durable_set_base::run_reply(const std::string& key, const detail::type_description& question,
                                  const result<std::string>& reply, const std::string& sender) {
-  host_->deliver(key, {kv::envelope_kind::reply,
+  host_->deliver(key, {kv::envelope_kind::entity_reply,
                        host::sending_set,
                        sender,
                        {},

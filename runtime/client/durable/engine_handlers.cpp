@@ -194,7 +194,7 @@ void engine::add_reply(const activation& entity, const result<shared_bytes>& rep
     return;
   changes.writes.push_back(
     inbox_write(question->sender_set, question->sender,
-                {kv::envelope_kind::reply, options_.set, entity.location.second,
+                {kv::envelope_kind::entity_reply, options_.set, entity.location.second,
                  reply ? layout : "", reply ? *reply : reply.error().message, question->subject,
                  static_cast<std::uint16_t>(reply ? errc::none : reply.error().code)}));
 }
