@@ -107,7 +107,8 @@ TEST(failures, random_faults_end_only_when_the_processes_have_recovered) {
   const auto exit_after_first_crash = [](simulation& world, int failing_starts) {
     int starts = 0;
     world.start("app", [&](int, char**) {
-      if (++starts == 1 || starts > 1 + failing_starts)
+      ++starts;
+      if (starts == 1 || starts > 1 + failing_starts)
         world.wait_for_stop();
       return 1;
     });
