@@ -162,7 +162,8 @@ private:
   }
 
   bool is_settled() {
-    for (const auto& set : list_durable_sets(world_.client()).value()) {
+    const auto sets = list_durable_sets(world_.client()).value();
+    for (const auto& set : sets) {
       EXPECT_EQ(set.dead_letters, 0U);
       if (set.messages != 0)
         return false;
