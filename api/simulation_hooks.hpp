@@ -1,5 +1,5 @@
-// What quorate::simulation can't see from below the C library: a node's disk, socket and notices,
-// the writes of clients, and ownership checks. This header isn't installed.
+// Hooks for the events that quorate::simulation can't observe in the C library: a node's disk,
+// socket and notices, the writes of clients, and ownership checks. This header isn't installed.
 //
 // Thread safety: the hooks are installed while the process has one thread.
 #pragma once

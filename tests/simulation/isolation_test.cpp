@@ -1,4 +1,4 @@
-// What a process doesn't share with other processes, or with its predecessor.
+// The state that a process shares neither with other processes nor with its predecessor.
 #include "tests/simulation/helpers.hpp"
 #include "tests/simulation/sockets.hpp"
 

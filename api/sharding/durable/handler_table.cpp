@@ -35,11 +35,13 @@ void fail_handler_call(durable::handler_result& output, error reason, failure_ki
   output.kind = kind;
 }
 
+bool is_reply(kv::envelope_kind kind) {
+  return kind == kv::envelope_kind::entity_reply || kind == kv::envelope_kind::job_reply;
+}
+
 std::string subject_of(const durable::invocation& input) {
-  const auto kind = input.envelope.kind;
-  return kind == kv::envelope_kind::entity_reply || kind == kv::envelope_kind::job_reply
-           ? "the reply to " + describe_tag(input.envelope.subject)
-           : describe_tag(input.message.view());
+  return is_reply(input.envelope.kind) ? "the reply to " + describe_tag(input.envelope.subject)
+                                       : describe_tag(input.message.view());
 }
 
 result<void> check_unique(const std::vector<const detail::type_description*>& types) {
@@ -267,11 +269,9 @@ durable::handler_result handler_table::run(const durable::invocation& input) con
     current.output.state.emplace();
     return std::move(current.output);
   }
-  const bool is_reply = kind == kv::envelope_kind::entity_reply
-                        || kind == kv::envelope_kind::job_reply;
   try {
     const call_scope scope{current};
-    is_reply ? run_reply_handler(current) : run_message_handler(current);
+    is_reply(kind) ? run_reply_handler(current) : run_message_handler(current);
   } catch (const std::exception& thrown) {
     current.output.failure = make_error(errc::handler_failed, "The handler of " + subject_of(input)
                                                                 + " threw: " + thrown.what());
