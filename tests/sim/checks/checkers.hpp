@@ -64,6 +64,11 @@ public:
     if (watch_)
       costs_.check_step(p, work, effects);
   }
+  /// Called after the effects of a tick were performed.
+  void tick_completed(const process& p) const {
+    if (watch_ && p.running())
+      costs_.check_files(p);
+  }
   /// Before it leaves.
   void sent(const process& p, const node_mail& mail) {
     if (!watch_)

@@ -34,11 +34,17 @@ void cost_checks::check_step(const process& node, const base::measured_work& wor
           work.schedule_steps);
   require(node.node->divergence().code == errc::none, "equal replicas raise no alarm",
           node.node->divergence().message);
-  // The newest snapshot, the next, one that is being loaded or downloaded, and one for each peer.
-  require(node.core() == nullptr || node.files.file_count() <= 16 + node.core()->peers().size(),
-          "a node releases its snapshot files", options.name);
   if (largest_.write_memory_bytes != 0 && node.node->state_machine() != nullptr)
     check_memory(node);
+}
+
+void cost_checks::check_files(const process& node) const {
+  // Each peer may be receiving another snapshot. The other files are the newest snapshot, and those
+  // that the node writes, receives, installs, loads or serves as a download.
+  constexpr std::size_t own_files_max = 8;
+  require(node.core() == nullptr || !node.node->is_active() || node.node->has_announced_shutdown()
+            || node.files.file_count() <= own_files_max + node.core()->peers().size(),
+          "a node releases its snapshot files", node.options.name, "has", node.files.file_count());
 }
 
 void cost_checks::check_memory(const process& node) {

@@ -28,6 +28,9 @@ public:
                   const driver::effects& effects);
   /// Call it when the node's disk has changed.
   void check_log(const process& node) const;
+  /// Call it after the effects of a tick. A node releases its unused files only in a tick, and may
+  /// take many snapshots between two ticks while it catches up.
+  void check_files(const process& node) const;
 
 private:
   void check_memory(const process& node);

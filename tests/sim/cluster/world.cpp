@@ -370,6 +370,7 @@ void world::hear_ticks(process& p) {
                            + wall_offset_ms_);
     p.node->tick(now_ms);
     touch(p);
+    checks_.tick_completed(p);
     require_no_false_peace(p);
   }
 }
