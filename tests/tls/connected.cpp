@@ -33,13 +33,13 @@ std::int64_t now_s() {
   return static_cast<std::int64_t>(std::time(nullptr));
 }
 
-const key_pair_pem& authority_of(const std::string& cluster_name) {
-  static std::map<std::string, key_pair_pem> all;
+const key_pair_pem& authority_of(std::string_view cluster_name) {
+  static std::map<std::string, key_pair_pem, std::less<>> all;
   const auto known = all.find(cluster_name);
   if (known != all.end())
     return known->second;
   // Old enough for certificates that have expired meanwhile.
-  auto made = make_ca(cluster_name, now_s() - 365 * day_s, authority_days);
+  auto made = make_ca(std::string{cluster_name}, now_s() - 365 * day_s, authority_days);
   EXPECT_TRUE(made) << to_string(made.error());
   return all.emplace(cluster_name, std::move(made).value()).first->second;
 }

@@ -18,7 +18,7 @@ inline constexpr std::int64_t day_s = 86'400;
 std::int64_t now_s();
 
 /// An authority of that cluster, made once for all tests.
-const key_pair_pem& authority_of(const std::string& cluster_name);
+const key_pair_pem& authority_of(std::string_view cluster_name);
 
 /// Files of `who`, by its cluster's authority, made `age_days` ago for `days`.
 pem_files files_of(const identity& who, int days = 30, int age_days = 0);
