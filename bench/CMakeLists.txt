@@ -56,26 +56,26 @@ target_include_directories(shard_moves PRIVATE "${PROJECT_SOURCE_DIR}")
 quorate_executable(
   NAME quorate_calls
   OUTPUT calls
+  INTERNAL
   SYSTEM_MALLOC
   SOURCES calls/callers.cpp calls/echo.cpp calls/entity_load.cpp calls/main.cpp calls/two_nodes.cpp cluster_files.cpp
           kv_load/histogram.cpp own_process.cpp
-  LIBRARIES quorate::caf Boost::program_options nlohmann_json::nlohmann_json)
-target_include_directories(quorate_calls PRIVATE "${PROJECT_SOURCE_DIR}")
+  LIBRARIES Boost::program_options nlohmann_json::nlohmann_json)
 
 # What many entities cost in one process, most of which are idle.
 quorate_executable(
   NAME entity_crowd
+  INTERNAL
   SOURCES entity_crowd/main.cpp own_process.cpp
-  LIBRARIES quorate::caf Boost::program_options nlohmann_json::nlohmann_json)
-target_include_directories(entity_crowd PRIVATE "${PROJECT_SOURCE_DIR}")
+  LIBRARIES Boost::program_options nlohmann_json::nlohmann_json)
 
 # Throughput, latency and idle cost of durable entities.
 quorate_executable(
   NAME quorate_durable
   OUTPUT durable
+  INTERNAL
   SOURCES cluster_files.cpp durable/main.cpp durable/service.cpp kv_load/histogram.cpp own_process.cpp
-  LIBRARIES quorate::caf Boost::program_options nlohmann_json::nlohmann_json)
-target_include_directories(quorate_durable PRIVATE "${PROJECT_SOURCE_DIR}")
+  LIBRARIES Boost::program_options nlohmann_json::nlohmann_json)
 
 if(TARGET quorate_with_service)
   quorate_executable(NAME quorate_durable_http OUTPUT durable_http SOURCES durable_http/main.cpp LIBRARIES quorate::service)
