@@ -127,6 +127,8 @@ TEST(entities, reach_a_neighbour_while_their_shard_drains) {
   std::atomic<bool> is_draining{false};
   std::atomic<errc> exit_outcome{errc::none};
   const auto neighbour = [&](caf::event_based_actor* self, const entity& me) -> caf::behavior {
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations" // CAF 0.17 has no other way.
     if (me.key() == "idle")
       self->set_exit_handler([&, self, me](caf::exit_msg&) {
         actors::request(self, me.at("lobby"), 30s, get_sum{})
@@ -137,6 +139,7 @@ TEST(entities, reach_a_neighbour_while_their_shard_drains) {
                   self->quit();
                 });
       });
+#pragma GCC diagnostic pop
     return {[](const get_sum&) { return 7; },
             [&, self, me](const add_other_entitys_sum& x) -> caf::result<int> {
               is_asked = true;
