@@ -35,6 +35,7 @@ add_library(
   random_faults.cpp
   runner/backtrace.cpp
   runner/child.cpp
+  runner/heap.cpp
   runner/replay.cpp
   runner/simulate.cpp
   runner/watchdog.cpp

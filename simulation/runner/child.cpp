@@ -1,5 +1,6 @@
 #include "simulation/runner/child.hpp"
 
+#include "simulation/runner/heap.hpp"
 #include "simulation/runner/watchdog.hpp"
 
 #include <execinfo.h>
@@ -70,6 +71,7 @@ void prepare_child(pid_t parent, int output, int cpu) {
   void* frame = nullptr;
   ::backtrace(&frame, 1); // The first call loads a library, which a signal handler must not do.
   static_cast<void>(std::setvbuf(stdout, nullptr, _IONBF, 0));
+  normalize_heap();
   ::mallopt(M_PERTURB, 0xa5); // Makes more uses of freed or uninitialized memory fail.
   rlimit limit{};
   ::setrlimit(RLIMIT_CORE, &limit); // Shrinking repeats a crash many times.

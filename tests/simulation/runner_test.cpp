@@ -11,6 +11,7 @@
 #include <csignal>
 #include <cstdio>
 #include <mutex>
+#include <random>
 
 namespace simulation_test {
 namespace {
@@ -167,6 +168,34 @@ TEST(runner, concurrent_seeds_have_the_same_results_in_the_same_order) {
     const auto concurrent = simulate(options, scenario);
     EXPECT_EQ(concurrent.fingerprints, sequential.fingerprints);
     EXPECT_EQ(to_string(concurrent), to_string(sequential));
+  }
+}
+
+/// Allocates blocks of random sizes, and frees about half of them.
+std::vector<std::vector<char>> fragment_heap(unsigned seed) {
+  std::minstd_rand random{seed};
+  std::vector<std::vector<char>> blocks(2'000);
+  for (auto& block : blocks)
+    block.reserve(1 + random() % (std::size_t{1} << random() % 19));
+  for (auto& block : blocks)
+    if (random() % 2 == 0)
+      block.shrink_to_fit();
+  return blocks;
+}
+
+TEST(runner, the_order_of_addresses_is_independent_of_the_parents_heap) {
+  const auto scenario = [](simulation& world) {
+    auto blocks = fragment_heap(1);
+    std::stable_sort(blocks.begin(), blocks.end(),
+                     [](const auto& x, const auto& y) { return std::less{}(x.data(), y.data()); });
+    for (const auto& block : blocks)
+      world.note(std::to_string(block.capacity()));
+  };
+  const auto expected = simulate({1}, scenario);
+  ASSERT_FALSE(expected.failure) << to_string(expected);
+  for (const unsigned seed : {2U, 3U, 4U}) {
+    const auto blocks = fragment_heap(seed);
+    EXPECT_EQ(simulate({1}, scenario).fingerprints, expected.fingerprints) << seed;
   }
 }
 
