@@ -19,7 +19,7 @@ std::uintptr_t occupy(std::size_t size) {
   auto* block = static_cast<void**>(::malloc(size));
   if (block != nullptr) {
     *block = last_block;
-    last_block = block;
+    last_block = static_cast<void*>(block);
   }
   return reinterpret_cast<std::uintptr_t>(block);
 }
