@@ -188,6 +188,8 @@ class Comparison:
                 self.compare("kv/deleterange", last_key)
             expected, actual = (read_events(stream, self.state.revision) for stream in watch.streams)
             self.counts["events"] += len(expected)
+            if known.adopt_deletes_at_compaction(expected, actual, self.state.compacted):
+                self.tolerated[known.WATCH_AT_COMPACTION] += 1
             if known.adopt_previous_in_txn(expected, actual, watch.request.get("filters", [])):
                 self.tolerated[known.PREVIOUS_IN_TXN] += 1
             require_equal("watch", watch.request, expected, actual)

@@ -14,10 +14,11 @@ PREVIOUS_IN_TXN = "`prev_kv` of a key that one transaction puts and deletes"
 NEGATIVE_REVISION = "A negative revision of a range in a transaction"
 NEGATIVE_LEASE = "`<` or `>` on a key with a negative lease id"
 COMPACTION_AT_ZERO = "A compaction at revision 0"
+WATCH_AT_COMPACTION = "A watch that starts at the compacted revision"
 LARGE_TXN_RESPONSE = "The response to a transaction"
 LARGE_SORTED_RANGE = "A sorted range with a limit"
 ALL = (SORT_TIES, SEVERAL_ERRORS, PUT_AFTER_DELETE, PREVIOUS_IN_TXN, NEGATIVE_REVISION, NEGATIVE_LEASE,
-       COMPACTION_AT_ZERO, LARGE_TXN_RESPONSE, LARGE_SORTED_RANGE)
+       COMPACTION_AT_ZERO, WATCH_AT_COMPACTION, LARGE_TXN_RESPONSE, LARGE_SORTED_RANGE)
 
 STABLE_SORT_KEYS_MAX = 12
 RESPONSE_BYTES_MAX = 8 << 20
@@ -152,6 +153,17 @@ def adopt_tie_order(path: str, request: Json, expected: Json, actual: Json) -> b
                 changed |= adopt_tie_order(f"kv/{kind}", operation[f"request_{kind}"],
                                            etcd_result[f"response_{kind}"], result[f"response_{kind}"])
     return changed
+
+
+def adopt_deletes_at_compaction(expected: list[Json], actual: list[Json], compacted: int) -> bool:
+    """Gives etcd quorate's events of the compacted revision, if etcd lacks only deletes. Returns whether it lacked any."""
+    etcd_events, events = (
+        list(itertools.takewhile(lambda event: event.get("kv", {}).get("mod_revision") == str(compacted), each))
+        for each in (expected, actual))
+    if etcd_events == events or etcd_events != [event for event in events if event.get("type") != "DELETE"]:
+        return False
+    expected[:len(etcd_events)] = events
+    return True
 
 
 def adopt_previous_in_txn(expected: list[Json], actual: list[Json], filters: list[str]) -> bool:
