@@ -55,10 +55,11 @@ gcc-build-2          long        .                        second half
 gcc-tests            long        gcc-build-1,gcc-build-2  the tests of the gate in that build
 clang-files-1        long        .                        each source compiles by itself with Clang: first half
 clang-files-2        long        .                        second half
-dev-files-1          long        .                        each source and test compiles by itself with GCC: first quarter
-dev-files-2          long        .                        second quarter
-dev-files-3          long        .                        third quarter
-dev-files-4          long        .                        fourth quarter
+dev-command          long        .                        each source of the library and the command compiles by itself with GCC
+dev-files-1          long        dev-command              each other source and test does: first quarter
+dev-files-2          long        dev-command              second quarter
+dev-files-3          long        dev-command              third quarter
+dev-files-4          long        dev-command              fourth quarter
 dev                  long        dev-files-1,dev-files-2,dev-files-3,dev-files-4  the preset `dev` links
 END
 )
@@ -212,6 +213,8 @@ step_clang_files() { # PART
     -DQUORATE_BUILD_TESTS=OFF
   compile_part build/clang-files "$1" 2
 }
+# Some objects wait for whole programs, so the first quarter would otherwise build the library and the command too.
+step_dev_command() { build dev quorate_app; }
 step_dev_files() { # PART
   quietly cmake --preset dev
   compile_part build/dev "$1" 4
