@@ -156,7 +156,7 @@ def adopt_tie_order(path: str, request: Json, expected: Json, actual: Json) -> b
 
 
 def adopt_deletes_at_compaction(expected: list[Json], actual: list[Json], compacted: int) -> bool:
-    """Gives etcd quorate's events of the compacted revision, if etcd lacks only deletes. Returns whether it lacked any."""
+    """Gives etcd quorate's events of the compacted revision, if only deletes are missing. Returns whether any are."""
     etcd_events, events = (
         list(itertools.takewhile(lambda event: event.get("kv", {}).get("mod_revision") == str(compacted), each))
         for each in (expected, actual))
