@@ -9,7 +9,8 @@
 
 namespace quorate {
 
-class durable_context::call {
+// Hidden only here: in the public header, GCC would warn of the fields of `durable_program`.
+class QUORATE_LOCAL durable_context::call {
 public:
   /// Returns whether `action` is valid. The first invalid action fails the handler call.
   template <class T>

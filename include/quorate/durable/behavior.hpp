@@ -35,7 +35,7 @@ inline error refuse(std::string reason) {
 /// Thread safety: valid only during the handler call, on its thread.
 class QUORATE_EXPORT durable_context {
 public:
-  class QUORATE_LOCAL call;
+  class call;
   explicit durable_context(call& current) noexcept : call_(current) {
     // nop
   }

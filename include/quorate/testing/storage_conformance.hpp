@@ -48,7 +48,7 @@ private:
 };
 
 template <class Disk>
-class storage_conformance : public testing::Test {
+class storage_conformance : public ::testing::Test {
 public:
   /// Begins a life; what was found is in `found`.
   void open() {
