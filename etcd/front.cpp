@@ -169,8 +169,8 @@ public:
     streams_.cancel_all();
     pending_rpcs_.wait_until_drained(deadline);
     server_->stop();
-    for (auto& server : metrics_servers_)
-      server.stop();
+    for (auto& metrics_server : metrics_servers_)
+      metrics_server.stop();
   }
 
 private:
@@ -186,8 +186,8 @@ private:
       const auto refused = status == 503 ? status_code::unavailable : status_code::invalid_argument;
       return {status, "application/json", json_of(outcome{refused, message}), {}};
     };
-    out.accept_http2 = [this](web::server_context& server, web::http2_handoff&& handoff) {
-      return std::make_shared<grpc_connection>(server, std::move(handoff), grpc_handler_);
+    out.accept_http2 = [this](web::server_context& context, web::http2_handoff&& handoff) {
+      return std::make_shared<grpc_connection>(context, std::move(handoff), grpc_handler_);
     };
     out.reserve_slots_for_streams = false; // The gateway decides which streams are long-lived.
     out.tls = options_.tls;

@@ -108,12 +108,12 @@ private:
     quorate::txn write;
     write.when = {me_.owned_shard().still_held}; // Another process may have the cart by now.
     write.then = {quorate::put_request{"cart/" + me_.key(), nlohmann::json(items_->count).dump()}};
-    auto on_saved = [=](const quorate::result<quorate::txn_result>& done) mutable {
-      if (done && done->succeeded)
+    auto on_saved = [=](const quorate::result<quorate::txn_result>& written) mutable {
+      if (written && written->succeeded)
         return reply.deliver(*items_);
       items_.reset(); // The next message loads what the store has.
-      reply.deliver(done ? caf::make_error(caf::sec::runtime_error, "The cart has moved; retry.")
-                         : quorate::to_caf_error(done.error()));
+      reply.deliver(written ? caf::make_error(caf::sec::runtime_error, "The cart has moved; retry.")
+                            : quorate::to_caf_error(written.error()));
     };
     store_.run(write, quorate::await_in(this, on_saved));
   }

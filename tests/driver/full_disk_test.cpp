@@ -174,10 +174,10 @@ TEST_F(a_crowded_disk, takes_over_where_a_leader_stops_and_nobody_has_room) {
 /// Nobody could take what the lease holds, and the entry that ends it needs room.
 TEST_F(a_crowded_disk, of_all_ends_no_lease_before_there_is_room) {
   const auto opened = c.ask<kv::reply>(c.leader(), kv::request{kv::open_session_request{}});
-  const auto session = std::get<kv::session_opened>(opened.value()).session;
+  const auto holder = std::get<kv::session_opened>(opened.value()).session;
   const kv::lease_grant lease{lease_id{7}, 1'000};
   c.ask<kv::store_reply>(c.leader(),
-                         kv::store_request{kv::make_change_request({session, 1, 1, lease})});
+                         kv::store_request{kv::make_change_request({holder, 1, 1, lease})});
   const auto& leases = c.world.log().store().leases();
   ASSERT_EQ(leases.size(), 1U);
   set_room_of_all(disk_room::low);

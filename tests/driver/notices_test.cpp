@@ -3,6 +3,7 @@
 
 #include "runtime/storage/memory_store.hpp"
 #include "tests/sim/cluster/world.hpp"
+#include "tests/sim/faults/swarm.hpp"
 
 #include <gtest/gtest.h>
 

@@ -25,9 +25,9 @@ void stand_in_driver::lose(std::uint32_t to) {
   feed(leadership_lost{node_id{to}, "host-" + std::to_string(to)});
 }
 
-void stand_in_driver::hear(std::uint64_t seconds, sight what) {
+void stand_in_driver::hear(std::uint64_t duration_s, sight what) {
   what.leader = self_;
-  for (std::uint64_t i = 0; i < seconds; ++i) {
+  for (std::uint64_t i = 0; i < duration_s; ++i) {
     now_ms_ += 1'000;
     feed(situations::report(applied_, what, now_ms_));
   }
@@ -101,9 +101,9 @@ void stand_in_driver::refuse(errc why) {
   feed(change_proposed{make_error(why)});
 }
 
-void stand_in_driver::live_on(std::uint64_t seconds, sight what) {
+void stand_in_driver::live_on(std::uint64_t duration_s, sight what) {
   apply_all();
-  for (std::uint64_t i = 0; i < seconds; ++i) {
+  for (std::uint64_t i = 0; i < duration_s; ++i) {
     hear(1, what);
     tick();
     apply_all();

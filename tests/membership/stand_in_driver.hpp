@@ -25,7 +25,7 @@ public:
 
   // -- what comes from outside --------------------------------------------------------------------
   /// That many seconds pass: each with a report of all nodes, without a tick.
-  void hear(std::uint64_t seconds, sight what = {});
+  void hear(std::uint64_t duration_s, sight what = {});
   void report(nodes_seen seen);
   void tick(std::uint64_t passed_ms = 0);
   request_token ask(intent want, op_id op = {}, config_version if_version = {});
@@ -49,7 +49,7 @@ public:
   /// The log didn't take it.
   void refuse(errc why);
   /// Seconds in which everything that is wanted is done.
-  void live_on(std::uint64_t seconds, sight what = {});
+  void live_on(std::uint64_t duration_s, sight what = {});
 
   // -- what the controller said -------------------------------------------------------------------
   std::optional<reconfigure_reply> answer_to(request_token token) const;

@@ -48,9 +48,9 @@ TEST(free_space, is_unknown_if_the_file_system_reports_no_blocks) {
 TEST_F(on_disk, the_engine_reports_the_space_available_to_unprivileged_users) {
   const auto engine = rocksdb_engine::open({directory, nullptr});
   ASSERT_TRUE(engine) << to_string(engine.error());
-  struct statvfs found {};
-  ASSERT_EQ(::statvfs(directory.c_str(), &found), 0);
-  const auto wanted = static_cast<double>(found.f_bavail) * static_cast<double>(found.f_frsize);
+  struct statvfs space {};
+  ASSERT_EQ(::statvfs(directory.c_str(), &space), 0);
+  const auto wanted = static_cast<double>(space.f_bavail) * static_cast<double>(space.f_frsize);
   const auto reported = (*engine)->free_bytes();
   ASSERT_TRUE(reported);
   constexpr double tolerance = 2e9; // Allows for other processes' disk activity.
@@ -118,9 +118,9 @@ public:
     store.abandon();
   }
   unsigned mode_of(const fs::path& x) {
-    struct stat found {};
-    EXPECT_EQ(::stat(x.c_str(), &found), 0);
-    return found.st_mode & 0777U;
+    struct stat status {};
+    EXPECT_EQ(::stat(x.c_str(), &status), 0);
+    return status.st_mode & 0777U;
   }
 
 private:
@@ -206,9 +206,9 @@ TEST_F(on_disk, new_directories_are_synced_on_open) {
   options.files = recorder;
   const auto engine = rocksdb_engine::open(options);
   ASSERT_TRUE(engine) << to_string(engine.error());
-  const auto synced_with = [&](const fs::path& parent, const std::string& name) {
+  const auto synced_with = [&](const fs::path& parent, const std::string& entry) {
     return std::any_of(recorder->syncs.begin(), recorder->syncs.end(), [&](const auto& x) {
-      return x.directory == fs::canonical(parent) && x.entry_names.count(name) != 0;
+      return x.directory == fs::canonical(parent) && x.entry_names.count(entry) != 0;
     });
   };
   EXPECT_TRUE(synced_with(where.path(), name));
@@ -285,9 +285,9 @@ TEST_F(storage_run_as_root, files_keep_their_owner_in_a_root_owned_directory) {
   ASSERT_EQ(::chown(directory.c_str(), 0, service_uid), 0);
   create_all_files();
   expect_owned_by_service(directory);
-  struct stat found {};
-  ASSERT_EQ(::stat(directory.c_str(), &found), 0);
-  EXPECT_EQ(found.st_uid, 0u) << "nobody asked for that";
+  struct stat status {};
+  ASSERT_EQ(::stat(directory.c_str(), &status), 0);
+  EXPECT_EQ(status.st_uid, 0u) << "nobody asked for that";
 }
 
 TEST_F(storage_run_as_root, a_new_node_gives_its_files_to_the_directory_owner) {

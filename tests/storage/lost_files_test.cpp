@@ -53,10 +53,10 @@ public:
 };
 
 TEST_F(storage_with_snapshot, an_unopenable_file_is_not_reported_as_lost) {
-  for (const auto* name : {"image-1", "durable_mark", "table/CURRENT"}) {
+  for (const auto* file : {"image-1", "durable_mark", "table/CURRENT"}) {
     {
-      const unopenable_file now{path(name)};
-      EXPECT_EQ(load_error(), errc::storage_unreadable) << name;
+      const unopenable_file now{path(file)};
+      EXPECT_EQ(load_error(), errc::storage_unreadable) << file;
     }
     expect_intact();
   }

@@ -1,5 +1,6 @@
 // The `entity` subcommands, which call, inspect, pause and remove durable entities, and manage
 // their dead letters.
+#include "quorate/access_control.hpp"
 #include "quorate/durable.hpp"
 #include "quorate/durable/database.hpp"
 #include "quorate/durable/inspection.hpp"
