@@ -23,7 +23,8 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <thread>
+
+#include "../background_server.hpp"
 
 // -- messages -------------------------------------------------------------------------------------
 
@@ -179,10 +180,8 @@ quorate::result<void> run(quorate::service::application& self) {
   add_routes(server, host, *carts);
   if (!server.bind_to_port(api->host.c_str(), api->port))
     return make_error(quorate::errc::address_unusable, to_string(*api) + " is in use.");
-  std::thread serving{[&server] { server.listen_after_bind(); }};
+  const example::background_server serving{server};
   self.wait_for_shutdown();
-  server.stop();
-  serving.join();
   return {}; // The destructor of `carts` hands the carts off to the other processes.
 }
 

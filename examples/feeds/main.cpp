@@ -25,6 +25,8 @@
 #include <thread>
 #include <utility>
 
+#include "../background_server.hpp"
+
 namespace {
 
 namespace po = boost::program_options;
@@ -166,16 +168,15 @@ int run(const quorate::node_options& options, const quorate::endpoint& http,
   add_routes(server, store, *all);
   if (!server.bind_to_port(http.host.c_str(), http.port))
     return fail(make_error(quorate::errc::address_unusable, to_string(http) + " is in use."));
-  std::atomic<bool> is_stopping{false};
-  std::thread poller{[&] { poll_feeds(news, *all, *feeds, is_stopping); }};
-  std::thread listener{[&server] { server.listen_after_bind(); }};
-
-  int signal = 0;
-  sigwait(&stop_signals, &signal);
-  is_stopping = true;
-  poller.join();
-  server.stop();
-  listener.join();
+  {
+    const example::background_server serving{server};
+    std::atomic<bool> is_stopping{false};
+    std::thread poller{[&] { poll_feeds(news, *all, *feeds, is_stopping); }};
+    int signal = 0;
+    sigwait(&stop_signals, &signal);
+    is_stopping = true;
+    poller.join();
+  }
   const auto stopped = node->stop(); // Hands off the shards first.
   return stopped ? 0 : fail(stopped.error());
 }

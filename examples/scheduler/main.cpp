@@ -18,6 +18,8 @@
 #include <string>
 #include <utility>
 
+#include "../background_server.hpp"
+
 namespace {
 
 void add_routes(httplib::Server& to, quorate::queue& jobs);
@@ -45,10 +47,11 @@ quorate::result<void> schedule(quorate::service::application& self) {
 
   httplib::Server server;
   add_routes(server, jobs);
-  self.on_shutdown([&server] { server.stop(); });
   const auto at = quorate::parse_endpoint(self.option("web"));
-  if (!at || !server.listen(at->host.c_str(), at->port))
+  if (!at || !server.bind_to_port(at->host.c_str(), at->port))
     return make_error(quorate::errc::address_unusable, "--web: " + self.option("web"));
+  const example::background_server serving{server};
+  self.wait_for_shutdown();
   return {};
 }
 

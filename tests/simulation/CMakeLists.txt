@@ -40,6 +40,7 @@ endfunction()
 
 target_sources(simulated_cluster_tests PRIVATE examples_test.cpp)
 quorate_simulate_example(feeds feeds/main.cpp)
+quorate_simulate_example(scheduler scheduler/main.cpp)
 quorate_simulate_example(shop tutorial/shop.cpp)
 if(TARGET quorate_cart)
   quorate_simulate_example(cart cart/main.cpp)

@@ -3,12 +3,15 @@
 
 #include <httplib.h>
 #include <nlohmann/json.hpp>
+#include <quorate/application.hpp>
 
+#include <future>
 #include <set>
 
 int cart_main(int argc, char** argv);
 int feeds_main(int argc, char** argv);
 int ledger_main(int argc, char** argv);
+int scheduler_main(int argc, char** argv);
 int shop_main(int argc, char** argv);
 
 namespace simulation_test {
@@ -33,6 +36,36 @@ std::optional<std::string> http(simulation& world, const std::string& method,
 void run_example_under_faults(simulation& world, const std::function<void()>& step) {
   const background_load load{250ms, step};
   world.run_with_faults(40s);
+}
+
+/// The signal is pending when the node has joined, so the shutdown races with the service's start.
+void expect_exit_on_early_sigterm(const simulation::program& main) {
+  const auto scenario = [&](simulation& world) {
+    for (const auto& name : three_names)
+      world.start(name, main);
+    sleep_for(1ms);
+    EXPECT_EQ(world.stop("n1"), 0);
+  };
+  expect_pass(scenario, 8);
+}
+
+TEST(examples, feeds_exits_on_sigterm_during_its_start) {
+  expect_exit_on_early_sigterm(feeds_main);
+}
+
+TEST(examples, scheduler_exits_on_sigterm_during_its_start) {
+  expect_exit_on_early_sigterm(scheduler_main);
+}
+
+TEST(examples, on_shutdown_reports_a_sigterm_that_came_before_it) {
+  expect_exit_on_early_sigterm([](int argc, char** argv) {
+    std::promise<void> stopped;
+    return service::run_application(argc, argv, {}, [&](service::application& self) {
+      self.on_shutdown([&] { stopped.set_value(); });
+      stopped.get_future().wait();
+      return result<void>{};
+    });
+  });
 }
 
 TEST(examples, feeds_serves_the_latest_news_after_faults) {
@@ -174,6 +207,10 @@ TEST(whole_hour, DISABLED_ledger_fires_its_reminder) {
 #endif
 
 #ifdef QUORATE_HAS_CART
+TEST(examples, cart_exits_on_sigterm_during_its_start) {
+  expect_exit_on_early_sigterm(cart_main);
+}
+
 TEST(examples, cart_keeps_every_confirmed_item) {
   expect_pass([](simulation& world) {
     for (const auto& name : three_names)
