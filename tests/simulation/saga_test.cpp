@@ -91,9 +91,12 @@ public:
                 (json{{"available", restocked_[sku] - sold[sku]},
                       {"sold", sold[sku]},
                       {"held", json::object()}}));
-    for (auto next = charges_.begin(); next != charges_.end();)
-      next = next->second == 0 ? charges_.erase(next) : std::next(next);
-    EXPECT_EQ(charges_, paid);
+    // The provider keeps its refunds, because a cancelled job's handler can still try to charge.
+    std::map<std::string, int> charged;
+    for (const auto& [order, cents] : charges_)
+      if (cents != 0)
+        charged[order] = cents;
+    EXPECT_EQ(charged, paid);
   }
 
 private:
