@@ -9,6 +9,8 @@
 //   GET /carts/CUSTOMER        all items, as JSON
 //
 // run.sh starts three processes, restarts each while customers shop, and verifies the carts.
+#include "examples/background_server.hpp"
+
 #include <caf/all.hpp>
 #include <httplib.h>
 #include <nlohmann/json.hpp>
@@ -23,8 +25,6 @@
 #include <map>
 #include <optional>
 #include <string>
-
-#include "../background_server.hpp"
 
 // -- messages -------------------------------------------------------------------------------------
 

@@ -10,6 +10,8 @@
 //   GET /state        the owner of each shard
 //
 // run.sh starts three processes, kills one, and shows that its feeds fail over.
+#include "examples/background_server.hpp"
+
 #include <httplib.h>
 #include <nlohmann/json.hpp>
 #include <quorate/node_options_description.hpp>
@@ -24,8 +26,6 @@
 #include <string>
 #include <thread>
 #include <utility>
-
-#include "../background_server.hpp"
 
 namespace {
 

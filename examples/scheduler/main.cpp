@@ -9,6 +9,8 @@
 //   DELETE /jobs/NAME
 //
 // run.sh starts three processes, kills a busy one, and shows that its job still completes.
+#include "examples/background_server.hpp"
+
 #include <httplib.h>
 #include <quorate/application.hpp>
 #include <quorate/quorate.hpp>
@@ -17,8 +19,6 @@
 #include <cstdio>
 #include <string>
 #include <utility>
-
-#include "../background_server.hpp"
 
 namespace {
 
