@@ -38,7 +38,6 @@ private:
   void accepted(int socket) override;
   void exhausted() override;
   void on_connection_closed(caf::actor_id connection_actor_id);
-  void close_all_connections();
   void pause_or_resume_accepting();
   void evict_surplus_clients();
 

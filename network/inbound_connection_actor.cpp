@@ -139,9 +139,7 @@ caf::behavior inbound_connection_actor::make_behavior() {
     [this](actors::evict_client) {
       if (close_if_handed_off())
         return;
-      if (link() != nullptr)
-        link()->close(
-          make_error(errc::overloaded, "The process's budget of open files has shrunk."));
+      close_link(make_error(errc::overloaded, "The process's budget of open files has shrunk."));
       flush_soon();
     },
     // -- the acceptor
@@ -149,8 +147,7 @@ caf::behavior inbound_connection_actor::make_behavior() {
       node_ = nullptr;
       if (close_if_handed_off())
         return quit();
-      if (link() != nullptr)
-        link()->close(make_error(errc::shutting_down));
+      close_link(make_error(errc::shutting_down));
       flush_soon();
     },
     // -- self-messages
@@ -223,20 +220,35 @@ bool inbound_connection_actor::intercept_shard_call(wire::message& received) {
 void inbound_connection_actor::hand_off_to_call_network() {
   if (close_requested_ != nullptr)
     return;
+  const auto& target = network_->shard_call_network;
+  auto admission = target != nullptr ? target->admit_caller() : nullptr;
+  if (target != nullptr && admission == nullptr)
+    return close_link(make_error(errc::shutting_down));
   const auto now = now_ms();
-  auto released = network_->shard_call_network != nullptr ? release_connection() : std::nullopt;
-  if (!released) {
-    if (link() != nullptr)
-      link()->close(make_error(errc::overloaded, "There is no free connection slot for calls."));
-    return;
-  }
+  auto released = target != nullptr ? release_connection() : std::nullopt;
+  if (!released)
+    return close_link(make_error(errc::overloaded, "There is no free connection slot for calls."));
   close_requested_ = std::make_shared<std::atomic<bool>>(false);
-  network_->shard_call_network->adopt_connection(
-    {std::move(released->socket), std::move(released->link), now, *shard_caller_id_,
-     std::exchange(shard_calls_before_handoff_, {}), close_requested_,
-     [self = caf::actor_cast<caf::actor>(this)] {
-       caf::anon_send_exit(self, caf::exit_reason::user_shutdown);
-     }});
+  target->adopt_connection({std::move(released->socket), std::move(released->link), now,
+                            *shard_caller_id_, std::exchange(shard_calls_before_handoff_, {}),
+                            close_requested_,
+                            [self = caf::actor_cast<caf::actor>(this)] {
+                              caf::anon_send_exit(self, caf::exit_reason::user_shutdown);
+                            },
+                            std::move(admission)});
+}
+
+/// Closes a link that wasn't handed off. Refuses its shard calls first, because `closing` reports
+/// them as received, although they never started.
+void inbound_connection_actor::close_link(error reason) {
+  if (link() == nullptr)
+    return;
+  shard_caller_id_.reset();
+  for (const auto& each : std::exchange(shard_calls_before_handoff_, {}))
+    if (const auto* request = std::get_if<wire::call<calls::request>>(&each))
+      static_cast<void>(link()->send(
+        wire::call_refused{request->id, make_error(errc::unreachable, reason.message)}));
+  link()->close(std::move(reason));
 }
 
 /// Asks the `call_network` to close the connection. Returns false if the connection wasn't handed

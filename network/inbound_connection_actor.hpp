@@ -91,6 +91,7 @@ private:
   bool intercept_shard_call(wire::message& received);
   void hand_off_to_call_network();
   bool close_if_handed_off();
+  void close_link(error reason);
 
   struct queued_reply {
     wire::call_id id{};

@@ -103,15 +103,25 @@ public:
     return found != open_connections_.end() ? found->second : nullptr;
   }
 
+  caller_admission admit_caller() {
+    const std::lock_guard guard{mutex_};
+    if (is_disconnecting_callers_ || stopped_)
+      return nullptr;
+    ++caller_count_;
+    return {this, [self = shared_from_this()](void*) { self->on_caller_left(); }};
+  }
+
   void disconnect_callers() {
     std::unique_lock lock{mutex_};
     is_disconnecting_callers_ = true;
-    if (!has_callers_ || stopped_)
+    if (stopped_)
       return;
-    boost::asio::post(*loop_, [self = shared_from_this()] { self->close_callers_if_requested(); });
+    if (loop_ != nullptr)
+      boost::asio::post(*loop_,
+                        [self = shared_from_this()] { self->close_callers_if_requested(); });
     // The event loop enforces the timeout, unless a user's callback blocks the loop.
     callers_changed_.wait_for(lock, std::chrono::milliseconds{2 * closing_timeout_ms},
-                              [this] { return !has_callers_; });
+                              [this] { return caller_count_ == 0; });
   }
 
   void stop() {
@@ -170,8 +180,8 @@ public:
     caller_ids_by_process_[incoming->caller_process_id] = id;
     accepted_connections_.emplace(id, accepted_connection{socket, incoming->caller_process_id,
                                                           std::move(incoming->close_requested),
-                                                          std::move(incoming->on_closed)});
-    publish_has_callers();
+                                                          std::move(incoming->on_closed),
+                                                          std::move(incoming->admission)});
     notify_listener([&](call_event_listener& to) {
       const auto& peer = socket->peer();
       const bool needs_permission = options_.tls != nullptr ? peer.role == wire::peer_role::client
@@ -185,13 +195,12 @@ public:
         self->notify_listener(
           [&](call_event_listener& to) { to.on_requests(id, std::move(requests)); });
     };
-    take(std::move(incoming->messages));
     socket->start({nullptr, take,
                    [weak = weak_from_this(), id](const error&) {
                      if (const auto self = weak.lock())
                        self->remove_accepted_connection(id);
                    }},
-                  now);
+                  now, std::move(incoming->messages));
     close_callers_if_requested();
     schedule_tick();
   }
@@ -210,6 +219,7 @@ private:
     std::uint64_t caller_process_id = 0;
     std::shared_ptr<std::atomic<bool>> close_requested;
     std::function<void()> on_closed;
+    caller_admission admission;
   };
 
   /// Creates the event loop and its thread. Requires `mutex_`. Returns false if the system has no
@@ -358,9 +368,9 @@ private:
     notify_listener([&](call_event_listener& to) { to.on_closed(address, reason); });
   }
 
-  void publish_has_callers() {
+  void on_caller_left() {
     const std::lock_guard guard{mutex_};
-    has_callers_ = !accepted_connections_.empty();
+    --caller_count_;
     callers_changed_.notify_all();
   }
 
@@ -376,7 +386,6 @@ private:
       return;
     const auto connection = std::move(found->second);
     accepted_connections_.erase(found);
-    publish_has_callers();
     if (const auto last = caller_ids_by_process_.find(connection.caller_process_id);
         last != caller_ids_by_process_.end() && last->second == id)
       caller_ids_by_process_.erase(last);
@@ -477,7 +486,7 @@ private:
   std::unordered_map<std::string, std::shared_ptr<call_socket>> open_connections_;
   std::thread thread_;
   bool stopped_ = false;
-  bool has_callers_ = false;
+  std::size_t caller_count_ = 0; ///< The admissions that exist.
   std::condition_variable callers_changed_;
 };
 
@@ -500,6 +509,10 @@ void call_network::connect(const std::string& address, const std::string& node) 
 
 std::shared_ptr<call_connection> call_network::find(const std::string& address) const {
   return state_->find(address);
+}
+
+caller_admission call_network::admit_caller() {
+  return state_->admit_caller();
 }
 
 void call_network::adopt_connection(handed_off_connection x) {

@@ -28,6 +28,9 @@ struct call_network_options {
   std::uint64_t timeout_ms = 3'000;
 };
 
+/// `call_network::disconnect_callers` waits until all admissions are destroyed.
+using caller_admission = std::shared_ptr<void>;
+
 /// An inbound connection and its state, handed over from the node's port.
 struct handed_off_connection {
   platform::descriptor socket;
@@ -39,6 +42,7 @@ struct handed_off_connection {
   /// The actor that handed over the connection sets this flag to have the connection closed.
   std::shared_ptr<std::atomic<bool>> close_requested;
   std::function<void()> on_closed; ///< Called once, on any thread.
+  caller_admission admission;
 };
 
 /// Thread safety: all methods may be called from any thread.
@@ -56,11 +60,13 @@ public:
   void connect(const std::string& address, const std::string& node) override;
   std::shared_ptr<call_connection> find(const std::string& address) const override;
 
+  /// Must precede `adopt_connection`. Returns null after `disconnect_callers` or `stop`.
+  caller_admission admit_caller();
   void adopt_connection(handed_off_connection x);
 
-  /// Closes the present and future inbound connections with the closing handshake, which tells each
-  /// caller which of its calls never started. Waits until the callers have confirmed, for about a
-  /// second at most.
+  /// Closes the admitted inbound connections with the closing handshake, which tells each caller
+  /// which of its calls never started. Waits until the callers have confirmed, for about a second
+  /// at most.
   void disconnect_callers();
 
   /// Closes all connections and stops the thread. Idempotent.

@@ -84,13 +84,16 @@ call_socket::call_socket(std::shared_ptr<boost::asio::io_context> loop, platform
   // nop
 }
 
-void call_socket::start(callbacks owner, std::uint64_t now_ms) {
+void call_socket::start(callbacks owner, std::uint64_t now_ms,
+                        std::vector<wire::message> received) {
   callbacks_ = std::move(owner);
   now_ms_ = last_used_ms_ = peer_last_alive_ms_ = now_ms;
   {
     const std::lock_guard guard{mutex_};
     handshake_completed_ = link_.handshake_completed();
+    track_received_calls(received);
   }
+  deliver(std::move(received));
   flush();
   wait_to_read();
 }
@@ -127,6 +130,8 @@ bool call_socket::enqueue(const T& message) {
     return false;
   if constexpr (std::is_same_v<T, wire::call<calls::request>>)
     calls_in_flight_.on_sent(message.id);
+  else if constexpr (!std::is_same_v<T, calls::open_channel>)
+    unanswered_count_ -= unanswered_count_ > 0 ? 1 : 0;
   // Queue a large message unencoded, so that the sender's thread doesn't have to copy it.
   const bool is_long = call_payload_bytes(message) >= io_piece_bytes;
   if (!is_long && send_queue_.empty() && link_.unwritten_bytes() < encoded_bytes_max
@@ -286,11 +291,7 @@ void call_socket::receive() {
       const std::lock_guard guard{mutex_};
       link_.on_bytes_received({buffer.data(), static_cast<std::size_t>(got)}, link_clock_ms());
       messages = link_.take_messages();
-      for (const auto& each : messages)
-        if (const auto* reply = std::get_if<wire::call<calls::reply>>(&each))
-          calls_in_flight_.on_answered(reply->id);
-        else if (const auto* refusal = std::get_if<wire::call_refused>(&each))
-          calls_in_flight_.on_answered(refusal->id);
+      track_received_calls(messages);
     }
     {
       const deferred_flush_scope together;
@@ -307,6 +308,17 @@ void call_socket::receive() {
     linger_until_ms_ = 0;
   }
   shut_down_if_link_closed();
+}
+
+/// Requires `mutex_`.
+void call_socket::track_received_calls(const std::vector<wire::message>& messages) {
+  for (const auto& each : messages)
+    if (const auto* reply = std::get_if<wire::call<calls::reply>>(&each))
+      calls_in_flight_.on_answered(reply->id);
+    else if (const auto* refusal = std::get_if<wire::call_refused>(&each))
+      calls_in_flight_.on_answered(refusal->id);
+    else if (std::holds_alternative<wire::call<calls::request>>(each))
+      ++unanswered_count_;
 }
 
 void call_socket::deliver(std::vector<wire::message> messages) {
@@ -360,6 +372,7 @@ void call_socket::close_gracefully(std::uint64_t now_ms, std::uint64_t timeout_m
     return;
   const bool is_old = peer().versions.feature_level < calls::closing_handshake_feature_level;
   close_link_at_ms_ = now_ms + (is_old ? old_caller_grace_ms : 0);
+  await_answers_until_ms_ = now_ms + timeout_ms / 2;
   linger_until_ms_ = now_ms + timeout_ms;
   close_link_if_due(now_ms);
   flush();
@@ -369,6 +382,9 @@ void call_socket::close_link_if_due(std::uint64_t now_ms) {
   if (!close_link_at_ms_ || now_ms < *close_link_at_ms_)
     return;
   const std::lock_guard guard{mutex_};
+  // A received call may still wait for its authorization. Its caller couldn't resend that call.
+  if (unanswered_count_ > 0 && now_ms < await_answers_until_ms_)
+    return;
   if (send_queue_.empty() || now_ms >= linger_until_ms_)
     link_.close(make_error(errc::shutting_down));
 }

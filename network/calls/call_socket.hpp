@@ -42,14 +42,16 @@ public:
   call_socket(std::shared_ptr<boost::asio::io_context> loop, platform::descriptor socket,
               wire::link link, std::uint64_t clock_ahead_ms);
 
-  void start(callbacks owner, std::uint64_t now_ms);
+  /// `received` are the messages that arrived before this object took over the connection.
+  void start(callbacks owner, std::uint64_t now_ms, std::vector<wire::message> received = {});
   void tick(std::uint64_t now_ms);
   /// Sends `reason` to the peer and closes the connection. Pass `errc::none` to close a connection
   /// that is no longer needed.
   void close(error reason);
-  /// Like `close` with `shutting_down`, but first sends all queued replies, and afterwards waits
-  /// for the peer to close its side, because a reset could discard unsent output. Idempotent, and
-  /// runs no callback before it returns.
+  /// Like `close` with `shutting_down`, but first waits for the answers to the received calls, for
+  /// up to half of the timeout, and sends them. Afterwards waits for the peer to close its side,
+  /// because a reset could discard unsent output. Idempotent, and runs no callback before it
+  /// returns.
   void close_gracefully(std::uint64_t now_ms, std::uint64_t timeout_ms);
   /// Closes the connection if it has been idle for `for_ms` and no call is in flight.
   void close_if_idle(std::uint64_t for_ms);
@@ -84,6 +86,7 @@ private:
   void wait_to_write();
   void read_some();
   void receive();
+  void track_received_calls(const std::vector<wire::message>& messages);
   void close_link_if_due(std::uint64_t now_ms);
   void deliver(std::vector<wire::message> messages);
   void shut_down_if_link_closed();
@@ -109,12 +112,15 @@ private:
   /// shutdown of the socket.
   std::optional<std::uint64_t> close_link_at_ms_;
   std::uint64_t linger_until_ms_ = 0;
+  /// Until this time, a graceful close waits for the answers to the received calls.
+  std::uint64_t await_answers_until_ms_ = 0;
 
   mutable std::mutex mutex_; ///< Guards the members below.
   wire::link link_;
   std::deque<outgoing_message> send_queue_; ///< Messages that wait for buffer space in the link.
   std::size_t send_queue_bytes_ = 0;
   calls::sent_calls calls_in_flight_;
+  std::size_t unanswered_count_ = 0; ///< Delivered calls that have no reply or refusal yet.
   /// The buffer being written to the socket. The first `output_offset_` bytes have been sent.
   std::string output_;
   std::size_t output_offset_ = 0;

@@ -35,35 +35,75 @@ TEST(shutdown, a_node_stops_while_it_forwards_a_watch_for_a_silent_client) {
     expect_pass([&](simulation& world) { scenario(world, age); });
 }
 
+/// Starts a process that can own the only shard of `set`, and that replies with its name.
+void start_owner(simulation& world, const std::string& name) {
+  world.start(name, [&world](node_options options) {
+    options.role = "worker";
+    with_client(world, options, false, [&](const client& store) {
+      shard_callbacks callbacks;
+      callbacks.on_call = [&](incoming_call call) { call.answer(options.name); };
+      const auto set = shards::join(store, "set", callbacks, {1}).value();
+      world.wait_for_stop();
+    });
+  });
+}
+
+/// Starts a remote client that passes `set` to `work`.
+void start_caller(simulation& world, const std::string& name,
+                  const std::function<void(const shards&)>& work) {
+  world.start(name, [&world, work](const node_options& options) {
+    with_client(world, options, true, [&](const client& store) {
+      work(shards::join(store, "set", {}, {1, 0}).value());
+    });
+  });
+}
+
 TEST(shutdown, a_call_that_crosses_the_hand_off_reaches_the_next_owner) {
   const auto scenario = [](simulation& world) {
     start_three_nodes(world);
-    const auto owner = [&](node_options options) {
-      options.role = "worker";
-      with_client(world, options, false, [&](const client& store) {
-        shard_callbacks callbacks;
-        callbacks.on_call = [&](incoming_call call) { call.answer(options.name); };
-        const auto set = shards::join(store, "set", callbacks, {1}).value();
-        world.wait_for_stop();
-      });
-    };
     std::string last_owner;
-    world.start("old", owner);
-    world.start("caller", [&](const node_options& options) {
-      with_client(world, options, true, [&](const client& store) {
-        const auto set = shards::join(store, "set", {}, {1, 0}).value();
-        for (;; sleep_for(1ms))
-          last_owner = set.call("key", "").value();
-      });
+    start_owner(world, "old");
+    start_caller(world, "caller", [&](const shards& set) {
+      for (;; sleep_for(1ms))
+        last_owner = set.call("key", "").value();
     });
     world.eventually([&] { return last_owner == "old"; }, "The first owner doesn't reply.");
-    world.start("new", owner);
+    start_owner(world, "new");
     for (const auto& name : three_names) // The caller learns of the hand-off late.
       world.cut_link("caller", name, 1s);
     world.stop("old");
     world.eventually([&] { return last_owner == "new"; }, "The next owner doesn't reply.");
   };
   expect_pass(scenario, 8);
+}
+
+/// The first call of a connection also waits for the call network's thread and for authorization.
+TEST(shutdown, a_caller_that_connects_during_the_shutdown_reaches_the_next_owner) {
+  const auto scenario = [](simulation& world) {
+    constexpr std::size_t caller_count = 12;
+    start_three_nodes(world);
+    start_owner(world, "old");
+    bool is_stopping = false;
+    std::size_t reply_count = 0;
+    for (std::size_t i = 0; i < caller_count; ++i)
+      start_caller(world, "caller" + std::to_string(i), [&](const shards& set) {
+        while (!is_stopping)
+          sleep_for(1ms);
+        sleep_for(1us * world.random(15'000));
+        static_cast<void>(set.call("key", "").value());
+        ++reply_count;
+        world.wait_for_stop();
+      });
+    sleep_for(500ms);
+    start_owner(world, "new");
+    for (std::size_t i = 0; i < caller_count; ++i)
+      for (const auto& name : three_names)
+        world.cut_link("caller" + std::to_string(i), name, 1s);
+    is_stopping = true;
+    world.stop("old");
+    world.eventually([&] { return reply_count == caller_count; }, "A caller has no reply.");
+  };
+  expect_pass(scenario, 4);
 }
 
 TEST(shutdown, of_many_leases_in_an_outage_does_not_wait_for_each_lease) {
