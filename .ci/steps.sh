@@ -53,6 +53,7 @@ pinned               long        build                    the tutorial, with Fet
 gcc-build-1          long        .                        all programs and tests, optimized by GCC: first half
 gcc-build-2          long        .                        second half
 gcc-tests            long        gcc-build-1,gcc-build-2  the tests of the gate in that build
+gcc-seeds            long        build                    the simulator's seeds replay identically with GCC
 clang-files-1        long        .                        each source compiles by itself with Clang: first half
 clang-files-2        long        .                        second half
 dev-command          long        .                        each source of the library and the command compiles by itself with GCC
@@ -198,13 +199,26 @@ compile_part() {
   ninja -C "$1" -t inputs all | grep '\.o$' | sort -u | awk "NR % $3 == $2 - 1" | xargs -d '\n' ninja -C "$1" -j 2 -k 0
 }
 
+configure_gcc() { quietly cmake --preset unity -B build/gcc -DCMAKE_CXX_COMPILER=g++ -DQUORATE_OPTIMIZED=all; }
 step_gcc_build() { # PART
-  quietly cmake --preset unity -B build/gcc -DCMAKE_CXX_COMPILER=g++ -DQUORATE_OPTIMIZED=all
+  configure_gcc
   compile_part build/gcc "$1" 2
 }
 step_gcc_tests() {
   cmake --build build/gcc -j 2
   QUORATE_HOSTS_SECONDS=4 ctest --test-dir build/gcc --label-exclude long -j 4 --output-on-failure
+}
+
+compare_traces() { # OPTION...
+  local clang gcc
+  clang=$(build/unity/tests/sim/quorate_sim "$@" --trace | tail -n 1)
+  gcc=$(build/gcc/tests/sim/quorate_sim "$@" --trace | tail -n 1)
+  [[ $clang == "trace hash "* && $clang == "$gcc" ]] || fail "quorate_sim $* ends with '$clang', but with GCC with '$gcc'."
+}
+step_gcc_seeds() {
+  configure_gcc
+  cmake --build build/gcc -j 2 --target quorate_sim
+  printf '%s\n' '--seed '{1..300} '--workload '{calls,durable}' --seed '{1..100} | two_at_a_time compare_traces
 }
 
 # A unity build hides a missing include, and a name that shadows another name.

@@ -180,7 +180,8 @@ void auth_user::start_random_watch() {
               request.keys.from, "revision", event.current.mod_revision.value);
     world_.watch(*watcher, {kv::watch_acknowledge{request.id}});
   };
-  *watcher = world_.connect(draw_.below(world_.size()), draw_.fork(sequence_), on_update, [] {});
+  const auto node = draw_.below(world_.size());
+  *watcher = world_.connect(node, draw_.fork(sequence_), on_update, [] {});
   if (!*watcher)
     return;
   watchers_.push_back(*watcher);

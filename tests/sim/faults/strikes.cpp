@@ -112,8 +112,10 @@ void faults::strike_process(const fault& x) {
 void faults::crash_all(const fault& x) {
   world_.situations().hit(situation::crash_of_all);
   base::random draw{x.salt};
-  for (std::size_t i = 0; i < world_.size(); ++i)
-    crash(i, draw.chance(30), absence(draw));
+  for (std::size_t i = 0; i < world_.size(); ++i) {
+    const bool forget = draw.chance(30);
+    crash(i, forget, absence(draw));
+  }
 }
 
 void faults::loop(std::size_t i, const fault& x, std::uint64_t left) {

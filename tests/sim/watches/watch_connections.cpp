@@ -33,7 +33,7 @@ watch_connections::watch_connections(world& in, base::random& rng, update_handle
   : world_(in),
     rng_(rng),
     on_update_(std::move(on_update)),
-    client_(random_watch_client_options(in, rng_), rng_.fork(1)) {
+    client_{random_watch_client_options(in, rng_), rng_.fork(1)} {
   // nop
 }
 

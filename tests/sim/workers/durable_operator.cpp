@@ -41,8 +41,8 @@ void durable_operator::read() {
     for (const auto& step : found->results.blocks.at(0).steps)
       for (const auto& record : std::get<kv::range_result>(step).records)
         records.push_back(record);
-    host_.post_after(rng_.chance(70) ? 0 : rng_.below(300),
-                     [this, change = choose_edit(records)] { write(change); });
+    const auto delay_ms = rng_.chance(70) ? 0 : rng_.below(300);
+    host_.post_after(delay_ms, [this, change = choose_edit(records)] { write(change); });
   };
   host_.submit({kv::store_request{kv::txn_read_request{txns::single_block_txn(std::move(all))}}},
                on_reply);

@@ -249,7 +249,8 @@ void worker_durable::submit_to_database(durable::request_id id,
     });
   if (fails && rng_.chance(50))
     return;
-  world_.time().after(ms(delay_ms()), [this, id, request, fails, reply_ms = delay_ms()] {
+  const auto request_ms = delay_ms();
+  world_.time().after(ms(request_ms), [this, id, request, fails, reply_ms = delay_ms()] {
     checks_.check_log(); // Evictions are checked against the rows of their time.
     const auto reply = checks_.database.execute(request, world_.now() / 1'000);
     if (!reply.rows.empty())
