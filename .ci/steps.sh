@@ -166,6 +166,7 @@ step_soak() {
 
 step_released() {
   scripts/build-release 0.4.0
+  scripts/build-release 0.5.0
   unity_tests --label-regex long-released
 }
 

@@ -1,6 +1,7 @@
-# Helpers for the scripts in this directory. Usage: SCRIPT QUORATE LEDGER, where LEDGER is examples/ledger.
-archive=$(realpath "${0%/*}")/0.4.0.tar.gz
-ledger=$(realpath "$2")
+# Helpers for the scripts in this directory. Usage: SCRIPT QUORATE EXAMPLE, where EXAMPLE hosts the entities in
+# the data of $release.
+archive=$(realpath "${0%/*}")/$release.tar.gz
+example=$(realpath "$2")
 . "${0%/*}/../../cases/lib.sh"
 port=7940 # The data contains the addresses of the nodes.
 
@@ -23,12 +24,66 @@ must() { "$quorate" "$@" >said 2>&1 || wrong "'quorate $*' fails: $(<said)"; }
 member() { as "n$1" start "$1" --zone "z$1" "${@:2}"; }
 healthy() { within 60 "$quorate" status --check --timeout 2s || wrong "the cluster isn't healthy: $("$quorate" status 2>&1)"; }
 
-# start_ledger I: starts the ledger as the worker n<I>.
-start_ledger() {
-  QUORATE_TLS_CERT=n$1.pem QUORATE_TLS_KEY=n$1.key "$ledger" --name "n$1" --role worker --listen "$(address "$1")" \
+# start_example I: starts the example as the worker n<I>.
+start_example() {
+  QUORATE_TLS_CERT=n$1.pem QUORATE_TLS_KEY=n$1.key "$example" --name "n$1" --role worker --listen "$(address "$1")" \
     --seeds "$QUORATE_ADDRESS" --work-lease 2s --http off --api "$(address 9)" 2>>"n$1.log" &
   process[$1]=$!
 }
 
 # all_keys REVISION: prints every key and value at that revision, including internal keys.
 all_keys() { "$quorate" kv get '' --prefix --rev "$1" --json | jq -S '.entries'; }
+
+# request I IDEMPOTENCY-KEY PATH JSON: prints the response of the example n<I>.
+request() {
+  curl -sf --noproxy '*' --retry 60 --retry-delay 1 --retry-all-errors --cacert ca.pem --cert admin.pem --key admin.key \
+    --connect-to "n$1::$(address 9)" -H "Idempotency-Key: $2" -H 'Content-Type: application/json' -d "$4" "https://n$1/$3"
+}
+
+# prints PATTERN argument...: checks that a line of the command's output matches.
+prints() {
+  must "${@:2}"
+  grep -Eq "$1" said || wrong "'quorate ${*:2}' doesn't print '$1': $(<said)"
+}
+
+# shows SET KEY TEXT: waits until the entity has the text in its state.
+shows() { within 60 has_state "$@" || wrong "$1/$2 lacks $3: $("$quorate" entity show "$1" "$2" 2>&1)"; }
+has_state() { "$quorate" entity show "$1" "$2" | grep "^state " | grep -F "$3"; }
+
+# record_keys: saves the backup's revision, and the keys at that revision.
+record_keys() {
+  "$quorate" backup show backup --json | jq .revision >revision
+  all_keys "$(<revision)" >keys.json || wrong "the keys can't be read"
+}
+
+write_archive() {
+  tar -c --owner=0 --group=0 --numeric-owner d1 d2 d3 backup revision keys.json | gzip -9n >"$archive"
+  right "$archive has $(wc -c <"$archive") bytes"
+}
+
+check_keys() {
+  # A later build may add fields to an entry.
+  all_keys "$(<revision)" | jq --slurpfile old keys.json 'map(with_entries(select(.key | in($old[0][0]))))' \
+    | diff keys.json - >said || wrong "the keys differ from those of $release: $(<said)"
+}
+
+# check_archive: runs the script's check_contents on the data directories, and then on the restored backup.
+check_archive() {
+  tar -xf "$archive" || wrong "the data can't be unpacked"
+  # n3 starts late, so its zone can only come from the data.
+  member 1
+  member 2
+  prints ' n3 .* z3' node ls
+  member 3
+  healthy
+  check_keys
+  check_contents
+  for i in 1 2 3; do crash $i; done
+
+  rm -r d1
+  must backup restore backup --name n1 --data-dir d1 --listen "$(address 1)" --nothing-followed
+  member 1
+  check_keys
+  check_contents
+  right "the data directories and the backup of $release have what was stored"
+}
