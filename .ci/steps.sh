@@ -30,6 +30,7 @@ differential         long        build                    100 seeds of random re
 soak                 long        build                    20 minutes of load and kills under caps on memory and disk
 ledger               long        build                    durable entities under 20 minutes of faults
 saga                 long        build                    the saga under 20 minutes of faults; a client generated from OpenAPI
+availability         long        build                    the saga behind haproxy: failed requests in crashes and deployments
 postgres             long        build                    the ledger with PostgreSQL under 20 minutes of faults; PgBouncer; failovers
 leases               long        build                    leases under 50 leader failures
 simulated-stack      long        build                    quorate::simulation: many seeds of the API's tests
@@ -162,6 +163,12 @@ step_differential() {
 step_soak() {
   tests/isolated python3 -B tests/soak/soak.py build/unity --seconds "${QUORATE_SOAK_SECONDS:-1200}" \
     ${QUORATE_SOAK_SEED:+--seed "$QUORATE_SOAK_SEED"}
+}
+
+step_availability() {
+  scripts/install-packages haproxy
+  bench/availability/availability.py build/unity/apps/quorate/quorate build/unity/examples/saga \
+    --logs build/availability --json build/availability.json
 }
 
 step_released() {

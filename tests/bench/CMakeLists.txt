@@ -56,6 +56,9 @@ if(Python3_FOUND)
   quorate_add_test(NAME profile.has_parts_that_do_what_they_say
                    COMMAND "${Python3_EXECUTABLE}" "${PROJECT_SOURCE_DIR}/bench/profile/test_profile.py")
   set_tests_properties(profile.has_parts_that_do_what_they_say PROPERTIES TIMEOUT 60)
+  quorate_add_test(NAME availability.judges_pauses_failures_and_sums
+                   COMMAND "${Python3_EXECUTABLE}" "${PROJECT_SOURCE_DIR}/bench/availability/test_figures.py")
+  set_tests_properties(availability.judges_pauses_failures_and_sums PROPERTIES TIMEOUT 60)
   if(TARGET quorate_kv_load AND TARGET quorate_app AND QUORATE_BUILD_ROCKSDB)
     quorate_add_test(NAME compare.measures_quorate_alone
                      COMMAND "${Python3_EXECUTABLE}" "${compare}/compare" --no-peers --rounds 1 --seconds 0.5
