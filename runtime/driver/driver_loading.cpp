@@ -95,6 +95,9 @@ void driver::start_from_state(raft::boot_state from, machine::machine state) {
   }
   if (defer_start_if_restored(from, state))
     return;
+  if (state.nodes().version()) // A node without seeds knows only these members.
+    node_.outsider.leader_discovery().on_cluster_view(
+      membership::make_outsider_view(state.nodes(), node_.marker.id, {}));
   start_replica(std::move(from), std::move(state));
   halt_if_disk_lost_or_build_old();
 }
@@ -139,6 +142,7 @@ void driver::advance_loading(base::work_budget budget) {
   enforce_auth_change();
   node_.outsider.set_cluster_view(membership::make_outsider_view(
     local.state.nodes(), node_.marker.id, node_.outsider.cluster_view().leader));
+  node_.outsider.leader_discovery().on_cluster_view(node_.outsider.cluster_view());
   if (auto named = check_cluster_name(local.state.nodes().identity().name, node_.settings); !named)
     return halt(named.error());
   halt_if_disk_lost_or_build_old();
