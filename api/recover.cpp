@@ -63,10 +63,14 @@ error not_for_this_user(const std::string& directory, const std::error_code& why
   return out;
 }
 
+bool has_table(const std::string& directory, std::error_code& problem) {
+  return std::filesystem::exists(directory + "/table/CURRENT", problem);
+}
+
 /// Opening would make what isn't there.
 result<void> require_data(const std::string& directory) {
   std::error_code problem;
-  const bool there = std::filesystem::exists(directory + "/table/CURRENT", problem);
+  const bool there = has_table(directory, problem);
   if (problem)
     return not_for_this_user(directory, problem);
   if (!there)
@@ -422,6 +426,13 @@ result<exported_backup> export_backup(const std::string& directory, const std::s
                          output.durability_warning()};
 }
 
+result<stored_addresses> read_addresses(const std::string& directory) {
+  if (std::error_code problem; !has_table(directory, problem) && !problem)
+    return stored_addresses{};
+  const auto disk = read_disk(plain(directory));
+  return disk ? addresses_on_disk(*disk) : disk.error();
+}
+
 #else
 
 namespace {
@@ -458,6 +469,10 @@ result<plan> plan_with(const std::vector<std::string>&, const replay_options&) {
 
 result<exported_backup> export_backup(const std::string&, const std::string&,
                                       const replay_options&) {
+  return without_disks();
+}
+
+result<stored_addresses> read_addresses(const std::string&) {
   return without_disks();
 }
 

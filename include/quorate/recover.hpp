@@ -172,6 +172,13 @@ struct exported_backup {
   std::string warning{};             ///< Why the file's name might not survive a power loss.
 };
 
+/// The advertised addresses in a node's newest nodes config.
+struct stored_addresses {
+  bool has_cluster = false;         ///< False if the node never belonged to a cluster.
+  std::string local{};              ///< Empty if the node has no log, or isn't in that config.
+  std::vector<std::string> peers{}; ///< Of the other members and learners.
+};
+
 /// Reads each directory. One that can't be read is in the report, with the reason. Errors:
 /// `invalid_argument` for no directory, or more than `directories_max`.
 QUORATE_EXPORT result<report> inspect(const std::vector<std::string>& directories);
@@ -209,5 +216,9 @@ QUORATE_EXPORT result<plan> plan_with(const std::vector<std::string>& directorie
 QUORATE_EXPORT result<exported_backup> export_backup(const std::string& directory,
                                                      const std::string& file,
                                                      const replay_options& options);
+
+/// Reads the snapshot and the log, but doesn't build the store, and changes nothing. A missing or
+/// empty directory has no cluster. Errors: why the directory can't be read, or its damage.
+QUORATE_EXPORT result<stored_addresses> read_addresses(const std::string& directory);
 
 } // namespace quorate::recover

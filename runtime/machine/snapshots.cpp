@@ -4,6 +4,7 @@
 #include "runtime/base/mutants.hpp"
 #include "runtime/machine/machine.hpp"
 #include "runtime/machine/snapshot_loader.hpp"
+#include "runtime/machine/whole_snapshot.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -44,6 +45,17 @@ result<void> read_snapshot_tail(base::decoder& in, std::uint16_t format, snapsho
                     && (format == base_snapshot_format || out.users.load(in))
                     && (format != format_with_process_owners || out.process_key_owners.load(in)));
   return in.finish();
+}
+
+result<void> index_snapshot(std::string_view image, kv::image_index& store, snapshot_tail& tail) {
+  base::decoder in{image};
+  std::uint64_t log_time_ms = 0;
+  const auto format = read_snapshot_header(in, log_time_ms);
+  if (!format)
+    return format.error();
+  if (in.failed() || !in.value(store))
+    return in.finish();
+  return read_snapshot_tail(in, *format, tail);
 }
 
 } // namespace
@@ -186,19 +198,23 @@ result<machine> machine::load(std::string_view image, raft::log_position positio
 }
 
 result<snapshot_view> view_snapshot(std::string_view image) {
-  base::decoder in{image};
-  std::uint64_t log_time_ms = 0;
-  const auto format = read_snapshot_header(in, log_time_ms);
-  if (!format)
-    return format.error();
   snapshot_view out;
   snapshot_tail tail;
-  if (in.failed() || !in.value(out.store))
-    return in.finish().error();
-  if (auto done = read_snapshot_tail(in, *format, tail); !done)
+  if (auto done = index_snapshot(image, out.store, tail); !done)
     return done.error();
   out.auth_registry = std::move(tail.users);
   return out;
+}
+
+result<membership::nodes_config> read_nodes_config(std::string_view image) {
+  kv::image_index store;
+  snapshot_tail tail;
+  if (index_snapshot(image, store, tail))
+    return membership::nodes_config::load(tail.table);
+  const auto state = machine::load(image, {}); // A store without history can't be indexed.
+  if (!state)
+    return state.error();
+  return state->nodes();
 }
 
 } // namespace quorate::machine

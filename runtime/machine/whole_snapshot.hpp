@@ -1,4 +1,4 @@
-// Takes a snapshot in one call, for tools that have no other work to interleave.
+// Takes or reads a snapshot in one call, for tools that have no other work to interleave.
 #pragma once
 
 #include "runtime/base/large_pages.hpp"
@@ -20,5 +20,9 @@ inline std::string take_whole_snapshot(machine& state) {
   }
   return out;
 }
+
+/// Returns the nodes config of a snapshot, without building a store that has history.
+/// Errors: `malformed`.
+result<membership::nodes_config> read_nodes_config(std::string_view image);
 
 } // namespace quorate::machine

@@ -3,6 +3,7 @@
 #include "runtime/base/codec.hpp"
 #include "runtime/base/retirement.hpp"
 #include "runtime/kv/commands.hpp"
+#include "runtime/machine/whole_snapshot.hpp"
 #include "runtime/recover/failed_entry.hpp"
 
 #include <algorithm>
@@ -280,6 +281,30 @@ examined_disk examine_disk(std::string directory, const storage::recovered& disk
       base::parse_marker_name(disk.identity->name).retirement_reason);
   if (unusable.code != errc::none)
     out.replayed_state.reset();
+  return out;
+}
+
+result<stored_addresses> addresses_on_disk(const storage::recovered& disk) {
+  if (disk.damage.code != errc::none)
+    return disk.damage;
+  stored_addresses out;
+  out.has_cluster = disk.identity && disk.identity->id;
+  if (!out.has_cluster)
+    return out;
+  auto nodes = disk.image != nullptr ? machine::read_nodes_config(disk.image->image.view())
+                                     : membership::nodes_config{};
+  if (!nodes)
+    return nodes.error();
+  const auto snapshot_index = disk.image != nullptr ? disk.image->last.index : log_index{};
+  for (const auto& entry : disk.entries)
+    if (entry.kind == raft::entry_kind::membership && entry.index > snapshot_index)
+      if (const auto applied = dry_run_membership_entry(entry, *nodes); !applied)
+        return applied.error();
+  for (const auto& [id, row] : nodes->rows())
+    if (id == disk.identity->id)
+      out.local = row.address;
+    else if (nodes->members().count(id) != 0 || nodes->learners().count(id) != 0)
+      out.peers.push_back(row.address);
   return out;
 }
 

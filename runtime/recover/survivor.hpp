@@ -52,4 +52,7 @@ examined_disk replay_disk(std::string directory, const storage::recovered& disk,
 examined_disk examine_disk(std::string directory, const storage::recovered& disk,
                            const replay_scope& scope = {});
 
+/// Returns the addresses on `disk`, without building its store.
+result<stored_addresses> addresses_on_disk(const storage::recovered& disk);
+
 } // namespace quorate::recover

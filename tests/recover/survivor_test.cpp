@@ -51,6 +51,26 @@ TEST(a_survivor, is_read_to_the_end_of_its_log_and_says_what_it_knew_to_be_commi
   EXPECT_EQ(x.replayed_state->state_hash(), disk.now.state_hash());
 }
 
+TEST(stored_addresses, are_those_of_the_node_and_the_other_replicas) {
+  auto disk = of_three();
+  const auto address = [&](std::uint32_t id) {
+    return disk.now.nodes().find(node_id{id})->address;
+  };
+  const auto stored = addresses_on_disk(disk.found).value();
+  EXPECT_EQ(stored.local, address(1));
+  EXPECT_EQ(stored.peers, (std::vector{address(2), address(3)}));
+}
+
+TEST(stored_addresses, are_unknown_without_an_intact_log) {
+  storage::recovered disk;
+  EXPECT_FALSE(addresses_on_disk(disk).value().has_cluster);
+  disk.identity = of_three().found.identity;
+  EXPECT_TRUE(addresses_on_disk(disk).value().has_cluster);
+  EXPECT_EQ(addresses_on_disk(disk).value().local, "");
+  disk.damage = make_error(errc::storage_corrupt);
+  EXPECT_FALSE(addresses_on_disk(disk));
+}
+
 TEST(a_survivor, with_entries_that_its_snapshot_covers_applies_none_of_them_twice) {
   auto disk = of_three();
   auto image = std::make_shared<raft::snapshot>();

@@ -64,28 +64,45 @@ void warn_of_readable_keys(serve_options& options) {
 }
 
 /// Translates etcd's settings into options, and then applies QUORATE_* variables as overrides.
-result<serve_options> resolve_options(const std::vector<std::string>& arguments) {
-  const auto given = read_settings(arguments);
-  if (!given)
-    return given.error();
-  auto options = translate_settings(*given);
+result<serve_options> resolve_options(const settings& given) {
+  auto options = translate_settings(given);
   if (!options)
     return options;
   auto node = read_node_options(options->node);
   const bool has_own_tls = node && (node->tls.wanted() || !node->tls_secret_file.empty());
-  if (auto secure = translate_peer_tls(*given, has_own_tls, *options); secure)
+  if (auto secure = translate_peer_tls(given, has_own_tls, *options); secure)
     node = read_node_options(options->node);
   else if (node)
     return secure.error();
   if (!node)
-    return with_etcd_setting_names(*given, node.error());
+    return with_etcd_setting_names(given, node.error());
   auto process = read_options({}, options->process);
   if (!process)
-    return with_etcd_setting_names(*given, process.error());
+    return with_etcd_setting_names(given, process.error());
   options->node = std::move(*node);
   options->process = std::move(*process);
   warn_of_readable_keys(*options);
   return options;
+}
+
+/// Like `resolve_options`, but a member keeps its stored address unless another is given, because
+/// etcd needs its `--initial-*` flags only at the first start.
+result<serve_options> resolve_with_stored_address(settings given) {
+  auto options = resolve_options(given);
+  if (!options)
+    return options;
+  const auto& node = options->node;
+  const bool is_overridden = !process_environment("QUORATE_ADVERTISE").value_or("").empty();
+  const auto url = peer_url_to_keep(given, node, is_overridden,
+                                    [&node] { return recover::read_addresses(node.data_dir); });
+  if (!url)
+    return url.error();
+  if (url->empty())
+    return options;
+  given.values["initial-advertise-peer-urls"] = {*url, "The stored peer URL"};
+  given.warnings.push_back(
+    {"--initial-advertise-peer-urls", "Not given, so the member keeps its address " + *url + '.'});
+  return resolve_options(given);
 }
 
 /// Returns a starter that first bootstraps the node as a cluster of one, unless it has a cluster.
@@ -146,7 +163,11 @@ int etcd_command(std::vector<std::string> arguments, std::string_view etcd_versi
     return exit_ok;
   }
   const bool only_check = remove_flag_if_present(arguments, "check-config");
-  const auto options = resolve_options(arguments);
+  const auto given = read_settings(arguments);
+  if (!given)
+    return report_start_failure("etcd", given.error());
+  // A check doesn't open the data directory, which a running member has locked.
+  const auto options = only_check ? resolve_options(*given) : resolve_with_stored_address(*given);
   if (!options)
     return report_start_failure("etcd", options.error());
   if (only_check) {

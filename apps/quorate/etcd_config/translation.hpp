@@ -3,6 +3,9 @@
 
 #include "apps/quorate/etcd_config/settings.hpp"
 
+#include <quorate/recover.hpp>
+
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -27,6 +30,14 @@ bool is_single_member_at_any_port(const node_options& node);
 /// Translates etcd's peer URLs and initial cluster into `options`. `options.node.name` must already
 /// be set.
 result<void> translate_peer_urls(const settings& given, serve_options& options);
+
+/// Returns the stored peer URL if a restarted member must advertise it instead of the address in
+/// `node`, or else an empty string. `is_overridden`: a QUORATE_* variable gives the address. Calls
+/// `read_stored` only if the decision depends on it, and may return its error. Other errors: the
+/// member would become unreachable.
+result<std::string> peer_url_to_keep(
+  const settings& given, const node_options& node, bool is_overridden,
+  const std::function<result<recover::stored_addresses>()>& read_stored);
 
 /// Translates etcd's client URLs, metrics URLs and client TLS settings into `options`.
 result<void> translate_client_urls(const settings& given, serve_options& options);

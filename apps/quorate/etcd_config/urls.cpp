@@ -160,6 +160,20 @@ result<void> translate_client_tls(const settings& given, bool https, serve_optio
   return {};
 }
 
+bool is_remote_address(const std::string& address) {
+  const auto parsed = parse_endpoint(address);
+  return parsed && !is_loopback(*parsed);
+}
+
+/// Returns the address of a member that is restarted without one.
+std::string address_after_restart(const recover::stored_addresses& stored, const endpoint& listen,
+                                  const std::string& derived) {
+  // No peer depends on a single member's address, so it follows a listener that names a host.
+  const bool keeps = !stored.peers.empty()
+                     || (is_every_address(listen) && is_remote_address(stored.local));
+  return keeps && !stored.local.empty() && listen.port != 0 ? stored.local : derived;
+}
+
 } // namespace
 
 result<void> translate_peer_urls(const settings& given, serve_options& options) {
@@ -182,7 +196,8 @@ result<void> translate_peer_urls(const settings& given, serve_options& options) 
   if (is_every_address(advertised->address))
     options.warnings.push_back(
       {"--initial-advertise-peer-urls",
-       "No host is given, so members on other machines can't reach this member."});
+       "No host is given. Unless the data directory has an address, members on other machines "
+       "can't reach this member."});
   if (members->empty())
     members->emplace(node.name, *advertised);
   return translate_initial_cluster(given, *members, node);
@@ -210,6 +225,39 @@ result<bool> peers_use_https(const settings& given) {
     if (other.https && !port.https)
       return mixed_error("listen-peer-urls", other);
   return port.https;
+}
+
+result<std::string> peer_url_to_keep(
+  const settings& given, const node_options& node, bool is_overridden,
+  const std::function<result<recover::stored_addresses>()>& read_stored) {
+  const std::string name = "initial-advertise-peer-urls";
+  const auto members = parse_initial_cluster(given);
+  const auto urls = parse_urls(given, "listen-peer-urls", "http://localhost:2380");
+  const auto listen = parse_endpoint(node.listen_address());
+  if (!members || !urls || !listen)
+    return !members ? members.error() : !urls ? urls.error() : listen.error();
+  const auto configured = node.advertised_address();
+  const bool is_given = is_overridden || !given.get(name).empty() || members->count(node.name) != 0;
+  const bool lists_local_cluster = members->size() > 1
+                                   && std::none_of(
+                                     members->begin(), members->end(), [](const auto& member) {
+                                       return is_remote_address(member.second.advertised_address());
+                                     });
+  if (is_given && (is_remote_address(configured) || lists_local_cluster))
+    return std::string{};
+  const auto stored = read_stored();
+  if (!stored) // The node reports unusable storage itself, but must not start at a guessed address.
+    return is_given || is_loopback(*listen) ? result<std::string>{std::string{}} : stored.error();
+  const std::string remedy = "; give the URL at which the other members reach this member.";
+  if (!is_given && stored->has_cluster && stored->local.empty() && is_every_address(*listen))
+    return given.invalid_setting_error(name, "the data directory has no address" + remedy);
+  const auto address = is_given ? configured : address_after_restart(*stored, *listen, configured);
+  const auto remote = std::find_if(stored->peers.begin(), stored->peers.end(), is_remote_address);
+  const bool is_confirmed = is_given && address == stored->local;
+  if (!is_remote_address(address) && remote != stored->peers.end() && !is_confirmed)
+    return given.invalid_setting_error(
+      name, address + " is a loopback address, but another member is at " + *remote + remedy);
+  return address == configured ? std::string{} : urls->front().scheme() + "://" + address;
 }
 
 bool is_single_member_at_any_port(const node_options& node) {
