@@ -113,7 +113,8 @@ result<secure_server> secure_server::open(const tls_options& files,
   if (protocols.empty() || !std::all_of(protocols.begin(), protocols.end(), is_name))
     return make_error(errc::invalid_argument,
                       "A server needs at least one protocol, whose name has 1 to 255 bytes.");
-  auto found = network::tls_files::open(files, {std::move(protocols), true, to_all, external_ca});
+  auto found = network::tls_files::open(
+    files, {std::move(protocols), true, to_all, external_ca, std::nullopt, files.cipher_suites});
   if (!found)
     return found.error();
   auto made = std::make_unique<state>();

@@ -24,6 +24,9 @@ struct tls_options {
   std::string key_file{};
   /// Accept a key file that other users can read, as etcd does.
   bool allow_readable_key = false;
+  /// Restricts a port that accepts TLS 1.2 to these cipher suites, by their IANA names. Empty: all
+  /// suites with ECDHE and AES-GCM or ChaCha20. TLS 1.3 is never restricted.
+  std::vector<std::string> cipher_suites{};
 
   /// Whether any of them is given.
   bool wanted() const noexcept {

@@ -71,6 +71,11 @@ void add_etcd_options(process_option_specs& out) {
         {"etcd-ca", "etcd_tls_files.ca_file",
          "PEM file with the CA certificates that verify etcd clients; needs etcd-cert."},
         path_rule()),
+      option<&process_options::etcd_tls_files, &tls_options::cipher_suites>(
+        {"etcd-cipher-suites", "etcd_tls_files.cipher_suites",
+         "With etcd-cert, the IANA names of the allowed TLS 1.2 cipher suites; by default all with "
+         "ECDHE and AES-GCM or ChaCha20."},
+        text_list_rule(0, 64, text_syntax::any)),
       option<&process_options::etcd_common_name_auth>(
         {"etcd-common-name-auth", "etcd_common_name_auth",
          "The common name of a client certificate that etcd-ca verifies is the client's user name."},

@@ -5,6 +5,7 @@
 #include "runtime/tls/verification.hpp"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -102,6 +103,34 @@ result<void> trust_external_authorities(SSL_CTX* context, const std::string& pem
 bool raise_min_version(SSL_CTX* context, int version) {
   return SSL_CTX_get_min_proto_version(context) >= version
          || SSL_CTX_set_min_proto_version(context, version) == 1;
+}
+
+/// Narrows the context's TLS 1.2 suites to `names`. Disables TLS 1.2 if all names are of TLS 1.3.
+result<void> restrict_cipher_suites(SSL_CTX* context, const std::vector<std::string>& names) {
+  if (names.empty())
+    return {};
+  std::map<std::string, const SSL_CIPHER*> offered;
+  const auto* suites = SSL_CTX_get_ciphers(context);
+  for (int i = 0; i < sk_SSL_CIPHER_num(suites); ++i) {
+    const auto* suite = sk_SSL_CIPHER_value(suites, i);
+    offered.emplace(SSL_CIPHER_standard_name(suite), suite);
+  }
+  std::string list;
+  for (const auto& name : names) {
+    const auto found = offered.find(name);
+    if (found == offered.end())
+      return make_error(
+        errc::invalid_argument,
+        "The cipher suite '" + name
+          + "' isn't available; give IANA names of suites with ECDHE and AES-GCM or ChaCha20.");
+    if (SSL_CIPHER_get_kx_nid(found->second) != NID_kx_any)
+      list.append(SSL_CIPHER_get_name(found->second)).append(":");
+  }
+  if (list.empty() ? !raise_min_version(context, TLS1_3_VERSION)
+                   : SSL_CTX_set_cipher_list(context, list.c_str()) != 1)
+    return make_error(errc::tls_unusable,
+                      "The cipher suites can't be set: " + last_openssl_error() + '.');
+  return {};
 }
 
 } // namespace
@@ -234,6 +263,8 @@ result<std::shared_ptr<const credentials>> credentials::make_with_external_ca(
   // HTTP/2 requires forward secrecy and AEAD (RFC 9113, section 9.2.2).
   if (SSL_CTX_set_cipher_list(context, "ECDHE+AESGCM:ECDHE+CHACHA20") != 1)
     return make_error(errc::tls_unusable, "TLS 1.2 isn't available: " + last_openssl_error() + '.');
+  if (auto restricted = restrict_cipher_suites(context, supported.cipher_suites); !restricted)
+    return restricted.error();
   SSL_CTX_set_cert_verify_callback(context, verify_external_client, nullptr);
   if (from.ca.empty() && supported.allow_anonymous_clients)
     SSL_CTX_set_verify(context, SSL_VERIFY_NONE, nullptr);

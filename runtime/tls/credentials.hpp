@@ -48,6 +48,8 @@ struct protocol_options {
   /// If set, both sides have ordinary certificates. A session verifies the peer's chain, and its
   /// owner must apply these rules to `session::peer_names`, as `wire::link` does.
   std::optional<peer_rules> ordinary_peers{};
+  /// With `uses_external_ca`: see `tls_options::cipher_suites`.
+  std::vector<std::string> cipher_suites{};
 };
 
 /// The TLS configuration that sessions share. By default it allows only TLS 1.3 with mutual
@@ -59,7 +61,8 @@ public:
   /// Loads and validates the local credentials, so that errors surface before the first connection.
   /// `now_s` is Unix time; peers are verified against the system clock when they connect.
   ///
-  /// Errors: `tls_unusable`, with a message that begins with a member of `pem_files`.
+  /// Errors: `tls_unusable`, with a message that begins with a member of `pem_files`;
+  /// `invalid_argument` for a cipher suite that isn't available.
   static result<std::shared_ptr<const credentials>> make(const pem_files& from, std::int64_t now_s,
                                                          const protocol_options& supported = {});
 

@@ -88,6 +88,7 @@ const std::vector<range_case>& process_ranges() {
     {"etcd-cert", "", longest_path, "", too_long_path},
     {"etcd-key", "", longest_path, "", too_long_path},
     {"etcd-ca", "", longest_path, "", too_long_path},
+    {"etcd-cipher-suites", "", addresses_of(64), "", addresses_of(65)},
     {"etcd-common-name-auth", "false", "true", "0", "1"},
     {"etcd-token-ttl", "1s", "7d", "999ms", "604800001ms"},
     {"etcd-jwt-key", "", longest_path, "", too_long_path},

@@ -20,7 +20,7 @@ constexpr flag_group flag_groups[] = {
    "listen-metrics-urls initial-advertise-peer-urls advertise-client-urls initial-cluster "
    "initial-cluster-state heartbeat-interval election-timeout snapshot-count cert-file "
    "key-file trusted-ca-file client-cert-auth? auth-token auth-token-ttl log-level log-format "
-   "watch-progress-notify-interval warning-unary-request-duration max-request-bytes",
+   "watch-progress-notify-interval warning-unary-request-duration max-request-bytes cipher-suites",
    ""},
   {flag_handling::ignored,
    "initial-election-tick-advance? pre-vote? max-snapshots max-wals memory-mlock? "
@@ -60,7 +60,7 @@ constexpr flag_group flag_groups[] = {
    "the log goes to standard error, in quorate's format"},
   {flag_handling::refused, "root-password root-password-file",
    "auth would stay disabled. Remove the setting, then run 'etcdctl user add root' and "
-   "'etcdctl auth enable'"},
+   "'etcdctl auth enable'. Unless the members listen on loopback only, that needs TLS between them: https peer URLs, or QUORATE_TLS_SECRET"},
   {flag_handling::refused, "host-whitelist=*",
    "the Host header isn't checked; use TLS to protect the port"},
   {flag_handling::refused, "bcrypt-cost=10", "passwords are always hashed with cost 10"},
@@ -73,8 +73,8 @@ constexpr flag_group flag_groups[] = {
   {flag_handling::refused_with_https,
    "client-crl-file client-cert-allowed-hostname client-cert-allowed-cn",
    "every valid certificate of the trusted CAs is accepted"},
-  {flag_handling::refused_with_https, "cipher-suites tls-min-version=TLS1.2 tls-max-version=TLS1.3",
-   "an https port always offers TLS 1.3, and TLS 1.2 with ECDHE and AES-GCM or ChaCha20"},
+  {flag_handling::refused_with_https, "tls-min-version=TLS1.2 tls-max-version=TLS1.3",
+   "an https port always offers TLS 1.3, and TLS 1.2 unless --cipher-suites lists only suites of TLS 1.3"},
   {flag_handling::peer_tls,
    "peer-cert-file peer-key-file peer-client-cert-file peer-client-key-file "
    "peer-trusted-ca-file peer-client-cert-auth? peer-auto-tls? peer-crl-file "

@@ -9,6 +9,7 @@
 #include <cmath>
 #include <locale>
 #include <optional>
+#include <set>
 #include <sstream>
 #include <utility>
 
@@ -122,6 +123,33 @@ result<void> translate_request_limit(const settings& given, serve_options& optio
   return {};
 }
 
+/// The setting is an allow list, so it is safe to omit the suites that quorate never offers.
+result<void> translate_cipher_suites(const settings& given, serve_options& options) {
+  const std::string name = "cipher-suites";
+  if (given.get(name).empty() || options.process.etcd_tls == "off")
+    return {};
+  std::set<std::string> supported;
+  for (const std::string prefix : {"TLS_", "TLS_ECDHE_ECDSA_WITH_", "TLS_ECDHE_RSA_WITH_"})
+    for (const auto* cipher :
+         {"AES_128_GCM_SHA256", "AES_256_GCM_SHA384", "CHACHA20_POLY1305_SHA256"})
+      supported.insert(prefix + cipher);
+  std::set<std::string> allowed;
+  for (const auto& suite : split_comma_list(given.get(name))) {
+    // Go also names the ChaCha20 suites without their hash.
+    const auto standard = supported.count(suite) != 0 ? suite : suite + "_SHA256";
+    if (supported.count(standard) != 0)
+      allowed.insert(standard);
+    else
+      options.warnings.push_back(
+        {given.values.at(name).origin, "Ignored: the port never offers " + suite + '.'});
+  }
+  if (allowed.empty())
+    return given.invalid_setting_error(
+      name, "none of these suites is supported; add one with ECDHE and AES-GCM or ChaCha20.");
+  options.process.etcd_tls_files.cipher_suites.assign(allowed.begin(), allowed.end());
+  return {};
+}
+
 result<void> translate_auth_token_settings(const settings& given, serve_options& options) {
   const auto parts = split_comma_list(given.get("auth-token"));
   if (parts.empty() || parts.front() == "simple") {
@@ -213,9 +241,10 @@ result<serve_options> translate_settings(const settings& given) {
   options.process.http = "off";
   options.process.exit_on_halt = true;
   options.process.metrics_without_auth = true;
-  for (const auto step : {translate_peer_urls, translate_client_urls, translate_timing_settings,
-                          translate_request_limit, translate_auth_token_settings,
-                          translate_logging_settings, report_unsupported_settings})
+  for (const auto step :
+       {translate_peer_urls, translate_client_urls, translate_cipher_suites,
+        translate_timing_settings, translate_request_limit, translate_auth_token_settings,
+        translate_logging_settings, report_unsupported_settings})
     if (auto done = step(given, options); !done)
       return done.error();
   return options;

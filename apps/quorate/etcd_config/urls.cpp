@@ -137,7 +137,8 @@ result<void> translate_client_tls(const settings& given, bool https, serve_optio
   auto& process = options.process;
   if (!https) {
     process.etcd_tls = "off";
-    for (const auto* name : {"cert-file", "key-file", "trusted-ca-file", "client-cert-auth"})
+    for (const auto* name :
+         {"cert-file", "key-file", "trusted-ca-file", "client-cert-auth", "cipher-suites"})
       if (given.get(name, "false") != "false")
         options.warnings.push_back(
           {given.values.at(name).origin, "Ignored, as in etcd: no client URL uses https."});
