@@ -117,6 +117,21 @@ std::string host_of(const socket_address& address) {
            : std::string{};
 }
 
+/// Converts an IPv4-mapped address, as a dual-stack listener reports it, to IPv4.
+socket_address unmapped(const socket_address& address) {
+  const auto& ipv6 = reinterpret_cast<const sockaddr_in6&>(address.storage);
+  if (!is_ipv6(address) || !IN6_IS_ADDR_V4MAPPED(&ipv6.sin6_addr))
+    return address;
+  sockaddr_in ipv4{};
+  ipv4.sin_family = AF_INET;
+  ipv4.sin_port = ipv6.sin6_port;
+  std::memcpy(&ipv4.sin_addr, &ipv6.sin6_addr.s6_addr[12], sizeof ipv4.sin_addr);
+  socket_address out;
+  std::memcpy(&out.storage, &ipv4, sizeof ipv4);
+  out.size = sizeof ipv4;
+  return out;
+}
+
 /// Binds and listens. Returns 0 or an `errno` value.
 int try_listen(int socket, const socket_address& address) {
   // SO_REUSEADDR lets a restarted process bind while its old connections are in TIME_WAIT.
@@ -167,7 +182,8 @@ std::vector<std::string> addresses_of_host(const std::string& name) {
 
 std::vector<std::string> names_of_address(const std::string& ip_address) {
   std::vector<std::string> out;
-  for (const auto& address : look_up_addresses({ip_address, 0}, AI_NUMERICHOST).addresses) {
+  for (const auto& found : look_up_addresses({ip_address, 0}, AI_NUMERICHOST).addresses) {
+    const auto address = unmapped(found); // The hosts file matches only the IPv4 form.
     std::array<char, NI_MAXHOST> name{};
     if (::getnameinfo(as_sockaddr(address), address.size, name.data(), name.size(), nullptr, 0,
                       NI_NAMEREQD)

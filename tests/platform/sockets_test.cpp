@@ -39,6 +39,10 @@ descriptor accept_next_connection(const descriptor& listener) {
   return std::move(*socket);
 }
 
+TEST(sockets, find_the_name_of_an_ipv4_mapped_address) {
+  EXPECT_EQ(names_of_address("::ffff:127.0.0.1"), names_of_address("127.0.0.1"));
+}
+
 TEST(listening, on_localhost_prefers_ipv4) {
   EXPECT_EQ(local_endpoint(make_listener("localhost:0").get()).host, "127.0.0.1");
 }
