@@ -254,12 +254,24 @@ void add_findings(families& out, const health_findings& findings) {
   }
 }
 
-void add_spares(families& out, const nodes_view& table) {
+/// The health check doesn't wait for learners, so recent contact counts as a reply.
+bool is_unresponsive_learner(const node_row& row, const health_report* health) {
+  constexpr std::uint64_t silence_ms_max = 5'000;
+  return row.role == node_role::learner && health != nullptr
+         && std::any_of(health->nodes.begin(), health->nodes.end(), [&](const member_health& x) {
+              return x.node == row.record.id && !x.written && x.silent_ms > silence_ms_max;
+            });
+}
+
+void add_spares(families& out, const nodes_view& table, const health_report* health) {
   nodes_page outsiders;
   for (const auto& row : table.rows)
     if (row.role == node_role::outsider)
       ++(row.record.state == node_state::standby ? outsiders.parked : outsiders.waiting);
-  const auto counts = count_spares(outsiders, table.rows);
+  auto counts = count_spares(outsiders, table.rows);
+  for (const auto& row : table.rows)
+    if (counts.warm != 0 && is_unresponsive_learner(row, health))
+      --counts.warm;
   auto& spares = family(out, "spares", "Registered servers that aren't members.");
   add(spares, static_cast<double>(counts.warm), {label("state", "warm")});
   add(spares, static_cast<double>(counts.waiting), {label("state", "waiting")});
@@ -281,7 +293,7 @@ void add_table(families& out, const nodes_view& table, const health_report* heal
   auto& members = family(out, "members", "Nodes in the table, by state.");
   for (auto state : {node_state::auto_join, node_state::member, node_state::standby})
     add(members, static_cast<double>(by_state[state]), {label("state", to_string(state))});
-  add_spares(out, table);
+  add_spares(out, table, health);
   gauge(out, "voters", "Nodes that have a vote.", voters);
   gauge(out, "learners", "Nodes that receive the log and have no vote.", learners);
   gauge(out, "lost_members", "Members that have lost their disk and aren't replaced yet.", lost);

@@ -79,6 +79,8 @@ void add_node_problems(cluster_health& summary, const node_row& row, const nodes
   else if (health == "halted")
     summary.reasons.push_back(
       label + " has halted: " + status_of(row.record.id, replies)->halted.message);
+  else if (health == "silent" && row.role == node_role::learner) // The quorum doesn't need it.
+    summary.warnings.push_back("The spare " + describe_unresponsive_node(label, row, replies));
   else if (health == "silent")
     summary.reasons.push_back(describe_unresponsive_node(label, row, replies));
   else if (health == "disk_hangs")
@@ -102,11 +104,15 @@ void summarize_replica_health(cluster_health& summary, const nodes_view& view,
   for (const auto& row : view.rows) {
     if (!is_replica(row))
       continue;
+    // A node with a full disk still votes, but a node with a stuck disk can't persist a vote.
+    const auto health = health_of(row, replies);
+    const bool is_live = health == "ok" || health == "disk_low" || health == "disk_none"
+                         || health == "memory_low";
+    if (row.role == node_role::learner && is_live)
+      ++summary.learners_live;
     if (row.record.state == node_state::member) {
       ++summary.members;
-      // A node with a full disk still votes, but a node with a stuck disk can't persist a vote.
-      const auto health = health_of(row, replies);
-      if (health == "ok" || health == "disk_low" || health == "disk_none" || health == "memory_low")
+      if (is_live)
         ++summary.members_live;
       else
         summary.members_down.push_back(row.record.id);
@@ -146,6 +152,7 @@ std::optional<bool> is_in_memory(const node_status& status) {
 void warn_about_in_memory_members(cluster_health& summary, const nodes_view& view,
                                   const answers& replies) {
   bool others_on_disk = false;
+  const auto earlier_warnings = summary.warnings.size();
   for (const auto& row : view.rows) {
     const auto* status = status_of(row.record.id, replies);
     const auto in_memory = status != nullptr && row.record.state == node_state::member
@@ -159,7 +166,7 @@ void warn_about_in_memory_members(cluster_health& summary, const nodes_view& vie
           "member is lost. Start it with --data-dir.");
   }
   if (!others_on_disk)
-    summary.warnings.clear();
+    summary.warnings.resize(earlier_warnings);
 }
 
 } // namespace

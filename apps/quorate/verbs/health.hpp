@@ -41,6 +41,7 @@ std::optional<std::uint64_t> lag_of(node_id node, const nodes_view& view, const 
 struct cluster_health {
   std::uint32_t members = 0;
   std::uint32_t members_live = 0;
+  std::uint32_t learners_live = 0;
   /// Members that may die more, and a majority is still there. Negative: there is none now.
   std::int64_t tolerates = 0;
   std::vector<node_id> members_down;

@@ -95,6 +95,7 @@ result<cluster_report> fetch_cluster_report(call& command, cluster_access& clust
   cluster_report report{std::move(*page), std::move(*plan), {}, *spares, {}, {}};
   const auto& nodes = report.node_list.nodes;
   report.health = health_of_cluster(report.node_list, report.plan, *replies);
+  report.spares.warm = report.health.learners_live;
   report.facts = {application.get(), nodes, report.health.members_down,
                   certificates_of_replicas(nodes, *replies),
                   static_cast<std::int64_t>(std::time(nullptr))};
@@ -398,23 +399,24 @@ void add_status_subcommand(verb_table& to) {
   option check_all;
   check_all.name = "check-all";
   check_all.help = "like --check, and also if there are problems, or if they can't be checked";
-  to.push_back({"status",
-                "",
-                0,
-                0,
-                "show the cluster's health",
-                "Queries every member and learner, and has every member write to its disk; only "
-                "fresh responses count. A cluster is degraded if its number of members or its "
-                "failure tolerance differs from the target, or if a member or learner is "
-                "unresponsive, has halted, has lost its disk, or is almost out of disk space or "
-                "memory. PROBLEMS lists unowned shards, queues with ready jobs and no worker, "
-                "dead letters, zones whose failure would stop writes, and certificates that expire "
-                "within 14 days.",
-                {{"status --address db1:7400", "the cluster that db1 belongs to"},
-                 {"status --check", "before stopping a server"},
-                 {"status --check-all", "for a monitor"}},
-                with_connection({check, check_all}),
-                show_cluster_status});
+  to.push_back(
+    {"status",
+     "",
+     0,
+     0,
+     "show the cluster's health",
+     "Queries every member and learner, and has every member write to its disk; only "
+     "fresh responses count. A cluster is degraded if its number of members or its "
+     "failure tolerance differs from the target, if a member is unresponsive, or if a "
+     "member or learner has halted, has lost its disk, or is almost out of disk space or "
+     "memory. PROBLEMS lists unowned shards, queues with ready jobs and no worker, "
+     "dead letters, zones whose failure would stop writes, and certificates that expire "
+     "within 14 days.",
+     {{"status --address db1:7400", "the cluster that db1 belongs to"},
+      {"status --check", "before stopping a server"},
+      {"status --check-all", "for a monitor"}},
+     with_connection({check, check_all}),
+     show_cluster_status});
 }
 
 void add_node_status_subcommands(verb_table& table) {
