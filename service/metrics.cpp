@@ -134,7 +134,8 @@ void add_counters(families& out, const std::vector<counter>& counters) {
   }
 }
 
-/// Copies each family that has a standard name under that name, with times in seconds.
+/// Copies each family that has a standard name under that name, with times in seconds. The
+/// released name stays for existing queries, and its help text names the successor.
 void add_standard_names(families& out) {
   for (const auto& renamed : renamed_metrics) {
     const auto released = std::find_if(
@@ -152,6 +153,7 @@ void add_standard_names(families& out) {
       for (auto& bucket : series.histogram.bucket)
         bucket.upper_bound /= renamed.divisor;
     }
+    released->help = "Deprecated: use " + copy.name + ". " + released->help;
     out.push_back(std::move(copy));
   }
 }

@@ -127,6 +127,13 @@ TEST(metrics, include_all_that_the_alerts_and_the_grafana_dashboard_use) {
   }
 }
 
+TEST(metrics, name_the_successor_of_a_released_name) {
+  const auto shown = described(whole_page());
+  for (const auto& each : renamed_metrics)
+    EXPECT_THAT(shown.at(std::string{each.released}),
+                HasSubstr("Deprecated: use " + std::string{each.standard}));
+}
+
 TEST(metrics, have_no_standard_name_with_a_unit_other_than_seconds) {
   const std::regex unit{"_(ns|us|ms)(_|$)"};
   for (const auto& [name, description] : standard_metrics())
