@@ -23,6 +23,8 @@ constexpr const char* request_budget_message =
   "Too many large requests are in progress at this node. Retry after a backoff.";
 constexpr const char* response_budget_message =
   "Too many large responses are unsent at this node. The request may have taken effect.";
+constexpr const char* aborted_message =
+  "The process stopped before the request completed. The request may have taken effect.";
 
 constexpr std::chrono::milliseconds no_timeout = std::chrono::milliseconds::max();
 
@@ -83,6 +85,17 @@ void connection::close() {
 bool connection::is_stalled(const stall_cutoffs& cutoffs) const {
   return (body_reservation_ != nullptr && body_progress_.is_stalled(cutoffs.request))
          || channel_.is_output_stalled(cutoffs.response);
+}
+
+bool connection::needs_drain() const {
+  return !is_streaming_ || !is_handling_request();
+}
+
+void connection::abort_request() {
+  if (!is_handling_request())
+    return;
+  report_disconnect(); // Makes the handler abandon the request.
+  respond(request_number_, context_.make_error_response(503, aborted_message));
 }
 
 void connection::report_disconnect() {
@@ -283,6 +296,7 @@ bool connection::try_reserve_long_lived_slot(std::uint64_t number) {
 void connection::respond(std::uint64_t number, response whole, byte_reservation reserved) {
   if (is_closed_ || number != request_number_ || !is_handling_request() || is_streaming_)
     return;
+  keeps_alive_ = keeps_alive_ && !context_.is_draining();
   channel_.send(
     format_response_head(whole, body_framing::by_length, whole.body.size(), keeps_alive_));
   if (sends_response_body_ && status_allows_body(whole.status) && !whole.body.empty())
@@ -305,7 +319,8 @@ void connection::begin_stream(std::uint64_t number, response first) {
   }
   is_streaming_ = true;
   sends_response_body_ = sends_response_body_ && status_allows_body(first.status);
-  keeps_alive_ = keeps_alive_ && (framing_ == body_framing::by_chunks || !sends_response_body_);
+  keeps_alive_ = keeps_alive_ && !context_.is_draining()
+                 && (framing_ == body_framing::by_chunks || !sends_response_body_);
   channel_.send(format_response_head(first, framing_, 0, keeps_alive_));
   send_chunk(number, std::move(first.body), {});
 }

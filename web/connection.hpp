@@ -30,6 +30,8 @@ public:
   void read_available() override;
   void close() override;
   bool is_stalled(const stall_cutoffs& cutoffs) const override;
+  bool needs_drain() const override;
+  void abort_request() override;
 
   // `exchange` calls these methods to respond to request `number`. Late or repeated calls do
   // nothing.

@@ -1,6 +1,7 @@
 #include "web/connection_table.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <vector>
 
 namespace quorate::web {
@@ -15,6 +16,17 @@ constexpr std::chrono::seconds handshake_time_max{2};
 /// Requests count as long-lived after this time. Most take milliseconds, or seconds during an
 /// election.
 constexpr std::chrono::seconds short_request_time_max{5};
+/// A stopping server keeps a connection for this long after its accept or its last response,
+/// because the client may be sending a request, which closing would fail.
+constexpr std::chrono::milliseconds drain_idle_time{500};
+/// How long a stopping server waits for the rest of a request.
+constexpr std::chrono::seconds drain_read_time{5};
+
+bool is_drain_over(connection_state state, clock::duration in_state, clock::duration stopping) {
+  if (state <= connection_state::idle)
+    return in_state >= drain_idle_time;
+  return state <= connection_state::handshaking && stopping >= drain_read_time;
+}
 
 } // namespace
 
@@ -128,9 +140,26 @@ std::size_t connection_table::close_stalled(const stall_cutoffs& cutoffs) {
   return stalled.size();
 }
 
-bool connection_table::has_unsent_responses() const {
-  return std::any_of(connections_by_state_.begin() + static_cast<int>(connection_state::writing),
-                     connections_by_state_.end(), [](const auto& list) { return !list.empty(); });
+std::vector<std::shared_ptr<connection_base>> connection_table::connections_to_drain() const {
+  std::vector<std::shared_ptr<connection_base>> out;
+  for (const auto& list : connections_by_state_)
+    std::copy_if(list.begin(), list.end(), std::back_inserter(out),
+                 [](const auto& x) { return x->needs_drain(); });
+  return out;
+}
+
+bool connection_table::drain(clock::time_point stopping_since) {
+  const auto now = clock::now();
+  for (const auto& connection : connections_to_drain())
+    if (is_drain_over(connection->state_, now - connection->state_entered_at_, now - stopping_since)
+        && read_input_and_recheck_state(*connection, connection->state_))
+      connection->close();
+  return connections_to_drain().empty();
+}
+
+void connection_table::abort_requests() {
+  for (const auto& connection : connections_to_drain())
+    connection->abort_request();
 }
 
 void connection_table::close_all() {

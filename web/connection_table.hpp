@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <list>
 #include <memory>
+#include <vector>
 
 namespace quorate::web {
 
@@ -43,6 +44,13 @@ public:
   virtual bool is_stalled(const stall_cutoffs&) const {
     return false;
   }
+
+  /// Returns whether a stopping server waits for this connection.
+  virtual bool needs_drain() const {
+    return false;
+  }
+  /// Sends an error for the request that is being handled, if any, because the server stops.
+  virtual void abort_request() {}
 
   connection_state state() const noexcept {
     return state_;
@@ -91,8 +99,10 @@ public:
   /// Closes the connections whose `is_stalled` returns true, and returns their number.
   std::size_t close_stalled(const stall_cutoffs& cutoffs);
 
-  /// Returns whether a request is being handled, or its response is being written.
-  bool has_unsent_responses() const;
+  /// Call repeatedly while the server stops. Closes the connections on which no request is expected
+  /// any more, and returns true if there is nothing left to wait for.
+  bool drain(std::chrono::steady_clock::time_point stopping_since);
+  void abort_requests();
 
   void close_all();
 
@@ -105,6 +115,7 @@ private:
   std::size_t long_lived_count() const noexcept {
     return connections_by_state_[static_cast<std::size_t>(connection_state::long_lived)].size();
   }
+  std::vector<std::shared_ptr<connection_base>> connections_to_drain() const;
   bool reserve_slots(std::size_t total, std::size_t kept_open);
   static bool read_input_and_recheck_state(connection_base& connection, connection_state state);
 

@@ -90,12 +90,11 @@ public:
     if (!thread_.joinable())
       return;
     tasks_->post([this, drain_timeout] {
-      for (auto& source : listeners_) {
-        source.timer.clear();
-        source.socket.close();
-        source.waiting_connection.close();
-      }
-      drain_until_ = deadline::clock::now() + drain_timeout;
+      if (drain_timeout.count() <= 0)
+        return close_all();
+      context_.is_stopping = true;
+      stopping_since_ = deadline::clock::now();
+      drain_until_ = stopping_since_ + drain_timeout;
       stop_when_drained();
     });
     thread_.join();
@@ -122,6 +121,12 @@ private:
       // nop
     }
 
+    void close() {
+      timer.clear();
+      socket.close();
+      waiting_connection.close();
+    }
+
     boost::asio::posix::stream_descriptor socket;
     platform::descriptor waiting_connection; ///< An accepted connection that waits for a slot.
     /// True if the waiting connection has already waited for `eviction_delay`.
@@ -131,8 +136,23 @@ private:
   };
 
   void stop_when_drained() {
-    if (context_.connections.has_unsent_responses() && deadline::clock::now() < drain_until_)
+    // Closing a listener resets the connections in its backlog, so it closes once that is empty.
+    bool has_backlog = false;
+    for (auto& source : listeners_) {
+      accept_pending_connections(source);
+      has_backlog = has_backlog || source.socket.is_open();
+    }
+    const bool is_drained = context_.connections.drain(stopping_since_) && !has_backlog;
+    const auto& should_abort = context_.options.should_abort_drain;
+    if (!is_drained && deadline::clock::now() < drain_until_ && !(should_abort && should_abort()))
       return drain_timer_.set(drain_check_interval);
+    context_.connections.abort_requests();
+    close_all();
+  }
+
+  void close_all() {
+    for (auto& source : listeners_)
+      source.close();
     context_.connections.close_all();
     tasks_->close();
     loop_.stop();
@@ -146,11 +166,15 @@ private:
   }
 
   void accept_pending_connections(listener& source) {
+    if (!source.socket.is_open())
+      return;
     for (int i = 0; i < accept_batch_max; ++i) {
       if (!source.waiting_connection.is_open()) {
         auto accepted = platform::accept_connection(source.socket.native_handle());
         if (!accepted) // An immediate retry would spin.
           return source.timer.set(accept_backoff_without_fds);
+        if (!accepted->is_open() && context_.is_stopping)
+          return source.close();
         if (!accepted->is_open())
           break;
         source.waiting_connection = std::move(*accepted);
@@ -162,7 +186,8 @@ private:
       if (source.waiting_connection.is_open())
         accept(std::exchange(source.waiting_connection, {}), source.plaintext);
     }
-    wait_for_clients(source);
+    if (!context_.is_stopping)
+      wait_for_clients(source);
   }
 
   /// Returns how long the accepted connection must wait for a slot, or zero. Closes that connection
@@ -267,6 +292,7 @@ private:
   deadline limits_timer_;
   deadline tls_timer_;
   deadline drain_timer_;
+  deadline::clock::time_point stopping_since_;
   deadline::clock::time_point drain_until_;
   std::uint64_t reported_over_budget_ = 0;
   deadline::clock::time_point next_overload_report_at_;

@@ -101,6 +101,11 @@ struct server_options {
   /// With TLS, receives the certificates in use: at the start, then once a second on the server's
   /// thread, and an empty list when the server has stopped.
   std::function<void(std::vector<certificate_in_use>)> on_certificates;
+  /// While this returns true, every response has `Connection: close`, so that clients move to other
+  /// servers before `stop`. Called on the server's thread.
+  std::function<bool()> is_draining;
+  /// If this returns true, `stop` no longer waits for handlers. Called on the server's thread.
+  std::function<bool()> should_abort_drain;
 };
 
 /// Thread safety: all methods may be called from any thread, except the destructor and moves.
@@ -119,9 +124,10 @@ public:
   std::uint16_t port() const noexcept;
   server_counts counts() const;
 
-  /// Stops listening, and waits up to `drain_timeout` until all requests have their responses. Then
-  /// closes all connections, and waits for running callbacks. Idempotent. Must not be called from a
-  /// callback.
+  /// Closes all connections, and waits for running callbacks. With a `drain_timeout`, first accepts
+  /// the listen backlog, stops listening, and serves one last request on each HTTP/1.1 connection
+  /// that is in use. A request that is still being handled after the timeout gets status 503.
+  /// Streams aren't awaited. Idempotent. Must not be called from a callback.
   void stop(std::chrono::milliseconds drain_timeout = {});
 
 private:

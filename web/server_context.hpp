@@ -29,6 +29,11 @@ struct server_context {
   std::atomic<std::uint64_t> responses_sent{0};
   std::atomic<std::uint64_t> timed_out_connections{0};
   std::atomic<std::uint64_t> evicted_connections{0};
+  bool is_stopping = false;
+
+  bool is_draining() const {
+    return is_stopping || (options.is_draining && options.is_draining());
+  }
 
   /// Builds the response to a request that the server itself refuses.
   response make_error_response(int status, const std::string& message) const {

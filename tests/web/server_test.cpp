@@ -249,6 +249,65 @@ TEST(web_server, sends_pending_responses_before_it_stops) {
   EXPECT_EQ(body_of(client.read_response()).size(), large.size());
 }
 
+TEST(web_server, closes_connections_after_their_response_while_it_drains) {
+  std::atomic<bool> is_draining{false};
+  server_options options;
+  options.is_draining = [&] { return is_draining.load(); };
+  const auto server = start_test_server(std::move(options));
+  http_client client{server.address()};
+  EXPECT_NE(client.get("/").value().field("connection"), "close");
+  is_draining = true;
+  EXPECT_EQ(client.get("/").value().field("connection"), "close");
+  EXPECT_TRUE(client.wait_until_closed());
+  EXPECT_EQ(get(server.address(), "/").value().status, 200);
+}
+
+TEST(web_server, serves_its_backlog_and_unread_requests_when_it_stops) {
+  std::promise<void> entered;
+  std::promise<void> released;
+  server_options options;
+  options.on_request = [&](const exchange_ptr& x) {
+    if (x->request().path == "/block") {
+      entered.set_value();
+      released.get_future().wait();
+    }
+    x->respond({200, "text/plain", "served"});
+  };
+  auto server = start_test_server(std::move(options));
+  std::vector<http_client> clients;
+  ASSERT_TRUE(clients.emplace_back(server.address()).get("/"));
+  clients.emplace_back(server.address()).send("GET /block HTTP/1.1\r\n\r\n");
+  entered.get_future().wait();
+  [[maybe_unused]] const auto stopped = std::async(std::launch::async,
+                                                   [&] { server.stop(std::chrono::hours{1}); });
+  clients.front().send("GET / HTTP/1.1\r\n\r\n");
+  http_client silent{server.address()};
+  for (int i = 0; i < 100; ++i) // More than one batch of accepts.
+    clients.emplace_back(server.address()).send("GET / HTTP/1.1\r\n\r\n");
+  released.set_value();
+  for (auto& client : clients)
+    EXPECT_EQ(body_of(client.read_response()), "served");
+  EXPECT_TRUE(silent.wait_until_closed());
+}
+
+TEST(web_server, responds_with_an_error_when_its_drain_times_out_or_is_aborted) {
+  for (const bool aborts : {false, true}) {
+    request_inbox requests;
+    server_options options;
+    options.on_request = requests.handler();
+    options.should_abort_drain = [aborts] { return aborts; };
+    auto server = start_test_server(std::move(options));
+    http_client client{server.address()};
+    client.send("GET / HTTP/1.1\r\n\r\n");
+    [[maybe_unused]] const auto pending = requests.take();
+    server.stop(std::chrono::milliseconds{aborts ? 3'600'000 : 1});
+    const auto reply = client.read_response().value();
+    EXPECT_EQ(reply.status, 503);
+    EXPECT_EQ(reply.field("connection"), "close");
+    EXPECT_THAT(reply.body, HasSubstr("may have taken effect"));
+  }
+}
+
 TEST(web_server, rejects_invalid_options) {
   const auto refused = [](auto change) {
     server_options options;
