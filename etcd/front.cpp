@@ -168,9 +168,9 @@ public:
     const auto deadline = clock::now() + shutdown_grace;
     streams_.cancel_all();
     pending_rpcs_.wait_until_drained(deadline);
-    server_->stop();
+    server_->stop(shutdown_grace);
     for (auto& metrics_server : metrics_servers_)
-      metrics_server.stop();
+      metrics_server.stop(shutdown_grace);
   }
 
 private:
@@ -195,6 +195,7 @@ private:
     out.on_tls_recovery = options_.on_tls_recovery;
     out.on_certificates = node_.certificate_reporter("etcd");
     out.on_overload = options_.on_overload;
+    out.is_draining = options_.is_draining;
     out.allows_anonymous = options_.certificate_optional;
     if (options_.external_ca)
       out.external_ca = web::external_ca_policy{
@@ -214,7 +215,7 @@ private:
       options.allows_anonymous = client_port.allows_anonymous;
       options.external_ca = client_port.external_ca;
       options.on_request = [this](const web::exchange_ptr& exchange) {
-        if (!status_pages_->handle(exchange))
+        if (!handle_status_page(exchange))
           exchange->respond(not_found_page());
       };
       auto started = web::server::start(std::move(options));
@@ -225,8 +226,18 @@ private:
     return {};
   }
 
+  bool handle_status_page(const web::exchange_ptr& exchange) {
+    const bool is_probe = exchange->request().path == "/readyz";
+    if (is_probe && options_.on_readiness_probe)
+      options_.on_readiness_probe();
+    if (!is_probe || !options_.is_draining || !options_.is_draining())
+      return status_pages_->handle(exchange);
+    exchange->respond({503, "text/plain; charset=utf-8", "the process is stopping"});
+    return true;
+  }
+
   void handle(const web::exchange_ptr& exchange) {
-    if (!gateway_->handle(exchange) && !status_pages_->handle(exchange))
+    if (!gateway_->handle(exchange) && !handle_status_page(exchange))
       exchange->respond(not_found_page());
   }
 

@@ -83,6 +83,11 @@ struct front_options {
   /// The maximum size of a request that writes, 1 B to 15 MiB. The store also limits a single value
   /// to 2 MiB, and a key to 1.5 MiB.
   std::size_t request_bytes_max = std::size_t{1'536} << 10;
+  /// Returns whether the process is about to stop. Then `/readyz` fails, and HTTP/1.1 responses
+  /// close their connections. Must not block.
+  std::function<bool()> is_draining{};
+  /// Called for each request of `/readyz`. Must not block.
+  std::function<void()> on_readiness_probe{};
 
   /// Returns `invalid_argument`, with the option's name and allowed values, if an option is
   /// invalid.

@@ -1,7 +1,9 @@
 #include "service/application.hpp"
 
 #include "service/application_options.hpp"
+#include "service/config_check.hpp"
 #include "service/node_process.hpp"
+#include "service/serving_state.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -35,6 +37,18 @@ bool wait_until_joined(quorate::node& node, shutdown_request& shutdown) {
   }
 }
 
+/// Doesn't print the service's own options, because they may contain passwords.
+result<void> check_application_config(const application_settings& settings,
+                                      const application_hooks& hooks) {
+  const process_config config{settings.node, settings.process};
+  auto valid = check_process_config(config);
+  if (valid && hooks.check_config)
+    valid = hooks.check_config(settings.node, settings.process, settings.custom_option_values);
+  if (valid)
+    print_process_config(config, std::cout, std::cerr);
+  return valid;
+}
+
 } // namespace
 
 class application::state {
@@ -55,8 +69,8 @@ public:
   quorate::node& node() noexcept {
     return node_;
   }
-  service_log& log() noexcept {
-    return services_.log();
+  node_service& services() noexcept {
+    return services_;
   }
   const application_settings& settings() const noexcept {
     return settings_;
@@ -109,7 +123,15 @@ quorate::client application::client() {
 }
 
 service_log& application::log() noexcept {
-  return state_.log();
+  return services().log();
+}
+
+node_service& application::services() noexcept {
+  return state_.services();
+}
+
+void application::set_ready(bool is_ready) noexcept {
+  services().serving().set_ready(is_ready);
 }
 
 caf::actor_system& application::actor_system() {
@@ -140,6 +162,13 @@ int run_application(int argc, const char* const* argv,
                     const std::vector<application_option>& custom_options,
                     const std::function<result<void>(application&)>& service_main,
                     const procedure_table& procedures) {
+  return run_application(argc, argv, custom_options, service_main, procedures, {});
+}
+
+int run_application(int argc, const char* const* argv,
+                    const std::vector<application_option>& custom_options,
+                    const std::function<result<void>(application&)>& service_main,
+                    const procedure_table& procedures, const application_hooks& hooks) {
   const std::string path = argc > 0 ? argv[0] : "service";
   const auto program = path.substr(path.rfind('/') + 1);
   const auto fail = [&program](const error& failure, int code) {
@@ -155,17 +184,23 @@ int run_application(int argc, const char* const* argv,
               << describe_application_options(custom_options);
     return EXIT_SUCCESS;
   }
+  if (settings->check_requested) {
+    const auto valid = check_application_config(*settings, hooks);
+    return valid ? EXIT_SUCCESS : fail(valid.error(), exit_invalid_options);
+  }
   shutdown_request shutdown; // Must be created before other threads, which inherit its signal mask.
   node_process process;
   process.node = settings->node;
   process.node.procedures = procedures;
   process.process = settings->process;
   process.version = program;
+  process.main_reports_ready = true;
   process.main_function = [&](quorate::node& node, node_service& services) -> result<void> {
     if (!wait_until_joined(node, shutdown))
       return {};
     application::state impl{node, services, shutdown, *settings};
     application self{impl};
+    self.set_ready(!hooks.reports_ready);
     auto done = service_main(self);
     impl.finish();
     return done;

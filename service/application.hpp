@@ -40,6 +40,16 @@ struct application_option {
   std::string help;   ///< A one-sentence description for `--help`.
 };
 
+/// Optional parts of a service.
+struct application_hooks {
+  /// If true, the process is unready until the service calls `application::set_ready(true)`.
+  bool reports_ready = false;
+  /// Validates the values of the service's own options for `--check-config`.
+  std::function<result<void>(const node_options&, const process_options&,
+                             const std::map<std::string, std::string>& values)>
+    check_config{};
+};
+
 /// The context that is passed to a service's main function.
 ///
 /// Thread safety: all methods may be called from any thread.
@@ -55,6 +65,7 @@ public:
   quorate::node& node() noexcept;
   quorate::client client();
   service_log& log() noexcept;
+  node_service& services() noexcept;
   /// Returns an actor system for the service's entities and other actors, separate from the node's.
   /// Starts on first use. After the service's function returns, `run_application` waits for all of
   /// these actors to terminate.
@@ -64,7 +75,11 @@ public:
   /// Returns the value of a service-specific option.
   const std::string& option(const std::string& name) const;
 
+  /// Sets whether the service can take requests, which is one check of `/readyz`.
+  void set_ready(bool is_ready) noexcept;
+
   /// Blocks until shutdown is requested by SIGTERM or SIGINT, or because the node has halted.
+  /// SIGTERM makes the process unready immediately, and requests shutdown after `--shutdown-delay`.
   void wait_for_shutdown() {
     wait_for_end();
   }
@@ -95,5 +110,9 @@ int run_application(int argc, const char* const* argv,
                     const std::vector<application_option>& custom_options,
                     const std::function<result<void>(application&)>& service_main,
                     const procedure_table& procedures = {});
+int run_application(int argc, const char* const* argv,
+                    const std::vector<application_option>& custom_options,
+                    const std::function<result<void>(application&)>& service_main,
+                    const procedure_table& procedures, const application_hooks& hooks);
 
 } // namespace quorate::service

@@ -1,6 +1,7 @@
 #include "service/application_options.hpp"
 
 #include "service/arguments.hpp"
+#include "service/config_check.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -35,7 +36,7 @@ std::optional<option_info> find_option(const std::string& name) {
 
 error unknown_option_error(const std::string& name,
                            const std::vector<application_option>& custom_options) {
-  std::vector<std::string> names{"config", "help"};
+  std::vector<std::string> names{"check-config", "config", "help"};
   for (const auto& each : custom_options)
     names.push_back(each.name);
   for (const auto* all : {&option_list<node_options>::all(), &option_list<process_options>::all()})
@@ -47,15 +48,29 @@ error unknown_option_error(const std::string& name,
                       + (nearest.empty() ? "." : "; did you mean '--" + nearest + "'?"));
 }
 
+bool is_custom_option(const std::string& name,
+                      const std::vector<application_option>& custom_options) {
+  return std::any_of(custom_options.begin(), custom_options.end(),
+                     [&](const auto& x) { return x.name == name; });
+}
+
+/// Returns whether the service has its own option with the name of one that release 0.5.0 lacked.
+/// The service keeps that name, and `option` keeps its default.
+bool is_replaced(const option_info& option, const std::vector<application_option>& custom_options) {
+  return (option.name == "shutdown-delay" || option.name.rfind("queue-http-", 0) == 0)
+         && is_custom_option(option.name, custom_options);
+}
+
 /// Returns whether the service has its own option with the standard name of `option`, such as
 /// `max-connections`. Such a service predates that name, and keeps it.
 bool is_shadowed(const option_info& option, const std::vector<application_option>& custom_options) {
   return option.standard_name != option.name
-         && std::any_of(custom_options.begin(), custom_options.end(),
-                        [&](const auto& x) { return x.name == option.standard_name; });
+         && is_custom_option(option.standard_name, custom_options);
 }
 
-bool needs_value(const std::string& name) {
+bool needs_value(const std::string& name, const std::vector<application_option>& custom_options) {
+  if (name == "check-config")
+    return is_custom_option(name, custom_options);
   const auto known = find_option(name);
   return name != "help" && !(known && known->kind == option_kind::flag);
 }
@@ -68,6 +83,10 @@ result<Options> resolve_option_values(const std::vector<parsed_argument>& given,
   option_list<Options> list{std::move(presets)};
   std::set<std::string> shadowed_variables;
   for (const auto& known : option_list<Options>::all()) {
+    if (is_replaced(known, custom_options)) {
+      shadowed_variables.insert(known.environment);
+      continue;
+    }
     const bool has_alias = !known.alias.empty() && !is_shadowed(known, custom_options);
     if (is_shadowed(known, custom_options))
       shadowed_variables.insert(known.standard_environment);
@@ -111,9 +130,7 @@ std::map<std::string, std::string> extract_custom_options(
     const auto line = text.substr(from, end - from);
     const auto equals = line.find('=');
     const auto name = trimmed(std::string_view{line}.substr(0, equals));
-    const bool is_custom = equals != std::string::npos
-                           && std::any_of(custom_options.begin(), custom_options.end(),
-                                          [&](const auto& x) { return x.name == name; });
+    const bool is_custom = equals != std::string::npos && is_custom_option(name, custom_options);
     if (is_custom)
       out[name] = trimmed(std::string_view{line}.substr(equals + 1));
     rest += (is_custom ? std::string{} : line) + '\n';
@@ -129,7 +146,8 @@ result<application_settings> read_application_options(
   const std::vector<std::string>& args, const std::vector<application_option>& custom_options,
   const environment_lookup& lookup) {
   application_settings out;
-  const auto given = split_arguments(args, needs_value);
+  const auto given = split_arguments(
+    args, [&](const std::string& name) { return needs_value(name, custom_options); });
   std::string file = lookup("QUORATE_CONFIG").value_or("");
   std::map<std::string, std::string> on_line;
   for (const auto& option : given) {
@@ -143,9 +161,12 @@ result<application_settings> read_application_options(
       out.help_requested = true;
     else if (option.name == "config")
       file = *option.value;
-    else if (std::any_of(custom_options.begin(), custom_options.end(),
-                         [&](const auto& x) { return x.name == option.name; }))
+    else if (is_custom_option(option.name, custom_options))
       on_line[option.name] = option.value.value_or("true");
+    else if (option.name == "check-config" && option.value)
+      return make_error(errc::invalid_argument, "--check-config takes no value.");
+    else if (option.name == "check-config")
+      out.check_requested = true;
     else if (!find_option(option.name))
       return unknown_option_error(option.name, custom_options);
   }
@@ -199,12 +220,13 @@ std::string describe_application_options(const std::vector<application_option>& 
   out += "\n"
          "Node and process options:\n";
   add("config", "A configuration file with lines of the form name = value. [QUORATE_CONFIG]");
+  add("check-config", check_config_help);
   for (const auto* all : {&option_list<node_options>::all(), &option_list<process_options>::all()})
     for (const auto& each : *all)
-      if (!is_shadowed(each, custom_options))
-        add(each.standard_name, each.help + " [" + each.standard_environment + ']');
-      else
+      if (is_shadowed(each, custom_options))
         add(each.name, each.help + " [" + each.environment + ']');
+      else if (!is_replaced(each, custom_options))
+        add(each.standard_name, each.help + " [" + each.standard_environment + ']');
   return out;
 }
 

@@ -1,5 +1,6 @@
 #include "service/durable_service.hpp"
 
+#include "service/config_check.hpp"
 #include "service/entities/entity_server.hpp"
 
 #include <quorate/error_kind.hpp>
@@ -20,32 +21,56 @@ bool may_join_later(errc code) {
          || code == errc::deadline_exceeded || code == errc::overloaded;
 }
 
+port_settings api_port_of(const std::map<std::string, std::string>& values) {
+  const auto path = [&values](const char* name) {
+    return values.at(name) == "off" ? std::string{} : values.at(name);
+  };
+  return {"--api", values.at("api"), {path("api-ca"), path("api-cert"), path("api-key")}};
+}
+
 } // namespace
 
 int durable_service::run(int argc, const char* const* argv) const {
   std::vector<application_option> options{
-    {"api", "127.0.0.1:8080", "The address of the entities' HTTP API, or off."}};
+    {"api", "127.0.0.1:8080", "The address of the entities' HTTP API, or off."},
+    {"api-cert", "off",
+     "PEM file with the API's own certificate, from any CA, instead of the node's."},
+    {"api-key", "off", "PEM file with the private key of api-cert."},
+    {"api-ca", "off",
+     "PEM file with the CA certificates that verify the API's clients, whose common name is their user name; needs api-cert."}};
   if (open_database_) {
     options.push_back({database_option_, "off", "The URL of the entities' database, or off."});
     options.push_back({"evict-after", "auto",
                        "The idle time after which a state is only in the database, or auto for "
                        "each set's own time."});
   }
-  return run_application(argc, argv, options, [this](application& app) {
-    auto configured = *this;
-    const auto applied = configured.apply_database_options(app);
-    return applied ? configured.serve(app, app.option("api")) : applied;
-  });
+  auto configured = *this;
+  application_hooks hooks;
+  hooks.reports_ready = true;
+  hooks.check_config = [&](const auto& settings, const auto& process, const auto& values) {
+    const auto valid = check_process_config({settings, process, {api_port_of(values)}});
+    return valid ? configured.apply_database_options(values) : valid;
+  };
+  const auto service_main = [&](application& app) {
+    std::map<std::string, std::string> values;
+    for (const auto& each : options)
+      values[each.name] = app.option(each.name);
+    const auto port = api_port_of(values);
+    const auto applied = configured.apply_database_options(values);
+    return applied ? configured.serve(app, port.address, port.own_tls) : applied;
+  };
+  return run_application(argc, argv, options, service_main, {}, hooks);
 }
 
-result<void> durable_service::apply_database_options(const application& app) {
-  if (!open_database_ || app.option(database_option_) == "off")
+result<void> durable_service::apply_database_options(
+  const std::map<std::string, std::string>& values) {
+  if (!open_database_ || values.at(database_option_) == "off")
     return {};
-  const auto database = open_database_(app.option(database_option_));
+  const auto database = open_database_(values.at(database_option_));
   if (!database)
     return make_error(database.error().code,
                       "--" + database_option_ + ": " + database.error().message);
-  const auto& idle_time = app.option("evict-after");
+  const auto& idle_time = values.at("evict-after");
   for (auto& set : sets_) {
     const auto evict_after = idle_time != "auto" ? parse_duration(idle_time)
                                                  : set.options.evict_after;
@@ -57,8 +82,11 @@ result<void> durable_service::apply_database_options(const application& app) {
   return {};
 }
 
-result<void> durable_service::serve(application& app, const std::string& address) const {
-  if (auto secure = check_port_security("The entities' HTTP API", address, app.settings()); !secure)
+result<void> durable_service::serve(application& app, const std::string& address,
+                                    const tls_options& own_tls) const {
+  app.set_ready(false);
+  const port_settings port{"--api", address, own_tls};
+  if (auto secure = check_port_security(port, app.settings()); !secure)
     return secure;
   std::deque<durable_entities> sets;
   std::vector<const durable_entities*> served;
@@ -77,16 +105,17 @@ result<void> durable_service::serve(application& app, const std::string& address
     }
   }
   std::unique_ptr<entity_server> server;
-  if (const auto& tls = app.settings().tls; address != "off") {
-    auto started = entity_server::start(
-      {address, tls, [&log = app.log()](const error& cause) { log.failed("entity_http", cause); },
-       app.node().certificate_reporter("entity_http")},
-      app.client(), served);
+  if (address != "off") {
+    const auto options = make_port_options("entity_http", port, app.settings(), app.node(),
+                                           app.services());
+    auto started = entity_server::start(options, app.client(), served);
     if (!started)
       return started.error();
     server = std::move(*started);
-    app.log().serves_entities((tls.wanted() ? "https://" : "http://") + server->address());
+    app.log().serves_entities((options.server.tls.wanted() ? "https://" : "http://")
+                              + server->address());
   }
+  app.set_ready(true);
   app.wait_for_shutdown();
   return {};
 }

@@ -13,6 +13,7 @@
 #include <quorate/durable.hpp>
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -45,14 +46,17 @@ public:
     return *this;
   }
 
-  /// Calls `run_application` with the option `--api` for the address, and returns the exit code.
+  /// Calls `run_application` with the options `--api`, `--api-cert`, `--api-key` and `--api-ca`,
+  /// and returns the exit code.
   int run(int argc, const char* const* argv) const;
 
-  /// For a service with its own `run_application`: joins the sets, and serves HTTP at `address`,
+  /// For a service with its own `run_application`, which should set
+  /// `application_hooks::reports_ready`: joins the sets, turns ready, and serves HTTP at `address`,
   /// which may be `off`, until shutdown is requested. Then completes the requests in progress, and
-  /// hands off the shards. The port uses the node's TLS. Errors: the permanent errors of
-  /// `durable_entities::join`; `invalid_argument`; `address_unusable`.
-  result<void> serve(application& app, const std::string& address) const;
+  /// hands off the shards. The port uses `own_tls`, from any CA, or else the node's TLS. Errors:
+  /// the permanent errors of `durable_entities::join`; `invalid_argument`; `address_unusable`.
+  result<void> serve(application& app, const std::string& address,
+                     const tls_options& own_tls = {}) const;
 
 private:
   struct hosted_set {
@@ -60,7 +64,7 @@ private:
     std::function<result<durable_entities>(const client&, const durable_options&)> join;
   };
 
-  result<void> apply_database_options(const application& app);
+  result<void> apply_database_options(const std::map<std::string, std::string>& values);
 
   std::vector<hosted_set> sets_;
   std::string database_option_;

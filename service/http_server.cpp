@@ -22,6 +22,7 @@ namespace quorate::service {
 namespace {
 
 constexpr std::chrono::seconds stream_check_interval{1};
+constexpr std::chrono::seconds http_drain_timeout{2};
 
 template <class T>
 error out_of_range(const std::string& name, T lowest, T highest) {
@@ -114,7 +115,7 @@ public:
   void stop() {
     const std::lock_guard<std::mutex> once{stopping_};
     if (server_)
-      server_->stop(); // No request comes any more.
+      server_->stop(http_drain_timeout); // No request comes any more.
     {
       const std::lock_guard<std::mutex> guard{mutex_};
       ended_ = true;

@@ -94,8 +94,8 @@ public:
   const std::string& address() const noexcept;
   std::uint16_t port() const noexcept;
 
-  /// Closes all connections and ends all threads; waits for answers that are being made.
-  /// Idempotent.
+  /// Answers the accepted requests, for up to two seconds. Then closes all connections, and waits
+  /// for running handlers. Idempotent.
   void stop();
 
   http_counts counts() const;

@@ -1,11 +1,13 @@
 #include "service/json_port.hpp"
 
 #include "service/render.hpp"
+#include "service/serving_state.hpp"
 #include "web/ascii.hpp"
 #include "web/http_authorizer.hpp"
 
 #include <quorate/endpoint.hpp>
 #include <quorate/error_kind.hpp>
+#include <quorate/secure_server.hpp>
 
 #include <utility>
 
@@ -13,25 +15,96 @@ namespace quorate::service {
 
 namespace {
 
+/// The time that a drain allows, in addition to the store's timeout, for receiving a request, its
+/// login, and sending the response.
+constexpr std::chrono::seconds drain_margin{15};
+
 bool is_exposed_without_consent(const std::string& address, const node_options& node) {
   const auto listen = parse_endpoint(address);
   return listen && !is_loopback(*listen) && !node.insecure;
 }
 
+/// Omits the single checks, because they name nodes and addresses.
+web::response probe_response(bool ok) {
+  return {ok ? 200 : 503,
+          "application/json",
+          health_json({ok, {{"ready", ok, "/readyz of the port --http lists the checks"}}}),
+          {{"Cache-Control", "no-store"}}};
+}
+
+result<void> check_own_certificate(const port_settings& port) {
+  const auto both = port.option + "-cert and " + port.option + "-key";
+  if (port.own_tls.certificate_file.empty() || port.own_tls.key_file.empty())
+    return make_error(errc::invalid_argument, "The port's own TLS needs both " + both + '.');
+  const auto opened = secure_server::open_with_external_ca(port.own_tls, {"http/1.1"}, true);
+  if (!opened)
+    return make_error(errc::invalid_argument,
+                      opened.error().message + " Check " + port.option + "-ca, " + both + '.');
+  return {};
+}
+
 } // namespace
 
-web::server_options server_options_of(json_port_options port) {
-  web::server_options out;
-  out.listen = std::move(port.address);
-  out.tls = std::move(port.tls);
-  out.allows_anonymous = true;
-  out.limits.connections_max = 2 * json_requests_max;
-  out.limits.body_bytes_max = std::size_t{7} << 20; // 1 MiB, even if JSON escapes every byte.
-  out.limits.request_timeout = std::chrono::seconds{30};
-  out.make_error_response = json_error_response;
-  out.on_overload = std::move(port.on_overload);
-  out.on_certificates = std::move(port.on_certificates);
+port_settings queue_port_of(const process_options& process) {
+  return {"--queue-http", process.queue_http, process.queue_http_tls_files};
+}
+
+json_port_options make_port_options(const std::string& name, const port_settings& port,
+                                    const node_options& settings, node& self,
+                                    node_service& services) {
+  json_port_options out{port.address, {}, settings.deadline, &services};
+  auto& server = out.server;
+  server.on_overload = [name, &services](const error& cause) {
+    services.log().failed(name, cause);
+  };
+  server.on_certificates = self.certificate_reporter(name);
+  server.tls = port.own_tls.wanted() ? port.own_tls : settings.tls;
+  if (!port.own_tls.wanted())
+    return out;
+  server.external_ca = web::external_ca_policy{};
+  server.external_ca->common_name_is_user = true;
+  server.external_ca->allow_without_common_name = settings.insecure && port.own_tls.ca_file.empty();
+  server.on_tls_failure = [name, &services](const error& cause) {
+    services.log().failed(name, cause);
+    services.set_port_certificate_failure(name, cause);
+  };
+  server.on_tls_recovery = [name, &services] { services.set_port_certificate_failure(name, {}); };
   return out;
+}
+
+result<void> json_port::listen(json_port_options port,
+                               std::function<void(const web::exchange_ptr&)> on_request) {
+  drain_timeout_ = port.request_timeout + drain_margin;
+  auto options = std::move(port.server);
+  options.listen = std::move(port.address);
+  options.allows_anonymous = true;
+  options.limits.connections_max = 2 * json_requests_max;
+  options.limits.body_bytes_max = std::size_t{7} << 20; // 1 MiB, even if JSON escapes every byte.
+  options.limits.request_timeout = std::chrono::seconds{30};
+  options.on_request = std::move(on_request);
+  if (auto* services = port.services) {
+    options.is_draining = [services] { return services->serving().is_stopping(); };
+    options.should_abort_drain = [services] { return services->serving().lacks_quorum(); };
+    options.on_request = [this, services,
+                          handle = options.on_request](const web::exchange_ptr& exchange) {
+      const auto& request = exchange->request();
+      if (request.path == "/readyz" && (request.method == "GET" || request.method == "HEAD"))
+        return probe_thread_.run(
+          [services, exchange] { exchange->respond(probe_response(services->is_ready())); });
+      services->serving().record_use();
+      handle(exchange);
+    };
+  }
+  auto started = web::server::start(std::move(options));
+  if (!started)
+    return started.error();
+  server_.emplace(std::move(*started));
+  return {};
+}
+
+void json_port::stop() {
+  if (server_)
+    server_->stop(drain_timeout_);
 }
 
 web::response json_error_response(int status, const std::string& message) {
@@ -67,15 +140,20 @@ std::optional<web::response> check_json_post(const web::request& request,
   return std::nullopt;
 }
 
-result<void> check_port_security(const std::string& name, const std::string& address,
-                                 const node_options& node) {
-  if (node.tls.wanted() || !is_exposed_without_consent(address, node))
+result<void> check_port_security(const port_settings& port, const node_options& node) {
+  if (port.address == "off")
+    return {};
+  if (const auto listen = parse_endpoint(port.address); !listen)
+    return make_error(errc::invalid_argument, port.option + ": " + listen.error().message);
+  if (port.own_tls.wanted())
+    return check_own_certificate(port);
+  if (node.tls.wanted() || !is_exposed_without_consent(port.address, node))
     return {};
   const auto* cause = node.tls_secret_file.empty() ? "that port has no TLS"
                                                    : "--tls-secret doesn't secure that port";
-  return make_error(errc::invalid_argument,
-                    name + " is '" + address + "', and " + cause
-                      + "; use certificates, or listen on 127.0.0.1, or add --insecure.");
+  return make_error(errc::invalid_argument, port.option + " is '" + port.address + "', and " + cause
+                                              + "; give " + port.option + "-cert and " + port.option
+                                              + "-key, or listen on 127.0.0.1, or add --insecure.");
 }
 
 result<void> check_dashboard_security(const process_options& process, const node_options& node) {

@@ -10,6 +10,7 @@
 #include "service/readiness.hpp"
 #include "service/render.hpp"
 #include "service/sampler.hpp"
+#include "service/serving_state.hpp"
 #include "web/http_authorizer.hpp"
 
 #include <quorate/endpoint.hpp>
@@ -141,7 +142,7 @@ public:
     if (sources_.members)
       health_.emplace([this] { return sources_.members->check_health(options_.patience / 2); },
                       sampler_options{{}, options_.patience});
-    if (sources_.members && !options_.http.empty())
+    if (sources_.members)
       rollout_blocker_.emplace(
         [this] { return fetch_rollout_blocker(*sources_.members, own_id_, options_.patience / 2); },
         sampler_options{{}, options_.patience});
@@ -237,6 +238,19 @@ public:
       numbers.certificate_renewal_fails = sources_.certificate_failure().code != errc::none;
     return metrics_text(*status ? &**status : nullptr, table && *table ? &**table : nullptr,
                         numbers);
+  }
+
+  service::health readiness() {
+    const auto status = status_->get(options_.age_max);
+    auto out = readiness_.evaluate(*status, waits_for(), steady_clock_ms(), [this] {
+      return rollout_blocker_ ? *rollout_blocker_->get(options_.age_max) : std::string{};
+    });
+    if (options_.serving) {
+      out.ok = out.checks.emplace_back(options_.serving->readiness()).ok && out.ok;
+      if (out.ok)
+        options_.serving->record_use();
+    }
+    return out;
   }
 
 private:
@@ -346,6 +360,8 @@ private:
       return;
     leaders_.update(status->leader);
     own_id_ = status->id;
+    if (options_.serving)
+      options_.serving->observe_leader(static_cast<bool>(status->leader));
     readiness_.observe(*status, steady_clock_ms());
     update_authorizer(*status);
     if (live_)
@@ -385,10 +401,7 @@ private:
   }
 
   http_response ready() {
-    const auto status = status_->get(options_.age_max);
-    const auto health = readiness_.evaluate(*status, waits_for(), steady_clock_ms(), [this] {
-      return rollout_blocker_ ? *rollout_blocker_->get(options_.age_max) : std::string{};
-    });
+    const auto health = readiness();
     return {health.ok ? 200 : 503, "application/json", health_json(health)};
   }
 
@@ -475,6 +488,10 @@ std::uint16_t monitor::port() const noexcept {
 
 std::string monitor::metrics() const {
   return state_->metrics();
+}
+
+bool monitor::is_ready() const {
+  return state_->readiness().ok;
 }
 
 void monitor::sample_now() {

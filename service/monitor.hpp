@@ -29,6 +29,8 @@
 
 namespace quorate::service {
 
+class serving_state;
+
 struct monitor_options {
   /// Where HTTP is spoken: `host:port`; port 0: any that is free; empty: nowhere. Anybody who
   /// reaches it may read everything that is shown while rights are off, so it is the machine itself
@@ -54,6 +56,8 @@ struct monitor_options {
   /// Serves the page `/data`, which lists and changes jobs and durable entities with the viewer's
   /// permissions. Needs `service_sources::store` and `rights`.
   bool dashboard_data = false;
+  /// Internal: adds the check `serving` to `/readyz`.
+  std::shared_ptr<serving_state> serving{};
 
   /// `invalid_argument`, naming the option and its range.
   result<void> validate() const;
@@ -79,6 +83,8 @@ public:
 
   /// What `/metrics` shows, for a page elsewhere. Waits for the node as that does.
   std::string metrics() const;
+  /// Returns the result of `/readyz`, for a probe on another port. Waits for the node as that does.
+  bool is_ready() const;
 
   /// Logs recent events, such as audit records, without waiting for the next periodic sample. Call
   /// it before stopping the node. Blocks for up to `monitor_options::patience`.

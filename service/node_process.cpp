@@ -4,6 +4,7 @@
 #include "platform/sockets.hpp"
 #include "service/json_port.hpp"
 #include "service/queues/queue_server.hpp"
+#include "service/serving_state.hpp"
 
 #include <quorate/certificates.hpp>
 
@@ -15,6 +16,7 @@
 #include <fstream>
 #include <iterator>
 #include <optional>
+#include <type_traits>
 #include <utility>
 
 namespace quorate::service {
@@ -39,6 +41,8 @@ service_options make_service_options(const node_process& config, shutdown_reques
   else
     out.monitor.http.clear();
   out.monitor.waits_for_address = true;
+  out.monitor.serving = std::make_shared<serving_state>();
+  out.monitor.serving->set_ready(false);
   out.monitor.metrics_without_auth = config.process.metrics_without_auth;
   out.monitor.dashboard_data = config.process.dashboard_data;
   if (config.process.exit_on_halt)
@@ -132,18 +136,17 @@ std::optional<result<node>> start_node_with_retry(const node_process& config,
 /// Starts a server, retrying until its listen address is assigned to a local interface. Returns
 /// null if shutdown is requested.
 template <class Start>
-result<std::shared_ptr<void>> start_server(const char* name, const std::string& address,
-                                           service_log& log, shutdown_request& shutdown,
-                                           Start start_once) {
+auto start_server(const char* name, const std::string& address, service_log& log,
+                  shutdown_request& shutdown, Start start_once) -> decltype(start_once()) {
   for (bool is_logged = false;; is_logged = true) {
-    result<std::shared_ptr<void>> made = start_once();
+    auto made = start_once();
     if (made || made.error().code != errc::address_unusable || platform::is_local_address(address))
       return made;
     if (!is_logged)
       log.failed(name,
                  make_error(made.error().code, made.error().message + " Retrying every second."));
     if (shutdown.wait_for(std::chrono::seconds{1}))
-      return std::shared_ptr<void>{};
+      return std::decay_t<decltype(*made)>{};
   }
 }
 
@@ -158,23 +161,57 @@ result<std::shared_ptr<void>> start_optional_server(const node_process& config, 
 }
 
 /// Returns null if the queue server is disabled, or if shutdown is requested.
-result<std::shared_ptr<void>> start_queue_server(const node_process& config, node& self,
-                                                 service_log& log, shutdown_request& shutdown) {
-  const auto& address = config.process.queue_http;
-  if (address == "off")
-    return std::shared_ptr<void>{};
-  if (const auto secure = check_port_security("--queue-http", address, config.node); !secure)
+result<std::unique_ptr<queue_server>> start_queue_server(const node_process& config, node& self,
+                                                         node_service& services,
+                                                         shutdown_request& shutdown) {
+  const auto port = queue_port_of(config.process);
+  if (port.address == "off")
+    return std::unique_ptr<queue_server>{};
+  if (const auto secure = check_port_security(port, config.node); !secure)
     return secure.error();
-  return start_server("queue_http", address, log, shutdown, [&]() -> result<std::shared_ptr<void>> {
-    auto started = queue_server::start(
-      address, config.node.tls, self.client(),
-      [&log](const error& cause) { log.failed("queue_http", cause); },
-      self.certificate_reporter("queue_http"));
+  const auto options = make_port_options("queue_http", port, config.node, self, services);
+  auto& log = services.log();
+  const auto start_once = [&]() -> result<std::unique_ptr<queue_server>> {
+    auto started = queue_server::start(options, self.client());
     if (!started)
       return started.error();
-    log.serves_queues((config.node.tls.wanted() ? "https://" : "http://") + started->address());
-    return std::shared_ptr<void>{std::make_shared<queue_server>(std::move(*started))};
+    log.serves_queues((options.server.tls.wanted() ? "https://" : "http://") + started->address());
+    return std::make_unique<queue_server>(std::move(*started));
+  };
+  return start_server("queue_http", port.address, log, shutdown, start_once);
+}
+
+/// Serves until the main function returns, or else until shutdown is requested. Returns the
+/// function's result, and the reason to stop. The process is unready afterwards.
+std::pair<result<void>, shutdown_request::reason> serve_until_shutdown(const node_process& config,
+                                                                       node& self,
+                                                                       node_service& services,
+                                                                       shutdown_request& shutdown) {
+  constexpr std::chrono::milliseconds no_delay{0};
+  auto& serving = services.serving();
+  const auto begin_stop = [&](const shutdown_request::reason& trigger) {
+    if (serving.begin_stop())
+      services.log().stopping(trigger.name);
+  };
+  shutdown.on_reload_signal([&](const char* signal) { services.log().signalled(signal); });
+  shutdown.on_stop_signal([&](const shutdown_request::reason& trigger) {
+    begin_stop(trigger);
+    return trigger.name == "SIGTERM" && serving.needs_shutdown_delay()
+             ? config.process.shutdown_delay
+             : no_delay;
   });
+  serving.set_ready(!config.main_reports_ready);
+  auto main_result = config.main_function ? config.main_function(self, services) : result<void>{};
+  if (!config.main_function)
+    shutdown.wait();
+  shutdown.on_reload_signal({});
+  shutdown.on_stop_signal({});
+  // If the function has returned during the delay, the other ports serve for the rest of it.
+  auto cause = serving.is_stopping()
+                 ? shutdown.wait()
+                 : shutdown.wait_for(no_delay).value_or(shutdown_request::reason{"done"});
+  begin_stop(cause);
+  return {std::move(main_result), std::move(cause)};
 }
 
 } // namespace
@@ -197,22 +234,15 @@ node_process_outcome run(const node_process& config, shutdown_request& shutdown)
   auto extra_server = start_optional_server(config, self, *services, shutdown);
   if (!extra_server)
     return {kind::start_failed, extra_server.error()};
-  auto queues = start_queue_server(config, self, services->log(), shutdown);
+  auto queues = start_queue_server(config, self, *services, shutdown);
   if (!queues)
     return {kind::start_failed, queues.error()};
   signal_guard.reset();
-  shutdown.on_reload_signal([&](const char* signal) { services->log().signalled(signal); });
-  shutdown_request::reason cause{"done", errc::none};
-  result<void> main_result;
-  if (config.main_function) {
-    main_result = config.main_function(self, *services);
-    cause = shutdown.wait_for(std::chrono::milliseconds{0}).value_or(std::move(cause));
-  } else {
-    cause = shutdown.wait();
-  }
-  shutdown.on_reload_signal({});
-  services->log().stopping(cause.name);
-  queues->reset();
+  const auto [main_result, cause] = serve_until_shutdown(config, self, *services, shutdown);
+  if (*queues)
+    (*queues)->stop();
+  if (!services->serving().lacks_quorum()) // Otherwise its threads are stuck until the node stops.
+    queues->reset();
   extra_server->reset();
   services->sample_now();
   const auto stopped = self.stop();

@@ -29,6 +29,8 @@ struct node_process {
   /// Maps an error to the process's exit code. Used when a shutdown signal arrives while the main
   /// thread is blocked on DNS and can't return a code itself.
   std::function<int(errc cause)> exit_code_for_error;
+  /// If true, the process stays unready until `main_function` calls `serving_state::set_ready`.
+  bool main_reports_ready = false;
 };
 
 /// The reason why `run` returned.

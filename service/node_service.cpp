@@ -1,11 +1,13 @@
 #include "service/node_service.hpp"
 
+#include "service/serving_state.hpp"
 #include "web/http_authorizer.hpp"
 
 #include <quorate/endpoint.hpp>
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -101,11 +103,16 @@ public:
     gate_->close();
   }
 
-  result<void> watch(const monitor_options& options, service_sources sources) {
+  result<void> watch(monitor_options options, service_sources sources) {
+    if (!options.serving)
+      options.serving = std::make_shared<serving_state>();
+    serving_ = options.serving;
     sources.certificate_failure = [this, of_node = std::move(sources.certificate_failure)] {
       auto failure = of_node();
       const std::lock_guard guard{mutex_};
-      return failure.code != errc::none ? failure : port_certificate_failure_;
+      return failure.code != errc::none || port_certificate_failures_.empty()
+               ? failure
+               : port_certificate_failures_.begin()->second;
     };
     auto made = monitor::start(options, std::move(sources), &log_);
     if (!made)
@@ -128,16 +135,26 @@ public:
     if (monitor_)
       monitor_->sample_now();
   }
-  void set_port_certificate_failure(error failure) {
+  bool is_ready() const {
+    return monitor_ && monitor_->is_ready();
+  }
+  serving_state& serving() noexcept {
+    return *serving_;
+  }
+  void set_port_certificate_failure(const std::string& port, error failure) {
     const std::lock_guard guard{mutex_};
-    port_certificate_failure_ = std::move(failure);
+    if (failure.code == errc::none)
+      port_certificate_failures_.erase(port);
+    else
+      port_certificate_failures_[port] = std::move(failure);
   }
 
 private:
   service_log log_;
   const std::shared_ptr<log_gate> gate_;
-  std::mutex mutex_; ///< Guards `port_certificate_failure_`.
-  error port_certificate_failure_;
+  std::mutex mutex_; ///< Guards `port_certificate_failures_`.
+  std::map<std::string, error> port_certificate_failures_;
+  std::shared_ptr<serving_state> serving_;
   std::optional<membership_subscription> changes_;
   std::optional<monitor> monitor_;
 };
@@ -183,7 +200,19 @@ void node_service::sample_now() {
 }
 
 void node_service::set_port_certificate_failure(error failure) {
-  state_->set_port_certificate_failure(std::move(failure));
+  set_port_certificate_failure({}, std::move(failure));
+}
+
+void node_service::set_port_certificate_failure(const std::string& port, error failure) {
+  state_->set_port_certificate_failure(port, std::move(failure));
+}
+
+bool node_service::is_ready() const {
+  return state_->is_ready();
+}
+
+serving_state& node_service::serving() noexcept {
+  return state_->serving();
 }
 
 std::string node_service::metrics() const {

@@ -50,12 +50,20 @@ public:
   const std::string& http_address() const noexcept;
   /// What `/metrics` shows, also if HTTP isn't spoken.
   std::string metrics() const;
+  /// Returns the result of `/readyz`, for a probe on another port. May block for two seconds.
+  bool is_ready() const;
   /// Logs recent events, such as audit records, without waiting for the next periodic sample. Call
   /// it before stopping the node. Blocks for up to `monitor_options::patience`.
   void sample_now();
   /// Reports why another port of the process, such as the etcd port, can't use its renewed
   /// certificate files, for the log and the metrics. Pass `errc::none` when the files are usable.
   void set_port_certificate_failure(error failure);
+  /// The same for one of several such ports.
+  void set_port_certificate_failure(const std::string& port, error failure);
+
+  /// @cond
+  serving_state& serving() noexcept; // Internal.
+  /// @endcond
 
 private:
   class state;

@@ -1,5 +1,6 @@
 #include "service/shutdown_request.hpp"
 
+#include <atomic>
 #include <condition_variable>
 #include <csignal>
 #include <cstdlib>
@@ -10,11 +11,13 @@
 namespace quorate::service {
 
 struct shutdown_request::state {
+  std::atomic<bool> is_signalled{false};
   std::mutex mutex;
   std::condition_variable changed;
   std::optional<reason> cause;
   bool is_acknowledged = false; ///< A waiting thread has picked up the request.
   std::function<void(const char*)> reload_handler;
+  std::function<std::chrono::milliseconds(const reason&)> stop_handler;
 
   /// Guards `fallback_handler`. Once the handler has started, the mutex stays locked until the
   /// process exits.
@@ -37,6 +40,11 @@ struct shutdown_request::state {
     if (!cause)
       cause = std::move(x);
     changed.notify_all();
+  }
+
+  std::chrono::milliseconds notify_stop(const reason& trigger) {
+    const std::lock_guard guard{mutex};
+    return stop_handler ? stop_handler(trigger) : std::chrono::milliseconds{0};
   }
 
   void run_fallback_and_exit() {
@@ -80,24 +88,26 @@ shutdown_request::shutdown_request() : state_(std::make_shared<state>()) {
     sigaddset(&taken, each);
   pthread_sigmask(SIG_BLOCK, &taken, nullptr);
   std::signal(SIGPIPE, SIG_IGN);
-  std::thread{[taken, shared = state_] {
-    for (bool is_stopping = false;;) {
-      int signal = 0;
-      if (sigwait(&taken, &signal) != 0)
-        continue;
-      if (signal != SIGTERM && signal != SIGINT) {
-        shared->notify_reload(name_of_signal(signal));
-        continue;
+  // Two threads, so that one can handle a second signal while the other waits after the first.
+  for (int i = 0; i < 2; ++i)
+    std::thread{[taken, shared = state_] {
+      for (;;) {
+        int signal = 0;
+        if (sigwait(&taken, &signal) != 0)
+          continue;
+        if (signal != SIGTERM && signal != SIGINT) {
+          shared->notify_reload(name_of_signal(signal));
+          continue;
+        }
+        if (shared->is_signalled.exchange(true))
+          std::_Exit(128 + signal);
+        const reason trigger{name_of_signal(signal), errc::none};
+        std::this_thread::sleep_for(shared->notify_stop(trigger));
+        shared->request(trigger);
+        if (!shared->is_acknowledged_within(acknowledge_timeout))
+          shared->run_fallback_and_exit();
       }
-      if (std::exchange(is_stopping, true))
-        std::_Exit(128 + signal);
-      shared->request({name_of_signal(signal), errc::none});
-      if (!shared->is_acknowledged_within(acknowledge_timeout))
-        // Run the fallback on a new thread, so that the signal thread can still handle a second
-        // signal.
-        std::thread{[shared] { shared->run_fallback_and_exit(); }}.detach();
-    }
-  }}.detach();
+    }}.detach();
 }
 
 shutdown_request::reason shutdown_request::wait() {
@@ -120,6 +130,12 @@ void shutdown_request::notify_halted(const error& trigger) {
 void shutdown_request::set_fallback_handler(std::function<int(const reason& trigger)> f) {
   const std::lock_guard guard{state_->fallback_mutex};
   state_->fallback_handler = std::move(f);
+}
+
+void shutdown_request::on_stop_signal(
+  std::function<std::chrono::milliseconds(const reason& trigger)> f) {
+  const std::lock_guard guard{state_->mutex};
+  state_->stop_handler = std::move(f);
 }
 
 void shutdown_request::on_reload_signal(std::function<void(const char* signal_name)> f) {

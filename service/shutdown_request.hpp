@@ -17,7 +17,7 @@ namespace quorate::service {
 /// handler exits the process. SIGHUP, SIGUSR1 and SIGUSR2, which often mean "reload", go to a
 /// callback instead of silently killing the process.
 ///
-/// Create one per process; its signal thread never exits.
+/// Create one per process; its signal threads never exit.
 /// Thread safety: all methods may be called from any thread.
 class shutdown_request {
 public:
@@ -39,13 +39,17 @@ public:
   /// started, this method blocks forever, which keeps the handler's captures alive.
   void set_fallback_handler(std::function<int(const reason& trigger)> f);
 
+  /// Sets the callback for the first SIGTERM or SIGINT. It runs on the signal thread, and returns
+  /// how long to postpone the request. A halt or a second signal cuts that delay short.
+  void on_stop_signal(std::function<std::chrono::milliseconds(const reason& trigger)> f);
+
   /// Sets the callback for reload signals. It gets the signal's name, and runs on the signal
   /// thread.
   void on_reload_signal(std::function<void(const char* signal_name)> f);
 
 private:
   struct state;
-  std::shared_ptr<state> state_; ///< Shared with the signal thread, which never exits.
+  std::shared_ptr<state> state_; ///< Shared with the signal threads, which never exit.
 };
 
 } // namespace quorate::service

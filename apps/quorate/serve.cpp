@@ -4,6 +4,7 @@
 #include "quorate/error_kind.hpp"
 #include "quorate/node.hpp"
 #include "quorate/node_options_description.hpp"
+#include "service/config_check.hpp"
 #include "service/node_process.hpp"
 #include "apps/quorate/command/exit_codes.hpp"
 #include "apps/quorate/dev.hpp"
@@ -43,8 +44,7 @@ constexpr const char* usage =
 po::options_description all_serve_options() {
   auto out = node_options_description();
   out.add(process_options_description());
-  out.add_options()("check-config", "Validate the options and the files that they name, print the "
-                                    "resulting options, and exit. Starts and changes nothing.");
+  out.add_options()("check-config", service::check_config_help);
   out.add_options()("help", "Show this help.");
   return out;
 }

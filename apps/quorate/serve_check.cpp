@@ -1,130 +1,24 @@
 #include "apps/quorate/serve_check.hpp"
 
-#include "platform/sockets.hpp"
-#include "service/json_port.hpp"
+#include "service/config_check.hpp"
 
-#include <quorate/endpoint.hpp>
-#include <quorate/node.hpp>
-#include <quorate/option_list.hpp>
-#include <unistd.h>
-
-#include <cerrno>
 #include <ostream>
-#include <string>
-#include <utility>
 #include <vector>
 
 namespace quorate::app {
 
-namespace {
-
-struct named_value {
-  std::string option;
-  std::string value;
-};
-
-/// Fails without showing the value, which may be the secret itself instead of its file's path.
-result<void> check_secret_files_exist(const serve_options& options) {
-  std::vector<named_value> files{{"--tls-secret", options.node.tls_secret_file},
-                                 {"--tls-key", options.node.tls.key_file},
-                                 {"--peer-key-file", options.node.peer_tls.key_file},
-                                 {"--peer-client-key-file", options.node.peer_tls.client_key_file}};
-  if (options.process.etcd != "off") {
-    files.push_back({"--etcd-key", options.process.etcd_tls_files.key_file});
-    files.push_back({"--etcd-jwt-key", options.process.etcd_jwt_key});
-    files.push_back({"--etcd-jwt-public-key", options.process.etcd_jwt_public_key});
-  }
-  for (const auto& [option, path] : files)
-    if (!path.empty() && ::access(path.c_str(), F_OK) != 0) {
-      const auto cause = platform::errno_message(errno);
-      auto message = option + ": the file can't be found: ";
-      message += cause;
-      message += ". Give the path of a file; the value isn't shown, because it may be a secret.";
-      return make_error(errc::invalid_argument, std::move(message));
-    }
-  return {};
-}
-
-std::vector<named_value> enabled_listen_addresses(const serve_options& options) {
-  std::vector<named_value> out;
-  for (auto each :
-       {named_value{"--listen", options.node.listen_address()},
-        named_value{"--http", options.process.http}, named_value{"--etcd", options.process.etcd},
-        named_value{"--queue-http", options.process.queue_http}})
-    if (parse_endpoint(each.value))
-      out.push_back(std::move(each));
-  return out;
-}
-
-result<void> check_ports_differ(const std::vector<named_value>& addresses) {
-  const auto covers = [](const endpoint& wide, const endpoint& other) {
-    return wide.host == other.host || wide.host.empty()
-           || (wide.host == "0.0.0.0"
-               && other.host.find_first_not_of("0123456789.") == other.host.npos);
-  };
-  for (auto later = addresses.begin(); later != addresses.end(); ++later)
-    for (auto earlier = addresses.begin(); earlier != later; ++earlier) {
-      const auto a = *parse_endpoint(earlier->value);
-      const auto b = *parse_endpoint(later->value);
-      if (a.port != 0 && a.port == b.port && (covers(a, b) || covers(b, a)))
-        return make_error(errc::invalid_argument, earlier->option + " and " + later->option
-                                                    + " both use port " + std::to_string(a.port)
-                                                    + "; give each a port of its own.");
-    }
-  return {};
-}
-
-result<void> check_queue_port_security(const serve_options& options) {
-  const auto& address = options.process.queue_http;
-  const auto listen = parse_endpoint(address);
-  if (!listen || is_loopback(*listen) || options.node.tls.wanted() || options.node.insecure)
-    return {};
-  return make_error(errc::invalid_argument,
-                    "--queue-http is '" + address
-                      + "', and that port has TLS only with --tls-cert; use certificates, or "
-                        "listen on 127.0.0.1, or add --insecure.");
-}
-
-template <class Options>
-void print_effective_options(const Options& options, std::ostream& out) {
-  const option_list<Options> defaults;
-  const option_list<Options> actual{options};
-  for (const auto& option : option_list<Options>::all())
-    if (const auto text = actual.text(option.name);
-        text != defaults.text(option.name) || option.name == "listen")
-      out << option.standard_name << " = " << text << '\n';
-}
-
-} // namespace
-
 result<void> check_config(const serve_options& options, const etcd_server_checker& check_etcd,
                           std::ostream& out, std::ostream& err) {
-  const auto addresses = enabled_listen_addresses(options);
+  const service::process_config config{options.node, options.process};
   const bool has_etcd = options.process.etcd != "off";
-  auto valid = check_secret_files_exist(options);
-  valid = valid ? check_ports_differ(addresses) : valid;
-  valid = valid ? check_queue_port_security(options) : valid;
-  valid = valid ? service::check_dashboard_security(options.process, options.node) : valid;
-  valid = valid ? node::check(options.node) : valid;
+  const auto valid = service::check_process_config(config);
   auto warnings = !valid     ? valid.error()
                   : has_etcd ? check_etcd(options)
                              : result<std::vector<setting_warning>>{std::vector<setting_warning>{}};
   if (!warnings)
     return warnings.error();
   warnings->insert(warnings->end(), options.warnings.begin(), options.warnings.end());
-  for (const auto& [option, address] : addresses)
-    if (!platform::is_local_address(address))
-      warnings->push_back(
-        {option, address + " isn't an address of this machine; the node would wait for it."});
-  auto shown = options;
-  shown.node.listen = options.node.listen_address();
-  if (!has_etcd) { // These values weren't checked, so they might be secrets instead of paths.
-    shown.process.etcd_tls_files = {};
-    shown.process.etcd_jwt_key.clear();
-    shown.process.etcd_jwt_public_key.clear();
-  }
-  print_effective_options(shown.node, out);
-  print_effective_options(shown.process, out);
+  service::print_process_config(config, out, err);
   for (const auto& note : *warnings)
     err << "warning: " << note.name << ": " << note.message << '\n';
   return {};

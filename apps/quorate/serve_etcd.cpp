@@ -1,6 +1,7 @@
 // The executable that `quorate serve --etcd` execs: a node with the etcd-compatible server.
 #include "etcd/front.hpp"
 #include "etcd/rpc/rpc_service.hpp"
+#include "service/serving_state.hpp"
 #include "apps/quorate/etcd_config/etcd_command.hpp"
 #include "apps/quorate/private_files.hpp"
 #include "apps/quorate/serve.hpp"
@@ -78,6 +79,8 @@ quorate::result<std::shared_ptr<void>> start_etcd_server(quorate::node& node,
   auto options = front_options_of(config);
   const bool has_node_tls = options.tls.wanted() && !options.external_ca;
   options.metrics = [&services] { return services.metrics(); };
+  options.is_draining = [&services] { return services.serving().is_stopping(); };
+  options.on_readiness_probe = [&services] { services.serving().record_use(); };
   // Log TLS failures only if the etcd port has its own certificate. The node already reports
   // problems with the node certificate.
   const bool has_own_certificate = options.external_ca;

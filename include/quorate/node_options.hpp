@@ -195,6 +195,12 @@ struct process_options {
   std::uint64_t etcd_request_bytes_max = std::uint64_t{1'536} << 10;
   /// Let the dashboard show and change jobs and durable entities, with the viewer's permissions.
   bool dashboard_data = false;
+  /// How long the process keeps serving after SIGTERM has made it unready, so that load balancers
+  /// notice; 0 to 10 min. It applies only if the process was probed or called in the last minute.
+  std::chrono::milliseconds shutdown_delay{2'000};
+  /// The queue port's own certificate and key, from any CA, instead of the node's. The optional
+  /// `ca_file` verifies client certificates, whose common name is the user name.
+  tls_options queue_http_tls_files{};
 
   /// `invalid_argument`, naming the option and what is allowed.
   QUORATE_EXPORT result<void> validate() const;

@@ -39,6 +39,11 @@ void add_monitoring_options(process_option_specs& out) {
          "Exit when the node halts, so that a supervisor notices; by default the process stays "
          "up, reports the cause, and resumes if the cause is transient."},
         boolean_rule()),
+      option<&process_options::shutdown_delay>(
+        {"shutdown-delay", "shutdown_delay",
+         "How long the process keeps serving after SIGTERM has made it unready, if it was probed "
+         "or called in the last minute (docs/deployment.md)."},
+        duration_range_rule(std::chrono::seconds{0}, std::chrono::minutes{10})),
     });
 }
 
@@ -120,6 +125,19 @@ process_option_specs all_process_options() {
          "The listen address for producers and workers that use HTTP and JSON (docs/queues-http.md), "
          "with the node's TLS and auth; off: disabled."},
         address_rule(text_syntax::listen_address_or_off)),
+      option<&process_options::queue_http_tls_files, &tls_options::certificate_file>(
+        {"queue-http-cert", "queue_http_tls_files.certificate_file",
+         "PEM file with the queue port's own certificate, from any CA, instead of the node's."},
+        path_rule()),
+      option<&process_options::queue_http_tls_files, &tls_options::key_file>(
+        {"queue-http-key", "queue_http_tls_files.key_file",
+         "PEM file with the private key of queue-http-cert."},
+        path_rule()),
+      option<&process_options::queue_http_tls_files, &tls_options::ca_file>(
+        {"queue-http-ca", "queue_http_tls_files.ca_file",
+         "PEM file with the CA certificates that verify the queue port's clients, whose common "
+         "name is their user name; needs queue-http-cert."},
+        path_rule()),
     });
   return out;
 }

@@ -75,22 +75,15 @@ entity_server::entity_server(const client& store, const std::vector<const durabl
   });
 }
 
-entity_server::~entity_server() {
-  if (server_)
-    server_->stop(json_port_stop_timeout);
-}
-
 result<std::unique_ptr<entity_server>> entity_server::start(
   json_port_options port, const client& store, const std::vector<const durable_entities*>& sets) {
   const platform::signal_blocker held;
   auto out = std::make_unique<entity_server>(store, sets);
-  auto options = server_options_of(std::move(port));
-  options.make_error_response = entity_protocol_error;
-  options.on_request = [self = out.get()](const web::exchange_ptr& x) { self->accept(x); };
-  auto started = web::server::start(std::move(options));
-  if (!started)
-    return started.error();
-  out->server_.emplace(std::move(*started));
+  port.server.make_error_response = entity_protocol_error;
+  const auto listening = out->port_.listen(
+    std::move(port), [self = out.get()](const web::exchange_ptr& x) { self->accept(x); });
+  if (!listening)
+    return listening.error();
   return out;
 }
 

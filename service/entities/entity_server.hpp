@@ -9,7 +9,6 @@
 #include <quorate/result.hpp>
 
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,11 +29,11 @@ public:
   entity_server(const entity_server&) = delete;
   entity_server& operator=(const entity_server&) = delete;
   /// Stops listening, and waits for the responses to the requests in progress.
-  ~entity_server();
+  ~entity_server() = default;
 
   /// Returns the numeric `host:port` of the listening socket.
   const std::string& address() const noexcept {
-    return server_->address();
+    return port_.address();
   }
 
 private:
@@ -52,7 +51,7 @@ private:
   std::vector<route> routes_;
   const std::string openapi_document_;
   set_permits permits_;
-  std::optional<web::server> server_;
+  json_port port_; ///< Declared last, because its requests use the other members.
 };
 
 } // namespace quorate::service

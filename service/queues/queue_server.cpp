@@ -10,7 +10,6 @@
 #include <atomic>
 #include <future>
 #include <list>
-#include <optional>
 #include <system_error>
 #include <utility>
 
@@ -34,24 +33,22 @@ public:
   state(const state&) = delete;
   state& operator=(const state&) = delete;
   ~state() {
-    is_stopping_ = true;
-    if (server_)
-      server_->stop(json_port_stop_timeout);
+    stop();
     requests_.clear(); // Waits for the threads.
   }
 
+  void stop() {
+    is_stopping_ = true;
+    port_.stop();
+  }
+
   result<void> listen(json_port_options port) {
-    auto options = server_options_of(std::move(port));
-    options.on_request = [this](const web::exchange_ptr& exchange) { accept(exchange); };
-    auto started = web::server::start(std::move(options));
-    if (!started)
-      return started.error();
-    server_.emplace(std::move(*started));
-    return {};
+    port.server.make_error_response = json_error_response;
+    return port_.listen(std::move(port), [this](const web::exchange_ptr& x) { accept(x); });
   }
 
   const std::string& address() const noexcept {
-    return server_->address();
+    return port_.address();
   }
 
 private:
@@ -60,8 +57,6 @@ private:
     const auto& request = exchange->request();
     if (auto refusal = check_json_post(request))
       return exchange->respond(std::move(*refusal));
-    if (is_stopping_)
-      return exchange->respond(unavailable_response(errc::shutting_down, "The node is stopping."));
     requests_.remove_if([](const std::future<void>& each) {
       return each.wait_for(std::chrono::seconds{0}) == std::future_status::ready;
     });
@@ -95,18 +90,13 @@ private:
   web::http_authorizer authorizer_;
   std::atomic<bool> is_stopping_{false};
   std::list<std::future<void>> requests_; ///< Used only by the server's thread, until it exits.
-  std::optional<web::server> server_;
+  json_port port_;
 };
 
-result<queue_server> queue_server::start(const std::string& address, const tls_options& tls,
-                                         client store,
-                                         std::function<void(const error&)> on_overload,
-                                         certificate_callback on_certificates) {
+result<queue_server> queue_server::start(json_port_options port, client store) {
   const platform::signal_blocker held;
   auto started = std::make_unique<state>(std::move(store));
-  if (auto listening = started->listen(
-        {address, tls, std::move(on_overload), std::move(on_certificates)});
-      !listening)
+  if (auto listening = started->listen(std::move(port)); !listening)
     return listening.error();
   return queue_server{std::move(started)};
 }
@@ -118,6 +108,10 @@ queue_server::queue_server(std::unique_ptr<state> started) : state_(std::move(st
 queue_server::queue_server(queue_server&&) noexcept = default;
 queue_server& queue_server::operator=(queue_server&&) noexcept = default;
 queue_server::~queue_server() = default;
+
+void queue_server::stop() {
+  state_->stop();
+}
 
 const std::string& queue_server::address() const noexcept {
   return state_->address();

@@ -45,6 +45,18 @@ TEST_F(application_options, combine_with_node_options) {
   EXPECT_EQ(settings->custom_option_values.at("team-name"), "a");
 }
 
+TEST_F(application_options, keep_their_names_when_the_process_gains_such_options) {
+  EXPECT_TRUE(read({"--check-config", "--name", "n1"}).value().check_requested);
+  const auto settings = read_application_options(
+                          {"--name", "n1", "--shutdown-delay", "5", "--check-config", "all"},
+                          {{"shutdown-delay", "1", "Seconds."},
+                           {"check-config", "none", "Which parts."}})
+                          .value();
+  EXPECT_EQ(settings.custom_option_values.at("shutdown-delay"), "5");
+  EXPECT_EQ(settings.custom_option_values.at("check-config"), "all");
+  EXPECT_FALSE(settings.check_requested);
+}
+
 TEST_F(application_options, accept_standard_names) {
   environment_ = {{"QUORATE_MAX_CONNECTIONS", "100"}};
   const auto settings = read({"--name", "n1", "--process-ttl", "3s", "--request-timeout", "4s"});

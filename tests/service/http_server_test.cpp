@@ -183,11 +183,11 @@ TEST(http_server, waits_for_the_answer_that_is_being_made_when_it_stops) {
                                        return http_response{};
                                      }}});
   ASSERT_TRUE(server);
-  auto client = std::async(std::launch::async, [&] { get(*server, "/slow"); });
+  auto client = std::async(std::launch::async, [&] { return get(*server, "/slow"); });
   asked.get_future().wait();
   server->stop();
   EXPECT_TRUE(made);
-  client.get();
+  EXPECT_TRUE(client.get());
 }
 
 TEST(http_server, answers_health_checks_while_the_guard_blocks_all_other_requests) {

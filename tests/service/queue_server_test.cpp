@@ -59,7 +59,7 @@ protected:
 
   local_cluster cluster;
   client store = cluster.client();
-  std::optional<queue_server> server = queue_server::start("127.0.0.1:0", {}, store).value();
+  std::optional<queue_server> server = queue_server::start({"127.0.0.1:0"}, store).value();
   const std::string address = server->address();
   std::string login;
 };

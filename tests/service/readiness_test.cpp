@@ -1,6 +1,7 @@
 // When a node counts as alive, and when as ready for work.
 #include "service/readiness.hpp"
 
+#include "service/serving_state.hpp"
 #include "tests/service/situations.hpp"
 
 #include <gmock/gmock.h>
@@ -24,6 +25,34 @@ std::vector<std::string> failing(const health& x) {
 
 std::vector<std::string> unready(const node_status& x, const readiness_options& options = {}) {
   return failing(readiness_of(x, options));
+}
+
+TEST(serving_state, is_ready_between_the_start_and_the_stop) {
+  serving_state state;
+  state.set_ready(false);
+  EXPECT_FALSE(state.readiness().ok);
+  state.set_ready(true);
+  EXPECT_TRUE(state.readiness().ok);
+  EXPECT_TRUE(state.begin_stop());
+  EXPECT_FALSE(state.begin_stop());
+  state.set_ready(true);
+  EXPECT_FALSE(state.readiness().ok);
+}
+
+TEST(serving_state, delays_a_shutdown_only_while_it_is_used_and_has_a_quorum) {
+  const auto at = [](int s) { return serving_state::clock::time_point{std::chrono::seconds{s}}; };
+  serving_state state;
+  EXPECT_FALSE(state.needs_shutdown_delay(at(0)));
+  state.record_use(at(0));
+  state.observe_leader(false, at(1));
+  state.observe_leader(false, at(3));
+  EXPECT_TRUE(state.needs_shutdown_delay(at(3)));
+  state.observe_leader(false, at(4));
+  EXPECT_FALSE(state.needs_shutdown_delay(at(4)));
+  state.observe_leader(true, at(5));
+  state.observe_leader(false, at(59));
+  EXPECT_TRUE(state.needs_shutdown_delay(at(59)));
+  EXPECT_FALSE(state.needs_shutdown_delay(at(60)));
 }
 
 TEST(a_node_is_ready, on_a_good_day) {

@@ -1,0 +1,32 @@
+// `--check-config`: finds the errors of a start without starting. It opens neither the storage nor
+// a listening port, so it also works next to the running process.
+#pragma once
+
+#include "service/json_port.hpp"
+
+#include <quorate/node_options.hpp>
+#include <quorate/result.hpp>
+
+#include <iosfwd>
+#include <vector>
+
+namespace quorate::service {
+
+inline constexpr const char*
+  check_config_help = "Validate the options and the files that they name, print the "
+                      "resulting options, and exit. Starts and changes nothing.";
+
+struct process_config {
+  node_options node;
+  process_options process;
+  std::vector<port_settings> service_ports{};
+};
+
+/// Validates the options and the files that they name.
+result<void> check_process_config(const process_config& options);
+
+/// Prints the checked options that differ from their defaults to `out`, as a configuration file,
+/// and warnings to `err`.
+void print_process_config(const process_config& options, std::ostream& out, std::ostream& err);
+
+} // namespace quorate::service

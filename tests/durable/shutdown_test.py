@@ -1,0 +1,125 @@
+"""Tests the readiness and the shutdown of a durable service: shutdown_test.py SAGA TEST HAPROXY."""
+
+import http.client
+import json
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, closing
+from pathlib import Path
+
+from fault_cluster import API_PORT, MONITOR_PORT, NODE_PORT, NODES, QUEUE_PORT, TIMEOUT_SECONDS, fetch, wait_until
+
+MANUAL = Path(__file__).resolve().parents[2] / "docs/deployment.md"
+PORTS = {"--api": API_PORT, "--http": MONITOR_PORT, "--queue-http": QUEUE_PORT}
+
+
+class Service(ExitStack):
+    def __init__(self, saga: str) -> None:
+        super().__init__()
+        self.saga = saga
+        self.directory = Path(self.enter_context(tempfile.TemporaryDirectory()))
+        self.processes: dict[int, subprocess.Popen[bytes]] = {}
+
+    def spawn(self, *command: str) -> "subprocess.Popen[bytes]":
+        process = self.enter_context(subprocess.Popen(command, cwd=self.directory))
+        self.callback(process.kill)
+        return process
+
+    def start(self, node: int, *options: str) -> None:
+        initial = ",".join(f"n{each}=127.0.0.1:{NODE_PORT + each}" for each in NODES)
+        self.processes[node] = self.spawn(
+            self.saga, f"--name=n{node}", f"--initial-nodes={initial}", f"--data-dir=n{node}", "--log-level=warning",
+            *(f"{option}=127.0.0.1:{port + node}" for option, port in PORTS.items()), *options)
+
+    def start_all(self, *options: str) -> None:
+        for node in NODES:
+            self.start(node, *options)
+        for node in NODES:
+            wait_until_ready(node)
+
+    def stop(self, node: int, number: int = signal.SIGTERM) -> int:
+        self.processes[node].send_signal(number)
+        return self.processes[node].wait(TIMEOUT_SECONDS)
+
+    def connect(self, port: int) -> http.client.HTTPConnection:
+        return self.enter_context(closing(http.client.HTTPConnection("127.0.0.1", port, timeout=TIMEOUT_SECONDS)))
+
+
+def wait_until_ready(node: int) -> None:
+    wait_until(lambda: fetch(MONITOR_PORT + node, "/readyz")[0] == 200, f"n{node} is ready")
+    assert "refused" not in fetch(API_PORT + node, "/readyz")[1]
+
+
+def post(connection: http.client.HTTPConnection, path: str, body: str = '{"count": 1}') -> None:
+    connection.request("POST", path, body.encode(), {"Content-Type": "application/json"})
+
+
+def serves_unready_during_the_shutdown_delay(service: Service) -> None:
+    service.start_all("--shutdown-delay=10m")
+    wait_until(lambda: all(fetch(port + 1, "/readyz")[0] == 200 for port in PORTS.values()), "all probes pass")
+    service.processes[1].terminate()
+    wait_until(lambda: "is stopping" in fetch(MONITOR_PORT + 1, "/readyz")[1], "n1 is unready")
+    for port, path, body in (API_PORT, "/stock/a/restock", "{}"), (QUEUE_PORT, "/v1/claim", '{"queue": "q"}'):
+        connection = service.connect(port + 1)
+        connection.request("GET", "/readyz")
+        assert connection.getresponse().status == 503
+        post(connection, path, body)
+        response = connection.getresponse()
+        assert (response.status, response.headers["Connection"]) == (200, "close"), response.read()
+    assert service.stop(2, signal.SIGINT) == 0
+    assert service.stop(1) == 128 + signal.SIGTERM
+
+
+def answers_its_requests_when_it_stops_without_a_quorum(service: Service) -> None:
+    service.start_all("--shutdown-delay=10m", "--request-timeout=10m")
+    connection = service.connect(API_PORT + 1)
+    post(connection, "/stock/a/restock")
+    connection.getresponse().read()
+    for node in 2, 3:
+        service.stop(node, signal.SIGKILL)
+    post(connection, "/stock/a/restock")
+    wait_until(lambda: '"none' in fetch(MONITOR_PORT + 1, "/readyz")[1], "n1 has no leader")
+    service.processes[1].terminate()
+    assert connection.getresponse().status in (503, 504)
+    wait_until(lambda: "refused" in fetch(API_PORT + 1, "/readyz")[1], "the port is closed")
+
+
+def fails_no_request_in_a_rolling_restart(service: Service) -> None:
+    """Uses default options, and the manual's configuration of haproxy. Callers never retry."""
+    config = MANUAL.read_text().split("```haproxy\n")[1].split("```")[0]
+    for node in NODES:
+        config = config.replace(f"app{node}:8080", f"127.0.0.1:{API_PORT + node}")
+    (service.directory / "haproxy.cfg").write_text(config.replace("bind :8080", f"bind 127.0.0.1:{API_PORT}"))
+    service.start_all()
+    service.spawn(sys.argv[3], "-n", "200", "-f", "haproxy.cfg")
+    wait_until(lambda: fetch(API_PORT, "/readyz")[0] == 200, "haproxy serves")
+    done = threading.Event()
+
+    def call(caller: int) -> int:
+        connection, count = service.connect(API_PORT), 0
+        while not done.wait(caller / 500):
+            post(connection, f"/stock/{caller}/restock")
+            body = connection.getresponse().read()
+            count += 1
+            assert body.startswith(b"{") and json.loads(body).get("available") == count, body
+        return count
+
+    with ThreadPoolExecutor(32) as pool:
+        counts = pool.map(call, range(32))
+        try:
+            for node in NODES * 2:
+                assert service.stop(node) == 0
+                service.start(node)
+                wait_until_ready(node)
+        finally:
+            done.set()
+        print(sum(counts), "requests")
+
+
+if __name__ == "__main__":
+    with Service(str(Path(sys.argv[1]).resolve())) as started:
+        globals()[sys.argv[2]](started)
