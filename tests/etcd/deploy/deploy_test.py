@@ -1,4 +1,4 @@
-"""Runs what the files of deploy/ specify: deploy_test.py QUORATE TEST."""
+"""Runs what the files of deploy/ specify: deploy_test.py QUORATE TEST [SAGA]."""
 import contextlib
 import json
 import os
@@ -13,7 +13,8 @@ import yaml
 from hosts import Network, isolate, shell, skip
 
 PROJECT = Path(__file__).resolve().parents[3]
-CREATE_FILES, APPLY, UPDATE = re.findall(r"```sh\n(.*?)```", (PROJECT / "docs/kubernetes.md").read_text(), re.S)
+CREATE_FILES, APPLY, UPDATE, APPLY_SAGA, CALL_SAGA = re.findall(
+    r"```sh\n(.*?)```", (PROJECT / "docs/kubernetes.md").read_text(), re.S)
 DOMAIN = ".quorate-peers.default.svc"
 
 
@@ -47,7 +48,9 @@ class Pod:
         for entry in self.container["env"]:
             variables[entry["name"]] = (expand(entry["value"]) if "value" in entry
                                         else fields.get(entry["valueFrom"]["fieldRef"]["fieldPath"], ""))
-        mounts = {mount["mountPath"]: name if mount["name"] == "data" else "."
+        secrets = {volume["name"]: volume["secret"]["secretName"]
+                   for volume in workload["spec"]["template"]["spec"]["volumes"] if "secret" in volume}
+        mounts = {mount["mountPath"]: name if mount["name"] == "data" else secrets[mount["name"]]
                   for mount in self.container["volumeMounts"] if mount["mountPath"] != "/tmp"}
         command = [expand(word) for word in self.container["command"] + self.container["args"]]
         self.process = network.start(name + DOMAIN, command, variables, mounts)
@@ -59,11 +62,27 @@ class Pod:
             shell(f"curl -sf http://{self.address}:{ports[request['port']]}{request['path']}", 60)
 
 
+def create_secrets(script):
+    """Runs the manual's commands, with a directory in place of each Secret."""
+    shell("kubectl() { :; }\n" + script)
+    for secret, entries in re.findall(r"(\S+) --from-file=(\S+)", script):
+        os.mkdir(secret)
+        for entry in entries.split(","):
+            key, file = entry.split("=")
+            os.symlink(f"../{file}", f"{secret}/{key}")
+
+
+def a_durable_service_serves(network):
+    create_secrets(CREATE_FILES + APPLY + APPLY_SAGA)
+    for i in range(3):
+        Pod(network, load("kubernetes/servers.yaml")[-1], f"quorate-{i}")
+    pod = Pod(network, load("kubernetes/saga/saga.yaml")[-1], "saga-a")
+    pod.wait_until_ready()
+    assert '"available":5' in shell(f"{CALL_SAGA.strip()} --resolve saga.default.svc:8080:{pod.address}")
+
+
 def pods_form_a_cluster(network):
-    shell(CREATE_FILES)
-    for entry in ",".join(re.findall(r"--from-file=(\S+)", APPLY)).split(","):
-        key, file = entry.split("=")
-        os.symlink(file, key)
+    create_secrets(CREATE_FILES + APPLY)
     servers, workers = load("kubernetes/servers.yaml")[-1], load("kubernetes/workers.yaml")[0]
     pods = [Pod(network, servers, f"quorate-{i}") for i in range(servers["spec"]["replicas"] + 1)]
     pods.append(Pod(network, workers, "quorate-worker-a"))
@@ -75,7 +94,7 @@ def pods_form_a_cluster(network):
     assert pods[0].process.wait() == 0
     Pod(network, servers, "quorate-0").wait_until_ready()
     assert shell(etcdctl + " get key", 60).endswith("key\nvalue\n")
-    shell(network.on("quorate-0" + DOMAIN, "quorate status --tls-secret secret | grep '3/3 live'"), 60)
+    shell(network.on("quorate-0" + DOMAIN, "quorate status --tls-secret cluster.secret | grep '3/3 live'"), 60)
 
 
 def apply_manifests(network, *programs):
@@ -95,11 +114,11 @@ def apply_manifests(network, *programs):
         kubectl config use-context test""")
     shell("kubectl get --raw /readyz", 200)
     shell("kubectl label namespace default pod-security.kubernetes.io/warn=restricted", 30)
-    return shell('kubectl() { command kubectl "$@" --warnings-as-errors; }\n' + APPLY)
+    return shell('kubectl() { command kubectl "$@" --warnings-as-errors; }\n' + APPLY + APPLY_SAGA)
 
 
 def api_server_accepts_the_manifests(network):
-    assert apply_manifests(network).count(" created\n") == 7
+    assert apply_manifests(network).count(" created\n") == 11
 
 
 def update_waits_for_unready_servers(network):
@@ -129,7 +148,8 @@ def update_waits_for_unready_servers(network):
 
 if __name__ == "__main__":
     isolate()
-    search_path = f"{Path(sys.argv[1]).resolve().parent}:{os.environ['PATH']}"
+    programs = [sys.argv[1], *sys.argv[3:]]
+    search_path = ":".join([*(str(Path(each).resolve().parent) for each in programs), os.environ["PATH"]])
     with tempfile.TemporaryDirectory() as directory:
         os.environ.clear()
         os.environ.update(PATH=search_path, HOME=directory)
