@@ -8,6 +8,7 @@
 #include "api/sharding/participant_actor.hpp"
 #include "api/sharding/sharding_host.hpp"
 #include "api/simulation_hooks.hpp"
+#include "runtime/base/handler_scope.hpp"
 #include "runtime/base/limits.hpp"
 
 #include <atomic>
@@ -201,6 +202,7 @@ private:
       out = make_error(errc::outcome_unknown, "The handler threw an exception.");
       api::report_ownership_check("claim of a job");
       try {
+        const base::handler_scope in_handler;
         out = job_handler_(content);
       } catch (const std::exception& thrown) {
         out = make_error(errc::outcome_unknown,

@@ -40,8 +40,12 @@ std::basic_ostream<char, Traits>& operator<<(std::basic_ostream<char, Traits>& o
   return out << to_string(err);
 }
 
+/// Prints the error and aborts: reached only by a caller that takes the value of an error, or the
+/// error of a value. Throws `std::logic_error` instead in a handler of a durable entity or a job.
+[[noreturn]] QUORATE_EXPORT void abort_with(const error& err);
+
 /// A value or an error. Check it first: for an error, `value()`, `*` and `->` abort the process
-/// with the error's text.
+/// with the error's text. In a handler of a durable entity or a job, they fail only that attempt.
 template <class T>
 class [[nodiscard]] result {
 public:
@@ -107,7 +111,7 @@ public:
   }
   const quorate::error& error() const {
     if (content_.index() != 1)
-      std::abort(); // There is no error: the caller didn't ask.
+      abort_with({});
     return *std::get_if<1>(&content_);
   }
 
@@ -116,9 +120,6 @@ private:
 
   std::variant<T, quorate::error> content_;
 };
-
-/// Prints the error and aborts: reached only by a caller that takes the value of an error.
-[[noreturn]] QUORATE_EXPORT void abort_with(const error& err);
 
 template <class T>
 void result<T>::require() const {

@@ -1,9 +1,11 @@
 // Looks up the properties of error codes, and formats errors as text.
 #include "quorate/result.hpp"
+#include "runtime/base/handler_scope.hpp"
 #include "runtime/base/tables/error_table.hpp"
 
 #include <cstdio>
 #include <cstdlib>
+#include <stdexcept>
 #include <utility>
 
 namespace quorate {
@@ -46,8 +48,26 @@ std::string to_string(const error& err) {
   return text;
 }
 
+namespace {
+
+thread_local int handler_scope_depth = 0;
+
+} // namespace
+
+base::handler_scope::handler_scope() noexcept {
+  ++handler_scope_depth;
+}
+
+base::handler_scope::~handler_scope() {
+  --handler_scope_depth;
+}
+
 void abort_with(const error& err) {
-  std::fprintf(stderr, "took the value of an error: %s\n", to_string(err).c_str());
+  const auto text = err.code == errc::none ? "took the error of a value"
+                                           : "took the value of an error: " + to_string(err);
+  if (handler_scope_depth > 0)
+    throw std::logic_error{text};
+  std::fprintf(stderr, "%s\n", text.c_str());
   std::abort();
 }
 

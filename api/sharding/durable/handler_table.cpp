@@ -3,6 +3,7 @@
 #include "api/queues/queue_requests.hpp"
 #include "api/sharding/durable/handler_context.hpp"
 #include "api/sharding/durable/type_registry.hpp"
+#include "runtime/base/handler_scope.hpp"
 
 #include <algorithm>
 #include <exception>
@@ -271,6 +272,7 @@ durable::handler_result handler_table::run(const durable::invocation& input) con
   }
   try {
     const call_scope scope{current};
+    const base::handler_scope in_handler;
     is_reply(kind) ? run_reply_handler(current) : run_message_handler(current);
   } catch (const std::exception& thrown) {
     current.output.failure = make_error(errc::handler_failed, "The handler of " + subject_of(input)
