@@ -86,13 +86,18 @@ void outbound_connection_actor::send_message(const node_mail& message) {
 }
 
 void outbound_connection_actor::handle(actors::client_requests& requests) {
-  if (!is_open() && dial_and_check_queue_space()) {
+  has_clients_ = true;
+  const bool may_queue = !is_open() && dial_and_check_queue_space();
+  const bool is_silent = is_peer_silent();
+  if (may_queue && !is_silent) {
     track_connect_deadline(requests);
     connect_queue_.emplace_back(queued_client_requests{current_sender(), std::move(requests)});
     return;
   }
   for (auto& request : requests.all)
-    if (is_open())
+    if (is_silent)
+      refuse(current_sender(), request, silent_peer_error());
+    else if (is_open())
       send_or_queue(current_sender(), request);
     else
       refuse(current_sender(), request, last_failure_);
@@ -189,6 +194,17 @@ bool outbound_connection_actor::dial_and_check_queue_space() {
   return dialing_ && connect_queue_.size() < connect_queue_max;
 }
 
+bool outbound_connection_actor::is_peer_silent() {
+  if (is_open())
+    return now_ms() >= link()->silent_at_ms();
+  return dialing_ && (was_peer_silent_ || now_ms() >= dial_silent_at_ms_);
+}
+
+error outbound_connection_actor::silent_peer_error() const {
+  return was_peer_silent_ ? last_failure_
+                          : make_error(errc::unreachable, address_ + ": the node doesn't respond.");
+}
+
 void outbound_connection_actor::refuse(const caf::strong_actor_ptr& reply_to,
                                        const actors::client_request& x, const error& reason) {
   replies_.add(reply_to, {x.client, x.attempt, reason});
@@ -220,6 +236,7 @@ void outbound_connection_actor::dial() {
   dialing_ = true;
   has_connected_ = false;
   dial_deadline_ms_ = earliest_queued_deadline_ms_ = next_raft_dial_ms_ = actors::never;
+  dial_silent_at_ms_ = now_ms() + wire::silence_ms(network_->heartbeat_ms, network_->timeout_ms);
   set_dial_alarm();
   dns_lookup_ = resolve(address_, caf::actor_cast<caf::actor>(this));
 }
@@ -256,6 +273,7 @@ void outbound_connection_actor::on_connected() {
 
 void outbound_connection_actor::on_open() {
   network_->links->record_result(address_, {});
+  was_peer_silent_ = false;
   dialing_ = false;
   untried_addresses_.clear();
   last_used_ms_ = now_ms();
@@ -281,6 +299,7 @@ void outbound_connection_actor::on_closed(wire::close_cause cause, const error& 
   }
   if (dialing_)
     return on_connect_failed(reason);
+  was_peer_silent_ = cause == wire::close_cause::timed_out;
   fail_forwarded_requests();
   // Only promises are failed here. The hub reports the closure to clients, which then retry their
   // requests.
@@ -320,6 +339,7 @@ error outbound_connection_actor::error_for_callers(error reason) const {
 void outbound_connection_actor::on_connect_failed(const error& reason) {
   dialing_ = false;
   untried_addresses_.clear();
+  was_peer_silent_ = reason.code == errc::unreachable && now_ms() >= dial_silent_at_ms_;
   abort_connection();
   back_off(reason);
   if (!has_connected_ && now_ms() < dial_deadline_ms_)
@@ -353,6 +373,10 @@ void outbound_connection_actor::on_alarm() {
     return;
   if (!pending_requests_.empty() || !unsent_requests_.empty() || !watches_.empty())
     last_used_ms_ = now_ms();
+  if (is_peer_silent())
+    abandon_watches();
+  if (!watches_.empty())
+    return wake_at(link()->silent_at_ms());
   if (now_ms() < last_used_ms_ + idle_timeout_ms)
     return wake_at(last_used_ms_ + idle_timeout_ms);
   link()->close(error{});
@@ -364,7 +388,10 @@ void outbound_connection_actor::on_alarm() {
 /// Asks the hub to stop this disconnected actor once it is unused. Only the hub knows whether a
 /// sender is about to use the actor.
 void outbound_connection_actor::request_stop_if_unused() {
-  const auto unneeded_from_ms = std::max(last_used_ms_ + unused_actor_timeout_ms, next_dial_ms_);
+  // A new actor would make clients wait for the silent peer again.
+  const auto timeout_ms = was_peer_silent_ && has_clients_ ? idle_timeout_ms
+                                                           : unused_actor_timeout_ms;
+  const auto unneeded_from_ms = std::max(last_used_ms_ + timeout_ms, next_dial_ms_);
   if (now_ms() >= unneeded_from_ms)
     send(process_.hub, actors::link_unneeded{address_});
   wake_at(std::max(unneeded_from_ms, now_ms() + unused_actor_timeout_ms));

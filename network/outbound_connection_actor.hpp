@@ -40,6 +40,9 @@ actors::watch_replies make_watch_refusals(std::string from, const kv::watch_requ
 /// - Requests with large values are queued until earlier output has been written, and are not sent
 ///   after their deadline.
 ///
+/// While the peer is silent (`wire::silence_ms`), new requests of clients are refused and watches
+/// are cancelled, so that clients use other nodes. Requests in flight wait for the link's timeout.
+///
 /// Closes a connection that has been idle for `idle_timeout_ms`.
 class outbound_connection_actor final : public connection_actor {
 public:
@@ -127,6 +130,8 @@ private:
   caf::response_promise handle(actors::node_call& request);
   void send_node_call(const caf::response_promise& promise, const actors::node_call& request);
   bool dial_and_check_queue_space();
+  bool is_peer_silent();
+  error silent_peer_error() const;
   void refuse_queued_requests(const error& reason);
   void refuse(const caf::strong_actor_ptr& reply_to, const actors::client_request& x,
               const error& reason);
@@ -143,6 +148,7 @@ private:
   void send_watch_requests(const caf::strong_actor_ptr& reply_to,
                            const kv::watch_request_batch& batch);
   void cancel_watches();
+  void abandon_watches();
   void refuse(const caf::strong_actor_ptr& reply_to, const kv::watch_request_batch& batch,
               const error& reason);
   void handle(kv::watch_update_batch& report);
@@ -175,6 +181,10 @@ private:
   /// When a Raft message may start an attempt before `next_dial_ms_`.
   std::uint64_t next_raft_dial_ms_ = actors::never;
   bool has_connected_ = false; ///< The current attempt has reached the handshake.
+  /// When the peer counts as silent if the current connection attempt has no result by then.
+  std::uint64_t dial_silent_at_ms_ = actors::never;
+  bool was_peer_silent_ = false; ///< The last connection or attempt ended in silence.
+  bool has_clients_ = false;
   error last_failure_;
   std::uint64_t last_used_ms_ = 0; ///< When this actor was last used.
   std::deque<queued_item> connect_queue_;

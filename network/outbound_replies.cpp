@@ -91,12 +91,19 @@ actors::watch_replies make_watch_refusals(std::string from, const kv::watch_requ
 }
 
 void outbound_connection_actor::handle(actors::watch_requests& x) {
+  has_clients_ = true;
   for (auto& calls : wire::split_into_frames(std::move(x.calls))) {
     wire::collect_watch_principals(calls);
-    if (!is_open() && dial_and_check_queue_space())
+    const bool may_queue = !is_open() && dial_and_check_queue_space();
+    if (is_peer_silent()) {
+      abandon_watches();
+      refuse(current_sender(), calls, silent_peer_error());
+    } else if (may_queue) {
+      track_connect_deadline(dial_silent_at_ms_);
       connect_queue_.emplace_back(queued_watch_requests{current_sender(), std::move(calls)});
-    else
+    } else {
       send_watch_requests(current_sender(), calls);
+    }
   }
 }
 
@@ -116,6 +123,7 @@ void outbound_connection_actor::send_watch_requests(const caf::strong_actor_ptr&
       watches_[begun->id] = reply_to;
     else if (const auto* ended = std::get_if<kv::watch_end>(&each))
       watches_.erase(ended->id);
+  wake_at(link()->silent_at_ms());
   flush_soon();
 }
 
@@ -124,6 +132,17 @@ void outbound_connection_actor::refuse(const caf::strong_actor_ptr& reply_to,
   auto out = make_watch_refusals(address_, batch, reason);
   if (!out.report.updates.empty())
     send(caf::actor_cast<caf::actor>(reply_to), std::move(out));
+}
+
+/// Cancels the watches at a silent peer. They resume at another node without losing an event.
+void outbound_connection_actor::abandon_watches() {
+  if (watches_.empty())
+    return;
+  kv::watch_request_batch cancellations;
+  for (const auto& [id, reply_to] : watches_)
+    cancellations.requests.emplace_back(kv::watch_end{id});
+  cancel_watches();
+  send_watch_requests(nullptr, cancellations);
 }
 
 /// Cancels all watches after the connection has closed. Notifies their owners directly: a progress

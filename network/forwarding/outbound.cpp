@@ -53,6 +53,12 @@ void outbound_connection_actor::refuse_overdue_requests() {
         continue;
       }
       track_connect_deadline(call->connect_deadline_ms);
+    } else if (auto* watches = std::get_if<queued_watch_requests>(&waiter)) {
+      if (is_late(dial_silent_at_ms_)) {
+        refuse(watches->reply_to, watches->calls, reason);
+        continue;
+      }
+      track_connect_deadline(dial_silent_at_ms_);
     }
     connect_queue_.push_back(std::move(waiter));
   }

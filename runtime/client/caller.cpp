@@ -20,6 +20,8 @@ constexpr std::uint64_t call_age_to_backoff_ratio = 16;
 /// After `overloaded`, the backoff is at least the call's age divided by this number, because each
 /// retry adds load.
 constexpr std::uint64_t overload_age_to_backoff_ratio = 4;
+/// How often a local node that refuses local reads is tried again. A worker always refuses them.
+constexpr std::uint64_t local_node_retry_ms = 1'000;
 
 } // namespace
 
@@ -174,6 +176,8 @@ void caller::on_reply(std::uint64_t attempt, reply_content reply, std::uint64_t 
       pending.backoff_ms = std::max(
         {pending.backoff_ms, options_.backoff_ms_max,
          (now_ms - pending.started_ms) / overload_age_to_backoff_ratio});
+    else if (pending.allows_follower && pending.target == options_.local_node)
+      skip_local_node_until_ms_ = now_ms + local_node_retry_ms;
     pending.last_error = to_string(*err);
     // A node that refused immediately has proposed nothing; earlier attempts may have.
     return schedule_retry(id, pending, now_ms);

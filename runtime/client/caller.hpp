@@ -219,6 +219,8 @@ private:
   std::uint64_t direct_probe_attempt_ = 0; ///< The attempt that tests a direct connection, or 0.
   std::string direct_probe_address_;       ///< The node being probed directly.
   std::size_t next_node_index_ = 0;
+  /// Until this time, local reads go to the leader, because the local node has no replica.
+  std::uint64_t skip_local_node_until_ms_ = 0;
   kv::session_id session_{};
   /// The internal call that opens a session. Its `attempt_id` is 0 unless a request is in flight.
   pending_call session_request_;

@@ -16,7 +16,9 @@ std::string caller::choose_target_node(pending_call& pending, std::uint64_t now_
     pending.allows_follower = true;
     return only;
   }
-  pending.allows_follower = may_any_replica_serve(pending.request) && pending.last_error.empty();
+  const bool skips_local_node = now_ms < skip_local_node_until_ms_ && !leader_address_.empty();
+  pending.allows_follower = may_any_replica_serve(pending.request) && pending.last_error.empty()
+                            && !skips_local_node;
   if (!pending.allows_follower)
     return leader_or_next_node(now_ms);
   if (!options_.local_node.empty() || options_.nodes.empty())

@@ -163,7 +163,8 @@ void watch_client::schedule_retry(watch& watched, std::uint64_t now_ms) {
   watched.node.clear();
   watched.is_confirmed = false;
   watched.node_awaits_ack = false;
-  if (!std::exchange(watched.interrupted, true))
+  // A watch from "now" can't miss an event before it has started.
+  if (watched.request.start_revision && !std::exchange(watched.interrupted, true))
     effects_.notifications.emplace_back(watched.request.id,
                                         watch_availability{false, watched.request.start_revision});
   set_timer(watched, now_ms + watched.backoff_ms / 2 + rng_.below(watched.backoff_ms / 2 + 1));

@@ -39,7 +39,7 @@ struct watch_progress {
 /// Reports that the watch was interrupted because no node serves it, or that it has resumed.
 struct watch_availability {
   bool is_available = false;
-  revision next_revision{}; ///< The first unreported revision; zero if the watch never started.
+  revision next_revision{}; ///< The first unreported revision.
 };
 
 /// A notification for a watch's user. An error is final; for `compacted`, `error::at` is the

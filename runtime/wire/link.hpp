@@ -22,6 +22,7 @@
 #include "runtime/wire/link_memory.hpp"
 #include "runtime/wire/messages.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -32,6 +33,12 @@
 #include <vector>
 
 namespace quorate::wire {
+
+/// Returns how long a peer may send nothing before it is avoided. Its connection stays open until
+/// `timeout_ms`, so a peer that was only slow still answers the requests in flight.
+constexpr std::uint64_t silence_ms(std::uint64_t heartbeat_ms, std::uint64_t timeout_ms) noexcept {
+  return std::max(3 * heartbeat_ms, timeout_ms / 2);
+}
 
 struct link_options {
   bool dialed = false; ///< The local side opened the connection, so it starts the handshake.
@@ -85,6 +92,10 @@ public:
   void tick(std::uint64_t now_ms);
   /// Returns when `tick` is next needed; the maximum value means never.
   std::uint64_t next_due_ms() const noexcept;
+  /// Returns when the peer counts as silent, unless it sends something before.
+  std::uint64_t silent_at_ms() const noexcept {
+    return last_received_ms_ + silence_ms(options_.heartbeat_ms, options_.timeout_ms);
+  }
 
   // -- sending ------------------------------------------------------------------------------------
 

@@ -384,5 +384,16 @@ TEST_F(caller_of_three_nodes, goes_on_with_an_image_where_it_was_begun) {
   EXPECT_EQ(only_request().address, "c") << "nobody else has it, whoever leads";
 }
 
+TEST_F(caller_of_three_nodes, skips_a_local_node_without_a_replica_for_a_second) {
+  const kv::read_request local_read{"key", kv::consistency::local};
+  subject_.set_node_addresses({"a", "b", "c"}, "a");
+  subject_.submit(call_id{1}, local_read, 0);
+  subject_.on_reply(only_request().attempt_id, kv::reply{hint("b")}, 0);
+  subject_.submit(call_id{2}, local_read, 999);
+  EXPECT_EQ(only_request().address, "b");
+  subject_.submit(call_id{3}, local_read, 1'000);
+  EXPECT_EQ(only_request().address, "a");
+}
+
 } // namespace
 } // namespace quorate::client_side

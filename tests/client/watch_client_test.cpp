@@ -324,6 +324,12 @@ TEST_F(watch_client_test, starts_as_soon_as_it_has_a_node_address) {
   EXPECT_EQ(expect_single_request<kv::watch_begin>().first, "n3");
 }
 
+TEST_F(watch_client_test, reports_no_interruption_before_a_watch_from_now_has_started) {
+  start_watch(0);
+  receive_from_node(kv::watch_ended{current_attempt_id, make_error(errc::not_leader), {}});
+  EXPECT_TRUE(client_under_test.take_effects().notifications.empty());
+}
+
 TEST_F(watch_client_test, reports_interruption_and_recovery) {
   const auto ask_next = [this] {
     now = *client_under_test.next_due_ms();
