@@ -108,11 +108,14 @@ struct register_request {
   node_versions versions;
   fingerprint cluster; ///< None on fresh storage.
   bool parked = false; ///< Start as `standby`.
+  /// The `id` of a `name_taken` reply. The node has received that reply at its address, so a holder
+  /// of the name that had the same address is no longer running there.
+  node_id predecessor{};
 };
 
 struct register_reply {
   error refusal; ///< `none` if registered; `not_leader` with a hint.
-  node_id id{};
+  node_id id{};  ///< With `name_taken`, the worker that the node may name as its `predecessor`.
   fingerprint cluster;
   config_version version{};
   storage_id storage{}; ///< Whose id it is: under this name and address there may be another by
@@ -308,6 +311,12 @@ inspected<Inspector, register_request> inspect(Inspector& f, register_request& x
                             f.field("address", x.address), f.field("storage", x.storage),
                             f.field("boot", x.boot), f.field("versions", x.versions),
                             f.field("cluster", x.cluster), f.field("parked", x.parked));
+}
+
+/// Since release 0.6.0 (runtime/wire/late_fields.hpp).
+template <class Visitor>
+void late_fields(Visitor& f, register_request& x) {
+  f(1, x.predecessor);
 }
 
 template <class Inspector>

@@ -193,6 +193,10 @@ void driver::on(const std::string& from, membership::register_reply& m) {
   case errc::overloaded: // The leader's registration queue is full.
     outbox_.stats().count(m.refusal.code);
     return node_.outsider.leader_discovery().on_registration_queued(from, node_.now_ms);
+  case errc::name_taken:
+    outbox_.stats().count(m.refusal.code);
+    return node_.outsider.on_name_taken(m.storage == node_.marker.storage ? m.id : node_id{}, from,
+                                        node_.now_ms);
   case errc::cluster_name_differs:
   case errc::foreign_cluster:
   case errc::protocol_unsupported:

@@ -4,6 +4,7 @@
 #include "runtime/membership/node_kinds.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace quorate::driver {
 
@@ -55,6 +56,13 @@ bool outsider::adopt_cluster_view(const membership::join_reply& response, std::u
   return true;
 }
 
+void outsider::on_name_taken(node_id predecessor, const std::string& leader, std::uint64_t now_ms) {
+  if (!predecessor || std::exchange(predecessor_, predecessor) == predecessor)
+    return leader_search_.abandon_target();
+  leader_search_.on_reply(leader, now_ms, 0);
+  leader_search_.request_now(now_ms);
+}
+
 void outsider::clear_local_node_record() {
   cluster_view_.own.reset();
   cluster_view_.version = config_version{};
@@ -70,6 +78,7 @@ membership::register_request outsider::make_register_request(const storage::mark
   out.boot = boot;
   out.versions = membership::versions_to_report(options_.versions);
   out.parked = options_.parked && !self.cluster; // Applies to the first registration only.
+  out.predecessor = predecessor_;
   return out;
 }
 

@@ -54,6 +54,8 @@ public:
   void on_leader_disconnected() noexcept {
     disconnected_leader_ = cluster_view_.leader;
   }
+  /// Retries a refused registration immediately, if the refusal names a new `predecessor`.
+  void on_name_taken(node_id predecessor, const std::string& leader, std::uint64_t now_ms);
   /// Clears the node's own row and the view's version, because the node's id changes.
   void clear_local_node_record();
 
@@ -75,6 +77,7 @@ private:
   membership::view cluster_view_;
   /// The leader whose connection closed. Cleared when any leader replies.
   node_id disconnected_leader_{};
+  node_id predecessor_{};
   leader_search leader_search_;
 };
 

@@ -7,6 +7,7 @@
 #include "runtime/membership/answers/replies.hpp"
 #include "runtime/membership/controller.hpp"
 #include "runtime/membership/intents.hpp"
+#include "runtime/membership/node_kinds.hpp"
 #include "runtime/membership/registrations.hpp"
 
 #include <type_traits>
@@ -114,7 +115,11 @@ bool controller::try_propose_reregistration(outputs& out) {
     record_refusal(
       {proposed.event, planned.error(), proposed.initiated_by, {}, {}, waiting.request.name, 0},
       out);
-    refuse_registration(waiting.reply_to, planned.error(), out);
+    register_reply reply{planned.error(), {}, {}, {}, waiting.request.storage};
+    if (const auto& holder = *config_.find_by_name(waiting.request.name);
+        may_be_restarted_worker(holder, waiting.request))
+      reply.id = holder.id;
+    out.push_back(registration_answered{waiting.reply_to, std::move(reply)});
     return false;
   }
   pending_change change;

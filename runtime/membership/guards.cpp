@@ -259,7 +259,10 @@ bool observation_guard_holds(guard g, const move& subject, const guard_context& 
     return subject.id != seen.leader();
   case guard::old_identity_dead:
     return seen.is_presumed_dead(subject.id)
-           || (seen.has_shut_down(subject.id) && !is_durable(config, subject.id));
+           || (seen.has_shut_down(subject.id) && !is_durable(config, subject.id))
+           || (row != nullptr && context.request != nullptr
+               && context.request->predecessor == subject.id
+               && may_be_restarted_worker(*row, *context.request));
   case guard::kind_matches:
     return row == nullptr || context.request == nullptr
            || kind_may_take_name(*row, *context.request, seen.has_shut_down(subject.id));

@@ -49,6 +49,11 @@ bool kind_may_take_name(const node_record& holder, const register_request& reque
   return !is_replica || (kind == node_kind::durable && has_ended);
 }
 
+bool may_be_restarted_worker(const node_record& holder, const register_request& request) {
+  return holder.versions.kind == node_kind::worker && request.versions.kind == node_kind::worker
+         && holder.address == request.address;
+}
+
 bool has_durable_member(const nodes_config& config) {
   return count_durable_members(config) != 0;
 }

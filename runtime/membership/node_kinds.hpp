@@ -32,6 +32,9 @@ bool may_fill_voter_vacancy(const nodes_config& config, node_id learner);
 bool kind_may_take_name(const node_record& holder, const register_request& request,
                         bool holder_has_shut_down);
 
+/// Returns whether a worker registers with the address of the worker `holder`.
+bool may_be_restarted_worker(const node_record& holder, const register_request& request);
+
 /// Returns whether any member stores its log on disk. O(members).
 bool has_durable_member(const nodes_config& config);
 

@@ -96,7 +96,7 @@ enum class guard : std::uint8_t {
   eviction_budget_left,
   not_the_leader,
   /// The node that previously had this name has been unresponsive long enough to be presumed dead,
-  /// or has no disk and has shut down.
+  /// or has no disk and has shut down, or is a worker whose address the new worker has taken over.
   old_identity_dead,
   not_paused,       ///< Automation isn't paused.
   outsider_expired, ///< The outsider has been absent for `outsider_expiry_ms`.

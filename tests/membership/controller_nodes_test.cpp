@@ -120,6 +120,28 @@ TEST(empty_disk, doesnt_take_the_name_of_a_live_node) {
   }
 }
 
+TEST(empty_disk, of_a_worker_takes_the_name_once_it_has_received_a_reply_at_the_same_address) {
+  auto cluster = at_level_2();
+  auto request = on_empty_disk(5);
+  request.versions.kind = cluster.row(5).versions.kind = node_kind::worker;
+  auto driver = led_by_node_1(cluster);
+  driver.ask_to_register(request);
+  ASSERT_EQ(last_answer(driver), errc::name_taken);
+  request.predecessor = driver.registered().back().reply.id;
+
+  auto elsewhere = request;
+  elsewhere.address = "elsewhere:1";
+  driver.ask_to_register(elsewhere);
+  EXPECT_FALSE(driver.proposed());
+  driver.ask_to_register(request);
+  ASSERT_TRUE(driver.proposed());
+  driver.apply();
+
+  request.storage = disk(200); // The delayed request of a process that has crashed.
+  driver.ask_to_register(request);
+  EXPECT_FALSE(driver.proposed());
+}
+
 TEST(empty_disk, waits_for_a_new_leader_that_may_not_have_heard_of_the_old_one_yet) {
   stand_in_driver driver{at_level_2().config()};
   driver.lead(1);

@@ -260,6 +260,8 @@ void change_checks::check_identity(const process& p, const memory& m,
     const auto& row = *p.node->state_machine()->nodes().find(id);
     if (row.versions.kind != node_kind::durable && m.gone.count({id, row.storage}) != 0)
       continue; // It has shut down, and has no disk to return with.
+    if (row.versions.kind == node_kind::worker && change.changed.back().address == row.address)
+      continue; // An address has one process at a time.
     const auto silent = silent_ms(p, m, id, now);
     require(id != p.node->identity().id && silent >= patience * 100 / clocks_differ_percent,
             "a live node keeps its name", p.options.name, "node", id.value, "silent for", silent);
