@@ -43,6 +43,9 @@ struct request {
   /// The number of handlers in the chain of calls that led to this call; a call is nested if its
   /// depth isn't zero. Releases before 0.5.0 neither send nor read it.
   std::uint32_t depth = 0;
+  /// The receiver passes the call on to the shard's owner. Sent only to fenced hosts, which exist
+  /// since release 0.6.0.
+  bool needs_relay = false;
 };
 
 /// The shard owner's reply.
@@ -65,12 +68,13 @@ inspected<Inspector, request> inspect(Inspector& f, request& x) {
                             f.field("input", x.input));
 }
 
-/// Visits the fields that were added at feature levels 5 and 6 (runtime/wire/late_fields.hpp).
+/// Visits the fields that were added after release 0.3.0 (runtime/wire/late_fields.hpp).
 template <class Visitor>
 void late_fields(Visitor& f, request& x) {
   f(1, x.shard_count);
   f(2, x.metadata);
   f(3, x.depth);
+  f(4, x.needs_relay);
 }
 
 template <class Inspector>

@@ -1,12 +1,15 @@
 #include "platform/crash_hook.hpp"
 
+#include <unistd.h>
+
 #include <array>
+#include <atomic>
 #include <cerrno>
 #include <csignal>
 #include <cstddef>
 #include <cstdlib>
+#include <memory>
 #include <utility>
-#include <vector>
 
 namespace quorate::platform {
 
@@ -49,13 +52,20 @@ void on_fatal_signal(int number, siginfo_t* info, void* context) {
   }
 }
 
+/// Compares process ids, because simulated processes share static objects but not signal actions.
 bool install_handlers() {
+  static std::atomic<pid_t> installed_in{0};
+  if (installed_in.exchange(getpid()) == getpid())
+    return true;
   struct sigaction action {};
   action.sa_sigaction = on_fatal_signal;
   action.sa_flags = SA_SIGINFO | SA_ONSTACK;
   for (const int number : fatal_signals)
-    sigaction(number, &action, &previous_signal_actions[static_cast<std::size_t>(number)]);
-  return std::atexit(run_current_thread_hook) == 0;
+    if (struct sigaction previous{};
+        sigaction(number, &action, &previous) == 0 && previous.sa_sigaction != on_fatal_signal)
+      previous_signal_actions[static_cast<std::size_t>(number)] = previous;
+  static const bool has_exit_handler = std::atexit(run_current_thread_hook) == 0;
+  return has_exit_handler;
 }
 
 /// An alternate signal stack for the current thread, so that the crash handler can run after a
@@ -67,10 +77,10 @@ public:
     stack_t current{};
     if (sigaltstack(nullptr, &current) != 0 || (current.ss_flags & SS_DISABLE) == 0)
       return;
-    memory_.resize(stack_bytes);
+    memory_.reset(new char[stack_bytes]); // Uninitialized, so that it isn't resident.
     current = {};
-    current.ss_sp = memory_.data();
-    current.ss_size = memory_.size();
+    current.ss_sp = memory_.get();
+    current.ss_size = stack_bytes;
     sigaltstack(&current, nullptr);
   }
   alternate_stack(const alternate_stack&) = delete;
@@ -78,18 +88,18 @@ public:
   ~alternate_stack() {
     stack_t disabled{};
     disabled.ss_flags = SS_DISABLE;
-    if (!memory_.empty())
+    if (memory_ != nullptr)
       sigaltstack(&disabled, nullptr);
   }
 
 private:
-  std::vector<char> memory_;
+  std::unique_ptr<char[]> memory_;
 };
 
 } // namespace
 
 crash_hook::crash_hook(callback function, void* context) {
-  [[maybe_unused]] static const bool is_installed = install_handlers();
+  [[maybe_unused]] thread_local const bool is_installed = install_handlers();
   thread_local const alternate_stack stack;
   current_thread_hook = {function, context};
 }

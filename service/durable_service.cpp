@@ -21,6 +21,19 @@ bool may_join_later(errc code) {
          || code == errc::deadline_exceeded || code == errc::overloaded;
 }
 
+/// A process may leave a set at any time, for example because it can't reach the other hosts.
+void report_readiness_until_shutdown(application& app, const std::deque<durable_entities>& sets) {
+  constexpr std::chrono::milliseconds interval{100};
+  for (bool was_ready = true; !app.shutdown_requested(); std::this_thread::sleep_for(interval)) {
+    result<void> joined;
+    for (auto set = sets.begin(); joined && set != sets.end(); ++set)
+      joined = set->sharding().check_joined();
+    app.set_ready(joined.has_value());
+    if (std::exchange(was_ready, joined.has_value()) && !joined)
+      app.log().failed("join", joined.error());
+  }
+}
+
 port_settings api_port_of(const std::map<std::string, std::string>& values) {
   const auto path = [&values](const char* name) {
     return values.at(name) == "off" ? std::string{} : values.at(name);
@@ -115,8 +128,7 @@ result<void> durable_service::serve(application& app, const std::string& address
     app.log().serves_entities((options.server.tls.wanted() ? "https://" : "http://")
                               + server->address());
   }
-  app.set_ready(true);
-  app.wait_for_shutdown();
+  report_readiness_until_shutdown(app, sets);
   return {};
 }
 

@@ -83,6 +83,15 @@ caf::message_handler participant_actor::sharding_message_handlers() {
                                  x.owner_reachability.address, x.owner_reachability.is_reachable);
       schedule_flush();
     },
+    [this](const report_connection& x) {
+      participant_.on_connection_event(set_id_of(x.listener), x.address, x.event,
+                                       actors::boottime_ms());
+      schedule_flush();
+    },
+    [this](const report_failed_request& x) {
+      participant_.on_request_failed(set_id_of(x.listener), x.code, actors::boottime_ms());
+      schedule_flush();
+    },
     [this](begin_presence& x) {
       participant_.announce(x.id, std::move(x.value));
       presence_waiters_.push_back(std::move(x.done));
@@ -163,7 +172,7 @@ void participant_actor::run_effects() {
   if (!presence_waiters_.empty())
     notify_waiters_if_done(presence_waiters_, participant_.announce_result(actors::boottime_ms()));
   notify_waiters_if_done(hand_off_waiters_, participant_.hand_off_result());
-  if (participant_.own_process_entry().has_left())
+  if (participant_.has_left() || participant_.is_shutdown_stalled())
     notify_waiters_if_done(lease_revoked_waiters_, result<void>{});
   set_alarm();
 }
@@ -223,7 +232,7 @@ void participant_actor::notify_listeners(const sharding::participant::effects& e
     if (each.event.is_lost())
       run_shard_callback(each);
   for (const auto& [id, user] : set_listeners_)
-    user->set_lease_valid_until(participant_.own_process_entry().lease_valid_until_ms());
+    user->set_lease_valid_until(participant_.lease_valid_until_ms(id));
   for (const auto& each : effects.callbacks)
     if (!each.event.is_lost())
       run_shard_callback(each);
@@ -231,6 +240,8 @@ void participant_actor::notify_listeners(const sharding::participant::effects& e
     report_owner_changes(id, moved);
   for (const auto& [id, address] : effects.departed_addresses)
     set_listeners_.at(id)->on_unreachable_process_left(address);
+  for (const auto& [id, host] : effects.connections_to_open)
+    set_listeners_.at(id)->connect(host);
   for (const auto& [id, status] : effects.changed_statuses)
     set_listeners_.at(id)->set_status(status);
   for (auto next = set_listeners_.begin(); next != set_listeners_.end();)

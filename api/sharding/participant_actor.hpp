@@ -49,6 +49,8 @@ public:
   /// Called when the process at `address`, which was reported as unreachable, has left the shard
   /// set.
   virtual void on_unreachable_process_left(const std::string& address) = 0;
+  /// Opens a connection for shard calls. The outcome arrives as a `report_connection`.
+  virtual void connect(const sharding::host_endpoint& host) = 0;
 };
 
 // -- messages -------------------------------------------------------------------------------------
@@ -78,6 +80,17 @@ struct report_reachability {
   calls::reachability_change owner_reachability;
 };
 
+struct report_connection {
+  const shard_set_listener* listener = nullptr;
+  std::string address;
+  sharding::connection_event event{};
+};
+
+struct report_failed_request {
+  const shard_set_listener* listener = nullptr;
+  errc code = errc::none;
+};
+
 /// Announces this process with `value` until an `end_presence` message. `done` is called once other
 /// processes can see the value, or with an error if the process's name is taken.
 struct begin_presence {
@@ -93,7 +106,8 @@ struct end_presence {
 struct shut_down_participant {
   /// Called once all shard callbacks have returned or timed out.
   std::function<void(result<void>)> on_handed_off;
-  std::function<void(result<void>)> on_lease_revoked; ///< Called once the lease is revoked.
+  /// Called once the leases are revoked, or the store has stopped responding.
+  std::function<void(result<void>)> on_lease_revoked;
 };
 
 struct participant_reply {
@@ -187,4 +201,6 @@ QUORATE_MESSAGE(worker_environment, quorate::api::entity_input_ready)
 QUORATE_MESSAGE(worker_environment, quorate::api::passivate_entity)
 QUORATE_MESSAGE(worker_environment, quorate::api::message_bounced)
 QUORATE_MESSAGE(worker_environment, quorate::api::entity_terminated)
+QUORATE_MESSAGE(worker_environment, quorate::api::report_connection)
+QUORATE_MESSAGE(worker_environment, quorate::api::report_failed_request)
 QUORATE_MESSAGES_END(worker_environment)

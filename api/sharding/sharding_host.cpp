@@ -2,6 +2,7 @@
 
 #include "api/facade.hpp"
 #include "api/sharding/calls/call_host.hpp"
+#include "api/sharding/durable/crash_reporter.hpp"
 #include "api/sharding/participant_actor.hpp"
 
 #include <algorithm>
@@ -11,6 +12,14 @@ namespace quorate::api {
 void sharding_host::extend_hand_off(const shard_set_listener& set) {
   ++hand_off_extensions_;
   send_if_started(api::extend_hand_off{&set});
+}
+
+std::shared_ptr<crash_reporter> sharding_host::shared_crash_reporter() {
+  const std::lock_guard guard{mutex_};
+  auto out = crash_reporter_.lock();
+  if (out == nullptr)
+    crash_reporter_ = out = std::make_shared<crash_reporter>();
+  return out;
 }
 
 result<void> sharding_host::shut_down() {

@@ -22,6 +22,7 @@
 namespace quorate::api {
 
 class call_host;
+class crash_reporter;
 class shard_set_listener;
 
 /// Gives access to the process's `participant_actor`, which it starts on first use. May outlive the
@@ -57,6 +58,9 @@ public:
   turn_queue& suspect_turns() const noexcept {
     return *suspect_turns_;
   }
+
+  /// Returns the reporter that the process's durable hosts share.
+  std::shared_ptr<crash_reporter> shared_crash_reporter();
 
   local_leases& leases() noexcept {
     return leases_;
@@ -154,6 +158,7 @@ private:
   std::function<caf::actor()> start_actor_;
   caf::actor actor_;
   bool refuses_new_work_ = false;
+  std::weak_ptr<crash_reporter> crash_reporter_;
   mutable std::mutex counts_mutex_; ///< Guards the two maps below.
   std::map<std::string, shard_counts> shard_counts_;
   std::map<std::string, job_counts> job_counts_;

@@ -101,6 +101,16 @@ shards::state::state(std::shared_ptr<client::state> store, const std::string& na
   // nop
 }
 
+void shards::state::declare_fenced() {
+  options_.is_fenced = true;
+  shard_calls_->set_connection_observer(
+    [store = std::weak_ptr{client_}, this](const std::string& address,
+                                           sharding::connection_event event) {
+      if (const auto alive = store.lock())
+        alive->sharding().send_if_started(api::report_connection{this, address, event});
+    });
+}
+
 result<void> shards::state::join() {
   if (!client_->sharding().send(api::join_shards{options_, shared_from_this()}))
     set_status({false, make_error(errc::shutting_down), {}, true});
@@ -194,11 +204,7 @@ void shards::state::update_owners(
   shard_calls_->update_state_machine([&](auto& all, std::uint64_t now) {
     shard_calls_->set_shard_count_locked(shard_count);
     for (const auto& [number, owner] : moved)
-      all.set_owner(
-        number,
-        owner ? std::optional{calls::owner_endpoint{owner->process, owner->address, owner->token}}
-              : std::nullopt,
-        now);
+      all.set_owner(number, calls::endpoint_of(owner), now);
   });
   const std::lock_guard guard{mutex_};
   are_owners_loaded_ = true;
@@ -214,6 +220,10 @@ void shards::state::update_owners(
 void shards::state::on_unreachable_process_left(const std::string& address) {
   shard_calls_->update_state_machine(
     [&](auto& all, std::uint64_t) { all.outbound().stop_probing(address); });
+}
+
+void shards::state::connect(const sharding::host_endpoint& host) {
+  client_->sharding().shard_call_host()->transport().connect(host.address, host.process);
 }
 
 // -- requests from the user -----------------------------------------------------------------------
@@ -232,6 +242,9 @@ result<void> shards::state::check_participating() const {
   const std::lock_guard guard{mutex_};
   if (status_.membership_error.code == errc::none && actors::boottime_ms() >= lease_valid_until_ms_)
     return make_error(errc::unreachable, "The process's lease has expired.");
+  if (status_.membership_error.code == errc::none && status_.is_cut_off)
+    return make_error(errc::unreachable, "This process owns no shard of '" + options_.name
+                                           + "', and can't reach the other hosts.");
   return status_.membership_error;
 }
 
@@ -263,22 +276,31 @@ void shards::state::call_shard_owner(std::string key, std::string input,
                            std::move(done), std::move(metadata));
 }
 
+void shards::state::on_request_failed(errc code) {
+  const auto second = actors::boottime_ms() / 1'000;
+  if (sharding::failing_requests::counts(code) && last_failure_second_.exchange(second) != second)
+    client_->sharding().send_if_started(api::report_failed_request{this, code});
+}
+
 /// Hands off all shards. Without progress, waits for the callback timeout plus the lease's TTL.
-void shards::state::drain() {
+void shards::state::drain(bool is_closing) {
   client_->sharding().send_if_started(api::drain_shards{this, false});
   if (!api::check_may_block() || api::within_callback())
     return;
   std::unique_lock lock{mutex_};
   const auto timeout = std::chrono::milliseconds{options_.callback_timeout_ms}
                        + client_->sharding().options().lease_ttl;
+  const auto is_done = [&] {
+    return status_.is_drained || (is_closing && status_.is_drain_stalled);
+  };
   client_->sharding().await_hand_off(
-    [&] { return state_changed_.wait_for(lock, timeout, [this] { return status_.is_drained; }); });
+    [&] { return state_changed_.wait_for(lock, timeout, is_done); });
 }
 
 void shards::state::close() {
   if (actors::process_exit::is_forked_child() || is_closed_.exchange(true))
     return;
-  drain();
+  drain(true);
   shard_calls_->await_one_way_messages();
   client_->sharding().send_if_started(api::drain_shards{this, true});
   std::unique_lock lock{mutex_};

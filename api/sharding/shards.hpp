@@ -45,9 +45,12 @@ public:
   void qualify() noexcept {
     options_.is_qualified = true;
   }
+  /// Sets `shard_options::is_fenced`. Must be called before `join`.
+  void declare_fenced();
   /// Blocks like `shards::join`. The caller must call `close` later, even after an error.
   result<void> join();
-  void drain();
+  /// With `is_closing`, doesn't wait for a store that has stopped responding.
+  void drain(bool is_closing = false);
   /// Hands off all shards, and waits for running callbacks. Idempotent.
   void close();
 
@@ -64,6 +67,8 @@ public:
   void call_shard_owner(std::string key, std::string input,
                         std::chrono::milliseconds requested_timeout,
                         client::callback<std::string> done, shared_bytes metadata = {});
+  /// Records the final error of a request to a fenced set, for the health check.
+  void on_request_failed(errc code);
   std::vector<shard> owned_shards() const;
   result<void> check_participating() const;
 
@@ -76,6 +81,7 @@ public:
     std::uint32_t shard_count,
     std::vector<std::pair<std::uint32_t, std::optional<sharding::known_owner>>> moved) override;
   void on_unreachable_process_left(const std::string& address) override;
+  void connect(const sharding::host_endpoint& host) override;
 
 private:
   void subscribe_to_owners();
@@ -88,6 +94,7 @@ private:
   std::atomic<bool> is_subscribed_to_owners_{false};
   std::atomic<bool> is_closed_{false};
   std::atomic<std::uint64_t> lease_valid_until_ms_{0};
+  std::atomic<std::uint64_t> last_failure_second_{0};
 
   mutable std::mutex mutex_; ///< Guards the members below, which mirror the actor's state.
   std::condition_variable state_changed_;

@@ -60,7 +60,7 @@ inline quorate::durable_behavior<order> order_behavior() {
       }
     })
     .on_reply<charge>([](auto& self, const quorate::result<std::string>& receipt) {
-      if (finish(self, receipt ? phase::confirmed : phase::declined) == phase::confirmed)
+      if (finish(self, receipt ? phase::confirmed : phase::declined) == phase::confirmed && receipt)
         self->receipt = *receipt;
     })
     .on<show>([](auto& self, const show&) { return self.state(); })

@@ -110,7 +110,8 @@ public:
   std::vector<shard> owned() const {
     return mine();
   }
-  /// Succeeds if the process is currently a member of the set; otherwise returns the reason.
+  /// Succeeds if the process is currently a member of the set; otherwise returns the reason. A host
+  /// of durable entities also fails if it owns no shard, and can't reach the other hosts.
   result<void> check_joined() const {
     return takes_part();
   }

@@ -39,6 +39,8 @@ public:
 
   // -- outbound connections -----------------------------------------------------------------------
   virtual void on_open(const std::string& address) = 0;
+  /// The peer of a connection or an attempt has become silent (`wire::silence_ms`), or has resumed.
+  virtual void on_silence(const std::string& address, bool is_silent) = 0;
   /// The connection has closed, or couldn't be established.
   virtual void on_closed(const std::string& address, const error& reason) = 0;
   using reply_or_refusal = std::variant<wire::call<calls::reply>, wire::call_refused>;

@@ -149,9 +149,11 @@ public:
     if (known != dialed_connections_.end()) {
       if (known->second.socket != nullptr && known->second.socket->is_open())
         notify_listener([&](call_event_listener& to) { to.on_open(address); });
+      known->second.is_reported_silent = false; // The next tick informs the new user too.
       return;
     }
-    dialed_connections_.emplace(address, dialed_connection{node, nullptr, {}, {}});
+    dialed_connections_.emplace(address, dialed_connection{node, nullptr, {}, {}, 0, now_ms()});
+    schedule_tick();
     if (!options_.own_hello->has_identity())
       return fail_connection_attempt(address, "This process's node is still opening its storage.");
     if (const auto numeric = platform::parse_address(address))
@@ -213,6 +215,8 @@ private:
                                                              ///< order.
     std::shared_ptr<platform::watched_socket> connecting_socket;
     std::uint64_t deadline_ms = 0; ///< Deadline of the connection attempt.
+    std::uint64_t dialed_ms = 0;
+    bool is_reported_silent = false;
   };
   struct accepted_connection {
     std::shared_ptr<call_socket> socket;
@@ -327,7 +331,8 @@ private:
 
   /// Verifies the peer's name, because a different process may have taken over the address.
   void on_handshake_done(const std::string& address) {
-    const auto& connection = dialed_connections_.at(address);
+    auto& connection = dialed_connections_.at(address);
+    connection.is_reported_silent = false;
     if (const auto peer_name = connection.socket->peer().name;
         peer_name != connection.expected_peer_name)
       return connection.socket->close(
@@ -435,8 +440,21 @@ private:
                           "The node has stopped, or closed the connection to free a slot."));
     for (const auto& address : late)
       try_next_address(address, "The connection attempt timed out.");
+    report_silent_peers(now);
     if (!dialed_connections_.empty() || !accepted_connections_.empty())
       schedule_tick();
+  }
+
+  void report_silent_peers(std::uint64_t now) {
+    const auto silence_ms = wire::silence_ms(options_.heartbeat_ms, options_.timeout_ms);
+    for (auto& entry : dialed_connections_) {
+      auto& connection = entry.second;
+      const bool is_open = connection.socket != nullptr && connection.socket->is_open();
+      const bool is_silent = is_open ? connection.socket->is_peer_silent()
+                                     : now >= connection.dialed_ms + silence_ms;
+      if (std::exchange(connection.is_reported_silent, is_silent) != is_silent)
+        notify_listener([&](call_event_listener& to) { to.on_silence(entry.first, is_silent); });
+    }
   }
 
   void close_all() {

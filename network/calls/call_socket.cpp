@@ -103,6 +103,11 @@ bool call_socket::is_open() const {
   return link_.phase() == wire::link_phase::open;
 }
 
+bool call_socket::is_peer_silent() const {
+  const std::lock_guard guard{mutex_};
+  return link_clock_ms() >= link_.silent_at_ms();
+}
+
 wire::hello call_socket::peer() const {
   const std::lock_guard guard{mutex_};
   return link_.peer();

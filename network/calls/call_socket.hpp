@@ -59,6 +59,7 @@ public:
   void shut_down_silently();
 
   bool is_open() const;
+  bool is_peer_silent() const;
   wire::hello peer() const;
 
   bool send(const wire::call<calls::request>& x) override;

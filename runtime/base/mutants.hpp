@@ -185,6 +185,7 @@ enum class mutant : std::uint8_t {
   durable_former_owner_writes,
   durable_reminder_lost,
   durable_edit_overwritten,
+  durable_read_unfenced,
   durable_suspects_run_together,
   durable_dead_letter_outlives_cancel,
   durable_unknown_type_uses_attempts,

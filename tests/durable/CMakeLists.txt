@@ -28,12 +28,11 @@ foreach(name ledger saga)
   set_tests_properties(${name}.survives_a_kill_a_pause_and_restarts PROPERTIES TIMEOUT 400)
   set_tests_properties(${name}.survives_twenty_minutes_of_faults PROPERTIES TIMEOUT 1800 RUN_SERIAL TRUE LABELS long)
 endforeach()
-find_program(QUORATE_HAPROXY haproxy PATHS /usr/sbin)
 foreach(name serves_unready_during_the_shutdown_delay answers_its_requests_when_it_stops_without_a_quorum
              fails_no_request_in_a_rolling_restart)
   quorate_add_test(NAME saga.${name} FIXED_PORTS
                    COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/shutdown_test.py"
-                           $<TARGET_FILE:quorate_saga> ${name} "${QUORATE_HAPROXY}")
+                           $<TARGET_FILE:quorate_saga> ${name})
   set_tests_properties(saga.${name} PROPERTIES TIMEOUT 400)
 endforeach()
 set_tests_properties(saga.fails_no_request_in_a_rolling_restart PROPERTIES LABELS long)

@@ -37,7 +37,7 @@ TEST_F(durable_delivery, never_restores_a_removed_entity_from_its_cache) {
   EXPECT_EQ(replies[in_flight], "b");
   const auto reads_before = reads;
   EXPECT_EQ(replies[request("other", "?")], "a");
-  EXPECT_EQ(reads, reads_before);
+  EXPECT_EQ(reads, reads_before + 1); // Confirms the ownership, and loads no state.
 }
 
 TEST_F(durable_delivery, never_repeats_a_commit_of_a_released_shard_after_an_edit) {

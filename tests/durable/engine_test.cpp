@@ -1,3 +1,4 @@
+#include "runtime/client/durable/request_retry.hpp"
 #include "runtime/queues/transitions.hpp"
 #include "tests/durable/engine_fixture.hpp"
 
@@ -291,6 +292,28 @@ TEST_F(durable_engine, evicts_idle_entities_beyond_the_cache_limit) {
   settle();
   EXPECT_EQ(subject->counts().active, 2U);
   EXPECT_EQ(replies[request("a", "?")].size(), 10'000U);
+}
+
+TEST_F(durable_engine, answers_no_read_from_the_cache_of_a_lost_shard) {
+  request("k", "a");
+  const auto committed = execute(write->second);
+  for (std::uint32_t shard = 0; shard < options.shard_count; ++shard)
+    change_owner(shard);
+  const auto after_old_commit = request("k", "?");
+  reply_to_write(kv::store_reply{committed});
+  EXPECT_EQ(replies.at(after_old_commit), "unreachable");
+  EXPECT_EQ(replies.at(request("k", "?")), "unreachable");
+}
+
+TEST(request_retries, slow_down_after_the_third_unknown_outcome) {
+  request_retry retry;
+  EXPECT_EQ(retry.on_failure(errc::unreachable, 9'000), 20U);
+  EXPECT_FALSE(retry.is_in_doubt());
+  EXPECT_TRUE(retry.on_failure(errc::outcome_unknown, 9'000));
+  EXPECT_TRUE(retry.on_failure(errc::outcome_unknown, 9'000));
+  EXPECT_FALSE(retry.on_failure(errc::outcome_unknown, 9'000));
+  EXPECT_EQ(retry.on_failure(errc::outcome_unknown, 60'000), 10'000U);
+  EXPECT_FALSE(retry.on_failure(errc::invalid_argument, 60'000));
 }
 
 } // namespace

@@ -1,7 +1,8 @@
-"""Tests the readiness and the shutdown of a durable service: shutdown_test.py SAGA TEST HAPROXY."""
+"""Tests the readiness and the shutdown of a durable service: shutdown_test.py SAGA TEST."""
 
 import http.client
 import json
+import shutil
 import signal
 import subprocess
 import sys
@@ -85,7 +86,7 @@ def answers_its_requests_when_it_stops_without_a_quorum(service: Service) -> Non
     wait_until(lambda: '"none' in fetch(MONITOR_PORT + 1, "/readyz")[1], "n1 has no leader")
     service.processes[1].terminate()
     assert connection.getresponse().status in (503, 504)
-    wait_until(lambda: "refused" in fetch(API_PORT + 1, "/readyz")[1], "the port is closed")
+    service.processes[1].wait(TIMEOUT_SECONDS)
 
 
 def fails_no_request_in_a_rolling_restart(service: Service) -> None:
@@ -95,7 +96,7 @@ def fails_no_request_in_a_rolling_restart(service: Service) -> None:
         config = config.replace(f"app{node}:8080", f"127.0.0.1:{API_PORT + node}")
     (service.directory / "haproxy.cfg").write_text(config.replace("bind :8080", f"bind 127.0.0.1:{API_PORT}"))
     service.start_all()
-    service.spawn(sys.argv[3], "-n", "200", "-f", "haproxy.cfg")
+    service.spawn(shutil.which("haproxy") or "/usr/sbin/haproxy", "-n", "200", "-f", "haproxy.cfg")
     wait_until(lambda: fetch(API_PORT, "/readyz")[0] == 200, "haproxy serves")
     done = threading.Event()
 

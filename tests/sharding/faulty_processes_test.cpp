@@ -78,10 +78,16 @@ TEST_F(shard_set_fault_test, moves_shards_away_from_an_unreachable_process_and_b
 TEST(reports_of_unreachable_owners, exclude_at_most_half_and_ignore_an_isolated_caller) {
   using names = std::set<std::string>;
   const names owners{"a", "b", "c"};
-  EXPECT_EQ(unreachable_owners({{"web", {"a"}}}, owners), names{"a"});
-  EXPECT_EQ(unreachable_owners({{"web", {"a", "b"}}}, owners), names{});
-  EXPECT_EQ(unreachable_owners({{"a", {"c"}}, {"b", {"a"}}, {"c", {"a"}}}, owners), names{"a"});
-  EXPECT_EQ(unreachable_owners({{"web", {"a"}}}, {"a"}), names{});
+  const std::pair a{"a", route_kind::none};
+  const std::pair b{"b", route_kind::none};
+  const std::pair c{"c", route_kind::none};
+  const std::pair relayed_a{"a", route_kind::relayed};
+  EXPECT_EQ(unreachable_owners({{"b", {relayed_a}}}, owners), names{});
+  EXPECT_EQ(unreachable_owners({{"b", {relayed_a}}, {"c", {relayed_a}}}, owners), names{"a"});
+  EXPECT_EQ(unreachable_owners({{"web", {a}}}, owners), names{"a"});
+  EXPECT_EQ(unreachable_owners({{"web", {a, b}}}, owners), names{});
+  EXPECT_EQ(unreachable_owners({{"a", {c}}, {"b", {a}}, {"c", {a}}}, owners), names{"a"});
+  EXPECT_EQ(unreachable_owners({{"web", {a}}}, {"a"}), names{});
 }
 
 TEST_F(shard_set_fault_test, gives_an_evicted_process_nothing_until_it_is_readmitted) {

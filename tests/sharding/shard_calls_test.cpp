@@ -1,4 +1,4 @@
-// Tests calls from a process to its own shards.
+// Tests calls from a process to its own shards, and relayed calls.
 #include "runtime/client/sharding/calls/shard_calls.hpp"
 
 #include <gtest/gtest.h>
@@ -57,6 +57,60 @@ TEST_F(local_shard_call_test, waits_until_on_begin_has_returned) {
   EXPECT_TRUE(calls_.inbound().next_call(next_ms));
   EXPECT_FALSE(calls_.inbound().next_call(next_ms));
   EXPECT_TRUE(effects.completed_calls.empty());
+}
+
+/// The process `a` calls the owner `c` through `b`.
+class relayed_shard_call : public ::testing::Test {
+protected:
+  relayed_shard_call() {
+    route(caller_, "b", true);
+  }
+  static void route(shard_calls& from, const std::string& to, bool is_relay) {
+    from.outbound().on_connection_opened(to, 0);
+    from.set_owner(0, owner_endpoint{to, to, revision{70}, is_relay}, 0);
+  }
+  wire::call_id call_through_relay() {
+    const auto id = caller_.outbound().start({0, "key", "input", 1'000, {}}, 0).value();
+    relay_.on_request(caller_id{1}, id, caller_.take_effects(0).calls_to_send.at(0).message.content,
+                      0);
+    return id;
+  }
+
+  shard_calls caller_{{"carts", 1}, {"carts", {1}}, "a"};
+  shard_calls relay_{{"carts", 100}, {"carts", {1}}, "b"};
+};
+
+TEST_F(relayed_shard_call, is_not_overtaken_when_the_link_heals) {
+  route(relay_, "c", false);
+  const auto id = call_through_relay();
+  const auto sent = relay_.take_effects(0).calls_to_send.at(0).message;
+  EXPECT_EQ(sent.content.input.view(), "input");
+  EXPECT_FALSE(sent.content.needs_relay);
+  route(caller_, "c", false);
+  ASSERT_TRUE(caller_.outbound().start({0, "key", "later", 1'000, {}}, 0));
+  EXPECT_TRUE(caller_.take_effects(0).calls_to_send.empty());
+  relay_.outbound().on_reply(sent.id, {shared_bytes{"done"}}, 0);
+  const auto relayed = relay_.take_effects(0).replies.at(0).message;
+  EXPECT_EQ(relayed.id, id);
+  caller_.outbound().on_reply(id, relayed.content, 0);
+  const auto effects = caller_.take_effects(0);
+  EXPECT_EQ(effects.completed_calls.at(0).outcome->view(), "done");
+  EXPECT_EQ(effects.calls_to_send.at(0).address, "c");
+}
+
+TEST_F(relayed_shard_call, uses_no_second_relay) {
+  route(relay_, "a", true);
+  call_through_relay();
+  const auto effects = relay_.take_effects(0);
+  EXPECT_TRUE(effects.calls_to_send.empty());
+  EXPECT_EQ(std::get<error>(effects.replies.at(0).message.content.content).code, errc::unreachable);
+}
+
+TEST_F(relayed_shard_call, is_dropped_if_its_caller_disconnects_while_it_waits) {
+  call_through_relay();
+  relay_.on_disconnect(caller_id{1});
+  route(relay_, "c", false);
+  EXPECT_TRUE(relay_.take_effects(0).calls_to_send.empty());
 }
 
 } // namespace

@@ -55,6 +55,16 @@ void process::partition(std::uint64_t for_ms) {
   partitioned_until_ms_ = world_.now_ms() + for_ms;
 }
 
+void process::lose_connection(const std::string& address) {
+  unreachable_addresses_.insert(address);
+  report_connection(address, connection_event::failed);
+}
+
+void process::report_connection(const std::string& address, connection_event event) {
+  participant_.on_connection_event(joined_set_id_, address, event, world_.now_ms());
+  run_effects();
+}
+
 void process::fail_watches_as_compacted() {
   for (const auto id : std::exchange(watches_, {}))
     participant_.on_watch_event(id, make_error(errc::compacted), world_.now_ms());
@@ -85,6 +95,12 @@ void process::run_effects() {
     });
   for (const auto& each : todo.callbacks)
     simulate_callback(each);
+  for (const auto& [set, host] : todo.connections_to_open)
+    world_.schedule(*this, 500, [address = host.address](process& x) {
+      x.report_connection(address, x.unreachable_addresses_.count(address) != 0
+                                     ? connection_event::failed
+                                     : connection_event::responsive);
+    });
   const auto due = participant_.due_ms();
   EXPECT_GT(due, world_.now_ms()) << name_ << " has done all that it can do now";
   if (due >= wakeup_ms_ || due == never)
@@ -128,7 +144,7 @@ void process::simulate_callback(const participant::user_callback& callback) {
   const auto number = callback.event.shard_number;
   if (callback.event.is_start) {
     world_.check_exclusive_shard_start(*this, number, callback.event.token);
-    const auto lease = participant_.own_process_entry().lease(world_.now_ms());
+    const auto lease = participant_.find_shard_owner(callback.set)->lease();
     EXPECT_TRUE(running_shards_.emplace(number, running_shard{callback.event.token, lease}).second)
       << "begins and ends alternate";
   } else {

@@ -54,6 +54,8 @@ public:
   void freeze(std::uint64_t for_ms);
   /// Partitions the process from the store for the given time.
   void partition(std::uint64_t for_ms);
+  /// Closes the connection for shard calls to `address`, and fails all later attempts.
+  void lose_connection(const std::string& address);
   /// Sets whether all shard callbacks of this process fail.
   void set_callbacks_fail(bool is_broken) noexcept {
     callbacks_fail_ = is_broken;
@@ -88,6 +90,7 @@ private:
   friend class world;
 
   void on_wakeup_timer();
+  void report_connection(const std::string& address, connection_event event);
   void run_effects();
   using reply_handler = std::function<void(process&, store_response)>;
   void send(const request& sent, const reply_handler& then);
@@ -103,6 +106,7 @@ private:
   bool is_draining_ = false;
   bool callbacks_fail_ = false;
   std::set<kv::watch_id> watches_;
+  std::set<std::string> unreachable_addresses_;
   std::uint64_t frozen_until_ms_ = 0;
   std::uint64_t partitioned_until_ms_ = 0;
   std::uint64_t wakeup_ms_ = never;

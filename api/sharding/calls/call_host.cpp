@@ -10,6 +10,8 @@ namespace quorate::api {
 
 namespace {
 
+using sharding::connection_event;
+
 /// Number of low bits of a call id that hold the sequence number; the high bits identify the shard
 /// set. 48 bits last for eight years at a million calls per second.
 constexpr unsigned call_sequence_bits = 48;
@@ -166,12 +168,24 @@ call_host::caller call_host::find_caller(calls::caller_id id) const {
 void call_host::on_open(const std::string& address) {
   update_all_sets(
     [&](auto& state, std::uint64_t now) { state.outbound().on_connection_opened(address, now); });
+  notify_observers(address, connection_event::responsive);
+}
+
+void call_host::on_silence(const std::string& address, bool is_silent) {
+  notify_observers(address, is_silent ? connection_event::silent : connection_event::responsive);
 }
 
 void call_host::on_closed(const std::string& address, const error& reason) {
   update_all_sets([&](auto& state, std::uint64_t now) {
     state.outbound().on_connection_closed(address, reason, now);
   });
+  notify_observers(address, reason.code == errc::none ? connection_event::closed_idle
+                                                      : connection_event::failed);
+}
+
+void call_host::notify_observers(const std::string& address, connection_event event) const {
+  for (const auto& each : joined_sets())
+    each->notify_connection_observer(address, event);
 }
 
 /// Handles consecutive replies for the same shard set as one batch.
@@ -240,7 +254,7 @@ void call_host::dispatch_requests(calls::caller_id sender, call_permits::request
   if (set != nullptr && permitted)
     return set->update_state_machine([&](auto& state, std::uint64_t now) {
       for (auto& each : batch)
-        state.inbound().on_request(sender, each.id, std::move(each.content), now);
+        state.on_request(sender, each.id, std::move(each.content), now);
     });
   const auto connection = find_caller(sender).connection;
   if (connection == nullptr)
@@ -263,7 +277,7 @@ void call_host::on_caller_disconnected(calls::caller_id sender) {
   }
   if (settings_.authorizer != nullptr)
     settings_.authorizer->remove_caller(sender);
-  update_all_sets([sender](auto& state, std::uint64_t) { state.inbound().on_disconnect(sender); });
+  update_all_sets([sender](auto& state, std::uint64_t) { state.on_disconnect(sender); });
 }
 
 } // namespace quorate::api

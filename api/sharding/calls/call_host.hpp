@@ -115,6 +115,7 @@ public:
   caller find_caller(calls::caller_id id) const;
 
   void on_open(const std::string& address) override;
+  void on_silence(const std::string& address, bool is_silent) override;
   void on_closed(const std::string& address, const error& reason) override;
   void on_replies(std::vector<reply_or_refusal> batch) override;
   void on_caller_connected(calls::caller_id sender, const std::string& name, bool is_client,
@@ -129,6 +130,7 @@ public:
 
 private:
   std::shared_ptr<shard_set_calls> find_shard_set(wire::call_id id) const;
+  void notify_observers(const std::string& address, sharding::connection_event event) const;
   void dispatch_requests(calls::caller_id sender, call_permits::request_batch batch,
                          const result<void>& permitted);
 

@@ -342,6 +342,20 @@ void shard_set_calls::add_counters(std::vector<counter>& counters) {
   });
 }
 
+void shard_set_calls::set_connection_observer(connection_observer observer) {
+  const std::lock_guard guard{mutex_};
+  connection_observer_ = std::move(observer);
+}
+
+void shard_set_calls::notify_connection_observer(const std::string& address,
+                                                 sharding::connection_event event) {
+  std::unique_lock lock{mutex_};
+  const auto observer = connection_observer_;
+  lock.unlock();
+  if (observer)
+    observer(address, event);
+}
+
 void shard_set_calls::close_outbound() {
   update_state_machine([this](auto& state, std::uint64_t) {
     is_closed_ = true;

@@ -11,6 +11,7 @@
 #include "network/calls/call_connection.hpp"
 #include "runtime/client/sharding/calls/shard_calls.hpp"
 #include "runtime/client/sharding/entities/entity_table.hpp"
+#include "runtime/client/sharding/host_monitor.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -111,6 +112,9 @@ public:
   void set_counter_source(std::function<void(std::vector<counter>&)> source) {
     counter_source_ = std::move(source);
   }
+  using connection_observer = std::function<void(const std::string&, sharding::connection_event)>;
+  void set_connection_observer(connection_observer observer);
+  void notify_connection_observer(const std::string& address, sharding::connection_event event);
   /// Fails all pending and future outbound calls with `shutting_down`.
   void close_outbound();
   /// Fails the outbound calls, redirects the queued inbound calls, and waits for running handlers.
@@ -152,6 +156,7 @@ private:
 
   std::mutex mutex_; ///< Guards the members below.
   calls::shard_calls state_machine_;
+  connection_observer connection_observer_;
   std::unordered_map<std::uint64_t, pending_call> pending_calls_; ///< By call id.
   std::map<std::uint32_t, shard> shards_;
   std::map<std::uint32_t, std::function<void(bool)>> drain_callbacks_;

@@ -4,6 +4,7 @@
 #include "api/sharding/durable/database.hpp"
 #include "api/sharding/durable/durable_host.hpp"
 #include "api/sharding/shards.hpp"
+#include "runtime/client/durable/request_retry.hpp"
 
 #include <algorithm>
 #include <vector>
@@ -173,19 +174,16 @@ private:
   void on_reply(const result<std::string>& reply) {
     if (reply)
       return std::exchange(done_, nullptr)(reply);
-    const auto code = reply.error().code;
-    is_in_doubt_ = is_in_doubt_ || code == errc::outcome_unknown;
-    backoff_ms_ = sharding::request_backoff.next_delay_ms(backoff_ms_);
-    const bool is_transient = code == errc::outcome_unknown || code == errc::unreachable
-                              || code == errc::deadline_exceeded;
-    if (!is_transient || actors::boottime_ms() + backoff_ms_ >= deadline_ms_)
+    const auto delay_ms = retry_.on_failure(
+      reply.error().code, deadline_ms_ - std::min(actors::boottime_ms(), deadline_ms_));
+    if (!delay_ms)
       return fail(reply.error());
-    timers_->run_after(std::chrono::milliseconds{backoff_ms_},
+    timers_->run_after(std::chrono::milliseconds{*delay_ms},
                        [self = shared_from_this()] { self->attempt(); });
   }
 
   void fail(error reason) {
-    if (is_in_doubt_ && reason.code != errc::outcome_unknown)
+    if (retry_.is_in_doubt() && reason.code != errc::outcome_unknown)
       reason = make_error(errc::outcome_unknown,
                           "An earlier attempt may have taken effect. The last attempt: "
                             + to_string(reason));
@@ -199,14 +197,21 @@ private:
   const shared_bytes metadata_;
   const std::uint64_t deadline_ms_;
   client::callback<std::string> done_;
-  std::uint64_t backoff_ms_ = 0;
-  bool is_in_doubt_ = false;
+  durable::request_retry retry_;
 };
 
-/// Passes the owner's encoded `reply_record` to `done`.
+/// Passes the owner's encoded `reply_record` to `on_reply`.
+template <class Callback>
 void start_request(const durable_entities::state& target, std::string key,
                    result<std::string> message, const shared_bytes& metadata,
-                   const request_options& options, client::callback<std::string> done) {
+                   const request_options& options, Callback on_reply) {
+  client::callback<std::string> done =
+    [set = std::weak_ptr{target.set},
+     callback = std::move(on_reply)](const result<std::string>& reply) {
+      if (const auto joined = reply ? nullptr : set.lock())
+        joined->on_request_failed(reply.error().code);
+      callback(reply);
+    };
   const auto scope = target.set->enter_request();
   if (const auto valid = message ? durable::check_request_keys(key, options.idempotency_key)
                                  : message.error();
@@ -266,6 +271,7 @@ result<durable_entities> durable_entities::join_program(const client& store,
           alive->add_counters(counters);
       });
   }
+  (*set)->declare_fenced();
   if (host == nullptr)
     (*set)->follow_shard_count();
   if (host == nullptr || options.database != nullptr)

@@ -57,6 +57,7 @@ durable_host::durable_host(std::shared_ptr<client::state> store, const std::stri
     handler_threads_max_(options.shards.handler_threads_max),
     on_problem_(options.on_problem),
     callbacks_(store_->handle().make_callback_queue()),
+    crash_reporter_(store_->sharding().shared_crash_reporter()),
     database_(options.database),
     database_threads_(std::make_shared<thread_pool>(thread_pool::thread_lifetime::transient)),
     engine_(host_options_of(handlers_.set(), options, cluster), base::random{draw_seed()}) {
@@ -124,7 +125,7 @@ void durable_host::perform_effects(std::unique_lock<std::mutex>& lock, std::uint
   replied.reserve(effects.replies.size());
   for (const auto& [id, reply] : effects.replies)
     replied.push_back(std::move(calls_.extract(id).mapped()));
-  const bool starts_thread = engine_.has_runnable() && handler_threads_ < handler_threads_max_
+  const bool starts_thread = engine_.has_runnable() && may_start_handler()
                              && !std::exchange(is_thread_starting_, true);
   auto ended_turn = effects.ends_turn ? std::exchange(turn_, nullptr) : nullptr;
   lock.unlock();
@@ -240,7 +241,7 @@ void durable_host::on_call(incoming_call call) {
     const bool are_others_ready = engine_.has_runnable();
     accepts_more = engine_.request(id, std::string{pending->key()}, std::move(*request),
                                    incoming_call::state::deadline_ms(*pending));
-    if (!are_others_ready && handler_threads_ < handler_threads_max_)
+    if (!are_others_ready && may_start_handler())
       started = engine_.next_invocation();
     handler_threads_ += started ? 1 : 0;
   });
@@ -269,7 +270,7 @@ void durable_host::run_handlers() {
       } else {
         is_thread_starting_ = false;
       }
-      if (handler_threads_ < handler_threads_max_)
+      if (may_start_handler())
         current = engine_.next_invocation();
       handler_threads_ += current ? 1 : 0;
     });
@@ -281,8 +282,30 @@ void durable_host::run_handlers() {
 
 durable::handler_result durable_host::run_handler(const durable::invocation& input) {
   std::optional<durable::handler_result> out;
+  std::optional<crash_reporter::scope> on_crash;
+  if (input.call) // The `crash_guard` finds a reminder or message that crashes.
+    on_crash.emplace(*crash_reporter_, [this, &input] { fail_crashed_request(input); });
   callbacks_->invoke_unless_closed(callback_kind::may_block, [&] { out = handlers_.run(input); });
   return out ? std::move(*out) : durable::handler_result{make_error(errc::handler_failed)};
+}
+
+/// Fails the request as if its handler had thrown. The failure is stored under the idempotency key,
+/// so no retry crashes the next owner.
+void durable_host::fail_crashed_request(const durable::invocation& input) {
+  constexpr std::chrono::milliseconds flush_time{20}; // Lets the reply leave the process.
+  const auto reason = make_error(errc::handler_failed,
+                                 "The handler of " + durable::describe_tag(input.message.view())
+                                   + " crashed its process.");
+  update([&] {
+    is_crashing_ = true;
+    engine_.finished(input.activation, {reason});
+  });
+  log_durable_problem(handlers_.set(), {input.key, reason});
+  bool is_pending = true;
+  for (auto left = crash_reporter::timeout; is_pending && left > flush_time; left -= flush_time) {
+    update([&] { is_pending = calls_.count(input.call) != 0; });
+    std::this_thread::sleep_for(flush_time);
+  }
 }
 
 void durable_host::add_counters(std::vector<counter>& counters) {

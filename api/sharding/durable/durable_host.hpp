@@ -6,6 +6,7 @@
 #include "quorate/status.hpp"
 #include "api/callbacks/callback_queue.hpp"
 #include "api/facade.hpp"
+#include "api/sharding/durable/crash_reporter.hpp"
 #include "api/sharding/durable/handler_table.hpp"
 #include "api/sharding/durable/turn_queue.hpp"
 #include "runtime/client/durable/engine.hpp"
@@ -62,6 +63,10 @@ private:
   void on_call(incoming_call call);
   durable::handler_result run_handler(const durable::invocation& input);
   void run_handlers();
+  bool may_start_handler() const noexcept {
+    return handler_threads_ < handler_threads_max_ && !is_crashing_;
+  }
+  void fail_crashed_request(const durable::invocation& input);
   void report(durable::problem problem, std::uint64_t now_ms);
 
   const std::shared_ptr<client::state> store_;
@@ -69,6 +74,7 @@ private:
   const std::size_t handler_threads_max_;
   const std::function<void(const std::string&, const error&)> on_problem_;
   const std::shared_ptr<callback_queue> callbacks_;
+  const std::shared_ptr<crash_reporter> crash_reporter_;
   const std::shared_ptr<entity_database> database_;
   const std::shared_ptr<thread_pool> database_threads_; ///< Apart from the handlers' threads.
   std::atomic<std::size_t> queued_problems_{0};
@@ -83,6 +89,7 @@ private:
   turn_queue::turn turn_;
   std::size_t handler_threads_ = 0;
   bool is_thread_starting_ = false;
+  bool is_crashing_ = false;
   std::uint64_t timer_ms_ = durable::never;
 };
 

@@ -3,6 +3,7 @@
 
 #include "messages/watch.hpp"
 #include "runtime/client/durable/database/entity_database.hpp"
+#include "runtime/client/durable/handler.hpp"
 #include "runtime/client/sharding/request.hpp"
 
 #include <cstdint>
@@ -12,8 +13,6 @@
 
 namespace quorate::durable {
 
-/// Identifies a request to an entity. Chosen by the host.
-using call_id = strong<struct durable_call_tag, std::uint64_t>;
 /// Identifies a request to the store or the database.
 using request_id = strong<struct durable_request_tag, std::uint64_t>;
 

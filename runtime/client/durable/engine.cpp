@@ -1,6 +1,7 @@
 #include "runtime/client/durable/engine.hpp"
 
 #include "runtime/base/limits.hpp"
+#include "runtime/base/mutants.hpp"
 #include "runtime/base/shard_of.hpp"
 
 #include <algorithm>
@@ -36,6 +37,7 @@ engine::engine(engine_options options, base::random rng)
     clock_(options_.retry_backoff),
     scanner_(keys_, options_.shard_count, clock_, agenda_, effects_),
     writer_(options_.set, options_.reply_retention_ms, rng),
+    fence_(options_.set, effects_),
     guard_(keys_, options_.crashes_max) {
   if (options_.database)
     database_.emplace(*this, rng.fork(1));
@@ -80,6 +82,7 @@ void engine::release(std::uint32_t shard) {
     return;
   writer_.discard({shard, owned.mapped().token});
   scanner_.remove_shard(shard);
+  fence_.remove_shard(shard);
   agenda_.remove_shard(shard);
   if (database_)
     database_->exports.remove_shard(shard);
@@ -118,7 +121,7 @@ bool engine::request(call_id call, std::string key, incoming_request content,
   const auto shard = shard_of(key);
   if (shards_.count(shard) == 0)
     return refuse(shard_not_owned());
-  if (request_bytes_ >= options_.staged_bytes_max) {
+  if (request_bytes_ + fence_.held_bytes() >= options_.staged_bytes_max) {
     ++counts_.refused_total;
     return refuse(make_error(errc::overloaded,
                              "Too many requests are waiting for the store at the entity's owner."));
@@ -147,7 +150,12 @@ void engine::complete(activation& entity, std::list<task>& tasks, result<shared_
   if (done.origin != task::source::request) {
     --entity.wakeup->tasks;
   } else {
-    effects_.replies.emplace_back(done.call, std::move(reply));
+    // A stored reply is the same at every owner.
+    const bool is_from_cache = reply && !done.has_changes && done.idempotency_key.empty();
+    if (is_from_cache && !mutated(mutant::durable_read_unfenced))
+      fence_.hold(done.call, {entity.location.first, entity.token}, std::move(*reply));
+    else
+      effects_.replies.emplace_back(done.call, std::move(reply));
     request_bytes_ -= request_size(entity, done) + done.reply.size();
     if (const auto lookup = entity.lookups.find(done.idempotency_key);
         lookup != entity.lookups.end() && --lookup->second.tasks == 0)
@@ -226,6 +234,8 @@ void engine::on_reply(request_id id, store_response reply) {
     on_commit(writer_.on_reply(std::move(reply), now().steady_ms));
   else if (id == scan_request_)
     on_records(scanner_.on_reply(reply));
+  else if (id == fence_request_)
+    fence_.on_reply(reply);
   else if (id == probe_request_)
     on_probes(reply);
   else if (!database_ || !database_->context.on_reply(id, reply))
@@ -260,6 +270,9 @@ effects engine::take_effects() {
                                    std::move(*commit));
   if (auto page = scanner_.next_request())
     effects_.requests.emplace_back(scan_request_ = request_id{++last_request_}, std::move(*page));
+  if (auto confirmation = fence_.next_request())
+    effects_.requests.emplace_back(fence_request_ = request_id{++last_request_},
+                                   std::move(*confirmation));
   send_reads();
   send_probes();
   counts_.problems_total += effects_.problems.size();

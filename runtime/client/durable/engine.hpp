@@ -20,6 +20,7 @@
 #include "runtime/client/durable/database/loader.hpp"
 #include "runtime/client/durable/delivery_clock.hpp"
 #include "runtime/client/durable/group_commit.hpp"
+#include "runtime/client/durable/read_fence.hpp"
 #include "runtime/client/durable/shard_scanner.hpp"
 
 #include <cstddef>
@@ -241,6 +242,7 @@ private:
   agenda agenda_;
   shard_scanner scanner_;
   group_commit writer_;
+  read_fence fence_;
   crash_guard guard_;
   control_state control_;
 
@@ -261,6 +263,7 @@ private:
   std::uint64_t last_request_ = 0;
   request_id commit_request_{};
   request_id scan_request_{};
+  request_id fence_request_{};
   std::map<request_id, pending_read> queued_reads_;
   std::map<request_id, pending_read> sent_reads_;
   request_id probe_request_{};

@@ -63,9 +63,9 @@ std::optional<invocation> engine::next_invocation() {
       auto envelope = takes_delivery ? next.content.open() : kv::envelope{};
       auto message = takes_delivery ? envelope.content : next.content.message;
       return invocation{
-        entity->id,         entity->location.second, entity->token, entity->state,
-        std::move(message), next.idempotency_key,    now().wall_ms, std::move(envelope),
-        next.type_index,    writer_.next_unique_id()};
+        entity->id,         entity->location.second,  entity->token, entity->state,
+        std::move(message), next.idempotency_key,     now().wall_ms, std::move(envelope),
+        next.type_index,    writer_.next_unique_id(), next.call};
     }
     advance(*entity);
   }

@@ -118,8 +118,8 @@ kv::comparison is_unmodified_since(const std::string& key, revision seen) {
 
 /// Returns the record that a step has read, or an empty record.
 kv::record record_read_by(const kv::txn_step_result& step) {
-  const auto* range = std::get_if<kv::range_result>(&step);
-  return range != nullptr && !range->records.empty() ? range->records.front() : kv::record{};
+  const auto* record = sharding::first_record_of(step);
+  return record != nullptr ? *record : kv::record{};
 }
 
 } // namespace

@@ -18,6 +18,9 @@ namespace quorate::durable {
 /// Identifies an entity from its activation to its passivation.
 using activation_id = strong<struct durable_activation_tag, std::uint64_t>;
 
+/// Identifies a request to an entity. Chosen by the host.
+using call_id = strong<struct durable_call_tag, std::uint64_t>;
+
 struct incoming_request {
   std::string idempotency_key; ///< Empty: the request isn't deduplicated.
   shared_bytes message;
@@ -37,6 +40,7 @@ struct invocation {
   std::optional<std::size_t> type_index{}; ///< That of the `incoming_request`, if any.
   /// The pair is unique among all handler calls.
   std::pair<std::uint64_t, std::uint64_t> unique_id{};
+  call_id call{}; ///< Zero for a reminder or message.
 };
 
 struct outgoing_message {

@@ -114,10 +114,14 @@ std::optional<shard_key> shard_keys::parse(std::string_view key) const {
   }
   if (const auto part = without_prefix(*rest, "unreachable/"))
     return parse_unreachable_report_key(*part);
-  constexpr std::array kinds{
-    std::pair{"quota/", shard_key_kind::quota}, std::pair{"evicted/", shard_key_kind::evicted},
-    std::pair{"member/", shard_key_kind::member}, std::pair{"heir/", shard_key_kind::successor},
-    std::pair{"deaths/", shard_key_kind::death_count}};
+  constexpr std::array kinds{std::pair{"quota/", shard_key_kind::quota},
+                             std::pair{"evicted/", shard_key_kind::evicted},
+                             std::pair{"member/", shard_key_kind::member},
+                             std::pair{"heir/", shard_key_kind::successor},
+                             std::pair{"deaths/", shard_key_kind::death_count},
+                             std::pair{"host/", shard_key_kind::host},
+                             std::pair{"liveness/", shard_key_kind::liveness_check},
+                             std::pair{"failing/", shard_key_kind::failing_requests}};
   for (const auto& [folder, kind] : kinds)
     if (const auto part = without_prefix(*rest, folder))
       return parse_process_key(kind, *part);

@@ -25,6 +25,9 @@ std::string key_of_process(std::string_view name);
 std::string key_of_announcement(std::string_view name);
 inline constexpr std::string_view not_announced_value = "no";
 
+/// The value of an `unreachable` key whose reporter calls the process through another host.
+inline constexpr std::string_view relayed_report_value = "relayed";
+
 /// The kinds of keys in a shard set.
 enum class shard_key_kind : std::uint8_t {
   layout,       ///< The shard count and hash function.
@@ -39,6 +42,9 @@ enum class shard_key_kind : std::uint8_t {
   quota, ///< The maximum number of shards that a failing process accepts. Attached to its lease.
   unreachable, ///< A caller can't connect to a process. Attached to the caller's lease.
   evicted,     ///< An operator has evicted a process.
+  host, ///< A fenced host and its address. Attached to its host lease, which peers may revoke.
+  liveness_check,   ///< A fenced host must delete this key, or its lease is revoked.
+  failing_requests, ///< A caller's requests keep failing. Attached to the caller's lease.
 };
 
 struct shard_key {
@@ -98,13 +104,26 @@ public:
   /// empty, returns the prefix of all such keys of `reporter`.
   std::string unreachable_report_key(std::string_view reporter,
                                      std::string_view process = {}) const {
-    return prefix_ + "unreachable/" + escape_name(reporter) + '/' + escape_name(process);
+    return unreachable_reports_prefix() + escape_name(reporter) + '/' + escape_name(process);
+  }
+  std::string unreachable_reports_prefix() const {
+    return prefix_ + "unreachable/";
+  }
+  std::string failing_requests_key(std::string_view process) const {
+    return prefix_ + "failing/" + escape_name(process);
+  }
+  std::string host_key(std::string_view process) const {
+    return prefix_ + "host/" + escape_name(process);
+  }
+  std::string liveness_check_key(std::string_view process) const {
+    return prefix_ + "liveness/" + escape_name(process);
   }
   std::string ownership_prefix() const {
     return prefix_ + "held/";
   }
   std::string ownership_key(std::uint32_t number) const;
-  /// Returns the range of ownership and member keys, which suffices for routing calls.
+  /// Returns the range of ownership and member keys, which suffices for routing calls. It includes
+  /// the keys of hosts and liveness checks.
   kv::key_range ownership_and_member_range() const;
 
   /// Returns nullopt if `key` isn't a valid key of this set.

@@ -34,13 +34,29 @@ std::vector<std::uint32_t> known_owners::on_change(
   return {changed.begin(), changed.end()};
 }
 
+std::vector<std::uint32_t> known_owners::set_relay(const std::string& process,
+                                                   const std::optional<host_endpoint>& relay) {
+  if (relay)
+    relays_[process] = *relay;
+  else
+    relays_.erase(process);
+  std::vector<std::uint32_t> out;
+  for (const auto& [number, owner] : owners_)
+    if (owner.process == process)
+      out.push_back(number);
+  return out;
+}
+
 std::optional<known_owner> known_owners::find(std::uint32_t number) const {
   const auto held = owners_.find(number);
   if (held == owners_.end())
     return std::nullopt;
   const auto member = members_.find(held->second.process);
   const auto said = member != members_.end() ? member->second : member_value{};
-  return known_owner{held->second.process, said.address, said.user_data, held->second.token};
+  known_owner out{held->second.process, said.address, said.user_data, held->second.token};
+  if (const auto relay = relays_.find(out.process); relay != relays_.end())
+    out.relay = relay->second;
+  return out;
 }
 
 } // namespace quorate::sharding

@@ -17,11 +17,21 @@
 
 namespace quorate::sharding {
 
+struct host_endpoint {
+  std::string process;
+  std::string address;
+
+  friend bool operator==(const host_endpoint& a, const host_endpoint& b) {
+    return a.process == b.process && a.address == b.address;
+  }
+};
+
 struct known_owner {
   std::string process;
   std::string address; ///< Empty if the owner accepts no calls.
   std::string user_data;
   revision token{};
+  std::optional<host_endpoint> relay{}; ///< Set while calls to the owner go through another host.
 };
 
 class known_owners {
@@ -34,6 +44,10 @@ public:
   /// whose owner's member key has changed.
   std::vector<std::uint32_t> on_change(
     const std::vector<client_side::range_cache::change>& updates);
+
+  /// Sets the relay for calls to `process`, and returns that process's shards.
+  std::vector<std::uint32_t> set_relay(const std::string& process,
+                                       const std::optional<host_endpoint>& relay);
 
   std::optional<known_owner> find(std::uint32_t number) const;
   bool has_member(const std::string& process, const std::string& address) const {
@@ -51,6 +65,7 @@ private:
   std::uint32_t shard_count_;
   std::map<std::uint32_t, ownership> owners_;
   std::map<std::string, member_value> members_;
+  std::map<std::string, host_endpoint> relays_;
 };
 
 } // namespace quorate::sharding

@@ -23,6 +23,7 @@ kv::txn_step member_txn_factory::make_member_put_step(const member_value& member
 
 void member_txn_factory::append_report_deletions(kv::txn_block& block) const {
   block.then.push_back(erase(keys_.quota_key(process_)));
+  block.then.push_back(erase(keys_.failing_requests_key(process_)));
   block.then.emplace_back(kv::erase_step{kv::prefix_range(keys_.unreachable_report_key(process_))});
 }
 

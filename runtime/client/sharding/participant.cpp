@@ -8,8 +8,16 @@
 
 namespace quorate::sharding {
 
+namespace {
+
+/// A store that is unresponsive for longer than two elections has probably lost its quorum.
+constexpr std::uint64_t store_stall_ms = 3'000;
+
+} // namespace
+
 participant::participant(process_entry_options options, base::random rng)
-  : process_entry_(std::move(options), rng) {
+  : process_entry_(std::move(options), rng),
+    rng_(rng) {
   // nop
 }
 
@@ -26,9 +34,14 @@ participant::shard_set::shard_set(const shard_options& options, const std::strin
 /// Returns the set's `shard_owner` after updating its lease. Otherwise a process that was paused
 /// could start shards that have been reassigned.
 shard_owner& participant::owner_with_current_lease(shard_set& set, std::uint64_t now_ms) {
-  set.owner.set_lease(process_entry_.lease(now_ms), process_entry_.current_name_state(now_ms),
-                      now_ms);
+  set.owner.set_lease(entry_of(set).lease(now_ms), name_state_of(set, now_ms), now_ms);
   return set.owner;
+}
+
+std::uint64_t participant::lease_valid_until_ms(shard_set_id id) const {
+  const auto found = shard_sets_.find(id);
+  return (found != shard_sets_.end() ? entry_of(found->second) : process_entry_)
+    .lease_valid_until_ms();
 }
 
 const shard_owner* participant::find_shard_owner(shard_set_id id) const {
@@ -68,6 +81,8 @@ void participant::update_owners(shard_set_id id, shard_set& x,
       if (const auto count = count_to_follow(x.config, current->value.view()))
         x.config.shard_count = *count;
     }
+  if (x.failover)
+    update_hosts(x, updates);
   if (x.owner_cache->current_revision())
     owner_changes_.emplace_back(id, x.owners->on_change(updates));
 }
@@ -86,6 +101,8 @@ void participant::on_reply(request_id id, store_response reply, std::uint64_t no
     return;
   const auto source = found->second;
   request_senders_.erase(found);
+  if (reply || !is_transient(reply.error().code))
+    store_stalls_at_ms_ = never;
   if (source.kind == component::process_registration)
     return process_entry_.on_reply(std::move(reply), now_ms);
   const auto set = shard_sets_.find(source.set);
@@ -94,6 +111,10 @@ void participant::on_reply(request_id id, store_response reply, std::uint64_t no
   auto& joined = set->second;
   if (source.kind == component::owner)
     owner_with_current_lease(joined, now_ms).on_reply(std::move(reply), now_ms);
+  else if (source.kind == component::host_registration)
+    joined.host_entry->on_reply(std::move(reply), now_ms);
+  else if (source.kind == component::liveness)
+    joined.failover->checks.on_reply(std::move(reply), now_ms);
   else if (source.kind == component::election)
     joined.election.on_reply(std::move(reply), now_ms);
   else if (source.kind == component::coordinator && joined.coordinator)
@@ -102,7 +123,7 @@ void participant::on_reply(request_id id, store_response reply, std::uint64_t no
            || source.kind == component::owner_cache)
     on_cache_read_reply(source.set, joined, source.kind, std::move(reply), now_ms);
   if (source.kind == component::owner && joined.owner.has_diverged_from_store())
-    process_entry_.abandon_lease();
+    (joined.host_entry ? *joined.host_entry : process_entry_).abandon_lease();
 }
 
 void participant::on_cache_read_reply(shard_set_id id, shard_set& set, component kind,
@@ -156,15 +177,21 @@ void participant::on_watch_event(kv::watch_id id, client_side::watch_notificatio
 participant::effects participant::take_effects(std::uint64_t now_ms) {
   effects out;
   out.owner_changes = std::exchange(owner_changes_, {});
+  if (now_ms >= store_stalls_at_ms_)
+    store_stalls_at_ms_ = 0;
   for (auto next = shard_sets_.begin(); next != shard_sets_.end();) {
     auto& [id, set] = *next;
     accept_or_refuse_join(set, now_ms);
     if (set.registration_state == registration::accepted)
       collect_set_effects(id, set, out, now_ms);
-    report_status(id, set, out);
+    if (set.host_entry && set.owner.is_drained())
+      set.host_entry->leave();
+    if (set.host_entry && set.registration_state == registration::accepted)
+      send_request({id, component::host_registration}, set.host_entry->next_request(now_ms), out);
+    report_status(id, set, out, now_ms);
     if (set.owner.has_failed_hand_off())
       set_with_failed_hand_off_ = set.config.name;
-    next = set.is_closed && set.owner.is_drained() ? shard_sets_.erase(next) : std::next(next);
+    next = set.is_closed && set.has_left() ? shard_sets_.erase(next) : std::next(next);
   }
   if (needs_lease())
     process_entry_.cancel_leave();
@@ -178,6 +205,8 @@ participant::effects participant::take_effects(std::uint64_t now_ms) {
     out.watches_to_cancel.push_back(known->first);
     watch_subscribers_.erase(known);
   }
+  if (!request_senders_.empty())
+    store_stalls_at_ms_ = std::min(store_stalls_at_ms_, now_ms + store_stall_ms);
   return out;
 }
 
@@ -191,9 +220,13 @@ void participant::send_request(component_id source, std::optional<request> next,
 
 void participant::collect_set_effects(shard_set_id id, shard_set& set, effects& out,
                                       std::uint64_t now_ms) {
+  if (set.host_entry)
+    abandon_revoked_host_lease(set, now_ms);
   auto& owner = owner_with_current_lease(set, now_ms);
   report_departed_processes(id, set, out);
   update_coordinator_role(id, set);
+  if (set.failover)
+    collect_failover_effects(id, set, out, now_ms);
   if (set.coordinator)
     send_request({id, component::coordinator}, set.coordinator->next_request(now_ms), out);
   owner.set_leave_postponed(
@@ -230,12 +263,12 @@ void participant::update_coordinator_role(shard_set_id id, shard_set& set) {
     return;
   set.coordinator.reset();
   set.coordinator_cache.reset();
-  for (auto next = request_senders_.begin(); next != request_senders_.end();) {
-    const auto source = next->second;
+  for (auto& [sent, source] : request_senders_) {
     const bool is_outdated = source.set == id
                              && (source.kind == component::coordinator
                                  || source.kind == component::coordinator_cache);
-    next = is_outdated ? request_senders_.erase(next) : std::next(next);
+    if (is_outdated)
+      source.set = {}; // The reply only shows that the store responds.
   }
   if (!plans)
     return;
@@ -279,12 +312,19 @@ void participant::reconcile_watch(component_id source, component_watch& present,
 
 std::uint64_t participant::due_ms() const {
   auto out = process_entry_.due_ms();
+  if (store_stalls_at_ms_ != 0)
+    out = std::min(out, store_stalls_at_ms_);
   for (const auto& [id, set] : shard_sets_) {
     if (set.registration_state != registration::accepted)
       continue;
     out = std::min({out, set.owner.due_ms(), set.election.due_ms()});
     if (set.coordinator)
       out = std::min(out, set.coordinator->due_ms());
+    if (set.host_entry)
+      out = std::min(out, set.host_entry->due_ms());
+    if (const auto& parts = set.failover)
+      out = std::min(
+        {out, parts->monitor.due_ms(), parts->checks.due_ms(), parts->failures.due_ms()});
     if (set.read_backoff.not_before_ms() != 0)
       out = std::min(out, set.read_backoff.not_before_ms());
   }

@@ -12,7 +12,10 @@
 #include "runtime/base/random.hpp"
 #include "runtime/client/range_cache.hpp"
 #include "runtime/client/sharding/coordinator_election.hpp"
+#include "runtime/client/sharding/failing_requests.hpp"
+#include "runtime/client/sharding/host_monitor.hpp"
 #include "runtime/client/sharding/known_owners.hpp"
+#include "runtime/client/sharding/liveness_checks.hpp"
 #include "runtime/client/sharding/process_entry.hpp"
 #include "runtime/client/sharding/request.hpp"
 #include "runtime/client/sharding/shard_coordinator.hpp"
@@ -44,6 +47,9 @@ struct shard_set_status {
   std::vector<std::uint32_t> stuck_shards; ///< Shards whose callback has timed out or thrown.
   bool is_drained = false;
   bool has_other_layout = false; ///< True if `membership_error` is a layout mismatch.
+  bool is_cut_off = false; ///< True if this host owns no shard, and can't reach the other hosts.
+  /// True if the drain waits only for the store, which has stopped responding.
+  bool is_drain_stalled = false;
 };
 
 class participant {
@@ -82,6 +88,12 @@ public:
   /// Records whether shard calls can reach the process at `address`.
   void set_reachable(shard_set_id id, const std::string& process, const std::string& address,
                      bool is_reachable);
+  /// Reports an event of any outbound connection for shard calls. Only fenced sets need it.
+  void on_connection_event(shard_set_id id, const std::string& address, connection_event event,
+                           std::uint64_t now_ms);
+  /// Records a request to a fenced set that has failed with an error that `failing_requests`
+  /// counts.
+  void on_request_failed(shard_set_id id, errc code, std::uint64_t now_ms);
   /// Starts tracking the owners of the set's shards.
   void subscribe_to_owners(shard_set_id id);
   /// Returns the set's owners, or null until `subscribe_to_owners` was called and they have been
@@ -98,6 +110,12 @@ public:
   const process_entry& own_process_entry() const noexcept {
     return process_entry_;
   }
+  /// Returns the earliest expiry of the lease of the set's shards, or 0 without a lease.
+  std::uint64_t lease_valid_until_ms(shard_set_id id) const;
+  /// Returns whether all leases are revoked.
+  bool has_left() const;
+  /// Returns whether a shutdown waits only for the store, which has stopped responding.
+  bool is_shutdown_stalled() const;
   /// Returns the set's `shard_owner`, or null if there is no such set.
   const shard_owner* find_shard_owner(shard_set_id id) const;
 
@@ -124,6 +142,8 @@ public:
     std::vector<std::pair<shard_set_id, shard_set_status>> changed_statuses;
     /// Addresses that no longer need probing, because their unreachable process has left the set.
     std::vector<std::pair<shard_set_id, std::string>> departed_addresses;
+    /// Each connection, even if it is open already, must lead to `on_connection_event`.
+    std::vector<std::pair<shard_set_id, host_endpoint>> connections_to_open;
   };
   /// Processes expired timers, and returns the pending effects.
   effects take_effects(std::uint64_t now_ms);
@@ -138,7 +158,9 @@ private:
     coordinator,
     assignment_cache,
     coordinator_cache,
-    owner_cache
+    owner_cache,
+    host_registration,
+    liveness
   };
   struct component_id {
     shard_set_id set{};
@@ -151,9 +173,20 @@ private:
 
   enum class registration { pending, accepted, refused };
 
+  /// The additional components of a fenced set.
+  struct failover_parts {
+    host_monitor monitor;
+    liveness_checks checks;
+    failing_requests failures{};
+  };
+
   /// The components and key caches of one joined shard set.
   struct shard_set {
     shard_set(const shard_options& options, const std::string& process);
+
+    bool has_left() const {
+      return owner.is_drained() && (!host_entry || host_entry->has_left());
+    }
 
     shard_options config;
     shard_owner owner;
@@ -173,15 +206,31 @@ private:
     bool is_in_shutdown = false; ///< True if `hand_off_result` waits for this set.
     std::optional<shard_set_status> last_reported_status;
     std::map<std::string, std::string> unreachable_processes; ///< Maps addresses to process names.
+    std::optional<failover_parts> failover;
+    /// In a fenced host, this entry's lease replaces the process's lease.
+    std::optional<process_entry> host_entry;
   };
 
   // -- defined in participant_sets.cpp
   void accept_or_refuse_join(shard_set& joining, std::uint64_t now_ms);
-  void report_status(shard_set_id id, shard_set& set, effects& out) const;
+  void report_status(shard_set_id id, shard_set& set, effects& out, std::uint64_t now_ms) const;
   static void report_departed_processes(shard_set_id id, shard_set& set, effects& out);
-  error make_membership_error(const error& failure) const;
+  static error make_membership_error(const process_entry& entry, const error& failure);
+  bool is_drain_stalled(const shard_set& set) const;
   void publish_announcement();
   bool needs_lease() const;
+
+  // -- defined in participant_failover.cpp
+  void add_failover_parts(shard_set_id id, shard_set& set);
+  const process_entry& entry_of(const shard_set& set) const noexcept {
+    return set.host_entry ? *set.host_entry : process_entry_;
+  }
+  name_registration_state name_state_of(const shard_set& set, std::uint64_t now_ms) const;
+  void update_hosts(shard_set& set,
+                    const std::vector<client_side::range_cache::change>& updates) const;
+  void abandon_revoked_host_lease(shard_set& set, std::uint64_t now_ms);
+  void collect_failover_effects(shard_set_id id, shard_set& set, effects& out,
+                                std::uint64_t now_ms);
 
   shard_owner& owner_with_current_lease(shard_set& set, std::uint64_t now_ms);
   void collect_set_effects(shard_set_id id, shard_set& set, effects& out, std::uint64_t now_ms);
@@ -197,6 +246,7 @@ private:
                      const std::vector<client_side::range_cache::change>& updates);
 
   process_entry process_entry_;
+  base::random rng_;
   std::map<shard_set_id, shard_set> shard_sets_;
   std::map<request_id, component_id> request_senders_;
   std::map<kv::watch_id, component_id> watch_subscribers_;
@@ -204,6 +254,8 @@ private:
   std::map<std::uint64_t, std::string> announcements_;
   std::string set_with_failed_hand_off_; ///< The name of the last such set, or empty.
   bool has_queue_workers_ = false;
+  /// When the store counts as unresponsive, unless a request succeeds before. Zero once it does.
+  std::uint64_t store_stalls_at_ms_ = never;
   std::uint64_t last_id_ = 0;
 };
 

@@ -75,7 +75,7 @@ std::optional<request> process_entry::next_request(std::uint64_t now_ms) {
   if (is_name_taken_ || (is_registered_ && is_entry_check_due_ && !needs_entry_write_)) {
     is_entry_check_due_ = false;
     kv::range_request look;
-    look.query.keys = kv::single_key(key_of_process(options_.name));
+    look.query.keys = kv::single_key(entry_key());
     return start_request(request_kind::check_entry, kv::store_request{std::move(look)}, now_ms,
                          now_ms + request_timeout_ms());
   }
@@ -85,6 +85,10 @@ std::optional<request> process_entry::next_request(std::uint64_t now_ms) {
                          now_ms + request_timeout_ms());
   }
   return std::nullopt;
+}
+
+std::string process_entry::entry_key() const {
+  return options_.host_key.empty() ? key_of_process(options_.name) : options_.host_key;
 }
 
 /// Returns a timeout short enough that a request can't delay the next renewal for long.
@@ -105,12 +109,12 @@ request process_entry::start_request(request_kind kind,
 /// has overwritten.
 kv::txn process_entry::registration_txn() const {
   using namespace txns;
-  const auto key = key_of_process(options_.name);
-  const std::vector<kv::txn_step> steps{
-    put(key, announced_value_.value_or(""), lease_),
-    put(key_of_announcement(options_.name),
-        std::string{announced_value_ ? "yes" : not_announced_value}, lease_),
-    keys_only_query(kv::single_key(key))};
+  const auto key = entry_key();
+  std::vector<kv::txn_step> steps{put(key, announced_value_.value_or(""), lease_)};
+  if (options_.host_key.empty())
+    steps.push_back(put(key_of_announcement(options_.name),
+                        std::string{announced_value_ ? "yes" : not_announced_value}, lease_));
+  steps.emplace_back(keys_only_query(kv::single_key(key)));
   std::vector<kv::txn_block> cases{{{lease_equals(key, {})}, steps, {}},
                                    {{lease_equals(key, lease_)}, steps, {}}};
   if (entry_create_revision_)
@@ -184,6 +188,7 @@ void process_entry::on_registration(store_response reply, std::uint64_t now_ms) 
                                   [](const kv::block_result& x) { return x.succeeded; });
   is_registered_ = is_own && lease_ == request_lease_;
   is_name_taken_ = !is_own;
+  may_replace_predecessor_ = may_replace_predecessor_ && !is_own;
   entry_create_revision_ = {};
   if (is_registered_)
     if (const auto* entry = std::get_if<kv::range_result>(&blocks.back().steps.back());
@@ -204,6 +209,11 @@ void process_entry::on_entry_checked(const store_response& reply, std::uint64_t 
     return;
   }
   is_name_taken_ = !records.empty() && records.front().lease;
+  if (is_name_taken_ && std::exchange(may_replace_predecessor_, false)
+      && records.front().value.view() == announced_value_) {
+    leases_to_revoke_.push_back(records.front().lease);
+    is_name_taken_ = false;
+  }
   if (is_name_taken_)
     backoff_.delay_next_request(now_ms, name_poll_interval_ms);
 }

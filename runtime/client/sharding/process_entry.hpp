@@ -31,6 +31,9 @@ struct process_entry_options {
   std::string name;
   /// The lease's TTL: how long a dead process keeps its name and shards.
   std::uint64_t ttl_ms = 10'000;
+  /// If set, the entry is this key of a fenced host, and the announced value is the host's address.
+  /// Before its first registration, a host revokes the lease of an entry with that address.
+  std::string host_key{};
 };
 
 class process_entry {
@@ -57,6 +60,9 @@ public:
   const std::string& name() const noexcept {
     return options_.name;
   }
+  const process_entry_options& options() const noexcept {
+    return options_;
+  }
   /// Returns the lease, or zero if there is none or it has expired by the local clock.
   lease_id lease(std::uint64_t now_ms) const noexcept {
     return now_ms < lease_expiry_ms_ ? lease_ : lease_id{};
@@ -70,11 +76,11 @@ public:
     return is_registered_ && lease(now_ms);
   }
   bool is_name_taken() const noexcept {
-    return is_name_taken_;
+    return is_name_taken_ && !may_replace_predecessor_;
   }
   name_registration_state current_name_state(std::uint64_t now_ms) const noexcept {
     return is_registered(now_ms) ? name_registration_state::registered
-           : is_name_taken_      ? name_registration_state::taken
+           : is_name_taken()     ? name_registration_state::taken
                                  : name_registration_state::unknown;
   }
 
@@ -98,6 +104,7 @@ private:
 
   request start_request(request_kind kind, std::variant<kv::change, kv::store_request> content,
                         std::uint64_t now_ms, std::uint64_t until_ms);
+  std::string entry_key() const;
   std::uint64_t request_timeout_ms() const;
   kv::txn registration_txn() const;
   std::uint64_t lease_expiry_for_ttl(std::uint64_t ttl_ms) const;
@@ -125,6 +132,8 @@ private:
   std::uint64_t renewal_count_ = 0;
   bool is_entry_check_due_ = false; ///< Set once per TTL, to verify the stored entry.
   bool is_name_taken_ = false;
+  /// A host gets one chance, so that two live processes of one name don't keep revoking each other.
+  bool may_replace_predecessor_ = !options_.host_key.empty();
   bool is_leaving_ = false;
 };
 

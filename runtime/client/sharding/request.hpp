@@ -41,6 +41,12 @@ inline result<kv::change_result> to_change_result(store_response&& from) {
                                      : make_error(done->outcome);
 }
 
+/// Returns the first record that a step has read, or null.
+inline const kv::record* first_record_of(const kv::txn_step_result& step) {
+  const auto* range = std::get_if<kv::range_result>(&step);
+  return range != nullptr && !range->records.empty() ? &range->records.front() : nullptr;
+}
+
 /// Returns whether the same request may succeed later. The client already retries internally, so
 /// any other refusal is permanent.
 inline bool is_transient(errc refusal) noexcept {

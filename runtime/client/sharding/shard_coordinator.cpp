@@ -78,6 +78,15 @@ void shard_coordinator::on_change(const std::vector<client_side::range_cache::ch
     next_plan_ms_ = std::min(next_plan_ms_, now_ms);
 }
 
+void shard_coordinator::set_unreached_members(const std::set<std::string>& names,
+                                              std::uint64_t now_ms) {
+  if (names == unreached_members_)
+    return;
+  unreached_members_ = names;
+  if (observed_revision_)
+    next_plan_ms_ = std::min(next_plan_ms_, now_ms);
+}
+
 /// Returns whether a change needs no new plan. Most changes are claims of assigned shards.
 bool shard_coordinator::needs_no_replanning(const shard_key& key,
                                             const std::optional<kv::record>& current) {
@@ -101,6 +110,9 @@ void shard_coordinator::apply_key_change(const shard_key& key,
   };
   switch (key.kind) {
   case shard_key_kind::layout:
+  case shard_key_kind::host:
+  case shard_key_kind::liveness_check:
+  case shard_key_kind::failing_requests:
     return;
   case shard_key_kind::plan_version:
     plan_version_ = number();
@@ -115,7 +127,10 @@ void shard_coordinator::apply_key_change(const shard_key& key,
     return;
   case shard_key_kind::unreachable:
     if (current)
-      unreachable_reports_[key.reporter].insert(key.process);
+      unreachable_reports_[key.reporter][key.process] = current->value.view()
+                                                            == relayed_report_value
+                                                          ? route_kind::relayed
+                                                          : route_kind::none;
     else if (unreachable_reports_[key.reporter].erase(key.process);
              unreachable_reports_[key.reporter].empty())
       unreachable_reports_.erase(key.reporter);
@@ -320,8 +335,11 @@ std::map<std::string, member_index> shard_coordinator::add_members_to_plan(plan_
     fallback_weights.push_back(is_excluded ? weight : 0);
     out.emplace(name, member_names_.size());
     member_names_.push_back(name);
-    input.members.push_back(
-      {is_excluded ? 0 : weight, member.join_revision.value, member.shard_quota});
+    const std::uint64_t unreached_quota = unreached_members_.count(name) != 0
+                                            ? member.assigned_shard_count
+                                            : no_quota;
+    input.members.push_back({is_excluded ? 0 : weight, member.join_revision.value,
+                             std::min(member.shard_quota, unreached_quota)});
   }
   for (std::size_t i = 0; !has_eligible && i < fallback_weights.size(); ++i)
     input.members[i].weight = fallback_weights[i];

@@ -41,6 +41,10 @@ public:
   void on_change(const std::vector<client_side::range_cache::change>& updates, revision as_of,
                  std::uint64_t now_ms);
 
+  /// Sets the members to which this process has no connection. They get no further shards, unless
+  /// no other member can take them.
+  void set_unreached_members(const std::set<std::string>& names, std::uint64_t now_ms);
+
   std::optional<request> next_request(std::uint64_t now_ms);
   void on_reply(store_response reply, std::uint64_t now_ms);
   /// Returns whether all shards that were free at revision `since` are assigned, or can't be
@@ -119,6 +123,7 @@ private:
   /// The plan version that this coordinator last tried to write.
   std::uint64_t written_plan_version_ = 0;
   unreachable_reports unreachable_reports_;
+  std::set<std::string> unreached_members_;
   std::map<std::string, process> processes_;
   std::vector<shard> shards_;
   std::vector<std::string> member_names_; ///< The members' names, by `member_index`.

@@ -76,9 +76,10 @@ void shard_owner::on_assignments_changed(
     reconcile_shard(number, shards_.at(number), now_ms);
 }
 
-void shard_owner::set_reachable(const std::string& owner, bool is_reachable) {
+void shard_owner::set_route(const std::string& owner, route_kind route) {
+  const std::string value{route == route_kind::relayed ? relayed_report_value : ""};
   fault_reports_.set(keys_.unreachable_report_key(process_name_, owner),
-                     is_reachable ? std::nullopt : std::optional{std::string{}});
+                     route == route_kind::direct ? std::nullopt : std::optional{value});
 }
 
 bool shard_owner::should_own(const shard& x) const {

@@ -6,7 +6,7 @@
 //
 // A shard therefore starts only after its previous owner has stopped it. There are two exceptions,
 // in which the previous owner may still be running the shard: its callback timed out, or its lease
-// expired.
+// expired or was revoked.
 //
 // Thread safety: not thread-safe. Complexity: O(log shards) per event.
 #pragma once
@@ -19,6 +19,7 @@
 #include "runtime/client/sharding/member_reports.hpp"
 #include "runtime/client/sharding/member_txn_factory.hpp"
 #include "runtime/client/sharding/process_entry.hpp"
+#include "runtime/client/sharding/reachability.hpp"
 #include "runtime/client/sharding/request.hpp"
 #include "runtime/client/sharding/start_breaker.hpp"
 
@@ -43,6 +44,9 @@ struct shard_options {
   /// If true, `shard_count` applies only until the set has a stored count. Requires weight 0.
   bool follows_shard_count = false;
   bool is_qualified = false; ///< The process may also join a restricted set (restriction.hpp).
+  /// The store fences every effect of the set's owners, including their replies, so an owner may
+  /// lose its shards at any time (ADR 48).
+  bool is_fenced = false;
 
   shard_layout layout() const noexcept {
     return {shard_count, hash};
@@ -91,8 +95,12 @@ public:
   bool has_diverged_from_store() const noexcept {
     return has_diverged_from_store_;
   }
-  /// Reports to the coordinator whether this process can connect to `owner`.
-  void set_reachable(const std::string& owner, bool is_reachable);
+  /// Reports to the coordinator how this process reaches `owner`.
+  void set_route(const std::string& owner, route_kind route);
+  /// Publishes why this process's requests keep failing, or nullopt if they don't.
+  void set_failing_requests(const std::optional<std::string>& cause) {
+    fault_reports_.set(keys_.failing_requests_key(process_name_), cause);
+  }
 
   // -- store requests, one at a time --------------------------------------------------------------
 
@@ -147,6 +155,9 @@ public:
   bool is_waiting_as_successor() const noexcept {
     return is_waiting_as_successor_;
   }
+  lease_id lease() const noexcept {
+    return lease_;
+  }
   std::uint32_t shard_count() const noexcept {
     return options_.shard_count;
   }
@@ -158,6 +169,7 @@ public:
   const error& last_error() const noexcept {
     return backoff_.last_error();
   }
+  bool has_no_shards() const;
   /// Returns the shards whose callback has timed out or failed recently.
   std::vector<std::uint32_t> stuck_shards() const;
 
@@ -206,7 +218,6 @@ private:
   void process_timers(std::uint64_t now_ms);
   void on_callback_failure(std::uint32_t number, shard& failed, std::uint64_t now_ms);
   void report_shard_quota();
-  bool has_no_shards() const;
   void check_invariants() const; ///< Defined in invariants.cpp.
 
   request start_request(request_kind kind, kv::txn content);

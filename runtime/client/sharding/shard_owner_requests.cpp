@@ -16,11 +16,6 @@ constexpr std::size_t shards_per_batch_max = 100;
 /// The delay before retrying to claim a shard that another process still owns.
 constexpr std::uint64_t claim_retry_ms = 50;
 
-const kv::record* first_record_of(const kv::txn_step_result& x) {
-  const auto* range = std::get_if<kv::range_result>(&x);
-  return range != nullptr && !range->records.empty() ? &range->records.front() : nullptr;
-}
-
 } // namespace
 
 // -- requests -------------------------------------------------------------------------------------

@@ -109,9 +109,17 @@ void durable_checks::on_call(const durable_call& call, revision written) {
   deliveries.on_call(call);
 }
 
+void durable_checks::on_request(std::size_t request) {
+  check_log();
+  if (const auto& command = history.commands[request]; !command.is_idempotent)
+    committed_at_start_[request] = {removed_journals_[command.entity].size(),
+                                    journals_[command.entity].size()};
+}
+
 void durable_checks::on_reply(std::size_t request, const result<shared_bytes>& reply) {
   check_log();
   auto& command = history.commands[request];
+  const auto at_start = committed_at_start_.extract(request);
   if (!reply) {
     command.is_denied = !command.is_idempotent && reply.error().code != errc::outcome_unknown;
     require(!command.is_denied || !command.applied_at, "a failed request changes nothing", request);
@@ -125,6 +133,9 @@ void durable_checks::on_reply(std::size_t request, const result<shared_bytes>& r
   require(has_reply(journals_[command.entity])
             || std::any_of(removed.begin(), removed.end(), has_reply),
           "a reply reveals only committed state", request);
+  if (at_start && at_start.mapped().first == removed.size() && record.code == 0)
+    require(record.content.size() >= at_start.mapped().second,
+            "a reply includes every change that was committed before its request", request);
   require(!command.is_idempotent
             || stored_replies_.count({reply_key(request), std::string{reply->view()}}) != 0,
           "an idempotent request gets its stored reply", request);

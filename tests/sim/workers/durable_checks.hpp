@@ -39,6 +39,8 @@ public:
   }
   /// Checks everything that is committed by now.
   void check_log();
+  /// Records the committed state that the reply to a new request must include.
+  void on_request(std::size_t request);
   /// Checks a reply. A handler replies with the journal that it leaves behind.
   void on_reply(std::size_t request, const result<shared_bytes>& reply);
   bool is_owner(std::uint32_t shard, revision token) const;
@@ -69,6 +71,8 @@ private:
   std::size_t checked_events_ = 0;
   bool is_paused_ = false;
   std::map<std::string, std::string> journals_;
+  /// For each request in flight, its entity's number of removals and journal size at its start.
+  std::map<std::size_t, std::pair<std::size_t, std::size_t>> committed_at_start_;
   std::map<std::string, std::vector<std::string>> removed_journals_;
   std::set<std::pair<std::string, std::string>> stored_replies_; ///< Keys and values.
 };

@@ -31,20 +31,22 @@ void shard_checks::on_acquire(worker_number owner, std::uint32_t shard, revision
   require(taken && taken->create_revision == token, "a shard begins once it is held", "shard",
           shard, "process", owner, "token", token.value);
   const auto& leases = log_.store().leases();
+  // A fenced host may learn of its claim only after its lease was revoked.
+  const bool is_revoked = host_leases_.count(taken->lease) != 0 && leases.count(taken->lease) == 0;
   for (const auto& [key, owned] : ownerships_) {
     if (key.second != shard)
       continue;
     require(key.first != owner, "beginnings and ends of a shard alternate", "shard", shard,
             "process", owner);
-    require(has_callback_timed_out(owned, now) || leases.count(owned.lease) == 0,
+    require(is_revoked || has_callback_timed_out(owned, now) || leases.count(owned.lease) == 0,
             "a shard begins when it has ended", "shard", shard, "begins at", owner, "while",
             key.first, "has it since", owned.fencing_token.value);
     coverage_.hit(situation::shard_of_a_lost_process);
   }
   auto& newest = newest_token_by_shard_[shard];
-  require(token > newest, "the tokens of a shard rise", "shard", shard, "process", owner, "token",
-          token.value, "after", newest.value);
-  newest = token;
+  require(is_revoked || token > newest, "the tokens of a shard rise", "shard", shard, "process",
+          owner, "token", token.value, "after", newest.value);
+  newest = std::max(newest, token);
   ownerships_[{owner, shard}] = {token, taken->lease, ownership_phase::acquiring, now};
   acquisition_leases_[{shard, token}] = taken->lease;
 }
@@ -73,7 +75,9 @@ void shard_checks::on_process_exit(worker_number owner) {
 
 bool shard_checks::must_have_noticed_expiry(lease_id lease, micros now) const {
   const auto over = lease_expired_at_.find(lease);
-  return over != lease_expired_at_.end() && now >= over->second + config_.lease_ttl / 4 + ms(500);
+  const auto remaining_ttl = host_leases_.count(lease) != 0 ? config_.lease_ttl : 0;
+  return over != lease_expired_at_.end()
+         && now >= over->second + remaining_ttl + config_.lease_ttl / 4 + ms(500);
 }
 
 void shard_checks::require_released_after_expiry(worker_number owner, micros now) {
@@ -140,6 +144,8 @@ void shard_checks::apply_event(const sharding::shard_key& key, const store_model
       assignees_by_shard_.at(key.shard_number).erase(key.process);
     else
       assignees_by_shard_.at(key.shard_number).insert(key.process);
+  } else if (key.kind == sharding::shard_key_kind::host && !event.erased) {
+    host_leases_.insert(log_.store().find(event.key, event.rev)->lease);
   } else if (key.kind == sharding::shard_key_kind::ownership) {
     if (event.erased) {
       owner_token_by_shard_.erase(key.shard_number);

@@ -95,6 +95,7 @@ private:
   std::map<std::uint32_t, revision> owner_token_by_shard_; ///< Each owned shard's token.
   std::vector<std::set<std::string>> assignees_by_shard_; ///< The processes assigned to each shard.
   std::map<lease_id, micros> lease_expired_at_;           ///< When each process lease expired.
+  std::set<lease_id> host_leases_; ///< The leases that peers may revoke at any time.
   std::uint64_t acquisition_count_ = 0;
   std::uint64_t assignment_change_count_ = 0;
 };

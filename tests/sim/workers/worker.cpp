@@ -62,7 +62,10 @@ worker::worker(world& sim_world, base::random rng, const worker_options& options
                     participant_.set_reachable(shard_set_id_, x.process, x.address, x.is_reachable);
                   },
                   [this](action what) { run_when_active(std::move(what)); },
-                  [this] { return paused_until_; }}) {
+                  [this] { return paused_until_; },
+                  [this](const std::string& address, sharding::connection_event event) {
+                    participant_.on_connection_event(shard_set_id_, address, event, now_ms());
+                  }}) {
   participant_.subscribe_to_owners(shard_set_id_);
   if (options.durable)
     durable_.emplace(sim_world, rng_.fork(6), *options.durable, common.durable,
@@ -165,7 +168,8 @@ bool worker::run_once() {
   }
   return advance_shutdown() || has_called || has_worked || has_stepped || !wanted.requests.empty()
          || !wanted.watches_to_open.empty() || !wanted.watches_to_cancel.empty()
-         || !wanted.callbacks.empty() || !called.requests.empty() || !called.finished_calls.empty()
+         || !wanted.connections_to_open.empty() || !wanted.callbacks.empty()
+         || !called.requests.empty() || !called.finished_calls.empty()
          || !watched.requests_by_node.empty() || !watched.notifications.empty();
 }
 
@@ -211,18 +215,17 @@ void worker::dispatch_user_callbacks(const sharding::participant::effects& effec
   for (const auto& each : effects.callbacks)
     if (each.event.is_lost())
       start_user_callback(each);
-  shard_calls_.set_lease_valid_until(participant_.own_process_entry().lease_valid_until_ms());
+  shard_calls_.set_lease_valid_until(participant_.lease_valid_until_ms(shard_set_id_));
   for (const auto& each : effects.callbacks)
     if (!each.event.is_lost())
       start_user_callback(each);
   const auto* holders = participant_.owners(shard_set_id_);
   for (const auto& [set, moved] : effects.owner_changes)
     for (const auto shard : moved)
-      if (auto x = holders != nullptr ? holders->find(shard) : std::nullopt)
-        shard_calls_.on_owner_changed(shard,
-                                      calls::owner_endpoint{x->process, x->address, x->token});
-      else
-        shard_calls_.on_owner_changed(shard, std::nullopt);
+      shard_calls_.on_owner_changed(
+        shard, calls::endpoint_of(holders != nullptr ? holders->find(shard) : std::nullopt));
+  for (const auto& [set, host] : effects.connections_to_open)
+    shard_calls_.connect(host.address);
   for (const auto& [set, address] : effects.departed_addresses)
     shard_calls_.stop_probing(address);
   for (const auto& [set, status] : effects.changed_statuses)
@@ -306,12 +309,13 @@ bool worker::advance_shutdown() {
   if (!is_shutting_down_)
     return false;
   const auto* shards = participant_.find_shard_owner(shard_set_id_);
-  if (shards != nullptr && shards->is_drained() && shard_calls_.is_idle()
+  if (!has_closed_set_ && shards->is_drained() && shard_calls_.is_idle()
       && (!jobs_ || jobs_->queue().is_drained())) {
+    has_closed_set_ = true;
     participant_.close(shard_set_id_, now_ms());
     return true;
   }
-  if (shards == nullptr && participant_.own_process_entry().has_left()) {
+  if (shards == nullptr && participant_.has_left()) {
     shard_calls_.disconnect_callers();
     kill();
   }

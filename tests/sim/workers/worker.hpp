@@ -68,6 +68,8 @@ public:
   void partition_from_nodes(std::uint64_t nodes, micros duration);
   /// Partitions the process from all other workers for `duration`.
   void partition_from_workers(micros duration);
+  /// Cuts a durable host off from all processes, while its own callers keep reading.
+  void isolate_with_readers(micros duration);
   void kill();
   /// Releases all shards and exits gracefully.
   void shut_down_gracefully();
@@ -179,6 +181,7 @@ private:
   std::uint64_t wakeup_ms_ = sharding::never;
   bool is_alive_ = true;
   bool is_shutting_down_ = false;
+  bool has_closed_set_ = false;
 };
 
 } // namespace quorate::sim

@@ -97,12 +97,34 @@ void worker_calls::require_nothing_overdue() const {
       "a hand-off has a deadline", "shard", shard, "at", host_.process_name);
 }
 
+// -- connections ----------------------------------------------------------------------------------
+
+void worker_calls::connect(const std::string& address) {
+  const auto [known, is_new] = is_open_by_address_.try_emplace(address);
+  if (is_new)
+    connections_.connect(*this, address);
+  else if (known->second)
+    on_open(address);
+}
+
+void worker_calls::on_open(const std::string& address) {
+  is_open_by_address_[address] = true;
+  calls_.outbound().on_connection_opened(address, now_ms());
+  host_.report_connection(address, sharding::connection_event::responsive);
+}
+
+void worker_calls::on_closed(const std::string& address, const error& reason) {
+  is_open_by_address_.erase(address);
+  calls_.outbound().on_connection_closed(address, reason, now_ms());
+  host_.report_connection(address, sharding::connection_event::failed);
+}
+
 // -- effects --------------------------------------------------------------------------------------
 
 bool worker_calls::run_once() {
   auto todo = calls_.take_effects(now_ms());
   for (const auto& each : todo.connections_to_open)
-    connections_.connect(*this, each.address);
+    connect(each.address);
   for (auto& each : todo.calls_to_send)
     if (const auto id = each.message.id;
         !connections_.send(*this, each.address, std::move(each.message)))
@@ -218,7 +240,7 @@ void worker_calls::on_request(calls::caller_id sender, wire::call<calls::request
     fault();
     return run_when_active([this, sender, request] { on_request(sender, request); });
   }
-  calls_.inbound().on_request(sender, request.id, std::move(request.content), now_ms());
+  calls_.on_request(sender, request.id, std::move(request.content), now_ms());
   start_handlers(); // A handler's thread may run before the participant notices an expired lease.
 }
 

@@ -6,6 +6,7 @@
 
 #include "runtime/base/random.hpp"
 #include "runtime/client/sharding/calls/shard_calls.hpp"
+#include "runtime/client/sharding/host_monitor.hpp"
 #include "tests/sim/cluster/world.hpp"
 #include "tests/sim/workers/call_checks.hpp"
 #include "tests/sim/workers/call_connections.hpp"
@@ -51,6 +52,7 @@ public:
     std::function<void(const calls::reachability_change&)> report_reachability;
     std::function<void(std::function<void()>)> run_when_active;
     std::function<micros()> paused_until; ///< Returns the end of the process's latest pause.
+    std::function<void(const std::string&, sharding::connection_event)> report_connection;
   };
 
   worker_calls(world& sim_world, base::random rng, const call_profile& profile, call_checks& checks,
@@ -121,19 +123,17 @@ public:
   void run_when_active(std::function<void()> task) override {
     host_.run_when_active(std::move(task));
   }
-  void on_open(const std::string& address) override {
-    calls_.outbound().on_connection_opened(address, now_ms());
-  }
-  void on_closed(const std::string& address, const error& reason) override {
-    calls_.outbound().on_connection_closed(address, reason, now_ms());
-  }
+  /// Like `call_network`, shares one connection to an address among its users.
+  void connect(const std::string& address);
+  void on_open(const std::string& address) override;
+  void on_closed(const std::string& address, const error& reason) override;
   void on_reply(wire::call<calls::reply> x) override {
     calls_.outbound().on_reply(x.id, std::move(x.content), now_ms());
   }
   void on_refused(wire::call_refused x) override;
   void on_request(calls::caller_id sender, wire::call<calls::request> request) override;
   void on_caller_disconnected(calls::caller_id sender) override {
-    calls_.inbound().on_disconnect(sender);
+    calls_.on_disconnect(sender);
   }
 
 private:
@@ -172,6 +172,7 @@ private:
   std::function<void()> pending_fault_;
   const calls::inbound_options inbound_options_;
   calls::shard_calls calls_;
+  std::map<std::string, bool> is_open_by_address_; ///< False while connecting.
   std::map<wire::call_id, outgoing_call> outgoing_calls_;
   /// Shards whose hand-off waits for their running calls to finish.
   std::map<std::uint32_t, shard_hand_off> draining_shards_;

@@ -126,7 +126,10 @@ void worker_durable::make_request(const std::string& entity) {
                               action::remind, action::remind, action::cancel_reminder};
   auto& commands = checks_.history.commands;
   auto index = commands.size() - std::min<std::size_t>(commands.size(), rng_.below(12));
-  if (index == commands.size() || !commands[index].is_idempotent) {
+  if (world_.now() < reads_only_until_) {
+    index = commands.size();
+    commands.push_back({action::read, entity});
+  } else if (index == commands.size() || !commands[index].is_idempotent) {
     index = commands.size();
     commands.push_back(
       {rng_.chance(4) ? action::erase : kinds[rng_.below(std::size(kinds))], entity});
@@ -135,6 +138,7 @@ void worker_durable::make_request(const std::string& entity) {
   const auto text = std::to_string(index);
   const durable::call_id call{++last_call_};
   requests_.emplace(call, index);
+  checks_.on_request(index);
   engine().request(call, commands[index].entity,
                    {commands[index].is_idempotent ? text : "", text, index + 1},
                    world_.now() / 1'000 + rng_.below(3'000));

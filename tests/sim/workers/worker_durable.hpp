@@ -38,6 +38,10 @@ public:
   void start();
   /// Stops the requests and the injected faults. A wall clock that is wrong stays wrong.
   void quiesce() noexcept;
+  /// Makes only reads, because a write that can't commit blocks its entity's later reads.
+  void read_only_for(micros duration) {
+    reads_only_until_ = world_.now() + duration;
+  }
   void acquire(std::uint32_t shard, revision token);
   void release(std::uint32_t shard);
   /// Returns false if the watch isn't the engine's.
@@ -94,6 +98,7 @@ private:
   /// The store has had no memory for an `owner_record`. The engine then doesn't count crashes.
   bool is_unprotected_ = false;
   bool is_quiescing_ = false;
+  micros reads_only_until_ = 0;
 };
 
 } // namespace quorate::sim

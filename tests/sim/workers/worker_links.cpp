@@ -66,6 +66,12 @@ void worker::partition_from_workers(micros duration) {
   shard_calls_.isolate(duration);
 }
 
+void worker::isolate_with_readers(micros duration) {
+  partition_from_workers(duration);
+  partition_from_nodes(~std::uint64_t{0}, duration);
+  durable_->read_only_for(duration);
+}
+
 // -- requests -------------------------------------------------------------------------------------------------------
 
 void worker::send(const client_side::outgoing_request& request) {

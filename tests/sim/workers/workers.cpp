@@ -181,6 +181,8 @@ void workers::start_worker(worker_slot& slot) {
   if (slot.current_incarnation != nullptr && slot.current_incarnation->is_alive())
     return;
   slot.options.on_crash = [this, &slot] { start_worker_later(slot, ms(rng_.between(20, 1'000))); };
+  // The other hosts of the durable workload join as release 0.5.0 does.
+  slot.options.shards.is_fenced = is_durable_workload_ && rng_.chance(85);
   incarnations_.push_back(std::make_unique<worker>(world_, rng_.fork(rng_.next()), slot.options,
                                                    environment_, incarnations_.size()));
   slot.current_incarnation = incarnations_.back().get();
@@ -243,6 +245,10 @@ void workers::inject_lease_loss(worker_slot& slot) {
   const auto ttl = ms(options_.process.ttl_ms);
   const auto lasts = rng_.between(ttl / 10, 2 * ttl);
   constexpr auto all_nodes = ~std::uint64_t{0};
+  if (slot.options.shards.is_fenced && rng_.chance(30))
+    return slot.current_incarnation->isolate_with_readers(lasts);
+  if (slot.options.shards.is_fenced && rng_.chance(70)) // Peers take the live process for dead.
+    slot.current_incarnation->partition_from_workers(lasts);
   switch (rng_.below(3)) {
   case 0:
     if (lasts > ttl + ttl / 2) // Long enough for the checks to consider the lease expired.

@@ -33,6 +33,9 @@ result<wire::call_id> outbound_calls::start(call_to_shard content, std::uint64_t
     return refusal_;
   const auto number = content.shard_number;
   auto& queue = queues_[number];
+  // Two relays must not wait for each other's calls.
+  if (content.is_relayed && !queue.calls_in_flight.empty() && !queue.relay_at_send.empty())
+    return second_relay_error();
   if (now_ms < queue.not_before_ms)
     if (auto reason = check_exit_handler_may_wait(content, queue, now_ms);
         reason.code != errc::none)
@@ -78,6 +81,12 @@ void outbound_calls::shorten_deadline_if_drain_is_overdue(pending_call_map::iter
   entry->second.has_drain_deadline = true;
 }
 
+void outbound_calls::cancel_if_unsent(wire::call_id id, const error& reason) {
+  if (const auto found = calls_.find(id);
+      found != calls_.end() && found->second.sent_to_address.empty())
+    complete_call(found, reason);
+}
+
 void outbound_calls::close(const error& reason) {
   for (auto next = calls_.begin(); next != calls_.end();)
     next = fail_without_reply(next, reason.code, reason.message);
@@ -110,7 +119,9 @@ void outbound_calls::set_refusal(const error& reason) {
 void outbound_calls::set_owner(std::uint32_t number, std::optional<owner_endpoint> owner,
                                std::uint64_t now_ms) {
   auto& queue = queues_[number];
-  if (owner && (!queue.owner || queue.owner->token != owner->token)) {
+  if (owner
+      && (!queue.owner || queue.owner->token != owner->token
+          || queue.owner->is_relay != owner->is_relay)) {
     queue.backoff_ms = 0;
     queue.not_before_ms = 0;
   }
@@ -234,7 +245,8 @@ std::string outbound_calls::timeout_reason(const pending_call& call) const {
     return shard + " currently has no owner.";
   const auto to = connections_.find(owner->address);
   if (to != connections_.end() && !to->second.is_open && to->second.failure.code != errc::none)
-    return owner->process + ", which owns it, is unreachable: " + to->second.failure.message;
+    return owner->process + (owner->is_relay ? ", which relays the call," : ", which owns it,")
+           + " is unreachable: " + to->second.failure.message;
   return call.last_refusal.code != errc::none ? call.last_refusal.message : shard + " was moving.";
 }
 

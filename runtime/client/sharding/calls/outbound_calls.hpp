@@ -13,7 +13,7 @@
 // Calls for one key are sent in order. If the owner refuses a call because the shard is moving, it
 // also refuses the later calls with the same `request::retry_round`, and all are resent in the next
 // round. Nested calls lead that round, because a draining owner may be waiting for them. Nothing is
-// sent to a new owner while calls to the previous owner are in flight.
+// sent to a new owner or relay while calls on the previous route are in flight.
 //
 // Thread safety: not thread-safe. Complexity: O(log calls) per event; O(calls) when a connection
 // closes.
@@ -47,6 +47,7 @@ struct owner_endpoint {
   std::string process;
   std::string address; ///< Empty if the owner accepts no calls.
   revision token{};
+  bool is_relay = false; ///< The name and the address are those of a host that relays the calls.
 };
 
 struct outbound_options {
@@ -84,6 +85,7 @@ struct call_to_shard {
   shared_bytes metadata{}; ///< See `request::metadata`.
   std::uint32_t depth = 0; ///< See `request::depth`.
   bool is_from_exit_handler = false;
+  bool is_relayed = false; ///< This process relays the call, so it uses no further relay.
 
   /// Marks the call as made by the handler of a call of `handled_depth`. The request of an exit
   /// handler isn't nested, because a draining shard would restart entities for each other's exit
@@ -111,6 +113,8 @@ public:
   /// the calls of its handlers get a short timeout, so that a deadlock can't block the hand-off.
   void on_drain_started(const calling_shard& shard, std::uint64_t overdue_at_ms);
   void on_drain_finished(const calling_shard& shard);
+  /// Fails a call with `reason`, unless it has been sent.
+  void cancel_if_unsent(wire::call_id id, const error& reason);
   /// Fails all calls: unsent calls with `reason`, and sent calls with `outcome_unknown`.
   void close(const error& reason);
 
@@ -178,6 +182,7 @@ private:
     std::set<wire::call_id> unsent_calls;
     std::set<wire::call_id> calls_in_flight; ///< Calls awaiting a reply or refusal.
     revision owner_token_at_send{};          ///< The owner's fencing token at the last send.
+    std::string relay_at_send;               ///< The relay's address at the last send, or empty.
     std::uint64_t retry_round = 1;
     bool is_round_refused = false;   ///< True from a refusal until the next round starts.
     wire::call_id probe{};           ///< See `try_start_round`.
@@ -214,6 +219,8 @@ private:
   static void start_round(shard_queue& queue);
   void send_nested_calls(shard_queue& queue, std::uint32_t beyond_depth, std::uint64_t now_ms);
   void send_call(shard_queue& queue, wire::call_id id, std::uint64_t round, std::uint64_t now_ms);
+  static bool has_calls_on_other_route(const shard_queue& queue);
+  static error second_relay_error();
   void enqueue(pending_call_map::iterator entry);
   error check_exit_handler_may_wait(const call_to_shard& content, const shard_queue& queue,
                                     std::uint64_t now_ms) const;

@@ -18,6 +18,10 @@ constexpr std::uint64_t exit_handler_wait_ms = 1'000;
 /// Precedes all retry rounds, so an owner that has refused any round refuses this round too.
 constexpr std::uint64_t probe_round = 0;
 
+std::string_view relay_address_of(const owner_endpoint& owner) {
+  return owner.is_relay ? std::string_view{owner.address} : std::string_view{};
+}
+
 } // namespace
 
 // -- refusals -------------------------------------------------------------------------------------
@@ -103,6 +107,17 @@ void outbound_calls::enqueue(pending_call_map::iterator entry) {
   entry->second.sent_to_address.clear();
 }
 
+bool outbound_calls::has_calls_on_other_route(const shard_queue& queue) {
+  return !queue.calls_in_flight.empty()
+         && (queue.owner_token_at_send != queue.owner->token
+             || queue.relay_at_send != relay_address_of(*queue.owner));
+}
+
+error outbound_calls::second_relay_error() {
+  return make_error(errc::unreachable,
+                    "Neither the caller nor its relay reaches the shard's owner.");
+}
+
 /// Sends the shard's queued calls, unless that could reorder them with calls in flight.
 void outbound_calls::send_queued_calls(std::uint32_t number, shard_queue& queue,
                                        std::uint64_t now_ms) {
@@ -119,8 +134,7 @@ void outbound_calls::send_queued_calls(std::uint32_t number, shard_queue& queue,
       complete_call(calls_.find(*queue.unsent_calls.begin()), reason);
     return;
   }
-  if ((!queue.calls_in_flight.empty() && queue.owner_token_at_send != queue.owner->token)
-      || !ensure_connected(number, queue, now_ms)
+  if (has_calls_on_other_route(queue) || !ensure_connected(number, queue, now_ms)
       || (queue.is_round_refused && !try_start_round(queue, now_ms)))
     return;
   if (queue.unsent_depth > blocked_depth)
@@ -193,9 +207,14 @@ void outbound_calls::send_call(shard_queue& queue, wire::call_id id, std::uint64
     fail_without_reply(entry, errc::deadline_exceeded, timeout_reason(call));
     return;
   }
+  if (call.content.is_relayed && queue.owner->is_relay) {
+    complete_call(entry, second_relay_error());
+    return;
+  }
   queue.unsent_calls.erase(id);
   queue.calls_in_flight.insert(queue.calls_in_flight.end(), id);
   queue.owner_token_at_send = queue.owner->token;
+  queue.relay_at_send = relay_address_of(*queue.owner);
   call.sent_to_address = queue.owner->address;
   request out;
   out.shard_set_name = options_.shard_set_name;
@@ -208,6 +227,7 @@ void outbound_calls::send_call(shard_queue& queue, wire::call_id id, std::uint64
   out.input = call.content.input;
   out.metadata = call.content.metadata;
   out.depth = call.content.depth;
+  out.needs_relay = queue.owner->is_relay;
   effects_.calls_to_send.push_back({call.sent_to_address, {id, std::move(out)}});
 }
 
