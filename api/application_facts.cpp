@@ -37,9 +37,28 @@ public:
       return allowed.error();
     auto found = store_.range(keys, options);
     if (found)
-      for (const auto& entry : found->entries)
-        spent_bytes_ += fact_record_bytes + entry.key.size() + entry.value.size();
+      charge(found->entries);
     return found;
+  }
+
+  /// Returns the first entries of each range, from one request.
+  result<std::vector<key_value>> read_together(const std::vector<key_range>& ranges) {
+    if (auto allowed = start_request(); !allowed)
+      return allowed.error();
+    range_options options;
+    options.limit = problems_per_check_max;
+    txn reads;
+    for (const auto& keys : ranges)
+      reads.then.emplace_back(range_request{keys, options});
+    auto found = store_.run(std::move(reads));
+    if (!found)
+      return found.error();
+    std::vector<key_value> out;
+    for (auto& step : found->steps)
+      for (auto& entry : std::get<range_result>(step).entries)
+        out.push_back(std::move(entry));
+    charge(out);
+    return out;
   }
 
   /// Returns the first key of the range, or an empty string. A cluster that is too old for range
@@ -89,6 +108,11 @@ public:
   }
 
 private:
+  void charge(const std::vector<key_value>& entries) {
+    for (const auto& entry : entries)
+      spent_bytes_ += fact_record_bytes + entry.key.size() + entry.value.size();
+  }
+
   result<void> start_request() {
     spent_bytes_ += fact_request_bytes;
     if (spent_bytes_ > fact_list_bytes_max)
@@ -101,15 +125,13 @@ private:
 };
 
 /// Reads the owners' keys only if their count shows that some are missing.
-result<void> add_unowned_shards(fact_reader& reader, const std::string& name,
-                                std::vector<shard_set_facts>& out) {
-  const sharding::shard_keys keys{name};
-  const auto stored = reader.read(only(keys.layout_key()));
-  if (!stored || stored->entries.empty())
-    return stored ? result<void>{} : stored.error();
-  const auto layout = sharding::parse_layout(stored->entries.front().value);
+result<void> add_unowned_shards(fact_reader& reader, const std::string& stored_layout,
+                                shard_set_facts& set) {
+  const sharding::shard_keys keys{set.name};
+  const auto layout = sharding::parse_layout(stored_layout);
   if (!layout)
-    return make_error(errc::malformed, "The shard count of '" + name + "' is unreadable.");
+    return make_error(errc::malformed, "The shard count of '" + set.name + "' is unreadable.");
+  set.shard_count = layout->count;
   const key_range owners{keys.ownership_key(0), keys.ownership_key(layout->count)};
   const auto owned_count = reader.count(owners);
   if (!owned_count || *owned_count == layout->count)
@@ -124,11 +146,53 @@ result<void> add_unowned_shards(fact_reader& reader, const std::string& name,
   for (const auto& entry : owned->entries)
     if (const auto key = keys.parse(entry.key); key && key->shard_number < layout->count)
       has_owner[key->shard_number] = true;
-  shard_set_facts set{name, layout->count, {}};
   for (std::uint32_t shard = 0; shard < layout->count; ++shard)
     if (!has_owner[shard])
       set.unowned.push_back(shard);
-  if (!set.unowned.empty())
+  return {};
+}
+
+/// A process that only calls has no shards that could be unavailable.
+result<void> add_superseded_host(fact_reader& reader, const std::string& process,
+                                 shard_set_facts& set) {
+  const auto stored = reader.read(only(sharding::shard_keys{set.name}.member_key(process)));
+  if (!stored)
+    return stored.error();
+  for (const auto& entry : stored->entries)
+    if (const auto member = sharding::parse_member_value(entry.value); member && member->weight > 0)
+      set.superseded_hosts.push_back(process);
+  return {};
+}
+
+result<void> add_shard_set(fact_reader& reader, const std::string& name,
+                           std::vector<shard_set_facts>& out) {
+  using kind = sharding::shard_key_kind;
+  constexpr std::size_t error_name_bytes_max = 64;
+  const sharding::shard_keys keys{name};
+  const auto entries = reader.read_together(
+    {only(keys.layout_key()), prefix(keys.successor_key({})),
+     prefix(keys.unreachable_reports_prefix()), prefix(keys.failing_requests_key({}))});
+  if (!entries)
+    return entries.error();
+  shard_set_facts set{name};
+  for (const auto& entry : *entries) {
+    const auto key = keys.parse(entry.key);
+    if (!key)
+      continue;
+    result<void> added;
+    if (key->kind == kind::layout)
+      added = add_unowned_shards(reader, entry.value, set);
+    else if (key->kind == kind::successor)
+      added = add_superseded_host(reader, key->process, set);
+    else if (key->kind == kind::unreachable)
+      set.unreachable_hosts.push_back(
+        {key->process, key->reporter, entry.value == sharding::relayed_report_value});
+    else
+      set.failing_callers.push_back({key->process, entry.value.substr(0, error_name_bytes_max)});
+    if (!added)
+      return added;
+  }
+  if (!health::has_no_problem(set))
     out.push_back(std::move(set));
   return {};
 }
@@ -136,7 +200,7 @@ result<void> add_unowned_shards(fact_reader& reader, const std::string& name,
 result<void> read_shard_set_facts(fact_reader& reader, std::vector<shard_set_facts>& out) {
   return reader.for_each_set(
     std::string{kv::internal_keys_v1_prefix} + "shards/",
-    [&](const std::string& name) { return add_unowned_shards(reader, name, out); });
+    [&](const std::string& name) { return add_shard_set(reader, name, out); });
 }
 
 result<void> read_queue_facts(fact_reader& reader, std::vector<queue_facts>& out) {

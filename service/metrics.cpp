@@ -229,6 +229,10 @@ struct problem_metric {
 constexpr problem_metric problem_metrics[] = {
   {health_check::unowned_shards, "shards",
    "Shards that have no owner, and aren't being handed off."},
+  {health_check::unreachable_owners, "shards",
+   "Hosts that a caller can't connect to, or that a new process has superseded."},
+  {health_check::failing_requests, "shards",
+   "Processes whose requests to durable entities keep failing."},
   {health_check::unserved_jobs, "queue",
    "Ready jobs of a queue that has no worker and isn't paused."},
   {health_check::failed_jobs, "queue", "Jobs in the queue's dead-letter list."},

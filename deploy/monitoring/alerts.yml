@@ -206,6 +206,22 @@ groups:
         annotations:
           summary: Shards have no owner
           description: "Start a process that joins the set (docs/troubleshooting.md#shards-have-no-owner)."
+      - alert: QuorateOwnersUnreachable
+        expr: max by (job, shards) (quorate_health_unreachable_owners) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: Callers can't connect to a host of shards
+          description: "Check the network between them (docs/troubleshooting.md#a-host-is-unreachable)."
+      - alert: QuorateRequestsFailing
+        expr: max by (job, shards) (quorate_health_failing_requests) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: Requests to durable entities keep failing
+          description: "quorate status names the caller and the error (docs/troubleshooting.md#requests-keep-failing)."
       - alert: QuorateQueueWithoutWorkers
         expr: max by (job, queue) (quorate_health_unserved_jobs) > 0
         for: 5m

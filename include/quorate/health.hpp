@@ -28,11 +28,28 @@ namespace quorate {
 
 // -- facts ----------------------------------------------------------------------------------------
 
-/// A shard set in which some shards have no owner.
+/// A caller's report that it can't connect to a host.
+struct unreachable_host {
+  std::string process{};
+  std::string reporter{};
+  bool is_relayed = false; ///< The reporter's calls go through another host.
+};
+
+/// A process whose requests to durable entities keep failing.
+struct failing_caller {
+  std::string process{};
+  std::string error_name{}; ///< The `errc` of its latest failure.
+};
+
+/// A shard set that has a problem.
 struct shard_set_facts {
   std::string name{};
   std::uint32_t shard_count = 0;
   std::vector<std::uint32_t> unowned{}; ///< The shards that had no owner in any reading, ascending.
+  std::vector<unreachable_host> unreachable_hosts{};
+  /// The hosts whose name a newer process is waiting for, usually because they have crashed.
+  std::vector<std::string> superseded_hosts{};
+  std::vector<failing_caller> failing_callers{};
 };
 
 /// A queue that has ready or failed jobs.
@@ -115,11 +132,15 @@ enum class health_check : std::uint8_t {
   dead_letters,          ///< The dead letters of durable entities.
   critical_zones,        ///< Zones whose failure would lose the quorum.
   expiring_certificates, ///< Certificates that expire within `certificate_warning_s`.
+  unreachable_owners,    ///< Hosts that a caller can't connect to, or that have been superseded.
+  failing_requests,      ///< Processes whose requests to durable entities keep failing.
 };
 
 inline constexpr std::array all_health_checks{
-  health_check::unowned_shards, health_check::unserved_jobs,  health_check::failed_jobs,
-  health_check::dead_letters,   health_check::critical_zones, health_check::expiring_certificates};
+  health_check::unowned_shards,     health_check::unserved_jobs,
+  health_check::failed_jobs,        health_check::dead_letters,
+  health_check::critical_zones,     health_check::expiring_certificates,
+  health_check::unreachable_owners, health_check::failing_requests};
 
 /// Returns the name of the enumerator.
 QUORATE_EXPORT std::string_view to_string(health_check check) noexcept;
@@ -130,8 +151,9 @@ inline constexpr std::size_t problems_per_check_max = 100;
 /// One finding of a check. `name` and `message` contain users' names, which may be any bytes.
 struct health_problem {
   health_check check = health_check::unowned_shards;
-  std::string name{};      ///< Of the shard set, queue, zone or node.
-  std::uint64_t count = 0; ///< Of the shards, jobs or dead letters; 1 for a zone or a certificate.
+  std::string name{}; ///< Of the shard set, queue, zone or node.
+  /// Of the shards, jobs, dead letters or processes; 1 for a zone or a certificate.
+  std::uint64_t count = 0;
   bool is_outage = false; ///< True if work has stopped; false if it is at risk, or needs attention.
   std::string message{};
 };

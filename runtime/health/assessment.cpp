@@ -36,6 +36,44 @@ health_problems find_unowned_shards(const std::vector<shard_set_facts>& sets) {
   return out;
 }
 
+/// The message describes the most serious case of a set.
+health_problems find_unreachable_owners(const std::vector<shard_set_facts>& sets) {
+  health_problems out;
+  for (const auto& set : sets) {
+    std::set<std::string> hosts{set.superseded_hosts.begin(), set.superseded_hosts.end()};
+    const unreachable_host* worst = nullptr;
+    for (const auto& report : set.unreachable_hosts) {
+      hosts.insert(report.process);
+      if (worst == nullptr || (worst->is_relayed && !report.is_relayed))
+        worst = &report;
+    }
+    if (hosts.empty())
+      continue;
+    const auto example = worst == nullptr ? "a new process waits for the lease of "
+                                              + in_quotes(*hosts.begin()) + " to expire."
+                                          : in_quotes(worst->reporter) + " can't connect to "
+                                              + in_quotes(worst->process)
+                                              + (worst->is_relayed ? ", and uses a relay." : ".");
+    out.push_back({health_check::unreachable_owners, set.name, hosts.size(),
+                   worst == nullptr || !worst->is_relayed,
+                   "The shard set " + in_quotes(set.name) + " has "
+                     + counted_noun(hosts.size(), "unreachable host") + ": " + example});
+  }
+  return out;
+}
+
+health_problems find_failing_requests(const std::vector<shard_set_facts>& sets) {
+  health_problems out;
+  for (const auto& set : sets)
+    if (const auto& callers = set.failing_callers; !callers.empty())
+      out.push_back({health_check::failing_requests, set.name, callers.size(), true,
+                     "Requests to " + in_quotes(set.name) + " keep failing at "
+                       + counted_noun(callers.size(), "caller") + ": "
+                       + in_quotes(callers.front().process) + " gets " + callers.front().error_name
+                       + '.'});
+  return out;
+}
+
 health_problems find_unserved_jobs(const std::vector<queue_facts>& queues) {
   health_problems out;
   for (const auto& queue : queues)
@@ -190,6 +228,10 @@ std::string_view to_string(health_check check) noexcept {
     return "critical_zones";
   case health_check::expiring_certificates:
     return "expiring_certificates";
+  case health_check::unreachable_owners:
+    return "unreachable_owners";
+  case health_check::failing_requests:
+    return "failing_requests";
   }
   return "?";
 }
@@ -205,6 +247,8 @@ health_findings assess_health(const health_facts& facts) {
   const auto& [shard_sets, queues, durable_sets] = facts.application;
   health_findings out;
   add_problems(out, find_unowned_shards(shard_sets.items));
+  add_problems(out, find_unreachable_owners(shard_sets.items));
+  add_problems(out, find_failing_requests(shard_sets.items));
   add_problems(out, find_unserved_jobs(queues.items));
   add_problems(out, find_failed_jobs(queues.items));
   add_problems(out, find_dead_letters(durable_sets.items));
@@ -216,7 +260,9 @@ health_findings assess_health(const health_facts& facts) {
                         [](const health_problem& problem) { return problem.is_outage; });
 
   gap_collector gaps;
-  gaps.add(shard_sets.failure, "shards", {health_check::unowned_shards});
+  gaps.add(shard_sets.failure, "shards",
+           {health_check::unowned_shards, health_check::unreachable_owners,
+            health_check::failing_requests});
   gaps.add(queues.failure, "queues", {health_check::unserved_jobs, health_check::failed_jobs});
   gaps.add(durable_sets.failure, "durable entities", {health_check::dead_letters});
   if (!zones)

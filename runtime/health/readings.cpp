@@ -59,9 +59,7 @@ application_facts merge_readings(const application_facts& earlier, application_f
   auto& sets = later.shard_sets.items;
   for (auto& set : sets)
     set.unowned = known.also_unowned(set);
-  sets.erase(std::remove_if(sets.begin(), sets.end(),
-                            [](const shard_set_facts& set) { return set.unowned.empty(); }),
-             sets.end());
+  sets.erase(std::remove_if(sets.begin(), sets.end(), has_no_problem), sets.end());
   for (auto& queue : later.queues.items)
     queue.is_served = queue.is_served || !known.also_lacks_worker(queue);
   if (earlier.shard_sets.failure.code != errc::none)

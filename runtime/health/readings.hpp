@@ -7,6 +7,11 @@
 
 namespace quorate::health {
 
+inline bool has_no_problem(const shard_set_facts& set) noexcept {
+  return set.unowned.empty() && set.unreachable_hosts.empty() && set.superseded_hosts.empty()
+         && set.failing_callers.empty();
+}
+
 inline bool lacks_worker(const queue_facts& queue) noexcept {
   return !queue.is_served && !queue.paused;
 }

@@ -123,7 +123,7 @@ option_spec<Options> work_lease_option() {
   return option<&Options::work_lease>(
     {"work-lease", "work_lease",
      "The TTL of the process's lease: how long after a crash other processes take over its "
-     "shards and jobs.",
+     "plain shards and jobs.",
      "process-ttl", true},
     duration_range_rule(std::chrono::seconds{1}, std::chrono::hours{1}));
 }

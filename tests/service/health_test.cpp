@@ -186,6 +186,22 @@ TEST_F(application_facts_of_a_cluster, cover_all_pages_of_queues_and_count_dead_
   EXPECT_EQ(facts.durable_sets.items[0].dead_letters, 1'200U);
 }
 
+TEST_F(application_facts_of_a_cluster, name_unreachable_and_superseded_hosts_and_failing_callers) {
+  const sharding::shard_keys carts{"carts"};
+  const sharding::shard_keys feeds{"feeds"};
+  put_all({carts.unreachable_report_key("a", "b")}, "relayed");
+  put_all({carts.failing_requests_key("web")}, "overloaded");
+  put_all({feeds.successor_key("host"), feeds.successor_key("caller")}, "");
+  put_all({feeds.member_key("host")}, "1 - ");
+  put_all({feeds.member_key("caller")}, "0 - ");
+  EXPECT_THAT(
+    finding_messages({read_application_facts(store, timeout)}),
+    ElementsAre(
+      "The shard set 'feeds' has 1 unreachable host: a new process waits for the lease of 'host' to expire.",
+      "Requests to 'carts' keep failing at 1 caller: 'web' gets overloaded.",
+      "The shard set 'carts' has 1 unreachable host: 'a' can't connect to 'b', and uses a relay."));
+}
+
 TEST_F(application_facts_of_a_cluster, are_incomplete_beyond_the_budget_or_the_timeout) {
   std::vector<std::string> letters;
   for (int i = 0; i < 600; ++i)

@@ -40,6 +40,19 @@ tests:
             exp_annotations:
               summary: Shards have no owner
               description: Start a process that joins the set (docs/troubleshooting.md#shards-have-no-owner).
+  - name: requests that keep failing page, and a host that was briefly unreachable doesn't
+    input_series:
+      - {series: 'quorate_health_failing_requests{job="quorate", instance="a", shards="carts"}', values: 2+0x5}
+      - {series: 'quorate_health_unreachable_owners{job="quorate", instance="a", shards="carts"}', values: 0 0 1 0}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: QuorateRequestsFailing
+        exp_alerts:
+          - exp_labels: {job: quorate, shards: carts, severity: critical}
+            exp_annotations:
+              summary: Requests to durable entities keep failing
+              description: quorate status names the caller and the error (docs/troubleshooting.md#requests-keep-failing).
+      - {eval_time: 2m, alertname: QuorateOwnersUnreachable, exp_alerts: []}
   - name: an expiring certificate is reported once, also by an older release
     input_series:
       - {series: 'quorate_certificate_expiry_timestamp_seconds{job="quorate", instance="new", kind="ca"}', values: 86400+0x5}
