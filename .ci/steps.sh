@@ -36,6 +36,7 @@ leases               long        build                    leases under 50 leader
 simulated-stack      long        build                    quorate::simulation: many seeds of the API's tests
 simulated-examples   long        build                    quorate::simulation: many seeds of the examples
 simulated-saga       long        build                    quorate::simulation: 500 seeds of the saga
+simulated-events     long        build                    quorate::simulation: 200 seeds of what callers notice of a fault or deployment
 simulated-hour       long        build                    quorate::simulation: an hour of virtual time
 long-tests           long        build                    all other tests with the label `long`
 released             long        build                    upgrades from releases that are built from their commits
@@ -128,7 +129,7 @@ step_slow_tests() { QUORATE_SEEDS_PERCENT=500 unity_tests --label-regex slow; }
 declare -A long_tests=(
   [etcd-clients]='^etcd_clients\.' [ledger]='^ledger\.' [leases]='^leases\.' [simulated-hour]='^simulation\.whole_hour'
   [simulated-stack]='^simulation\.(failover|features|jobs|reports|shutdown|stack)_' [simulated-examples]='^simulation\.examples_'
-  [postgres]='^postgres\.' [saga]='^saga\.' [simulated-saga]='^simulation\.saga_')
+  [postgres]='^postgres\.' [saga]='^saga\.' [simulated-saga]='^simulation\.saga_' [simulated-events]='^simulation\.any_event_')
 long_tests_of() { unity_tests --label-regex '^long$' --tests-regex "${long_tests[$1]}"; }
 
 step_etcd_clients() {
@@ -151,6 +152,7 @@ step_leases() { long_tests_of leases; }
 step_simulated_stack() { long_tests_of simulated-stack; }
 step_simulated_examples() { long_tests_of simulated-examples; }
 step_simulated_saga() { long_tests_of simulated-saga; }
+step_simulated_events() { long_tests_of simulated-events; }
 step_simulated_hour() { long_tests_of simulated-hour; }
 step_long_tests() { unity_tests --label-regex '^long$' --exclude-regex "$(IFS='|' && echo "${long_tests[*]}")"; }
 

@@ -37,7 +37,7 @@ class saga_scenario {
 public:
   saga_scenario(simulation& world, int (*process_main)(int, char**)) : world_(world) {
     for (const auto& name : three_names)
-      world.start(name, process_main, {"--api", "0.0.0.0:8080", "--process-ttl", "2s"});
+      world.start(name, process_main, {"--api", "0.0.0.0:8080"});
     world.start("w1", [this](const node_options& options) { work(options, false); });
     world.start("w2", [this](const node_options& options) { work(options, true); });
   }
