@@ -65,6 +65,9 @@ void durable_handler::check_due(const durable::invocation& input, std::size_t in
   if (reminder.runs > 0 || checks_.deliveries.was_dead_lettered(index)
       || input.wall_ms >= reminder.due_ms)
     return;
+  // A revoked host may load a due time from its successor's clock. Its commit is fenced.
+  if (!checks_.is_owner(checks_.shard_of(input.key), input.token))
+    return;
   require(world_.now() / 1'000 >= reminder.delay_ends_ms, "no reminder fires early", index);
   world_.situations().hit(situation::durable_reminder_by_delay);
 }
