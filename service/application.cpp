@@ -40,10 +40,11 @@ bool wait_until_joined(quorate::node& node, shutdown_request& shutdown) {
 /// Doesn't print the service's own options, because they may contain passwords.
 result<void> check_application_config(const application_settings& settings,
                                       const application_hooks& hooks) {
-  const process_config config{settings.node, settings.process};
-  auto valid = check_process_config(config);
-  if (valid && hooks.check_config)
-    valid = hooks.check_config(settings.node, settings.process, settings.custom_option_values);
+  process_config config{settings.node, settings.process};
+  auto valid = hooks.check_config ? hooks.check_config(config, settings.custom_option_values)
+                                  : result<void>{};
+  if (valid)
+    valid = check_process_config(config);
   if (valid)
     print_process_config(config, std::cout, std::cerr);
   return valid;

@@ -40,12 +40,15 @@ struct application_option {
   std::string help;   ///< A one-sentence description for `--help`.
 };
 
+struct process_config;
+
 /// Optional parts of a service.
 struct application_hooks {
   /// If true, the process is unready until the service calls `application::set_ready(true)`.
   bool reports_ready = false;
-  /// Validates the values of the service's own options for `--check-config`.
-  std::function<result<void>(const node_options&, const process_options&,
+  /// Validates the values of the service's own options for `--check-config`, and adds the service's
+  /// ports to `config`.
+  std::function<result<void>(process_config& config,
                              const std::map<std::string, std::string>& values)>
     check_config{};
 };

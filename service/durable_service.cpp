@@ -60,9 +60,9 @@ int durable_service::run(int argc, const char* const* argv) const {
   auto configured = *this;
   application_hooks hooks;
   hooks.reports_ready = true;
-  hooks.check_config = [&](const auto& settings, const auto& process, const auto& values) {
-    const auto valid = check_process_config({settings, process, {api_port_of(values)}});
-    return valid ? configured.apply_database_options(values) : valid;
+  hooks.check_config = [&](process_config& config, const auto& values) {
+    config.service_ports.push_back(api_port_of(values));
+    return configured.apply_database_options(values);
   };
   const auto service_main = [&](application& app) {
     std::map<std::string, std::string> values;

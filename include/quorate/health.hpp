@@ -151,8 +151,8 @@ inline constexpr std::size_t problems_per_check_max = 100;
 /// One finding of a check. `name` and `message` contain users' names, which may be any bytes.
 struct health_problem {
   health_check check = health_check::unowned_shards;
-  std::string name{}; ///< Of the shard set, queue, zone or node.
-  /// Of the shards, jobs, dead letters or processes; 1 for a zone or a certificate.
+  std::string name{}; ///< The name of the shard set, queue, zone or node.
+  /// The number of shards, jobs, dead letters or processes; 1 for a zone or a certificate.
   std::uint64_t count = 0;
   bool is_outage = false; ///< True if work has stopped; false if it is at risk, or needs attention.
   std::string message{};

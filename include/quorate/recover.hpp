@@ -176,7 +176,7 @@ struct exported_backup {
 struct stored_addresses {
   bool has_cluster = false;         ///< False if the node never belonged to a cluster.
   std::string local{};              ///< Empty if the node has no log, or isn't in that config.
-  std::vector<std::string> peers{}; ///< Of the other members and learners.
+  std::vector<std::string> peers{}; ///< The addresses of the other members and learners.
 };
 
 /// Reads each directory. One that can't be read is in the report, with the reason. Errors:

@@ -117,7 +117,6 @@ void driver::on_config_changed(const machine::config_changed& change) {
   if (nodes.version() >= node_.outsider.cluster_view().version) {
     node_.outsider.set_cluster_view(
       membership::make_outsider_view(nodes, node_.marker.id, node_.outsider.cluster_view().leader));
-    node_.outsider.leader_discovery().on_cluster_view(node_.outsider.cluster_view());
   }
   if (is_established_leader())
     outbox_.pending().controller_inputs.push_back(

@@ -142,7 +142,6 @@ void driver::advance_loading(base::work_budget budget) {
   enforce_auth_change();
   node_.outsider.set_cluster_view(membership::make_outsider_view(
     local.state.nodes(), node_.marker.id, node_.outsider.cluster_view().leader));
-  node_.outsider.leader_discovery().on_cluster_view(node_.outsider.cluster_view());
   if (auto named = check_cluster_name(local.state.nodes().identity().name, node_.settings); !named)
     return halt(named.error());
   halt_if_disk_lost_or_build_old();

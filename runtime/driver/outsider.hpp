@@ -46,6 +46,7 @@ public:
   /// Sets the view from the nodes config that the replica has applied.
   void set_cluster_view(membership::view newest) {
     cluster_view_ = std::move(newest);
+    leader_search_.on_cluster_view(cluster_view_);
   }
   void set_leader(node_id leader) noexcept {
     cluster_view_.leader = leader;

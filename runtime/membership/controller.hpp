@@ -97,7 +97,8 @@ private:
   void propose(pending_change next, outputs& out);
   void complete_change_in_flight(outputs& out);
   void accept_registration(const std::string& reply_to, const node_record& row, outputs& out);
-  void refuse_registration(const std::string& reply_to, error reason, outputs& out);
+  void refuse_registration(const std::string& reply_to, error reason, outputs& out,
+                           storage_id storage = {}, node_id name_holder = {});
   std::string describe_change_in_flight() const;
   ops::question_reply reply_to_query(const ops::explain_request& query) const;
   ops::question_reply reply_to_query(const ops::plan_request& query) const;

@@ -115,11 +115,9 @@ bool controller::try_propose_reregistration(outputs& out) {
     record_refusal(
       {proposed.event, planned.error(), proposed.initiated_by, {}, {}, waiting.request.name, 0},
       out);
-    register_reply reply{planned.error(), {}, {}, {}, waiting.request.storage};
-    if (const auto& holder = *config_.find_by_name(waiting.request.name);
-        may_be_restarted_worker(holder, waiting.request))
-      reply.id = holder.id;
-    out.push_back(registration_answered{waiting.reply_to, std::move(reply)});
+    const auto& holder = *config_.find_by_name(waiting.request.name);
+    refuse_registration(waiting.reply_to, planned.error(), out, waiting.request.storage,
+                        may_be_restarted_worker(holder, waiting.request) ? holder.id : node_id{});
     return false;
   }
   pending_change change;
@@ -173,8 +171,11 @@ void controller::accept_registration(const std::string& reply_to, const node_rec
     reply_to, {{}, row.id, config_.identity().cluster, config_.version(), row.storage}});
 }
 
-void controller::refuse_registration(const std::string& reply_to, error reason, outputs& out) {
-  out.push_back(registration_answered{reply_to, {std::move(reason), {}, {}, {}, {}}});
+void controller::refuse_registration(const std::string& reply_to, error reason, outputs& out,
+                                     storage_id storage, node_id name_holder) {
+  register_reply reply{std::move(reason), {}, {}, {}, storage};
+  reply.id = name_holder;
+  out.push_back(registration_answered{reply_to, std::move(reply)});
 }
 
 // -- queries --------------------------------------------------------------------------------------

@@ -1,5 +1,5 @@
-// What the callers of a durable service notice of each event, in virtual time. Each seed chooses
-// the layout and the victim.
+// Tests what the callers of a durable service notice of each event, in virtual time. Each seed
+// chooses the layout and the victim.
 #include "tests/simulation/loaded_service.hpp"
 
 namespace simulation_test {

@@ -1,4 +1,4 @@
-// What a handler that crashes, hangs or misuses a `result` costs a cluster of three hosts.
+// Tests a cluster of three hosts with a handler that crashes, hangs or misuses a `result`.
 #include "tests/simulation/helpers.hpp"
 
 #include <quorate/health.hpp>

@@ -18,7 +18,7 @@ class loaded_service {
 public:
   using duration = std::chrono::milliseconds;
 
-  /// What the callers may notice.
+  /// The delays and failures that the callers may notice.
   struct bounds {
     duration pause{};
     bool unkeyed_requests_may_fail = true;

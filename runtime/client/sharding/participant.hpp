@@ -177,6 +177,7 @@ private:
   struct failover_parts {
     host_monitor monitor;
     liveness_checks checks;
+    std::string member_key;
     failing_requests failures{};
   };
 

@@ -17,7 +17,9 @@ lease_id cached_lease_of(const client_side::range_cache& cache, const std::strin
 
 void participant::add_failover_parts(shard_set_id id, shard_set& set) {
   const auto& name = process_entry_.name();
-  set.failover = {host_monitor{{name, set.config.address}}, {set.config.name, name}};
+  set.failover = {host_monitor{{name, set.config.address}},
+                  {set.config.name, name},
+                  shard_keys{set.config.name}.member_key(name)};
   subscribe_to_owners(id);
   if (set.config.weight == 0)
     return;
@@ -57,7 +59,7 @@ name_registration_state participant::name_state_of(const shard_set& set,
 void participant::update_hosts(shard_set& set,
                                const std::vector<client_side::range_cache::change>& updates) const {
   const shard_keys keys{set.config.name};
-  auto& [monitor, checks, failures] = *set.failover;
+  auto& [monitor, checks, member_key, failures] = *set.failover;
   for (const auto& [text, current] : updates) {
     const auto key = keys.parse(text);
     if (!key)
@@ -80,16 +82,15 @@ void participant::update_hosts(shard_set& set,
 /// The watch shows a revocation seconds before the next keep-alive would.
 void participant::abandon_revoked_host_lease(shard_set& set, std::uint64_t now_ms) {
   const auto joined = owner_with_current_lease(set, now_ms).join_revision();
-  const auto member_key = shard_keys{set.config.name}.member_key(process_entry_.name());
   if (joined && set.owner_cache->current_revision() >= joined
-      && cached_lease_of(*set.owner_cache, member_key) != set.owner.lease())
+      && cached_lease_of(*set.owner_cache, set.failover->member_key) != set.owner.lease())
     set.host_entry->abandon_lease();
 }
 
 /// A caller only chooses relays. Only hosts check and report their peers.
 void participant::collect_failover_effects(shard_set_id id, shard_set& set, effects& out,
                                            std::uint64_t now_ms) {
-  auto& [monitor, checks, failures] = *set.failover;
+  auto& [monitor, checks, member_key, failures] = *set.failover;
   const auto lease = set.host_entry ? set.host_entry->lease(now_ms) : lease_id{};
   const auto scope = set.coordinator ? monitor_scope::all
                      : lease         ? monitor_scope::successors
