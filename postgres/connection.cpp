@@ -12,22 +12,25 @@ namespace {
 
 constexpr int binary_format = 1;
 
-/// The settings last for the transaction. A stricter `synchronous_commit` than `off` stays.
+/// The settings last for the transaction. A stricter `synchronous_commit` than `off` stays. Without
+/// `row_security`, a policy raises an error instead of hiding rows. The server times out too, or
+/// abandoned transactions would keep their locks.
 constexpr const char* settings_sql = R"(
-SELECT current_setting('fsync') = 'on', set_config('statement_timeout', $1, true), set_config('jit', 'off', true),
-       set_config('plan_cache_mode', $2, true), set_config('enable_seqscan', $3, true),
+SELECT current_setting('fsync') = 'on' OR current_setting('quorate.allow_fsync_off', true) = 'on',
+       set_config('statement_timeout', $1, true), set_config('idle_in_transaction_session_timeout', $1, true),
+       set_config('jit', 'off', true), set_config('row_security', 'off', true), set_config('plan_cache_mode', $2, true),
+       set_config('enable_seqscan', $3, true), set_config('enable_bitmapscan', $3, true),
+       CASE WHEN current_setting('transaction_timeout', true) IS NOT NULL THEN set_config('transaction_timeout', $1, true) END,
        CASE WHEN current_setting('synchronous_commit') = 'off' THEN set_config('synchronous_commit', 'on', true) END)";
+
+/// Before PostgreSQL 17, no timeout covers a server that waits for the rest of a pipeline.
+constexpr const char* keepalive_sql = R"(
+SELECT set_config('tcp_keepalives_idle', '10', false), set_config('tcp_keepalives_interval', '2', false),
+       set_config('tcp_keepalives_count', '5', false), set_config('tcp_user_timeout', '20000', false))";
 
 void append_big_endian(std::string& out, std::uint64_t value, int size) {
   while (size-- > 0)
     out += static_cast<char>(value >> (8 * size));
-}
-
-error unavailable(std::string message) {
-  std::replace(message.begin(), message.end(), '\t', ' ');
-  std::replace(message.begin(), message.end(), '\n', ' ');
-  message.erase(message.find_last_not_of(' ') + 1);
-  return make_error(errc::database_unavailable, "PostgreSQL: " + message);
 }
 
 const char* default_unless_set(const char* variable, const char* value) {
@@ -35,6 +38,13 @@ const char* default_unless_set(const char* variable, const char* value) {
 }
 
 } // namespace
+
+error unavailable(std::string message) {
+  std::replace(message.begin(), message.end(), '\t', ' ');
+  std::replace(message.begin(), message.end(), '\n', ' ');
+  message.erase(message.find_last_not_of(' ') + 1);
+  return make_error(errc::database_unavailable, "PostgreSQL: " + message);
+}
 
 // -- values ---------------------------------------------------------------------------------------
 
@@ -102,16 +112,21 @@ result<void> check_url(const std::string& url) {
                     "special characters percent-encoded, or libpq's keywords.");
 }
 
-result<connection> connection::open(const std::string& url) {
+result<connection> connection::open(const std::string& url, bool must_be_writable) {
   // The URL overrides the options before `dbname`.
-  const char* const names[]{"connect_timeout", "target_session_attrs", "fallback_application_name",
-                            "dbname",          "client_encoding",      nullptr};
-  const char* const values[]{default_unless_set("PGCONNECT_TIMEOUT", "5"),
-                             default_unless_set("PGTARGETSESSIONATTRS", "read-write"),
-                             "quorate",
-                             url.c_str(),
-                             "UTF8",
-                             nullptr};
+  const char* const names[]{"connect_timeout",           "target_session_attrs",
+                            "fallback_application_name", "keepalives_idle",
+                            "keepalives_interval",       "dbname",
+                            "client_encoding",           nullptr};
+  const char* const values[]{
+    default_unless_set("PGCONNECT_TIMEOUT", "5"),
+    default_unless_set("PGTARGETSESSIONATTRS", must_be_writable ? "read-write" : "any"),
+    "quorate",
+    "10",
+    "2",
+    url.c_str(),
+    "UTF8",
+    nullptr};
   connection out{libpq().PQconnectdbParams(names, values, 1)};
   auto* handle = out.handle_.get();
   if (out.is_lost() || libpq().PQsetnonblocking(handle, 1) != 0
@@ -123,11 +138,14 @@ result<connection> connection::open(const std::string& url) {
       encoding != nullptr && std::string_view{encoding} != "UTF8")
     return unavailable("the database must have the encoding UTF8.");
   // A pooler announces a process id of its own invention.
-  const auto process = out.run({{"SELECT pg_backend_pid()"}}, std::chrono::seconds{5});
+  const auto process = out.run({{"SELECT pg_backend_pid()"}});
   if (!process)
     return process.error();
-  out.is_direct_ = process->number_at(0, 0)
+  out.is_direct_ = process->front().number_at(0, 0)
                    == static_cast<std::uint32_t>(libpq().PQbackendPID(handle));
+  if (out.is_direct_)
+    if (const auto configured = out.run({{keepalive_sql}}); !configured)
+      return configured.error();
   return out;
 }
 
@@ -157,44 +175,54 @@ bool connection::send(const statement& next) {
          == 1;
 }
 
-/// The statements before a synchronization point form one transaction.
-result<row_set> connection::run(const std::vector<statement>& statements,
-                                std::chrono::seconds timeout) {
-  const auto deadline = clock::now() + timeout;
+result<std::vector<row_set>> connection::run(std::vector<statement> statements, work kind) {
+  const std::chrono::seconds timeout{kind == work::lookup ? 10 : 3'600};
+  deadline_ = clock::now() + timeout;
   const bool is_prepared = statements.back().prepared_name != nullptr;
-  // The server gives up too, or abandoned statements would pile up behind a lock.
-  if (!send({settings_sql,
-             {text(std::to_string(timeout.count()) + 's'),
-              text(is_prepared ? "force_generic_plan" : "auto"), text(is_prepared ? "off" : "on")},
-             "quorate_settings"})
-      || !std::all_of(statements.begin(), statements.end(), [&](const auto& x) { return send(x); })
+  statements.insert(statements.begin(),
+                    statement{settings_sql,
+                              {text(std::to_string(timeout.count()) + 's'),
+                               text(is_prepared ? "force_generic_plan" : "auto"),
+                               text(kind == work::lookup ? "off" : "on")},
+                              "quorate_settings"});
+  auto out = resume(statements);
+  if (!out)
+    return out;
+  if (out->front().number_at(0, 0) == 0)
+    return unavailable(
+      "the server has fsync turned off, so its commits aren't durable. If its storage makes them durable, set quorate.allow_fsync_off to on (docs/postgres.md).");
+  out->erase(out->begin());
+  return out;
+}
+
+/// Without BEGIN, the statements before a synchronization point form one transaction.
+result<std::vector<row_set>> connection::resume(const std::vector<statement>& statements) {
+  if (!std::all_of(statements.begin(), statements.end(), [&](const auto& x) { return send(x); })
       || libpq().PQpipelineSync(handle_.get()) != 1)
     return last_error();
-  std::optional<row_set> last;
-  for (;;) {
-    if (const auto ready = await_result(deadline); !ready)
+  result<std::vector<row_set>> out = std::vector<row_set>{};
+  while (out || out.error().code == errc::invalid_argument) {
+    if (const auto ready = await_result(); !ready)
       return ready.error();
     row_set next{libpq().PQgetResult(handle_.get())};
     if (next.get() == nullptr) // The end of a statement.
       continue;
     const auto status = libpq().PQresultStatus(next.get());
-    if (status == PGRES_PIPELINE_SYNC && last)
-      return std::move(*last);
-    if (status != PGRES_TUPLES_OK && status != PGRES_COMMAND_OK)
-      return error_in(next);
-    if (!last && status == PGRES_COMMAND_OK) // The settings have been prepared.
-      continue;
-    if (!last && next.number_at(0, 0) == 0)
-      return unavailable("the server has fsync turned off, so its commits aren't durable.");
-    last = std::move(next);
+    if (status == PGRES_PIPELINE_SYNC)
+      break;
+    if (status == PGRES_TUPLES_OK)
+      out->push_back(std::move(next));
+    else if (status != PGRES_COMMAND_OK && status != PGRES_PIPELINE_ABORTED)
+      out = error_in(next);
   }
+  return out;
 }
 
-result<void> connection::await_result(clock::time_point deadline) {
+result<void> connection::await_result() {
   auto* handle = handle_.get();
   for (;;) {
     const auto unsent = libpq().PQflush(handle);
-    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - clock::now());
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline_ - clock::now());
     if (unsent < 0 || is_lost())
       return last_error();
     if (left.count() <= 0)

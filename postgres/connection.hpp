@@ -58,7 +58,7 @@ private:
 struct statement {
   std::string sql;
   std::vector<parameter> parameters{};
-  /// If set, a direct connection plans the statement once, and without sequential scans.
+  /// If set, a direct connection plans the statement once.
   const char* prepared_name = nullptr;
 };
 
@@ -84,17 +84,28 @@ private:
   std::unique_ptr<PGresult, void (*)(PGresult*)> rows_;
 };
 
+/// Returns `database_unavailable`, with the message in one line.
+error unavailable(std::string message);
+
 /// Checks a URL or a list of keywords. The error never quotes it, because it may have a password.
 result<void> check_url(const std::string& url);
+
+enum class work : std::uint8_t {
+  lookup, ///< Up to 10 seconds, and by index scans, whatever the statistics of a growing table say.
+  scan,   ///< Up to an hour.
+};
 
 class connection {
 public:
   /// Blocks for `connect_timeout` per host, by default five seconds.
-  static result<connection> open(const std::string& url);
+  static result<connection> open(const std::string& url, bool must_be_writable = true);
 
-  /// Runs the statements in one transaction with a durable commit, and returns the rows of the last
-  /// statement. After an error, the connection must be closed.
-  result<row_set> run(const std::vector<statement>& statements, std::chrono::seconds timeout);
+  /// Runs the statements in one transaction with a durable commit, and returns the results of the
+  /// queries among them. Errors: `invalid_argument` if the server refuses the content of a row;
+  /// `database_unavailable`, after which the connection must be closed.
+  result<std::vector<row_set>> run(std::vector<statement> statements, work kind = work::lookup);
+  /// Continues a transaction that `run` has opened with BEGIN, within the same timeout.
+  result<std::vector<row_set>> resume(const std::vector<statement>& statements);
   /// Returns whether the server or the network has closed the connection.
   bool is_lost() const {
     return libpq().PQstatus(handle_.get()) == CONNECTION_BAD || is_terminated_;
@@ -108,11 +119,12 @@ private:
   }
 
   bool send(const statement& next);
-  result<void> await_result(clock::time_point deadline);
+  result<void> await_result();
   error last_error() const;
   error error_in(const row_set& failed);
 
   std::unique_ptr<PGconn, void (*)(PGconn*)> handle_;
+  clock::time_point deadline_;
   bool is_terminated_ = false;
   bool is_direct_ = false; ///< Each transaction runs in the same server process.
   std::set<std::string_view> prepared_names_;

@@ -4,55 +4,79 @@
 #include <mutex>
 #include <utility>
 
+#include "postgres/refusals.hpp"
+#include "postgres/schema.hpp"
 #include "postgres/statements.hpp"
 
 namespace quorate::postgres {
 
 namespace {
 
-using namespace std::chrono_literals;
+using namespace durable;
 
-constexpr auto request_timeout = 10s;
-constexpr auto rollback_timeout = 3'600s; ///< A rollback scans all rows of its set.
+/// After a refusal, a connection of this age is replaced, because a new session may reach another
+/// server or schema. The age limits the rate of new connections.
+constexpr std::chrono::seconds refused_connection_age{5};
 
 struct pooled_connection {
   connection link;
-  bool has_checked_format = false;
+  bool is_writable = true;
+  table_format format = table_format::none;
+  std::chrono::steady_clock::time_point opened = std::chrono::steady_clock::now();
 };
 
-/// Returns whether the tables exist.
-result<bool> check_format(connection& link) {
-  const auto table = link.run({{"SELECT to_regclass('quorate_format') IS NOT NULL"}},
-                              request_timeout);
-  if (!table || table->number_at(0, 0) == 0)
-    return table ? result<bool>{false} : table.error();
-  const auto format = link.run({{"SELECT max(version) FROM quorate_format"}}, request_timeout);
-  if (!format || format->number_at(0, 0) == table_format)
-    return format ? result<bool>{true} : format.error();
-  return make_error(errc::database_unavailable,
-                    "PostgreSQL: the tables have format " + std::to_string(format->number_at(0, 0))
-                      + ", and this release uses format " + std::to_string(table_format) + '.');
+/// An audit needs the primary, because it would take a standby's lag for a loss.
+bool needs_primary(const database_request& request) {
+  return !std::holds_alternative<load_request>(request)
+         && !std::holds_alternative<binding_query>(request);
 }
 
-result<durable::database_reply> run_request(pooled_connection& pooled, const std::string& set,
-                                            const durable::database_request& request) {
-  const auto* bind = std::get_if<durable::bind_request>(&request);
-  if (!pooled.has_checked_format) {
-    const auto has_tables = check_format(pooled.link);
-    if (!has_tables)
-      return has_tables.error();
-    // Only a binding creates the tables, so a wrong URL leaves no trace in its database.
-    if (!*has_tables && bind == nullptr)
-      return durable::database_reply{};
-    if (!*has_tables)
-      if (const auto created = pooled.link.run(schema_statements(), request_timeout); !created)
-        return created.error();
-    pooled.has_checked_format = true;
+/// Returns whether a reply shows that the connection leads to the right tables.
+bool is_confirmation(const database_request& request, const database_reply& reply) {
+  const auto* load = std::get_if<load_request>(&request);
+  return load != nullptr ? reply.marks.size() == load->marks.size() : !reply.accepted.empty();
+}
+
+result<void> prepare_primary(pooled_connection& pooled, const bind_request* bind) {
+  if (bind != nullptr && !bind->expected.cluster && pooled.format != table_format::none)
+    if (auto own = check_current_schema(pooled.link, to_string(bind->binding.owner.cluster)); !own)
+      return own;
+  if (pooled.format != table_format::current)
+    if (auto migrated = migrate(pooled.link, pooled.format); !migrated)
+      return migrated;
+  pooled.format = table_format::current;
+  return check_no_subscription(pooled.link);
+}
+
+result<database_reply> run_request(pooled_connection& pooled, const std::string& set,
+                                   const database_request& request) {
+  const auto* bind = std::get_if<bind_request>(&request);
+  if (pooled.format < (needs_primary(request) ? table_format::current : table_format::first)) {
+    const auto found = read_format(pooled.link);
+    if (!found)
+      return found.error();
+    pooled.format = *found;
   }
-  const auto rows = pooled.link.run(statements_of(set, request), bind != nullptr && bind->rollback
-                                                                   ? rollback_timeout
-                                                                   : request_timeout);
-  return rows ? result<durable::database_reply>{read_reply(request, *rows)} : rows.error();
+  database_reply out;
+  // Only a binding creates the tables, so a wrong URL leaves no trace in its database.
+  if (pooled.format == table_format::none && bind == nullptr)
+    return out;
+  if (needs_primary(request))
+    if (const auto prepared = prepare_primary(pooled, bind); !prepared)
+      return prepared.error();
+  const bool scans = std::holds_alternative<audit_request>(request)
+                     || (bind != nullptr && bind->change != row_change::none);
+  const auto results = pooled.link.run(
+    std::visit([&](const auto& x) { return statements_of(set, x); }, request),
+    scans ? work::scan : work::lookup);
+  if (results) {
+    read_results(*results, out);
+    return out;
+  }
+  const auto* batch = std::get_if<export_request>(&request);
+  if (batch != nullptr && results.error().code == errc::invalid_argument)
+    return export_with_refusals(pooled.link, {set, *batch});
+  return results.error();
 }
 
 /// Has as many connections as it has had concurrent requests: up to two for each set.
@@ -62,37 +86,58 @@ public:
     // nop
   }
 
-  result<durable::database_reply> execute(const std::string& set,
-                                          const durable::database_request& request) override {
+  result<database_reply> execute(const std::string& set, const database_request& request) override {
     for (;;) {
-      auto pooled = take_idle_connection();
-      const bool is_reused = pooled.has_value();
-      if (!is_reused) {
-        auto opened = connection::open(url_);
-        if (!opened)
-          return opened.error();
-        pooled = pooled_connection{std::move(*opened)};
-      }
+      auto idle = take_idle_connection(needs_primary(request));
+      const bool is_reused = idle.has_value();
+      auto pooled = is_reused ? result<pooled_connection>{std::move(*idle)}
+                              : connect(needs_primary(request));
+      if (!pooled)
+        return pooled.error();
       auto reply = run_request(*pooled, set, request);
-      const std::lock_guard guard{mutex_};
-      if (reply)
-        idle_.push_back(std::move(*pooled));
-      else if (reply.error().code == errc::database_unavailable)
-        idle_.clear(); // These connections lead to the same server, which may have been replaced.
-      // The server may have closed an idle connection long ago.
-      if (reply || !is_reused || !pooled->link.is_lost())
+      if (reply) {
+        if (is_confirmation(request, *reply)
+            || std::chrono::steady_clock::now() < pooled->opened + refused_connection_age)
+          release(std::move(*pooled));
         return reply;
+      }
+      const std::lock_guard guard{mutex_};
+      idle_.clear(); // These connections lead to the same server, which may have been replaced.
+      // The server may have closed an idle connection long ago.
+      if (!is_reused || !pooled->link.is_lost())
+        return make_error(errc::database_unavailable, reply.error().message);
     }
   }
 
 private:
-  std::optional<pooled_connection> take_idle_connection() {
+  result<pooled_connection> connect(bool must_be_writable) const {
+    auto writable = connection::open(url_);
+    if (writable)
+      return pooled_connection{std::move(*writable)};
+    auto any = must_be_writable ? writable.error() : connection::open(url_, false);
+    if (!any)
+      return any.error();
+    return pooled_connection{std::move(*any), false};
+  }
+
+  std::optional<pooled_connection> take_idle_connection(bool must_be_writable) {
     const std::lock_guard guard{mutex_};
-    if (idle_.empty())
+    if (idle_.empty() || (must_be_writable && !idle_.back().is_writable))
       return std::nullopt;
     auto out = std::move(idle_.back());
     idle_.pop_back();
     return out;
+  }
+
+  /// The pool keeps read-only connections only while it has no writable connection.
+  void release(pooled_connection pooled) {
+    const std::lock_guard guard{mutex_};
+    if (!idle_.empty() && idle_.back().is_writable != pooled.is_writable) {
+      if (!pooled.is_writable)
+        return;
+      idle_.clear();
+    }
+    idle_.push_back(std::move(pooled));
   }
 
   const std::string url_;

@@ -13,14 +13,30 @@
 
 namespace quorate::postgres {
 
-inline constexpr std::uint64_t table_format = 1;
+/// An export deletes at most this many superseded rows and tombstones of each partition.
+inline constexpr std::uint64_t pruned_rows_max = 100;
 
-/// Returns the statements that create the missing tables.
-std::vector<statement> schema_statements();
-
-/// Returns the transaction of a request. `read_reply` takes the rows of its last statement.
+/// Returns the transaction of a request.
+std::vector<statement> statements_of(const std::string& set, const durable::load_request& request);
 std::vector<statement> statements_of(const std::string& set,
-                                     const durable::database_request& request);
-durable::database_reply read_reply(const durable::database_request& request, const row_set& rows);
+                                     const durable::export_request& request);
+std::vector<statement> statements_of(const std::string& set, const durable::binding_query& request);
+std::vector<statement> statements_of(const std::string& set, const durable::audit_request& request);
+std::vector<statement> statements_of(const std::string& set, const durable::bind_request& request);
+
+/// Adds the results of any of these statements to `reply`.
+void read_results(const std::vector<row_set>& results, durable::database_reply& reply);
+
+/// The steps of an export's transaction, in their order. A step may have no statements.
+struct export_steps {
+  const std::string& set;
+  const durable::export_request& request;
+
+  std::vector<statement> accept() const;
+  std::vector<statement> prune() const;
+  std::vector<statement> write(const std::vector<durable::state_row>& rows) const;
+  std::vector<statement> mark(const std::vector<std::uint32_t>& partitions) const;
+  std::vector<statement> verify() const;
+};
 
 } // namespace quorate::postgres

@@ -45,6 +45,7 @@ int main(int argc, char** argv) {
     std::cin, std::cout, std::cerr, quorate::process_environment, app::connect_remotely, table};
 #ifdef QUORATE_POSTGRES
   around.open_database = quorate::postgres::open;
+  around.database_ddl = quorate::postgres::ddl;
 #endif
   const int code = app::run_command(words, around);
   return app::exit_code_after_flush(code);

@@ -82,10 +82,16 @@ TEST(entity_verbs, say_that_states_are_evicted_and_detach_the_set) {
   EXPECT_EQ(quorate.run({"entity", "show", "s", "ada"}).out, "state label/3 {\"text\":\"a\"}\n");
   EXPECT_EQ(quorate.run({"entity", "show", "s", "typo"}).code, exit_refused);
   EXPECT_EQ(quorate.run({"entity", "reconcile", "s", "--json"}).object()["lossy_partitions"], 0);
+  EXPECT_EQ(quorate.run({"entity", "reconcile", "--all", "--json"}).object()["sets"][0]["states"],
+            1);
+  EXPECT_EQ(quorate.run({"entity", "adopt", "--all"}).out, "s: nothing to adopt.\n");
+  EXPECT_EQ(quorate.run({"entity", "detach"}).code, exit_usage);
+  EXPECT_EQ(quorate.run({"entity", "detach", "s", "--all"}).code, exit_usage);
   EXPECT_EQ(quorate.run({"entity", "detach", "s", "--json"}).code, exit_ok);
   EXPECT_EQ(counts()["entities"], 1);
   EXPECT_EQ(counts()["has_database"], false);
   EXPECT_EQ(quorate.run({"entity", "detach", "s"}).code, exit_refused);
+  EXPECT_EQ(quorate.run({"entity", "detach", "--all"}).out, "no set has a database.\n");
 }
 
 struct relabel {

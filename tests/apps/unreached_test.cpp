@@ -50,6 +50,7 @@ const std::vector<words_list> all_kinds{{"bootstrap", "a:1"},
                                         {"entity", "rm", "s", "k"},
                                         {"entity", "reconcile", "s", "--postgres", "u"},
                                         {"entity", "detach", "s", "--postgres", "u"},
+                                        {"entity", "adopt", "--all", "--postgres", "u"},
                                         {"queue", "add", "q", "j", "v"},
                                         {"queue", "work", "q", "true"},
                                         {"queue", "ls", "q"},
@@ -127,7 +128,7 @@ TEST(every_verb, of_the_table_is_among_those_that_are_tried) {
   for (const auto& each : quorate.table) {
     // These look at files.
     if (each.run == nullptr || each.path == "completion" || each.path == "manual"
-        || each.path == "backup verify" || each.path == "backup show"
+        || each.path == "entity ddl" || each.path == "backup verify" || each.path == "backup show"
         || each.path == "backup restore")
       continue;
     bool tried = false;

@@ -2,7 +2,7 @@
 #include "quorate/backup.hpp"
 #include "quorate/quorate.hpp"
 #include "quorate/testing/memory_database.hpp"
-#include "runtime/client/durable/database/entity_database.hpp"
+#include "runtime/client/durable/database/memory_tables.hpp"
 #include "tests/support/wait_until.hpp"
 
 #include <gmock/gmock.h>
@@ -10,6 +10,7 @@
 
 #include <atomic>
 #include <limits>
+#include <mutex>
 
 namespace database_api_test {
 namespace {
@@ -131,37 +132,75 @@ TEST_F(entities_with_database, have_json_for_any_state_and_none_after_an_erasure
   EXPECT_EQ(send(host, "removed"), "");
 }
 
-/// Refuses a whole export if one row has the text `odd`, as an index on the JSON may.
+/// Until `is_picky` is reset, refuses tombstones and JSON with the text `odd`, as constraints may.
 class picky_database final : public quorate::entity_database {
 public:
-  explicit picky_database(std::shared_ptr<entity_database> inner) : inner_(std::move(inner)) {
-    // nop
+  picky_database() {
+    tables_.refuses = [this](std::uint32_t, const quorate::durable::state_row& row) {
+      return is_picky && !row.key.empty()
+             && (row.state.empty() || row.json.find("odd") != std::string::npos);
+    };
   }
 
   quorate::result<quorate::durable::database_reply> execute(
-    const std::string& set, const quorate::durable::database_request& request) override {
-    if (const auto* batch = std::get_if<quorate::durable::export_request>(&request))
-      for (const auto& row : batch->rows)
-        if (row.json.find("odd") != std::string::npos)
-          return make_error(errc::invalid_argument);
-    return inner_->execute(set, request);
+    const std::string&, const quorate::durable::database_request& request) override {
+    const std::lock_guard guard{mutex_};
+    return tables_.execute(request, 0);
   }
+
+  std::atomic<bool> is_picky{true};
 
 private:
-  const std::shared_ptr<entity_database> inner_;
+  std::mutex mutex_;
+  quorate::durable::memory_tables tables_;
 };
 
-TEST_F(entities_with_database, lose_only_the_json_that_the_database_refuses) {
-  options.database = std::make_shared<picky_database>(database.handle());
+TEST_F(entities_with_database, retry_refused_rows_and_evict_all_other_states) {
+  const auto picky = std::make_shared<picky_database>();
+  options.database = picky;
+  std::atomic<bool> has_named_a_key{false};
+  options.on_problem = [&](const std::string& key, const quorate::error&) {
+    has_named_a_key = has_named_a_key || key == "erased";
+  };
   const auto host = join().value();
-  const auto text_of = [](int key) { return key % 7 == 3 ? "odd" : "fine"; };
+  ASSERT_TRUE(wait_until([&] { return info().has_database; }));
+  send(host, "erased", "a");
+  send(host, "erased", "erase");
   for (int key = 0; key < 30; ++key)
-    send(host, std::to_string(key), text_of(key));
+    send(host, std::to_string(key), key % 7 == 3 ? "odd" : "fine");
+  ASSERT_TRUE(wait_until([&] { return info().entities == 5 && has_named_a_key; }));
+  const auto count_missing_json = [&] {
+    return picky->execute({}, quorate::durable::audit_request{})->states_without_json;
+  };
+  EXPECT_EQ(count_missing_json(), 4U);
+  picky->is_picky = false;
   ASSERT_TRUE(evicts_all());
-  for (int key = 0; key < 30; ++key) {
-    EXPECT_EQ(database.states("pages").at(std::to_string(key)).empty(), key % 7 == 3) << key;
-    EXPECT_EQ(send(host, std::to_string(key)), text_of(key));
-  }
+  EXPECT_EQ(count_missing_json(), 0U);
+}
+
+TEST_F(entities_with_database, give_up_refused_json_before_the_store_is_full) {
+  options.database = std::make_shared<picky_database>();
+  const auto host = join().value();
+  const auto text = "odd" + std::string(400'000, 'x');
+  for (int key = 0; key < 45; ++key)
+    ASSERT_TRUE(wait_until([&] { return send(host, std::to_string(key), text) == text; })) << key;
+  EXPECT_GT(
+    reconcile_durable_set(cluster.client(), "pages", *options.database)->states_without_json, 0U);
+}
+
+TEST_F(entities_with_database, start_no_new_set_before_the_database_is_checked) {
+  database.set_available(false);
+  EXPECT_EQ(send(join().value(), "k", "a"), "database_unavailable");
+  EXPECT_EQ(send(join(false).value(), "k", "a"), "a");
+  EXPECT_EQ(send(join().value(), "other", "a"), "a"); // The set is no longer new.
+}
+
+TEST_F(entities_with_database, notice_that_the_store_goes_back_in_time_under_a_running_host) {
+  const auto host = join().value();
+  send(host, "k", "a");
+  ASSERT_TRUE(evicts_all());
+  ASSERT_TRUE(cluster.client().erase("_quorate/1/commits/pages/horizon"));
+  EXPECT_TRUE(wait_until([&] { return send(host, "k") == "database_unavailable"; }));
 }
 
 TEST_F(entities_with_database, wait_for_the_database_without_using_attempts) {
@@ -206,7 +245,7 @@ TEST_F(entities_with_database, refuse_an_older_database_until_its_loss_is_accept
             errc::precondition_failed);
   EXPECT_EQ(
     reconcile_durable_set(cluster.client(), "pages", handle, {false, true})->lossy_partitions, 1U);
-  EXPECT_EQ(send(host, "k"), "a");
+  EXPECT_TRUE(wait_until([&] { return send(host, "k") == "a"; }));
 }
 
 TEST_F(entities_with_database, outgrow_the_store_and_then_stay_attached) {

@@ -5,12 +5,13 @@ if(NOT TARGET quorate_postgres OR NOT Python3_FOUND OR QUORATE_TESTS STREQUAL "e
 endif()
 set(python env "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/durable" "${Python3_EXECUTABLE}" -B)
 
-add_executable(postgres_tests postgres_test.cpp)
+add_executable(postgres_tests administration_test.cpp connection_test.cpp postgres_test.cpp)
 quorate_compile_settings(postgres_tests)
 target_include_directories(postgres_tests SYSTEM PRIVATE "${QUORATE_LIBPQ_INCLUDE_DIR}")
 target_link_libraries(postgres_tests PRIVATE quorate_postgres quorate_runtime_checked GTest::gtest_main GTest::gmock)
+# This test uses TLS; the tests below use plain connections.
 quorate_add_test(NAME postgres.executes_all_requests FIXED_PORTS
-                 COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/server.py" $<TARGET_FILE:postgres_tests>)
+                 COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/server.py" --tls $<TARGET_FILE:postgres_tests>)
 set_tests_properties(postgres.executes_all_requests PROPERTIES TIMEOUT 400)
 
 if(NOT TARGET quorate_ledger OR NOT TARGET quorate_app OR NOT QUORATE_BUILD_ROCKSDB)
@@ -18,15 +19,18 @@ if(NOT TARGET quorate_ledger OR NOT TARGET quorate_app OR NOT QUORATE_BUILD_ROCK
 endif()
 set(programs $<TARGET_FILE:quorate_app> $<TARGET_FILE:quorate_ledger>)
 foreach(case attaches_and_detaches_a_running_set refuses_evicted_entities_without_the_right_database restores_both_systems
-             works_through_pgbouncer detects_a_failover_to_a_replica_that_is_behind keeps_old_hosts_out)
+             works_through_pgbouncer detects_a_failover_to_a_replica_that_is_behind keeps_old_hosts_out
+             adopts_the_states_after_the_store_is_lost notices_a_store_from_copied_directories moves_to_a_logical_replica
+             upgrades_and_rolls_back_its_hosts)
   quorate_add_test(NAME postgres.${case} FIXED_PORTS
                    COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/operations.py" ${programs} ${case}
-                           "${PROJECT_SOURCE_DIR}/build/released/0.4.0/ledger")
+                           "${PROJECT_SOURCE_DIR}/build/released")
   set_tests_properties(postgres.${case} PROPERTIES TIMEOUT 600)
 endforeach()
 quorate_add_test(NAME postgres.ledger_survives_twenty_minutes_of_faults FIXED_PORTS
                  COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/ledger_faults_with_postgres.py" ${programs} --seconds 1200)
 set_tests_properties(postgres.ledger_survives_twenty_minutes_of_faults PROPERTIES TIMEOUT 1800 RUN_SERIAL TRUE)
 set_tests_properties(postgres.works_through_pgbouncer postgres.detects_a_failover_to_a_replica_that_is_behind
+                     postgres.notices_a_store_from_copied_directories postgres.moves_to_a_logical_replica
                      postgres.ledger_survives_twenty_minutes_of_faults PROPERTIES LABELS long)
-set_tests_properties(postgres.keeps_old_hosts_out PROPERTIES LABELS long-released)
+set_tests_properties(postgres.keeps_old_hosts_out postgres.upgrades_and_rolls_back_its_hosts PROPERTIES LABELS long-released)

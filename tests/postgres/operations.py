@@ -1,4 +1,4 @@
-"""Operates three processes of examples/ledger with PostgreSQL: operations.py QUORATE LEDGER CASE [OLD-LEDGER]."""
+"""Operates three processes of examples/ledger with PostgreSQL: operations.py QUORATE LEDGER CASE [RELEASES]."""
 
 import json
 import os
@@ -45,8 +45,21 @@ class Case:
         while_stopped()
         self.cluster.start(*NODES)
 
+    def start_with_evicted_accounts(self, url: str) -> None:
+        """Each account has the balance 1."""
+        self.use(url)
+        self.cluster.start(*NODES)
+        self.deposit(1)
+        self.await_eviction()
+
+    def replace_directories(self, source: Optional[Path]) -> None:
+        for node in NODES:
+            shutil.rmtree(self.cluster.directory / f"n{node}")
+            if source:
+                shutil.copytree(source / f"n{node}", self.cluster.directory / f"n{node}")
+
     def require_refusals(self) -> None:
-        for account in ACCOUNTS[:5]:
+        for account in ACCOUNTS[:10]:
             def is_refused(path: str = f"/accounts/{account}/order") -> bool:
                 status, body = fetch(API_PORT + 1, path, "{}")
                 require(status != 200, f"{path} is answered: {body}")
@@ -103,10 +116,7 @@ def attaches_and_detaches_a_running_set(case: Case) -> None:
 
 
 def refuses_evicted_entities_without_the_right_database(case: Case) -> None:
-    case.use(case.server.url())
-    case.cluster.start(*NODES)
-    case.deposit(1)
-    case.await_eviction()
+    case.start_with_evicted_accounts(case.server.url())
     case.server.sql("CREATE DATABASE other")
     case.server.run("pg_dump", "-f", "old.sql", case.server.url())
     case.deposit(2)
@@ -118,6 +128,7 @@ def refuses_evicted_entities_without_the_right_database(case: Case) -> None:
         case.restart()
         case.require_refusals()
         wait_until(lambda: case.metric("refused_partitions") > 0, "the metric shows refused partitions")
+        case.eventually_says("entity reconcile accounts", "status")
     case.eventually_says("lacks evicted states", "entity", "reconcile", "accounts", "--postgres",
                          case.server.url("old"))
 
@@ -137,10 +148,7 @@ def refuses_evicted_entities_without_the_right_database(case: Case) -> None:
 
 def restores_both_systems(case: Case) -> None:
     cluster, server = case.cluster, case.server
-    case.use(server.url())
-    cluster.start(*NODES)
-    case.deposit(1)
-    case.await_eviction()
+    case.start_with_evicted_accounts(server.url())
     backup = str(cluster.directory / "backup")
     case.eventually_says("lacks the evicted states of the set 'accounts'", "backup", "save", backup)
     require(PASSWORD.encode() not in Path(backup).read_bytes(), "the store has the password")
@@ -151,7 +159,7 @@ def restores_both_systems(case: Case) -> None:
 
     for node in NODES:
         cluster.stop(node, signal.SIGKILL)
-        shutil.rmtree(cluster.directory / f"n{node}")
+    case.replace_directories(None)
     server.sql("CREATE DATABASE restored")
     server.run("psql", "-Xqf", "dump.sql", server.url("restored"))
     subprocess.check_call([cluster.quorate, "backup", "restore", backup, "--name", "n1", "--listen",
@@ -159,7 +167,8 @@ def restores_both_systems(case: Case) -> None:
     case.use(server.url("restored"))
     cluster.spawn(*NODES)
     wait_until(lambda: "entity reconcile --roll-back" in case.logs(), "the hosts refuse the set")
-    reconcile = ("entity", "reconcile", "accounts", "--postgres", server.url("restored"))
+    require("the set 'accounts'" in case.logs() and fetch(MONITOR_PORT + 1, "/readyz")[0] == 503, "the host is ready")
+    reconcile = ("entity", "reconcile", "--all", "--postgres", server.url("restored"))
     case.eventually_says("has to be rolled back", *reconcile)
     require(server.sql(SUM, "restored") == str(3 * len(ACCOUNTS) + 1000), "a host has written before the rollback")
     case.eventually_says("reconciled", *reconcile, "--roll-back")
@@ -167,6 +176,88 @@ def restores_both_systems(case: Case) -> None:
     case.require_balances(1)
     case.deposit(4)
     wait_until(lambda: server.sql(SUM, "restored") == str(5 * len(ACCOUNTS)), "the exports go on")
+
+
+def adopts_the_states_after_the_store_is_lost(case: Case) -> None:
+    database = ("--all", "--postgres", case.server.url())
+    case.start_with_evicted_accounts(case.server.url())
+    case.restart(lambda: case.replace_directories(None))
+    case.require_refusals()
+    case.eventually_says(f"would take over {len(ACCOUNTS)} states", "entity", "adopt", *database)
+    require("entity adopt" in case.logs() and "delete" not in case.logs(), "the hosts give wrong advice")
+    case.eventually_says("accounts: adopted", "entity", "adopt", *database, "--accept-loss")
+    case.deposit(2)
+    case.await_eviction()
+    case.restart()
+    case.require_balances(3)
+    require(case.cluster.command("entity", "reconcile", *database)["sets"][0]["unaudited_partitions"] == 0, "no audit")
+    case.server.sql("DELETE FROM quorate_states WHERE key = 'a7'")
+    for verb in ("reconcile", "detach"):
+        case.eventually_says("Missing rows, current or superseded: 1.", "entity", verb, *database)
+
+
+def notices_a_store_from_copied_directories(case: Case) -> None:
+    copy = case.server.directory / "copy"
+    case.start_with_evicted_accounts(case.server.url())
+    case.restart(lambda: shutil.copytree(case.cluster.directory, copy))
+    for outcome, verb, option, balance in (("rolled the", "reconcile", "--roll-back", 1),
+                                           ("adopted", "adopt", "--accept-loss", 6)):
+        case.deposit(5)
+        case.await_eviction()
+        case.restart(lambda: case.replace_directories(copy))
+        case.require_refusals()
+        case.eventually_says(outcome, "entity", verb, "accounts", "--postgres", case.server.url(), option)
+        case.require_balances(balance)
+
+
+def moves_to_a_logical_replica(case: Case) -> None:
+    old, new = case.server, Postgres(case.server.directory, PORT + 1)
+    old.stop()
+    old.start("wal_level=logical")
+    try:
+        new.create()
+        new.start()
+        new.sql(subprocess.check_output([case.cluster.quorate, "entity", "ddl"], text=True))
+        case.start_with_evicted_accounts(old.url())
+        old.sql("CREATE PUBLICATION move FOR TABLE quorate_states, quorate_superseded, quorate_partitions, quorate_exports")
+        new.sql(f"CREATE SUBSCRIPTION move CONNECTION '{old.url()}' PUBLICATION move")
+        wait_until(lambda: new.sql("SELECT bool_and(srsubstate = 'r') FROM pg_subscription_rel") == "t", "it has copied")
+        new.sql("ALTER SUBSCRIPTION move DISABLE")
+        wait_until(lambda: old.sql("SELECT count(*) FROM pg_stat_replication") == "0", "the subscriber lags")
+        case.deposit(2)
+        case.await_eviction()
+        case.use(new.url())
+        case.restart()
+        case.require_refusals()
+        new.sql("ALTER SUBSCRIPTION move ENABLE")
+        case.deposit(4)
+        wait_until(lambda: "then drop it" in case.logs(), "the hosts refuse to export")
+        new.sql("DROP SUBSCRIPTION move")
+        case.await_eviction()
+        case.eventually_says("reconciled", "entity", "reconcile", "accounts", "--postgres", new.url())
+        require(new.sql(SUM) == str(7 * len(ACCOUNTS)), "the view lacks states")
+    finally:
+        new.stop()
+
+
+def upgrades_and_rolls_back_its_hosts(case: Case) -> None:
+    cluster, url = case.cluster, case.server.url()
+    new_program, old_program = cluster.program, f"{sys.argv[4]}/0.5.0/ledger"
+    cluster.program = old_program
+    case.start_with_evicted_accounts(url)
+    for cluster.program in (new_program, old_program, new_program):
+        for node in NODES:
+            case.deposit(1)
+            case.await_eviction()
+            cluster.stop(node, signal.SIGTERM)
+            cluster.start(node)
+    case.require_balances(10)
+    audits = [cluster.command("entity", "reconcile", "accounts", "--postgres", url) for _ in range(2)]
+    require(audits[0]["unaudited_partitions"] > audits[1]["unaudited_partitions"] == 0, f"wrong audits: {audits}")
+    wait_until(lambda: all("/" in line.split()[1] for line in case.quorate(
+        "kv", "get", "_quorate/1/commits/accounts/exported/", "--prefix")[1].splitlines()), "all marks have witnesses")
+    case.restart(lambda: case.server.sql("TRUNCATE quorate_states"))
+    case.require_refusals()
 
 
 def works_through_pgbouncer(case: Case) -> None:
@@ -214,10 +305,7 @@ def detects_a_failover_to_a_replica_that_is_behind(case: Case) -> None:
         case.await_eviction()
 
     try:
-        case.use(both)
-        case.cluster.start(*NODES)
-        case.deposit(1)
-        case.await_eviction()
+        case.start_with_evicted_accounts(both)
         case.use(both, "1h")
         case.restart()
         fail_over(primary, replica, export_without_eviction)
@@ -240,8 +328,8 @@ def detects_a_failover_to_a_replica_that_is_behind(case: Case) -> None:
 
 def keeps_old_hosts_out(case: Case) -> None:
     """The old host joins after all other processes have left the set, when it may replace the shard count."""
-    cluster = case.cluster
-    new_program, cluster.program = cluster.program, sys.argv[4]
+    cluster, old_program = case.cluster, f"{sys.argv[4]}/0.4.0/ledger"
+    new_program, cluster.program = cluster.program, old_program
     cluster.start(*NODES)
     cluster.program = new_program
     case.use(case.server.url())
@@ -259,7 +347,7 @@ def keeps_old_hosts_out(case: Case) -> None:
                 [cluster.quorate, "serve", "--name", f"n{node}", "--listen", f"127.0.0.1:{NODE_PORT + node}", "--http",
                  "off", "--data-dir", str(cluster.directory / f"n{node}")], stderr=log)
     wait_until(lambda: not cluster.command("shard", "ls", "accounts")["sets"][0]["members"], "the set is empty")
-    for name, program, advice in (("old", sys.argv[4], "hash"), ("plain", new_program, "durable_options::database")):
+    for name, program, advice in (("old", old_program, "hash"), ("plain", new_program, "durable_options::database")):
         done = subprocess.run(
             [program, "--name", name, "--listen", f"127.0.0.1:{NODE_PORT + 4}", "--http", "off", "--seeds",
              f"127.0.0.1:{NODE_PORT + 1}", "--api", f"127.0.0.1:{API_PORT + 4}", "--data-dir",

@@ -1,31 +1,16 @@
-// `quorate::postgres` against the real server of $POSTGRES_URL. Each test has its own schema.
-#include "quorate/postgres.hpp"
-
+// The requests of `quorate::postgres`.
 #include "runtime/base/random.hpp"
 #include "runtime/client/durable/database/memory_tables.hpp"
-
-#include <gmock/gmock.h>
-#include <gtest/gtest.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
-#include <unistd.h>
+#include "tests/postgres/real_postgres.hpp"
 
 #include <algorithm>
-#include <cstdlib>
 #include <sstream>
-
-#include "postgres/connection.hpp"
 
 namespace quorate::postgres {
 
 namespace {
 
-using namespace durable;
-using testing::HasSubstr;
-using testing::Not;
-
-constexpr fingerprint first_cluster{0xfedcba9876543210, 1};
-
+/// Omits the checksums, which depend on the implementation.
 std::string describe(database_reply reply) {
   std::ostringstream out;
   std::sort(reply.rows.begin(), reply.rows.end(),
@@ -36,57 +21,30 @@ std::string describe(database_reply reply) {
     out << "mark " << id.first << '/' << id.second << '=' << sequence << ' ';
   for (const auto partition : reply.accepted)
     out << "accepted " << partition << ' ';
+  for (const auto& [key, version] : reply.versions)
+    out << "version " << key << '@' << version.modified << ' ';
+  for (const auto& [partition, x] : reply.audits)
+    out << "audit " << partition << ':' << x.evicted.count << ',' << x.baseline.count << ','
+        << x.baseline.checksum << ',' << x.audited_from.value() << ',' << x.pruned_revision << ' ';
+  if (reply.states != 0)
+    out << reply.states << " states, " << reply.states_without_json << " without JSON ";
   if (const auto& x = reply.binding)
-    out << to_string(x->cluster) << ' ' << x->generation << ' ' << x->id << ' '
-        << to_string(x->former_cluster) << ' ' << x->former_revision << ' ' << x->pruned_revision;
+    out << to_string(x->owner.cluster) << ' ' << x->owner.generation << ' ' << x->id << ' '
+        << to_string(x->former_cluster) << ' ' << x->former_revision << ' ' << x->pruned_revision
+        << ' ' << x->newest_revision << ' ' << reply.has_rows;
   return out.str();
 }
 
-class real_postgres : public testing::Test {
-protected:
-  real_postgres() {
-    sql("CREATE SCHEMA " + schema);
+/// Returns the rows of all pages.
+database_reply list(const std::function<database_reply(const load_request&)>& read) {
+  database_reply out;
+  for (std::string cursor;;) {
+    const auto page = read({first_owner, {}, {}, cursor});
+    out.rows.insert(out.rows.end(), page.rows.begin(), page.rows.end());
+    if (cursor = page.cursor; cursor.empty())
+      return out;
   }
-
-  /// Returns the first column of the first row, which must be text.
-  std::string sql(const std::string& text) const {
-    const auto rows = connection::open(url).value().run({{text}}, std::chrono::seconds{60});
-    EXPECT_TRUE(rows) << to_string(rows.error());
-    return rows && rows->size() > 0 ? std::string{rows->bytes_at(0, 0)} : "";
-  }
-  database_reply execute(const database_request& request, const std::string& set = "set") const {
-    auto reply = database->execute(set, request);
-    for (int attempt = 0; !reply && attempt < 5; ++attempt) // A busy machine may cause a timeout.
-      reply = database->execute(set, request);
-    return std::move(reply).value();
-  }
-  static export_request export_of(std::vector<state_row> rows) {
-    export_request out{first_cluster, 7, 1, 1};
-    for (const auto& row : rows)
-      out.partitions.insert(partition_of(row.key));
-    out.rows = std::move(rows);
-    out.retention_ms = 3'600'000;
-    return out;
-  }
-  void bind(const std::string& set = "set") const {
-    ASSERT_TRUE(execute(bind_request{{}, {first_cluster, 0, 7}}, set).binding);
-  }
-  /// Returns the rows of all pages.
-  database_reply list(const std::function<database_reply(const load_request&)>& read) const {
-    database_reply out;
-    for (std::string cursor;;) {
-      const auto page = read({first_cluster, {}, {}, cursor});
-      out.rows.insert(out.rows.end(), page.rows.begin(), page.rows.end());
-      if (cursor = page.cursor; cursor.empty())
-        return out;
-    }
-  }
-
-  const std::string schema = testing::UnitTest::GetInstance()->current_test_info()->name();
-  const std::string url = std::getenv("POSTGRES_URL")
-                          + ("?connect_timeout=60&options=-csearch_path%3D" + schema);
-  const std::shared_ptr<entity_database> database = open(url).value();
-};
+}
 
 /// Draws requests whose rows are those of a real store: the keys of an entity live one after
 /// another.
@@ -100,31 +58,45 @@ public:
 
   database_request next() {
     const auto roll = rng_.below(100);
-    const auto cluster = rng_.chance(90) ? cluster_ : fingerprint{2, 2};
+    const auto owner = rng_.chance(90)   ? owner_
+                       : rng_.chance(50) ? timeline{{2, 2}, owner_.generation}
+                                         : timeline{owner_.cluster, 99};
     if (roll < 20)
-      return load_request{cluster, marks(), {keys_[rng_.below(6)], "absent"}};
-    if (roll < 25)
-      return binding_query{marks()};
-    if (roll < 28)
-      return bind_request{{}, {cluster_, 1, 7}};
-    if (roll < 34) {
-      bind_request out{cluster,
-                       {{rng_.next(), rng_.next()}, 1, 7, cluster, revision{rng_.below(50)}}};
-      out.rollback = revision{rng_.below(100)};
-      if (cluster == cluster_) {
-        out.assumed = marks();
-        cluster_ = out.binding.cluster;
-      }
-      return out;
+      return load_request{owner, marks(), {keys_[rng_.below(6)], "absent"}};
+    if (roll < 23)
+      return binding_query{};
+    if (roll < 33)
+      return audit_request{
+        marks(), revision{rng_.below(150)}, {{keys_[rng_.below(6)], revision{rng_.below(100)}}}};
+    if (roll < 35)
+      return bind_request{{}, {owner_, 7}};
+    if (roll < 43) {
+      const timeline successor{{rng_.next(), rng_.next()}, rng_.below(3)};
+      owner_ = owner == owner_ ? successor : owner_;
+      return bind_request{owner,
+                          {successor, 7, owner.cluster, revision{rng_.below(50)}},
+                          static_cast<row_change>(rng_.below(3)),
+                          revision{rng_.below(100)},
+                          marks(),
+                          {{1, {rng_.next(), UINT32_MAX}}}};
     }
-    export_request out{
-      cluster, rng_.chance(95) ? 7U : 8U, session(), rng_.between(1, 9), {0, 1, 2}};
+    export_request out{owner,
+                       rng_.chance(95) ? 7U : 8U,
+                       session(),
+                       rng_.between(1, 9),
+                       revision{rng_.below(400)},
+                       {0, 1, 2},
+                       {0, static_cast<std::uint32_t>(rng_.below(3))}};
     out.required = rng_.chance(50) ? marks() : export_marks{};
-    out.retention_ms = rng_.chance(5) ? 0 : 3'600'000;
+    if (rng_.chance(30))
+      out.retention_ms = rng_.chance(30) ? 0 : 3'600'000;
     for (const auto& key : keys_)
       if (const auto written = rng_.between(5, 100); rng_.chance(40))
         out.rows.push_back({key, written % 7 == 0 ? "" : "s" + std::to_string(written),
-                            revision{written}, revision{written / 5 * 5}});
+                            revision{written}, revision{written / 5 * 5}, "t/1",
+                            rng_.chance(70) ? "{}" : ""});
+      else
+        out.keys_to_verify.push_back(key);
     return out;
   }
 
@@ -135,13 +107,14 @@ private:
   export_marks marks() {
     export_marks out;
     for (auto left = rng_.below(3); left > 0; --left)
-      out[{static_cast<std::uint32_t>(rng_.below(3)), session()}] = rng_.between(1, 9);
+      out[{static_cast<std::uint32_t>(rng_.below(3)), session()}] = {rng_.between(1, 9),
+                                                                     rng_.chance(70)};
     return out;
   }
 
   base::random rng_;
   std::vector<std::string> keys_;
-  fingerprint cluster_ = first_cluster;
+  timeline owner_ = first_owner;
 };
 
 TEST_F(real_postgres, replies_like_the_tables_of_the_simulators) {
@@ -149,7 +122,7 @@ TEST_F(real_postgres, replies_like_the_tables_of_the_simulators) {
     const auto set = std::to_string(seed);
     request_source source{seed};
     memory_tables model;
-    database_request request = bind_request{{}, {first_cluster, 1, 7}};
+    database_request request = bind_request{{}, {first_owner, 7}};
     for (std::uint64_t step = 0; step < 100; ++step, request = source.next()) {
       ASSERT_EQ(describe(execute(request, set)), describe(model.execute(request, step)))
         << "seed " << seed << ", step " << step << ", request " << request.index();
@@ -171,7 +144,7 @@ TEST_F(real_postgres, stores_any_key_and_state) {
                           std::string{"\xff'\"{,}\\"}, std::string{"NULL"}, std::string{"é"}})
     rows.push_back({key, std::string(1 << 20, '\0') + key, revision{5}, revision{5}, "t/1", "{}"});
   execute(export_of(rows), set);
-  load_request all{first_cluster};
+  load_request all{first_owner};
   for (const auto& row : rows)
     all.keys.push_back(row.key);
   EXPECT_TRUE(describe(execute(all, set)) == describe({rows}));
@@ -190,21 +163,44 @@ TEST_F(real_postgres, keeps_no_data_of_an_erased_entity_after_the_retention) {
   EXPECT_EQ(sql("SELECT count(*)::text FROM quorate_entities"), "0");
   EXPECT_EQ(sql(count_secrets), "1");
   erasure.retention_ms = 0;
+  erasure.rows.clear();
   execute(erasure);
+  auto late = export_of({{"ada", "secret", revision{2}, revision{2}}});
+  late.read_at = revision{8};
+  EXPECT_TRUE(execute(late).accepted.empty());
+  EXPECT_EQ(sql("SELECT count(key)::text FROM quorate_states"), "0");
   EXPECT_EQ(sql(count_secrets), "0");
   EXPECT_EQ(execute(binding_query{}).binding->pruned_revision, revision{9});
 }
 
-TEST_F(real_postgres, names_a_row_that_an_index_refuses_as_invalid) {
+TEST_F(real_postgres, sums_up_the_checksums_of_current_superseded_and_pruned_rows) {
   bind();
-  sql("CREATE INDEX ON quorate_states (((state->>'n')::int))");
-  auto request = export_of({{"k", "s", revision{2}, revision{2}, "t/1", R"({"n":"many"})"}});
-  EXPECT_EQ(database->execute("set", request).error().code, errc::invalid_argument);
-  request.rows[0].json.clear();
-  EXPECT_EQ(execute(request).accepted.size(), 1U);
-  request.rows[0].json = R"({"n":1})";
+  row_digest evicted;
+  for (std::uint64_t written = 2; written < 9; ++written) {
+    auto request = export_of({{"k", "s", revision{written}, revision{written}}});
+    if (written % 3 == 0)
+      request.retention_ms = 0;
+    evicted = evicted + row_digest{1, execute(request).versions.at("k").checksum};
+  }
+  const auto passes = [&] {
+    return execute(audit_request{{}, revision{9}}).audits[partition_of("k")].evicted == evicted;
+  };
+  EXPECT_TRUE(passes());
+  sql("UPDATE quorate_states SET bytes = 't' WHERE key = 'k'");
+  EXPECT_FALSE(passes());
+}
+
+TEST_F(real_postgres, deletes_only_the_witnesses_that_no_store_has_required_lately) {
+  bind();
+  auto request = export_of({{"k", "s", revision{2}}});
+  for (request.session = 1; request.session <= 3; ++request.session)
+    execute(request);
+  sql("UPDATE quorate_exports SET used_at = now() - interval '2 days'");
+  request.marked.clear();
+  request.required[{partition_of("k"), 1}] = {1};
   execute(request);
-  EXPECT_EQ(sql("SELECT state->>'n' FROM quorate_entities WHERE id = 'k'"), "1");
+  EXPECT_EQ(sql("SELECT count(*)::text FROM quorate_states WHERE revision = 0"), "1");
+  EXPECT_TRUE(proves("k"));
 }
 
 TEST_F(real_postgres, uses_a_partitioned_table) {
@@ -218,65 +214,21 @@ TEST_F(real_postgres, uses_a_partitioned_table) {
   bind();
   execute(export_of({{"k", "old", revision{2}, revision{2}}}));
   execute(export_of({{"k", "new", revision{9}, revision{9}}}));
-  execute(bind_request{first_cluster, {{2, 2}, 0, 7}, revision{5}});
+  execute(bind_request{first_owner, {{{2, 2}}, 7}, row_change::roll_back, revision{5}});
   EXPECT_EQ(describe(execute(load_request{{}, {}, {"k"}})), "k=old@2 ");
 }
 
 TEST_F(real_postgres, leaves_a_foreign_database_alone) {
   EXPECT_TRUE(execute(export_of({{"k", "s", revision{2}}})).accepted.empty());
-  EXPECT_EQ(describe(execute(load_request{first_cluster, {{{0, 1}, 1}}, {"k"}})), "");
+  EXPECT_EQ(describe(execute(load_request{first_owner, {{{0, 1}, {1}}}, {"k"}})), "");
   EXPECT_EQ(sql("SELECT to_regclass('quorate_states')::text"), "");
 }
 
 TEST_F(real_postgres, refuses_tables_of_another_format) {
   bind();
-  sql("UPDATE quorate_format SET version = 2");
+  sql("UPDATE quorate_format SET version = 3");
   EXPECT_THAT(open(url).value()->execute("set", binding_query{}).error().message,
-              HasSubstr("format 2"));
-}
-
-TEST_F(real_postgres, commits_synchronously_whatever_the_session_says) {
-  const auto lax = open(url + "%20-csynchronous_commit%3Doff").value();
-  bind();
-  sql(
-    "ALTER TABLE quorate_states ADD commit_mode text DEFAULT current_setting('synchronous_commit')");
-  ASSERT_TRUE(lax->execute("set", export_of({{"k", "s", revision{2}}})));
-  EXPECT_EQ(sql("SELECT commit_mode FROM quorate_states"), "on");
-}
-
-TEST_F(real_postgres, replaces_a_connection_that_the_server_has_closed) {
-  bind();
-  sql("SELECT count(pg_terminate_backend(pid, 10000))::text FROM pg_stat_activity "
-      "WHERE application_name = 'quorate' AND pid <> pg_backend_pid()");
-  EXPECT_TRUE(database->execute("set", binding_query{}));
-}
-
-TEST_F(real_postgres, tries_the_next_host_after_a_silent_host) {
-  const int listener = ::socket(AF_INET, SOCK_STREAM, 0);
-  sockaddr_in address{AF_INET, 0, {htonl(INADDR_LOOPBACK)}, {}};
-  socklen_t size = sizeof address;
-  ASSERT_EQ(::bind(listener, reinterpret_cast<sockaddr*>(&address), size), 0);
-  ASSERT_EQ(::listen(listener, 1), 0);
-  ASSERT_EQ(::getsockname(listener, reinterpret_cast<sockaddr*>(&address), &size), 0);
-  std::string both = std::getenv("POSTGRES_URL"); // It has the default timeout.
-  both.insert(both.find('@') + 1, "127.0.0.1:" + std::to_string(ntohs(address.sin_port)) + ',');
-  EXPECT_TRUE(open(both).value()->execute("set", binding_query{}));
-  ::close(listener);
-}
-
-TEST_F(real_postgres, quotes_no_password) {
-  const auto server = url.substr(url.find('@'));
-  for (const auto& wrong :
-       {"postgresql://app:hunter2" + server, "postgre://app:hunter2" + server,
-        "postgresql://app:hunter2%zz" + server, "postgresql://app:a@hunter2" + server,
-        "postgresql://app:hunter2/a" + server, "postgresql://app:1/hunter2" + server,
-        "postgresql://app:hunter2/a?b" + server, std::string{"password=a hunter2"},
-        std::string{"hunter2"}}) {
-    const auto opened = open(wrong);
-    const auto reply = opened ? (*opened)->execute("set", binding_query{}) : opened.error();
-    ASSERT_FALSE(reply) << wrong;
-    EXPECT_THAT(reply.error().message, Not(HasSubstr("hunter2")));
-  }
+              HasSubstr("format 3"));
 }
 
 } // namespace

@@ -1,4 +1,4 @@
-"""Starts PostgreSQL servers in temporary directories. `server.py COMMAND...` runs a command with $POSTGRES_URL."""
+"""Starts PostgreSQL servers in temporary directories. `server.py [--tls] COMMAND...` sets $POSTGRES_URL."""
 
 import os
 import shutil
@@ -52,6 +52,15 @@ class Postgres:
                          *(f"--{each}" for each in settings)], stderr=log, cwd=self.directory, **USER)
             time.sleep(0.1)
 
+    def require_tls(self) -> dict[str, str]:
+        """Restarts the server. Returns the variables with which libpq verifies the server's certificate."""
+        self.stop()
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=127.0.0.1", "-keyout",
+                        "server.key", "-out", "server.crt"], cwd=self.data, capture_output=True, check=True, **USER)
+        (self.data / "pg_hba.conf").write_text("hostssl all all 127.0.0.1/32 scram-sha-256\n")
+        self.start("ssl=on")
+        return {"PGSSLMODE": "verify-full", "PGSSLROOTCERT": str(self.data / "server.crt")}
+
     def signal(self, signal_number: int) -> None:
         """Signals all processes of the server, each of which has its own process group."""
         if self.process is not None:
@@ -92,4 +101,5 @@ def postgres_server(*settings: str) -> Iterator[Postgres]:
 
 if __name__ == "__main__":
     with postgres_server() as started:
-        sys.exit(subprocess.call(sys.argv[1:], env={**os.environ, "POSTGRES_URL": started.url()}))
+        tls = started.require_tls() if sys.argv[1] == "--tls" else {}
+        sys.exit(subprocess.call(sys.argv[2 if tls else 1:], env={**os.environ, **tls, "POSTGRES_URL": started.url()}))

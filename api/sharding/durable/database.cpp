@@ -85,6 +85,13 @@ result<std::vector<std::string>> api::list_attached_sets(const client& store) {
   }
 }
 
+result<durable::database_reply> api::read_database_page(const client& store, const std::string& set,
+                                                        entity_database& database,
+                                                        const std::string& cursor) {
+  const auto administrator = administrator_of(store, set, database);
+  return administrator ? administrator->read_page(cursor) : administrator.error();
+}
+
 result<bool> has_durable_database(const client& store, const std::string& set) {
   const auto control = api::read_control_record(store, set);
   return control ? result<bool>{control->database.uses_database()} : control.error();
@@ -114,6 +121,12 @@ result<reconcile_outcome> reconcile_durable_set(const client& store, const std::
                                                 const reconcile_options& options) {
   const auto administrator = administrator_of(store, set, database);
   return administrator ? administrator->reconcile(options) : administrator.error();
+}
+
+result<adoption_outcome> adopt_durable_set(const client& store, const std::string& set,
+                                           entity_database& database, bool accept_loss) {
+  const auto administrator = administrator_of(store, set, database);
+  return administrator ? administrator->adopt(accept_loss) : administrator.error();
 }
 
 result<void> detach_durable_set(const client& store, const std::string& set,

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "quorate/client.hpp"
+#include "runtime/client/durable/database/entity_database.hpp"
 #include "runtime/client/durable/records.hpp"
 
 #include <string>
@@ -18,5 +19,10 @@ result<fingerprint> read_cluster_fingerprint(const client& store);
 
 /// Returns the sets that have a database. Reads any replica, so it needs no quorum.
 result<std::vector<std::string>> list_attached_sets(const client& store);
+
+/// See `database_administrator::read_page`.
+result<durable::database_reply> read_database_page(const client& store, const std::string& set,
+                                                   entity_database& database,
+                                                   const std::string& cursor);
 
 } // namespace quorate::api

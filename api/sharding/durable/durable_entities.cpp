@@ -99,7 +99,7 @@ result<void> check_durable_options(const durable_options& options) {
 result<fingerprint> check_database_host(const client& store, const std::string& set) {
   const auto cluster = api::read_cluster_fingerprint(store);
   const auto control = cluster ? api::read_control_record(store, set) : cluster.error();
-  const auto allowed = control ? durable::check_may_host(control->database, *cluster)
+  const auto allowed = control ? durable::check_may_host(set, control->database, *cluster)
                                : control.error();
   return allowed ? cluster : allowed.error();
 }

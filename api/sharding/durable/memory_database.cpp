@@ -39,7 +39,7 @@ void memory_database::set_available(bool is_available) {
 std::map<std::string, std::string> memory_database::states(const std::string& set) const {
   std::map<std::string, std::string> out;
   const std::lock_guard guard{state_->mutex};
-  for (const auto& [key, row] : state_->sets[set].rows())
+  for (const auto& [key, row] : state_->sets[set].states.rows)
     if (!row.state.empty())
       out.emplace(key, row.json);
   return out;

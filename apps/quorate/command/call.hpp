@@ -36,6 +36,7 @@ struct surroundings {
   const verb_table& table;
   /// Opens the database of a URL. Empty in a build without PostgreSQL.
   std::function<result<std::shared_ptr<entity_database>>(const std::string&)> open_database{};
+  std::function<std::string()> database_ddl{};
 };
 
 /// What is asked when the time is over may take so long: whoever lives answers at once.

@@ -38,14 +38,38 @@ struct reconcile_options {
 struct reconcile_outcome {
   std::optional<revision> rolled_back_to{};
   std::uint32_t lossy_partitions = 0; ///< How many of the 64 partitions lack evicted states.
+  /// The partitions whose rows had no checksum to compare with, usually because hosts of release
+  /// 0.5.0 have used them. Later audits compare with the present rows.
+  std::uint32_t unaudited_partitions = 0;
+  std::uint64_t states = 0; ///< The rows in the view, before a rollback.
+  std::uint64_t states_without_json = 0;
 };
 
-/// Makes the database match the store. The hosts then export all states of the store again. Errors:
-/// `key_absent` if the set has no database; `precondition_failed` if `options` don't allow what is
-/// needed, or the database belongs to another cluster.
+/// Audits all rows against the store's checksums, and makes the database match the store. The hosts
+/// then export all states of the store again. Errors: `key_absent` if the set has no database;
+/// `precondition_failed` if `options` don't allow what is needed, or the database belongs to
+/// another cluster.
 QUORATE_EXPORT result<reconcile_outcome> reconcile_durable_set(
   const client& store, const std::string& set, entity_database& database,
   const reconcile_options& options = {});
+
+/// What `adopt_durable_set` has done.
+struct adoption_outcome {
+  bool changed = false; ///< False if the database already matched the store, or had nothing to
+                        ///< adopt.
+  std::uint64_t states = 0;
+  std::uint64_t replaced_states = 0;  ///< The states in the store that a row has replaced.
+  std::uint32_t lossy_partitions = 0; ///< The partitions in which the database is older than the
+                                      ///< store.
+};
+
+/// Makes a new or restored store continue from the database's states. Errors: `precondition_failed`
+/// without `accept_loss`, with a message that says what would be lost; also if another cluster is
+/// using the database.
+QUORATE_EXPORT result<adoption_outcome> adopt_durable_set(const client& store,
+                                                          const std::string& set,
+                                                          entity_database& database,
+                                                          bool accept_loss);
 
 /// Copies the evicted states into the store, after which hosts need no database. The rows stay.
 /// Errors: `key_absent` as above; `memory_full` if the states don't fit, and the set stays

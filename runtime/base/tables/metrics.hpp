@@ -42,6 +42,7 @@ enum class metric : std::uint8_t {
   durable_overdue_ms,
   durable_problems_total,
   durable_refused_partitions,
+  durable_refused_rows,
   durable_refused_total,
   durable_scheduled,
   durable_staged_bytes,

@@ -35,7 +35,12 @@ void engine::on_control(const kv::record& stored) {
   control_.database = record.database;
   if (!database_)
     return;
-  database_->exports.set_attachment(record.database, stored.mod_revision);
+  database_->exports.set_control_revision(stored.mod_revision);
+  if (auto& context = database_->context; context.attached.epoch != record.database.epoch) {
+    context.attached = record.database;
+    context.access = database_access::unchecked;
+    database_->exports.restart();
+  }
   if (control_.has_edited_all)
     database_->exports.rescan();
   for (const auto& key : record.edited)

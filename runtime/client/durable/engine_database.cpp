@@ -47,8 +47,7 @@ void engine::on_evicted_state(const state_load& load, result<shared_bytes> state
 }
 
 void engine::advance_database() {
-  database_->attachment.advance(!shards_.empty() && control_.modified
-                                && control_.database.phase == attachment_phase::none);
+  database_->attachment.advance(!shards_.empty() && control_.modified);
   database_->exports.advance();
   database_->loads.advance();
 }
@@ -64,6 +63,8 @@ std::optional<database_counts> engine::counts_of_database() const {
   auto out = database_->context.counts;
   out.export_lag_ms = database_->attachment.waited_ms();
   database_->exports.add_counts(out);
+  if (database_->attachment.has_wrong_database())
+    out.refused_partitions = database_->exports.owned_partitions().size();
   return out;
 }
 

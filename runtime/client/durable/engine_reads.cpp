@@ -169,7 +169,6 @@ void engine::on_probes(const store_response& reply) {
   }
 }
 
-/// A partition without export marks has no evicted state.
 void engine::on_entity(activation& entity, const store_response& reply) {
   const auto* found = reply ? std::get_if<kv::txn_read_reply>(&*reply) : nullptr;
   if (found == nullptr)
@@ -179,7 +178,7 @@ void engine::on_entity(activation& entity, const store_response& reply) {
     return end_load(entity, loaded);
   if (database_ && std::get<kv::range_result>(steps.front()).records.empty())
     if (auto marks = read_marks(keys_, std::get<kv::range_result>(steps.back()).records);
-        !marks.empty())
+        !database_->loads.is_new(marks))
       return load_evicted_state(entity, std::move(marks), found->store_revision);
   load_dead_reminders(entity);
 }

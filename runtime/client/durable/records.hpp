@@ -110,7 +110,8 @@ enum class attachment_phase : std::uint8_t {
 struct attachment {
   attachment_phase phase = attachment_phase::none;
   fingerprint cluster{};        ///< Differs from the store's cluster after a restore.
-  std::uint64_t generation = 0; ///< The number of completed detachments.
+  std::uint64_t generation = 0; ///< Rises with a detachment, an adoption, and a rollback for the
+                                ///< same cluster.
   std::uint64_t id = 0;         ///< A random number that the database has, too.
   std::uint64_t epoch = 0;      ///< Rises with each change, which starts new export sessions.
 

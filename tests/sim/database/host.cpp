@@ -11,7 +11,7 @@ database_host::database_host(simulated_stores& stores, const failure_rates& rate
     options(settings),
     stores_(stores),
     rates_(rates),
-    cluster_(stores.cluster),
+    store_epoch_(stores.store_epoch),
     rng_(rng),
     engine_(settings, rng.fork(1)) {
   // nop
@@ -102,7 +102,7 @@ void database_host::perform(const durable::effects& effects) {
     const auto reply = std::make_shared<durable::store_response>(make_error(errc::unreachable));
     stores_.submit(
       [this, reply, sent = request] {
-        if (stores_.cluster == cluster_)
+        if (stores_.store_epoch == store_epoch_)
           *reply = stores_.execute(sent, &inputs_);
       },
       [this, reply, sent = id](bool has_failed) {
@@ -134,8 +134,8 @@ void database_host::submit(durable::request_id id, const durable::database_reque
   const auto failure = make_error(errc::database_unavailable);
   const auto reply = std::make_shared<result<durable::database_reply>>(failure);
   stores_.submit(
-    [this, reply, request, epoch = rates_.connection_epoch] {
-      if (epoch != rates_.connection_epoch)
+    [this, reply, request, epoch = stores_.connection_epoch] {
+      if (epoch != stores_.connection_epoch)
         return;
       // An attachment to the wrong database would make that database the right one.
       if (!wrong_database || std::holds_alternative<durable::bind_request>(request))

@@ -16,7 +16,7 @@ namespace quorate::sim {
 struct failure_rates {
   std::uint64_t store_percent = 0;
   std::uint64_t database_percent = 0;
-  std::uint64_t connection_epoch = 0; ///< Raising it drops the database requests in flight.
+  bool has_faults = true;
 };
 
 /// A host stays allocated after its death, because its requests may still arrive.
@@ -52,7 +52,7 @@ private:
 
   simulated_stores& stores_;
   const failure_rates& rates_;
-  const fingerprint cluster_;
+  const std::uint64_t store_epoch_;
   base::random rng_;
   durable::engine engine_;
   entity_states inputs_;

@@ -1,6 +1,6 @@
 // Simulates a set of durable entities with a database. Hosts crash, lose shards, lack the database
-// or have the wrong one. The database fails, and fails over to older copies. An operator removes
-// entities, detaches the set, and restores backups of the store.
+// or have the wrong one. The database fails, and its administrator restores, truncates and replaces
+// it. An operator removes entities, detaches the set, and loses or restores the store.
 //
 // The store is a single replica, so that it can be restored. The durable workload of `quorate_sim`
 // runs the database on a whole cluster, with reminders and messages.

@@ -41,9 +41,28 @@ TEST(simulated_database, never_yields_an_empty_or_older_state) {
                   << why.value_or("only without a trace");
     ASSERT_LT(++failures, 5);
   }
-  for (const auto* each : {"state evicted", "tombstone evicted", "state copied back",
-                           "request refused", "failover", "loss accepted", "plain host refused",
-                           "restored set refused", "rolled back", "detached", "detachment failed"})
+  for (const auto* each : {"state evicted",
+                           "tombstone evicted",
+                           "state copied back",
+                           "request refused",
+                           "failover",
+                           "loss accepted",
+                           "plain host refused",
+                           "restored set refused",
+                           "rolled back",
+                           "detached",
+                           "detachment failed",
+                           "dump restored",
+                           "table refilled",
+                           "table truncated",
+                           "partition reattached",
+                           "row refused",
+                           "short lag",
+                           "subscriber caught up",
+                           "row overwritten",
+                           "rolled back to directories",
+                           "adopted by a new store",
+                           "adopted by a restored store"})
     EXPECT_TRUE(count < 200 || situations[each] > 0) << each;
 }
 

@@ -33,6 +33,16 @@ durable::attachment simulated_stores::attachment() const {
     .database;
 }
 
+durable::database_fit simulated_stores::fit() {
+  return durable::fit_of(*execute(durable::binding_query{}), cluster, attachment(),
+                         find(durable::horizon_key(keys)).mod_revision);
+}
+
+std::string simulated_stores::row_of(const std::string& entity) const {
+  const auto row = tables.states.rows.find(entity);
+  return row != tables.states.rows.end() ? std::string{row->second.state.view()} : "";
+}
+
 void simulated_stores::submit(std::function<void()> run, std::function<void(bool)> then,
                               std::uint64_t failure_percent) {
   const auto delay = [this] {
@@ -112,7 +122,8 @@ void simulated_stores::apply_to_model(const entity_states& before, revision writ
   }
   if (!is_edit)
     return;
-  if (const auto attached = attachment(); attached.uses_database())
+  if (const auto attached = attachment();
+      !std::exchange(was_attached_, attached.uses_database()) && was_attached_)
     require(generations_.emplace(attached.id, attached.generation).first->second
               == attached.generation,
             "each attachment has its own id");
@@ -125,30 +136,42 @@ void simulated_stores::check_read(const std::string& entity, std::string_view st
           "but the handler saw", state);
 }
 
-durable::database_reply simulated_stores::execute(const durable::database_request& request) {
+result<durable::database_reply> simulated_stores::execute(
+  const durable::database_request& request) {
   const auto* bind = std::get_if<durable::bind_request>(&request);
-  const auto binding = tables.execute(durable::binding_query{}, time.now() / 1'000).binding;
+  const auto* batch = std::get_if<durable::export_request>(&request);
+  if ((bind != nullptr && is_being_administered) || (batch != nullptr && refuses_exports))
+    return make_error(errc::database_unavailable);
   auto out = tables.execute(request, time.now() / 1'000);
-  if (bind == nullptr)
-    return out;
-  const bool lacks_pruned_rows = bind->rollback && binding
-                                 && binding->pruned_revision > *bind->rollback;
-  if (bind->assumed.empty() && !lacks_pruned_rows)
-    return out;
-  const auto lossy = durable::partitions_of(bind->assumed);
-  for (auto& [entity, state] : states)
-    if ((lacks_pruned_rows || lossy.count(durable::partition_of(entity)) != 0)
-        && !find(keys.key(folder::state, entity)).mod_revision) {
-      replaced_states_.emplace(entity, state);
-      const auto row = tables.rows().find(entity);
-      state = row != tables.rows().end() ? row->second.state.view() : "";
-    }
-  on_accepted_loss();
+  if (batch != nullptr)
+    for (const auto& key : batch->keys_to_verify)
+      if (out.versions.count(key) != 0)
+        verified.emplace(key, out.versions.at(key).modified);
+  if (!out.refusals.empty())
+    hit("row refused");
+  if (bind != nullptr && accepts_loss && (!bind->assumed.empty() || !bind->baselines.empty()))
+    accept_loss(*bind);
   return out;
 }
 
-void simulated_stores::restore(const backup& source, bool keeps_revision) {
-  const auto jump = keeps_revision ? 0 : store_->current_revision().value + 1'000;
+/// Evicted entities continue from their rows, but only in the partitions that the request names.
+void simulated_stores::accept_loss(const durable::bind_request& request) {
+  auto lossy = durable::partitions_of(request.assumed);
+  for (const auto& [partition, baseline] : request.baselines)
+    lossy.insert(partition);
+  for (auto& [entity, state] : states)
+    if (lossy.count(durable::partition_of(entity)) != 0
+        && !find(keys.key(folder::state, entity)).mod_revision)
+      replaced_states_.emplace(entity, std::exchange(state, row_of(entity)));
+  // Copies that have the lost states would bring them back.
+  backups.clear();
+  dumps.clear();
+  ++connection_epoch;
+  hit("loss accepted");
+}
+
+void simulated_stores::restore(const backup& source, restore_kind kind) {
+  const auto jump = kind == restore_kind::backup ? store_->current_revision().value + 1'000 : 0;
   log_ = source.log;
   jumps_ = source.jumps;
   jumps_[log_.size()] += jump;
@@ -162,7 +185,9 @@ void simulated_stores::restore(const backup& source, bool keeps_revision) {
   }
   states = source.states;
   replaced_states_.clear();
-  cluster = {rng_.next(), 1};
+  cluster = kind == restore_kind::directories ? source.cluster : fingerprint{rng_.next(), 1};
+  was_attached_ = attachment().uses_database();
+  ++store_epoch;
 }
 
 } // namespace quorate::sim

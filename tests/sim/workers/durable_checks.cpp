@@ -52,8 +52,8 @@ void durable_checks::on_revision(const changed_keys& changes, revision written) 
       situations_.hit(situation::durable_entity_removed);
       removed_journals_[*entity].push_back(std::exchange(journals_[*entity], {}));
     } else if (entity && value.empty()) { // The handlers never delete a state.
-      const auto row = database.rows().find(*entity);
-      require(row != database.rows().end() && row->second.state.view() == journals_[*entity],
+      const auto row = database.states.rows.find(*entity);
+      require(row != database.states.rows.end() && row->second.state.view() == journals_[*entity],
               "only an exported state is evicted", *entity);
       situations_.hit(situation::durable_state_evicted);
     } else if (entity) {

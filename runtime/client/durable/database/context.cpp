@@ -30,14 +30,15 @@ void database_context::on_reply(request_id id, result<database_reply> reply) {
     sent.mapped()(std::move(reply));
 }
 
-void database_context::report(const char* activity, const error& reason) {
+void database_context::report(const char* activity, const error& reason,
+                              const std::string& entity) {
   constexpr std::uint64_t interval_ms = 60'000;
   ++counts.errors_total;
   auto& next_ms = next_report_ms_[activity];
   if (now_ms() < next_ms)
     return;
   next_ms = now_ms() + interval_ms;
-  output_.problems.push_back({{}, {reason.code, activity + (": " + reason.message)}});
+  output_.problems.push_back({entity, {reason.code, activity + (": " + reason.message)}});
 }
 
 } // namespace quorate::durable

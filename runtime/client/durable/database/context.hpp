@@ -1,4 +1,4 @@
-// The options, the clock and the output that the exporter, the loader and the attacher share.
+// The options, the state and the output that the exporter, the loader and the attacher share.
 //
 // Thread safety: not thread-safe.
 #pragma once
@@ -6,6 +6,7 @@
 #include "runtime/client/durable/delivery_clock.hpp"
 #include "runtime/client/durable/effects.hpp"
 #include "runtime/client/durable/keys.hpp"
+#include "runtime/client/durable/records.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -34,7 +35,16 @@ struct database_counts {
   std::uint64_t loads_total = 0;
   std::uint64_t export_lag_ms = 0; ///< The age of the oldest unexported change.
   std::uint64_t refused_partitions = 0;
+  std::uint64_t refused_rows = 0;
   std::uint64_t unexported = 0;
+};
+
+/// The result of the attacher's check of the database.
+enum class database_access : std::uint8_t {
+  unchecked,    ///< Entities that the store lacks wait.
+  none,         ///< Entities that the store lacks are refused.
+  new_entities, ///< The database is unusable, but a partition without marks has no evicted state.
+  full,
 };
 
 class database_context {
@@ -64,13 +74,17 @@ public:
   void on_reply(request_id id, result<database_reply> reply);
 
   /// Counts an error, and reports it at most once a minute for each `activity`, a string literal.
-  void report(const char* activity, const error& reason);
+  void report(const char* activity, const error& reason, const std::string& entity = {});
 
   const database_options options;
   const std::string set;
   const set_keys keys;
   const sharding::shard_layout layout;
   database_counts counts;
+  /// The attachment in the newest control record that the host knows.
+  attachment attached;
+  /// Setting this member to `unchecked` makes the attacher check the database again.
+  database_access access = database_access::unchecked;
 
 private:
   const delivery_clock& clock_;

@@ -1,11 +1,12 @@
 // Copies the committed states of a host's shards to the database, and evicts idle states from the
 // store. It works in rounds, one at a time:
 //
-// 1. Read the changed states and the export marks from the store.
-// 2. Export those states. The database accepts a partition only if it has reached the store's marks
-//    and this session's last acknowledged export, so a later export never hides a gap.
-// 3. Delete the idle states that still have their exported revisions, and record this session's
-//    mark in the same transaction. That mark replaces the marks that step 2 has required.
+// 1. Read the changed states and the export marks from the store, and raise the horizon.
+// 2. Export those states, and verify the rows of the idle states. The database accepts a partition
+//    only if it has reached the store's marks and this session's last acknowledged export, so a
+//    later export never hides a gap.
+// 3. Delete the verified states if they are unchanged, and record the mark of the export that saved
+//    them in the same transaction. That mark replaces the marks that its export has required.
 //
 // A database that lacks an acknowledged export starts a new session, which exports all resident
 // states again.
@@ -37,8 +38,12 @@ public:
 
   void add_shard(std::uint32_t shard, revision token);
   void remove_shard(std::uint32_t shard);
-  /// Takes the `control_record` of the revision `modified`.
-  void set_attachment(const attachment& current, revision modified);
+  /// Each eviction requires that the `control_record` still has this revision.
+  void set_control_revision(revision modified) noexcept {
+    control_revision_ = modified;
+  }
+  /// Must follow each change of the attachment.
+  void restart();
   /// Must follow each write that may have changed the entity's state.
   void on_changed(const address& location);
   /// Finds the changes for which `on_changed` wasn't called.
@@ -48,19 +53,29 @@ public:
   void advance();
   std::uint64_t due_ms() const;
   void add_counts(database_counts& counts) const;
+  std::set<std::uint32_t> owned_partitions() const;
 
 private:
   struct round {
     std::uint64_t session = 0;
     std::uint64_t started_ms = 0;
     std::set<std::uint32_t> partitions{};
-    std::vector<kv::record> marks{};
-    bool omits_json = false;
+    bool is_check = false;
+    export_marks marks{};
+    export_stamp stamp{};
     std::size_t evictions_in_flight = 0;
+  };
+  /// An export that has written a witness for the marks of release 0.5.0.
+  struct mark_upgrade {
+    export_stamp stamp;
+    std::uint64_t due_ms = 0; ///< Like an eviction, the upgrade gives replicas time to catch up.
   };
 
   bool is_active() const noexcept {
-    return attachment_.uses_database() && !tokens_.empty();
+    return context_.attached.uses_database() && !tokens_.empty();
+  }
+  bool may_export() const noexcept {
+    return is_active() && context_.access == database_access::full;
   }
 
   // -- exporter.cpp
@@ -70,11 +85,19 @@ private:
   void on_scan(const store_response& reply);
   std::uint64_t changes_due_since_ms() const noexcept;
   std::uint64_t round_due_ms() const;
+
+  // -- exporter_rounds.cpp
   void start_round();
+  void start_check();
   std::vector<kv::txn_step> take_changes();
   void on_states(const store_response& reply);
-  void on_exported(std::uint64_t sequence, const result<database_reply>& reply);
-  void end_export(resident& entity);
+  export_request make_export(const std::vector<kv::record>& records);
+  void raise_horizon(export_request request);
+  void send_export(export_request request);
+  void on_exported(const result<database_reply>& reply);
+  void end_export(resident& entity, const database_reply& reply);
+  void set_aside(resident& entity, const std::string& cause);
+  std::size_t batch_size() const noexcept;
   void fail_round(const error& reason);
   void end_round();
 
@@ -83,17 +106,21 @@ private:
   std::uint64_t eviction_due_ms() const;
   std::uint64_t memory_check_due_ms() const;
   void check_memory();
+  void give_up_refused_json();
   void take_idle_states();
+  bool needs_mark_upgrade(std::uint32_t partition) const;
+  void verify_rows(const database_reply& reply);
   void evict();
-  void add_mark_blocks(std::uint32_t partition, std::vector<kv::txn_block>& blocks) const;
-  void send_eviction(std::vector<address> locations, std::vector<kv::txn_block> blocks);
-  void on_evicted(const std::vector<address>& locations, const result<bool>& succeeded);
+  void send_eviction(std::uint32_t partition, const std::vector<const resident*>& entities,
+                     export_stamp stamp);
+  void on_evicted(const mark_id& id, const std::vector<address>& locations,
+                  const store_response& reply);
 
   database_context& context_;
   base::random rng_;
   const use_lookup last_use_ms_;
   std::map<std::uint32_t, revision> tokens_; ///< By shard.
-  attachment attachment_;
+  revision horizon_{};                       ///< As the last round has read it.
   revision control_revision_{};
   resident_table residents_;
 
@@ -102,10 +129,11 @@ private:
   std::map<std::uint32_t, std::uint64_t> acknowledged_; ///< The session's last export, by
                                                         ///< partition.
   std::set<std::uint32_t> refused_partitions_;
+  std::set<address> refused_rows_; ///< Includes the rows that are being retried.
+  std::map<std::uint32_t, mark_upgrade> mark_upgrades_; ///< By partition.
   std::optional<round> round_;
-  /// Halves after a failure, to find a batch that fits or the row that is refused.
+  /// Halves after a failure, and grows while the exports are fast enough.
   std::size_t batch_keys_max_;
-  bool omits_json_ = false; ///< The database has refused a single row.
   std::uint64_t next_check_ms_ = 0;
   sharding::retry_backoff backoff_;
 

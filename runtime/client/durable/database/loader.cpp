@@ -1,6 +1,7 @@
 #include "runtime/client/durable/database/loader.hpp"
 
 #include "runtime/base/mutants.hpp"
+#include "runtime/client/durable/database/database_fit.hpp"
 #include "runtime/client/durable/database/marks.hpp"
 
 #include <algorithm>
@@ -24,13 +25,19 @@ result<shared_bytes> loaded_state(const state_load& load, const database_reply& 
     return database_behind_error(1);
   const auto row = std::find_if(reply.rows.begin(), reply.rows.end(),
                                 [&](const state_row& x) { return x.key == load.key; });
-  if (row == reply.rows.end())
+  if (row == reply.rows.end() || load.marks.empty())
     return shared_bytes{};
   if (row->modified > load.store_revision)
     return make_error(errc::database_unavailable,
                       "A row is newer than the store. Either its shard has just moved, or the "
                       "store's disks were replaced by older copies.");
   return row->state;
+}
+
+bool loader::is_new(const export_marks& marks) const noexcept {
+  return marks.empty()
+         && (context_.access == database_access::new_entities
+             || context_.access == database_access::full);
 }
 
 result<void> loader::add(state_load load) {
@@ -49,16 +56,27 @@ std::uint64_t loader::due_ms() const noexcept {
 void loader::advance() {
   if (context_.now_ms() >= due_ms())
     fail_all(make_error(errc::database_unavailable, "The database hasn't replied in time."));
-  if (is_in_flight_ || loads_.empty())
+  if (loads_.empty() || context_.access == database_access::unchecked)
+    return;
+  if (context_.access != database_access::full)
+    return end_without_database();
+  if (is_in_flight_)
     return;
   is_in_flight_ = true;
   batch_size_ = std::min(loads_.size(), load_keys_max);
-  load_request request{context_.options.cluster};
+  load_request request{timeline_of(context_.attached)};
   for (std::size_t index = 0; index < batch_size_; ++index) {
     request.keys.push_back(loads_[index].key);
     request.marks.insert(loads_[index].marks.begin(), loads_[index].marks.end());
   }
   context_.send(std::move(request), [this](const result<database_reply>& x) { on_reply(x); });
+}
+
+/// The attacher has reported the cause.
+void loader::end_without_database() {
+  batch_size_ = 0;
+  for (const auto& load : std::exchange(loads_, {}))
+    on_loaded_(load, is_new(load.marks) ? result<shared_bytes>{shared_bytes{}} : load_failure());
 }
 
 void loader::on_reply(const result<database_reply>& reply) {

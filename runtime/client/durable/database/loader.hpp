@@ -37,6 +37,9 @@ public:
     // nop
   }
 
+  /// Returns whether an entity that the store lacks needs no load. `marks` are those of its
+  /// partition.
+  bool is_new(const export_marks& marks) const noexcept;
   /// While the database fails, only one load at a time waits for it. The other loads fail here, so
   /// that they don't delay resident entities.
   result<void> add(state_load load);
@@ -45,6 +48,7 @@ public:
   std::uint64_t due_ms() const noexcept;
 
 private:
+  void end_without_database();
   void on_reply(const result<database_reply>& reply);
   void fail_all(const error& reason);
 

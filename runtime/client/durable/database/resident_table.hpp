@@ -6,6 +6,7 @@
 #pragma once
 
 #include "runtime/client/durable/agenda.hpp"
+#include "runtime/client/durable/database/entity_database.hpp"
 
 #include <array>
 #include <cstddef>
@@ -19,9 +20,16 @@ enum class resident_stage : std::uint8_t {
   changed,   ///< In the order of the first unexported change.
   inherited, ///< Found by a scan, and perhaps exported by another session. The newest first.
   refused,   ///< The database refuses the entity's partition.
+  set_aside, ///< The database refuses the entity's row or its JSON. In the order of the attempts.
   exporting,
   exported, ///< In the order of the export or the last use.
   evicting,
+};
+
+/// An acknowledged export of the current session.
+struct export_stamp {
+  std::uint64_t sequence = 0;
+  revision read_at{}; ///< The export has required the marks that the store had at this revision.
 };
 
 struct resident {
@@ -30,7 +38,9 @@ struct resident {
   std::uint64_t since_ms = 0; ///< When the oldest unexported change was made, or the idle time
                               ///< began.
   revision stored{};          ///< The last revision read from the store; zero if the key is absent.
-  revision exported{};        ///< The revision that the current session has exported.
+  row_version exported{};     ///< The row that the current session has exported.
+  export_stamp saved_by{};
+  std::uint32_t state_bytes = 0;
   bool is_tombstone = false;
   bool has_changed_again = false; ///< While `exporting` or `evicting`.
 };
@@ -44,9 +54,6 @@ public:
   }
   const queue& operator[](resident_stage stage) const noexcept {
     return queues_[static_cast<std::size_t>(stage)];
-  }
-  std::size_t size() const noexcept {
-    return index_.size();
   }
 
   resident* find(const address& location) {

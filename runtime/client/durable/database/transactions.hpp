@@ -10,8 +10,6 @@
 
 namespace quorate::durable {
 
-/// The limit of `root`'s conditions in `grouped_txn`.
-inline constexpr std::size_t root_conditions_max = 64;
 /// The number of blocks with one condition and one step that fit into `grouped_txn`.
 inline constexpr std::size_t grouped_blocks_max = 300;
 

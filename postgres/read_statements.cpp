@@ -1,0 +1,147 @@
+// The statements of loads, binding queries and audits, and the results of all statements.
+#include <charconv>
+
+#include "postgres/sql_fragments.hpp"
+#include "postgres/statements.hpp"
+
+namespace quorate::postgres {
+
+namespace {
+
+using namespace durable;
+
+// clang-format off
+constexpr const char* load_sql = QUORATE_SELECT_MARKS_SQL R"(
+UNION ALL
+SELECT 'state', k, bytes, revision, NULL, NULL FROM )" QUORATE_KEYED_ROWS_SQL("$8, $9");
+
+constexpr const char* page_sql = QUORATE_SELECT_MARKS_SQL R"(
+UNION ALL
+SELECT 'state', coalesce(long_id, id), bytes, revision, NULL, id
+FROM (SELECT *, sum(length(bytes)) OVER (ORDER BY id) - coalesce(length(bytes), 0) AS earlier_bytes
+      FROM (SELECT id, long_id, bytes, revision FROM quorate_states
+            WHERE entity_set = $1 AND id > $8 AND revision > 0 ORDER BY id LIMIT 900) AS page) AS measured
+WHERE coalesce(earlier_bytes, 0) < 4194304)";
+
+// Tables of format 1 lack the column `newest_revision`.
+constexpr const char* binding_sql = R"(
+SELECT 'binding', cluster, generation, attachment, former_cluster, former_revision, max(pruned_revision),
+       max((to_jsonb(p)->>'newest_revision')::bigint),
+       greatest(0, extract(epoch FROM now() - max(used_at)) * 1000)::bigint
+FROM quorate_partitions p WHERE entity_set = $1 GROUP BY 2, 3, 4, 5, 6)";
+
+constexpr const char* has_rows_sql = "SELECT 'rows' WHERE " QUORATE_HAS_ROWS_SQL;
+
+// One snapshot covers all three tables, because exports move rows from one table to the next.
+constexpr const char* audit_sql = R"(
+SELECT 'sum', partition, count(*) FILTER (WHERE is_evicted),
+       (sum()" QUORATE_CHECKSUM_SQL R"() FILTER (WHERE is_evicted) % 4294967296)::bigint,
+       count(*) FILTER (WHERE is_current), count(*) FILTER (WHERE lacks_json), NULL::bigint, NULL::bigint
+FROM (SELECT id, partition, revision, bytes, true AS is_current, state IS NULL AS lacks_json
+      FROM quorate_states WHERE entity_set = $1 AND bytes IS NOT NULL
+      UNION ALL
+      SELECT id, partition, revision, bytes, false, false FROM quorate_superseded WHERE entity_set = $1) AS versions
+  LEFT JOIN (SELECT )" QUORATE_ID_SQL R"( AS id, created FROM unnest($3, $4) AS r (k, created)) AS residents USING (id),
+  LATERAL (SELECT revision <= $2 AND (created IS NULL OR revision < created) AS is_evicted) AS status
+GROUP BY partition
+UNION ALL
+SELECT 'baseline', partition, pruned_count, pruned_checksum, baseline_count, baseline_checksum,
+       )" QUORATE_AUDITED_FROM_SQL R"(, pruned_revision
+FROM quorate_partitions WHERE entity_set = $1)";
+// clang-format on
+
+fingerprint parse_fingerprint(std::string_view digits) {
+  fingerprint out;
+  if (digits.size() == 32) {
+    std::from_chars(digits.data(), digits.data() + 16, out.high, 16);
+    std::from_chars(digits.data() + 16, digits.data() + 32, out.low, 16);
+  }
+  return out;
+}
+
+void read_row(const row_set& rows, int row, database_reply& out) {
+  const auto bytes_at = [&](int column) { return rows.bytes_at(row, column); };
+  const auto number_at = [&](int column) { return rows.number_at(row, column); };
+  const auto low_bits_at = [&](int column) {
+    return static_cast<std::uint32_t>(number_at(column));
+  };
+  const auto add_evicted_rows = [&]() -> partition_audit& {
+    auto& audit = out.audits[low_bits_at(1)];
+    audit.evicted = audit.evicted + row_digest{number_at(2), low_bits_at(3)};
+    return audit;
+  };
+  const auto kind = bytes_at(0);
+  if (kind == "mark" && number_at(1) != 0) {
+    out.marks[{low_bits_at(3), number_at(4)}] = number_at(1);
+  } else if (kind == "state") {
+    out.rows.push_back(
+      {std::string{bytes_at(1)}, shared_bytes::copy_of(bytes_at(2)), revision{number_at(3)}});
+    out.cursor = std::max(std::string_view{out.cursor}, bytes_at(5));
+  } else if (kind == "version") {
+    out.versions[std::string{bytes_at(1)}] = {revision{number_at(2)}, low_bits_at(3)};
+  } else if (kind == "accepted") {
+    out.accepted.insert(low_bits_at(1));
+  } else if (kind == "pruned") {
+    out.has_expired_rows |= number_at(1) >= pruned_rows_max;
+  } else if (kind == "binding") {
+    out.binding = {{parse_fingerprint(bytes_at(1)), number_at(2)},
+                   number_at(3),
+                   parse_fingerprint(bytes_at(4)),
+                   revision{number_at(5)},
+                   revision{number_at(6)},
+                   revision{number_at(7)},
+                   number_at(8)};
+  } else if (kind == "rows") {
+    out.has_rows = true;
+  } else if (kind == "sum") {
+    add_evicted_rows();
+    out.states += number_at(4);
+    out.states_without_json += number_at(5);
+  } else if (kind == "baseline") {
+    auto& audit = add_evicted_rows();
+    audit.baseline = {number_at(4), low_bits_at(5)};
+    if (!bytes_at(6).empty())
+      audit.audited_from = revision{number_at(6)};
+    audit.pruned_revision = revision{number_at(7)};
+  }
+}
+
+} // namespace
+
+std::vector<statement> statements_of(const std::string& set, const load_request& request) {
+  if (request.cursor)
+    return {
+      {page_sql, mark_parameters(set, request.owner, request.marks, {bytes(*request.cursor)})}};
+  return {{load_sql,
+           mark_parameters(set, request.owner, request.marks, key_parameters(request.keys)),
+           "quorate_load"}};
+}
+
+/// Rows are written after the binding, so this order never finds a new set's rows without it.
+std::vector<statement> statements_of(const std::string& set, const binding_query&) {
+  return {{has_rows_sql, {text(set)}}, {binding_sql, {text(set)}}};
+}
+
+std::vector<statement> statements_of(const std::string& set, const audit_request& request) {
+  array_builder keys{sql_bytea};
+  array_builder creations{sql_bigint};
+  for (const auto& [key, created] : request.residents) {
+    keys.add(key);
+    creations.add(created.value);
+  }
+  auto out = statements_of(set, binding_query{});
+  out.push_back({QUORATE_SELECT_MARKS_SQL, mark_parameters(set, {}, request.marks)});
+  // A table that has just been restored has no statistics.
+  out.push_back({"SELECT set_config('enable_nestloop', 'off', true)"});
+  out.push_back(
+    {audit_sql, {text(set), number(request.as_of.value), keys.build(), creations.build()}});
+  return out;
+}
+
+void read_results(const std::vector<row_set>& results, database_reply& reply) {
+  for (const auto& rows : results)
+    for (int row = 0; row < rows.size(); ++row)
+      read_row(rows, row, reply);
+}
+
+} // namespace quorate::postgres

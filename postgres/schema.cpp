@@ -1,0 +1,128 @@
+#include "postgres/schema.hpp"
+
+#include "quorate/postgres.hpp"
+
+namespace quorate::postgres {
+
+namespace {
+
+constexpr const char* lock_schema_sql = "SELECT pg_advisory_xact_lock(7402201047)";
+
+// Format 1. Every table of a set's data has the column `partition` in its primary key.
+constexpr const char* create_sql[]{
+  R"(CREATE TABLE IF NOT EXISTS quorate_partitions (
+       entity_set text, partition smallint, cluster text NOT NULL, generation bigint NOT NULL,
+       attachment bigint NOT NULL, former_cluster text NOT NULL, former_revision bigint NOT NULL,
+       pruned_revision bigint NOT NULL, used_at timestamptz NOT NULL,
+       PRIMARY KEY (entity_set, partition)))",
+  R"(CREATE TABLE IF NOT EXISTS quorate_exports (
+       entity_set text, partition smallint, session bigint, sequence bigint NOT NULL, used_at timestamptz NOT NULL,
+       PRIMARY KEY (entity_set, partition, session)))",
+  R"(CREATE TABLE IF NOT EXISTS quorate_states (
+       entity_set text COLLATE "C", id bytea, partition smallint, long_id bytea, key text, revision bigint NOT NULL,
+       exported_at timestamptz NOT NULL, type text, bytes bytea, state jsonb,
+       PRIMARY KEY (entity_set, id, partition)))",
+  R"(CREATE TABLE IF NOT EXISTS quorate_superseded (
+       LIKE quorate_states, superseded_by bigint NOT NULL, superseded_at timestamptz NOT NULL,
+       PRIMARY KEY (entity_set, id, partition, revision)))",
+  R"(CREATE INDEX IF NOT EXISTS quorate_superseded_by_age
+       ON quorate_superseded (entity_set, partition, superseded_at))",
+  R"(CREATE OR REPLACE VIEW quorate_entities AS
+       SELECT entity_set, key, id, type, revision, exported_at, state FROM quorate_states WHERE bytes IS NOT NULL)",
+  "CREATE TABLE IF NOT EXISTS quorate_format (version integer PRIMARY KEY)",
+  "INSERT INTO quorate_format SELECT 1 WHERE NOT EXISTS (SELECT FROM quorate_format)",
+};
+
+// Format 2 only adds an index and columns, so `quorate_format` keeps admitting release 0.5.0.
+constexpr const char* add_index_sql = R"(CREATE INDEX IF NOT EXISTS quorate_tombstones_by_age
+       ON quorate_states (entity_set, partition, exported_at) WHERE bytes IS NULL AND revision > 0)";
+
+// `counted_at` equals `used_at` until release 0.5.0, which sets only `used_at`, uses the partition.
+constexpr const char* add_columns_sql = R"(ALTER TABLE quorate_partitions
+       ADD IF NOT EXISTS newest_revision bigint NOT NULL DEFAULT 0,
+       ADD IF NOT EXISTS pruned_count bigint NOT NULL DEFAULT 0,
+       ADD IF NOT EXISTS pruned_checksum bigint NOT NULL DEFAULT 0,
+       ADD IF NOT EXISTS baseline_count bigint NOT NULL DEFAULT 0,
+       ADD IF NOT EXISTS baseline_checksum bigint NOT NULL DEFAULT 0,
+       ADD IF NOT EXISTS audited_from bigint,
+       ADD IF NOT EXISTS counted_at timestamptz)";
+
+constexpr const char* format_sql = R"(
+SELECT max(version),
+       EXISTS (SELECT FROM pg_attribute WHERE attrelid = 'quorate_partitions'::regclass AND attname = 'counted_at')
+FROM quorate_format)";
+
+constexpr const char* later_schema_sql = R"(
+SELECT FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+WHERE c.oid = 'quorate_format'::regclass AND nspname <> current_schema()
+  AND NOT EXISTS (SELECT FROM quorate_partitions WHERE cluster = $1))";
+
+constexpr const char* subscription_sql = R"(
+SELECT FROM pg_subscription_rel WHERE coalesce(pg_partition_root(srrelid), srrelid) = 'quorate_states'::regclass)";
+
+result<void> fail_if_found(connection& link, statement query, const char* message) {
+  const auto found = link.run({std::move(query)});
+  if (!found)
+    return found.error();
+  return found->front().size() == 0 ? result<void>{} : unavailable(message);
+}
+
+} // namespace
+
+std::string ddl() {
+  std::string out;
+  for (const std::string sql : create_sql)
+    out += sql + ";\n";
+  return out + add_index_sql + ";\n" + add_columns_sql + ";\n";
+}
+
+result<table_format> read_format(connection& link) {
+  const auto table = link.run(
+    {{"SELECT WHERE coalesce(to_regclass('quorate_format'), to_regclass('quorate_partitions')) IS NOT NULL"}});
+  if (!table || table->front().size() == 0)
+    return table ? result<table_format>{table_format::none} : table.error();
+  const auto format = link.run({{format_sql}});
+  if (!format)
+    return format.error();
+  const auto version = format->front().number_at(0, 0);
+  if (version == 0)
+    return unavailable(
+      "the table quorate_format is empty. Wait for the end of the restore, or run the script of 'quorate entity ddl'.");
+  if (version != 1)
+    return unavailable("the tables require format " + std::to_string(version)
+                       + " of a newer release.");
+  return format->front().number_at(0, 1) != 0 ? table_format::current : table_format::first;
+}
+
+result<void> migrate(connection& link, table_format found) {
+  std::vector<statement> statements{{lock_schema_sql}};
+  if (found == table_format::none)
+    for (const auto* sql : create_sql)
+      statements.push_back({sql});
+  statements.push_back({add_index_sql});
+  auto done = link.run(std::move(statements),
+                       found == table_format::none ? work::lookup : work::scan);
+  // A dump blocks ALTER TABLE, and loads would queue up behind it.
+  if (done)
+    done = link.run({{"SELECT set_config('lock_timeout', '500ms', true)"}, {add_columns_sql}});
+  if (done)
+    return {};
+  return make_error(
+    errc::database_unavailable,
+    done.error().message
+      + ". The tables couldn't be created or migrated; their owner can run the script of 'quorate entity ddl'.");
+}
+
+result<void> check_current_schema(connection& link, const std::string& cluster) {
+  return fail_if_found(
+    link, {later_schema_sql, {text(cluster)}},
+    "the tables are in a later schema of the search path. Put that schema first, or create tables in the current schema with the script of 'quorate entity ddl'.");
+}
+
+result<void> check_no_subscription(connection& link) {
+  return fail_if_found(
+    link, {subscription_sql},
+    "a subscription replicates into quorate_states, and could overwrite newer rows. Let the subscription catch up, and then drop it.");
+}
+
+} // namespace quorate::postgres

@@ -1,0 +1,160 @@
+// `quorate::postgres` while an administrator works on its tables.
+#include "tests/postgres/real_postgres.hpp"
+
+#include <iostream>
+#include <regex>
+
+#include "postgres/statements.hpp"
+
+namespace quorate::postgres {
+
+namespace {
+
+state_row row_with_json(const std::string& key, std::uint64_t written, const std::string& json) {
+  return {key, "s", revision{written}, revision{written}, "t/1", json};
+}
+
+TEST_F(real_postgres, proves_nothing_with_an_incomplete_table) {
+  bind();
+  execute(export_of({{"k", "s", revision{2}}}));
+  sql("ALTER TABLE quorate_states DROP CONSTRAINT quorate_states_pkey");
+  EXPECT_FALSE(proves("k"));
+  sql("ALTER TABLE quorate_states ADD PRIMARY KEY (entity_set, id, partition)");
+  EXPECT_TRUE(proves("k"));
+  sql("TRUNCATE quorate_states");
+  EXPECT_FALSE(proves("k"));
+}
+
+TEST_F(real_postgres, refuses_only_a_detached_table_partition) {
+  bind("template");
+  const auto bound = "FOR VALUES IN (" + std::to_string(partition_of("k")) + ')';
+  sql("ALTER TABLE quorate_states RENAME TO plain");
+  sql("CREATE TABLE quorate_states (LIKE plain INCLUDING ALL) PARTITION BY LIST (partition)");
+  sql("CREATE TABLE part PARTITION OF quorate_states " + bound);
+  sql("CREATE TABLE other PARTITION OF quorate_states FOR VALUES IN ("
+      + std::to_string(partition_of("other")) + ')');
+  bind();
+  const auto request = export_of({{"k", "s", revision{2}}, {"other", "s", revision{2}}});
+  execute(request);
+  sql("ALTER TABLE quorate_states DETACH PARTITION part");
+  EXPECT_EQ(execute(request).marks.size(), 1U);
+  EXPECT_FALSE(proves("k"));
+  EXPECT_TRUE(proves("other"));
+  sql("ALTER TABLE quorate_states ATTACH PARTITION part " + bound);
+  EXPECT_TRUE(proves("k"));
+}
+
+TEST_F(real_postgres, needs_few_privileges_and_fails_under_row_security) {
+  sql("DO $$ BEGIN " + ddl() + ddl() + " END $$");
+  sql("CREATE ROLE host");
+  sql("GRANT USAGE ON SCHEMA " + schema + " TO host");
+  sql("GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA " + schema + " TO host");
+  const auto host = open(url + "%20-crole%3Dhost").value();
+  const load_request load{first_owner, {}, {"k"}};
+  EXPECT_EQ(failure_of(*host, bind_request{{}, {first_owner, 7}}), "");
+  EXPECT_EQ(failure_of(*host, export_of({{"k", "s", revision{2}}})), "");
+  EXPECT_EQ(failure_of(*host, audit_request{}), "");
+  EXPECT_EQ(failure_of(*host, load), "");
+  sql("ALTER TABLE quorate_states ENABLE ROW LEVEL SECURITY");
+  sql("CREATE POLICY hide ON quorate_states USING (bytes IS NULL)");
+  EXPECT_THAT(failure_of(*host, load), HasSubstr("row-level security"));
+}
+
+TEST_F(real_postgres, migrates_format_1_without_rewriting_rows) {
+  bind();
+  execute(export_of({{"k", "s", revision{2}}}));
+  sql("DROP INDEX quorate_tombstones_by_age");
+  for (const std::string column :
+       {"newest_revision", "pruned_count", "pruned_checksum", "baseline_count", "baseline_checksum",
+        "audited_from", "counted_at"})
+    sql("ALTER TABLE quorate_partitions DROP " + column);
+  const auto* row_version_sql =
+    "SELECT xmin::text || pg_relation_filenode(tableoid) FROM quorate_states WHERE key = 'k'";
+  const auto before = sql(row_version_sql);
+  const auto upgraded = open(url).value();
+  EXPECT_EQ(failure_of(*upgraded, binding_query{}), "");
+  EXPECT_EQ(failure_of(*upgraded, load_request{first_owner, {{{0, 1}, {1, false}}}, {"k"}}), "");
+  EXPECT_EQ(failure_of(*upgraded, export_of({{"new", "s", revision{3}}})), "");
+  EXPECT_FALSE(execute(audit_request{}).audits[partition_of("new")].audited_from);
+  EXPECT_EQ(sql(row_version_sql), before);
+  EXPECT_NE(sql("SELECT to_regclass('quorate_tombstones_by_age')::text"), "");
+}
+
+TEST_F(real_postgres, stores_all_rows_but_the_refused_rows) {
+  bind();
+  sql("CREATE INDEX ON quorate_states (((state->>'n')::int))");
+  sql("ALTER TABLE quorate_states ADD CHECK (key IS NULL OR key <> 'erased')");
+  sql("ALTER TABLE quorate_states ADD backend integer DEFAULT pg_backend_pid()");
+  std::vector<state_row> rows{{"erased", {}, revision{2}}};
+  for (int key = 0; key < 100; ++key)
+    rows.push_back(row_with_json(std::to_string(key), 2, key == 37 ? R"({"n":"many"})" : "{}"));
+  execute(export_of({rows.back()}));
+  const auto reply = execute(export_of(rows));
+  EXPECT_EQ(reply.versions.size(), 100U);
+  ASSERT_EQ(reply.refusals.size(), 2U);
+  EXPECT_FALSE(reply.refusals.at("erased").is_stored);
+  EXPECT_TRUE(reply.refusals.at("37").is_stored);
+  EXPECT_EQ(sql("SELECT count(*) || ' ' || count(state) FROM quorate_entities"), "100 99");
+  execute(export_of({row_with_json("37", 2, R"({"n":1})"), row_with_json("later", 2, "{}")}));
+  EXPECT_EQ(sql("SELECT state->>'n' FROM quorate_entities WHERE id = '37'"), "1");
+  EXPECT_EQ(sql("SELECT count(DISTINCT backend)::text FROM quorate_states"), "1");
+}
+
+TEST_F(real_postgres, updates_the_view_although_a_constraint_refuses_witnesses) {
+  bind();
+  sql("ALTER TABLE quorate_states ADD n text NOT NULL GENERATED ALWAYS AS (state->>'n') STORED");
+  const auto reply = execute(export_of({row_with_json("k", 2, R"({"n":1})")}));
+  EXPECT_TRUE(reply.marks.empty());
+  EXPECT_THAT(reply.refusals.at("").message, HasSubstr("not-null"));
+  EXPECT_EQ(sql("SELECT key FROM quorate_entities"), "k");
+}
+
+TEST_F(real_postgres, rolls_back_rows_that_a_later_unique_index_refuses) {
+  bind();
+  execute(export_of({row_with_json("a", 2, "1"), row_with_json("b", 2, "1")}));
+  execute(export_of({row_with_json("b", 9, "2")}));
+  sql("CREATE UNIQUE INDEX ON quorate_states (state)");
+  execute(bind_request{first_owner, {{{2, 2}}, 7}, row_change::roll_back, revision{5}});
+  EXPECT_EQ(sql("SELECT count(*) || ' ' || count(state) FROM quorate_entities"), "2 1");
+}
+
+/// A host exports once a second, so 600 exports stand for ten minutes.
+TEST_F(real_postgres, loads_read_few_buffers_despite_an_open_snapshot) {
+  bind();
+  load_request load{first_owner};
+  std::uint64_t sequence = 0;
+  const auto export_new_rows = [&](int count) {
+    std::vector<state_row> rows;
+    for (++sequence; count > 0; --count)
+      rows.push_back(
+        row_with_json(std::to_string(sequence) + '/' + std::to_string(count), 2, "{}"));
+    auto request = export_of(std::move(rows));
+    request.sequence = sequence;
+    request.retention_ms.reset();
+    execute(request);
+  };
+  const auto count_buffers = [&] {
+    auto query = statements_of("set", load).front();
+    query.sql.insert(0, "EXPLAIN (ANALYZE, BUFFERS, FORMAT YAML) ");
+    const auto results = connection::open(url).value().run({query, query}).value();
+    const std::string plan{results.back().bytes_at(0, 0)};
+    std::smatch found;
+    std::regex_search(plan, found, std::regex{"Shared Hit Blocks: (\\d+)"});
+    return std::stoi(found[1]);
+  };
+  export_new_rows(5'000);
+  for (int key = 1; key <= 20; ++key)
+    load.marks[{partition_of(load.keys.emplace_back("1/" + std::to_string(key))), 1}] = {1};
+  const auto before = count_buffers();
+  auto dump = connection::open(url + "%20-cdefault_transaction_isolation%3Dserializable").value();
+  ASSERT_TRUE(dump.run({{"BEGIN"}, {"SELECT count(*) FROM quorate_states"}}, work::scan));
+  while (sequence <= 600)
+    export_new_rows(100);
+  const auto after = count_buffers();
+  std::cout << "buffers per load: " << before << " before, " << after << " after\n";
+  EXPECT_LE(after, 2 * before);
+}
+
+} // namespace
+
+} // namespace quorate::postgres
