@@ -169,9 +169,11 @@ result<void> add_shard_set(fact_reader& reader, const std::string& name,
   using kind = sharding::shard_key_kind;
   constexpr std::size_t error_name_bytes_max = 64;
   const sharding::shard_keys keys{name};
-  const auto entries = reader.read_together(
-    {only(keys.layout_key()), prefix(keys.successor_key({})),
-     prefix(keys.unreachable_reports_prefix()), prefix(keys.failing_requests_key({}))});
+  std::vector<key_range> ranges{only(keys.layout_key()), prefix(keys.successor_key({})),
+                                prefix(keys.unreachable_reports_prefix())};
+  for (const auto& [report, folder] : sharding::health_report_folders)
+    ranges.push_back(prefix(keys.health_report_key(report)));
+  const auto entries = reader.read_together(ranges);
   if (!entries)
     return entries.error();
   shard_set_facts set{name};
@@ -187,6 +189,9 @@ result<void> add_shard_set(fact_reader& reader, const std::string& name,
     else if (key->kind == kind::unreachable)
       set.unreachable_hosts.push_back(
         {key->process, key->reporter, entry.value == sharding::relayed_report_value});
+    else if (key->kind == kind::refused_partitions)
+      set.refusing_hosts.push_back(
+        {key->process, sharding::parse_decimal(entry.value).value_or(0)});
     else
       set.failing_callers.push_back({key->process, entry.value.substr(0, error_name_bytes_max)});
     if (!added)

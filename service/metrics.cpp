@@ -233,6 +233,8 @@ constexpr problem_metric problem_metrics[] = {
    "Hosts that a caller can't connect to, or that a new process has superseded."},
   {health_check::failing_requests, "shards",
    "Processes whose requests to durable entities keep failing."},
+  {health_check::refused_partitions, "shards",
+   "Hosts that refuse partitions of the set's database."},
   {health_check::unserved_jobs, "queue",
    "Ready jobs of a queue that has no worker and isn't paused."},
   {health_check::failed_jobs, "queue", "Jobs in the queue's dead-letter list."},

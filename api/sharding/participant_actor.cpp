@@ -92,6 +92,10 @@ caf::message_handler participant_actor::sharding_message_handlers() {
       participant_.on_request_failed(set_id_of(x.listener), x.code, actors::boottime_ms());
       schedule_flush();
     },
+    [this](const report_health& x) {
+      participant_.set_health_report(set_id_of(x.listener), x.kind, x.value);
+      schedule_flush();
+    },
     [this](begin_presence& x) {
       participant_.announce(x.id, std::move(x.value));
       presence_waiters_.push_back(std::move(x.done));

@@ -91,6 +91,12 @@ struct report_failed_request {
   errc code = errc::none;
 };
 
+struct report_health {
+  const shard_set_listener* listener = nullptr;
+  sharding::shard_key_kind kind{};
+  std::optional<std::string> value;
+};
+
 /// Announces this process with `value` until an `end_presence` message. `done` is called once other
 /// processes can see the value, or with an error if the process's name is taken.
 struct begin_presence {
@@ -203,4 +209,5 @@ QUORATE_MESSAGE(worker_environment, quorate::api::message_bounced)
 QUORATE_MESSAGE(worker_environment, quorate::api::entity_terminated)
 QUORATE_MESSAGE(worker_environment, quorate::api::report_connection)
 QUORATE_MESSAGE(worker_environment, quorate::api::report_failed_request)
+QUORATE_MESSAGE(worker_environment, quorate::api::report_health)
 QUORATE_MESSAGES_END(worker_environment)

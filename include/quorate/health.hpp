@@ -41,6 +41,13 @@ struct failing_caller {
   std::string error_name{}; ///< The `errc` of its latest failure.
 };
 
+/// A host of durable entities that refuses partitions of their database, because the database
+/// doesn't match the store. Several hosts may share a partition.
+struct refusing_host {
+  std::string process{};
+  std::uint64_t partition_count = 0;
+};
+
 /// A shard set that has a problem.
 struct shard_set_facts {
   std::string name{};
@@ -50,6 +57,7 @@ struct shard_set_facts {
   /// The hosts whose name a newer process is waiting for, usually because they have crashed.
   std::vector<std::string> superseded_hosts{};
   std::vector<failing_caller> failing_callers{};
+  std::vector<refusing_host> refusing_hosts{};
 };
 
 /// A queue that has ready or failed jobs.
@@ -134,13 +142,15 @@ enum class health_check : std::uint8_t {
   expiring_certificates, ///< Certificates that expire within `certificate_warning_s`.
   unreachable_owners,    ///< Hosts that a caller can't connect to, or that have been superseded.
   failing_requests,      ///< Processes whose requests to durable entities keep failing.
+  refused_partitions,    ///< Hosts whose database is behind, wrong, or newer than the store.
 };
 
 inline constexpr std::array all_health_checks{
   health_check::unowned_shards,     health_check::unserved_jobs,
   health_check::failed_jobs,        health_check::dead_letters,
   health_check::critical_zones,     health_check::expiring_certificates,
-  health_check::unreachable_owners, health_check::failing_requests};
+  health_check::unreachable_owners, health_check::failing_requests,
+  health_check::refused_partitions};
 
 /// Returns the name of the enumerator.
 QUORATE_EXPORT std::string_view to_string(health_check check) noexcept;

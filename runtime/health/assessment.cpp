@@ -74,6 +74,19 @@ health_problems find_failing_requests(const std::vector<shard_set_facts>& sets) 
   return out;
 }
 
+health_problems find_refused_partitions(const std::vector<shard_set_facts>& sets) {
+  health_problems out;
+  for (const auto& set : sets)
+    if (const auto& hosts = set.refusing_hosts; !hosts.empty())
+      out.push_back(
+        {health_check::refused_partitions, set.name, hosts.size(), true,
+         "The database of " + in_quotes(set.name) + " doesn't match the store at "
+           + counted_noun(hosts.size(), "host") + ": " + in_quotes(hosts.front().process)
+           + " refuses " + counted_noun(hosts.front().partition_count, "partition")
+           + ". For the cause, run 'quorate entity reconcile " + set.name + " --postgres URL'."});
+  return out;
+}
+
 health_problems find_unserved_jobs(const std::vector<queue_facts>& queues) {
   health_problems out;
   for (const auto& queue : queues)
@@ -232,6 +245,8 @@ std::string_view to_string(health_check check) noexcept {
     return "unreachable_owners";
   case health_check::failing_requests:
     return "failing_requests";
+  case health_check::refused_partitions:
+    return "refused_partitions";
   }
   return "?";
 }
@@ -248,6 +263,7 @@ health_findings assess_health(const health_facts& facts) {
   health_findings out;
   add_problems(out, find_unowned_shards(shard_sets.items));
   add_problems(out, find_unreachable_owners(shard_sets.items));
+  add_problems(out, find_refused_partitions(shard_sets.items));
   add_problems(out, find_failing_requests(shard_sets.items));
   add_problems(out, find_unserved_jobs(queues.items));
   add_problems(out, find_failed_jobs(queues.items));
@@ -262,7 +278,7 @@ health_findings assess_health(const health_facts& facts) {
   gap_collector gaps;
   gaps.add(shard_sets.failure, "shards",
            {health_check::unowned_shards, health_check::unreachable_owners,
-            health_check::failing_requests});
+            health_check::failing_requests, health_check::refused_partitions});
   gaps.add(queues.failure, "queues", {health_check::unserved_jobs, health_check::failed_jobs});
   gaps.add(durable_sets.failure, "durable entities", {health_check::dead_letters});
   if (!zones)

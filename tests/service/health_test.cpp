@@ -190,7 +190,8 @@ TEST_F(application_facts_of_a_cluster, name_unreachable_and_superseded_hosts_and
   const sharding::shard_keys carts{"carts"};
   const sharding::shard_keys feeds{"feeds"};
   put_all({carts.unreachable_report_key("a", "b")}, "relayed");
-  put_all({carts.failing_requests_key("web")}, "overloaded");
+  put_all({carts.health_report_key(sharding::shard_key_kind::failing_requests, "web")},
+          "overloaded");
   put_all({feeds.successor_key("host"), feeds.successor_key("caller")}, "");
   put_all({feeds.member_key("host")}, "1 - ");
   put_all({feeds.member_key("caller")}, "0 - ");
@@ -244,6 +245,14 @@ TEST(health_metrics, never_report_zero_problems_for_an_incomplete_check) {
   EXPECT_THAT(text, Not(HasSubstr("health_problems{")));
   for (const auto check : all_health_checks)
     EXPECT_THAT(text, HasSubstr("health_unknown{check=\"" + text_of(to_string(check)) + "\"} 1\n"));
+}
+
+TEST(health_metrics, count_the_hosts_that_refuse_partitions) {
+  health_facts facts;
+  facts.application.shard_sets.items = {{"carts"}};
+  facts.application.shard_sets.items[0].refusing_hosts = {{"a", 30}, {"b", 1}};
+  EXPECT_THAT(metrics_of_facts(facts),
+              HasSubstr("\nquorate_health_refused_partitions{shards=\"carts\"} 2\n"));
 }
 
 TEST(health_metrics, have_one_series_per_label_whatever_a_queue_is_called) {

@@ -6,6 +6,7 @@
 #include "api/replies.hpp"
 #include "api/sharding/calls/call_host.hpp"
 #include "api/sharding/calls/incoming_call.hpp"
+#include "api/sharding/participant_actor.hpp"
 #include "api/sharding/sharding_host.hpp"
 #include "runtime/base/tables/metrics.hpp"
 #include "runtime/client/durable/database/row_json.hpp"
@@ -306,6 +307,33 @@ void durable_host::fail_crashed_request(const durable::invocation& input) {
     update([&] { is_pending = calls_.count(input.call) != 0; });
     std::this_thread::sleep_for(flush_time);
   }
+}
+
+// -- monitoring -----------------------------------------------------------------------------------
+
+void durable_host::start_health_reports(const std::weak_ptr<const shard_set_listener>& set) {
+  if (database_ != nullptr)
+    schedule_health_report(set, 0);
+}
+
+/// Polls the engine, so that requests pay nothing. `reported` is the count that was last published.
+void durable_host::schedule_health_report(const std::weak_ptr<const shard_set_listener>& set,
+                                          std::uint64_t reported) {
+  auto poll = [weak = weak_from_this(), set, reported] {
+    const auto self = weak.lock();
+    const auto listener = set.lock();
+    if (self == nullptr || listener == nullptr || actors::process_exit::is_exiting())
+      return;
+    std::unique_lock lock{self->mutex_};
+    const auto count = self->engine_.counts_of_database()->refused_partitions;
+    lock.unlock();
+    if (count != reported)
+      self->store_->sharding().send_if_started(
+        report_health{listener.get(), sharding::shard_key_kind::refused_partitions,
+                      count != 0 ? std::optional{std::to_string(count)} : std::nullopt});
+    self->schedule_health_report(set, count);
+  };
+  store_->sharding().shard_call_host()->run_after(std::chrono::seconds{1}, std::move(poll));
 }
 
 void durable_host::add_counters(std::vector<counter>& counters) {

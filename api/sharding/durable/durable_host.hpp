@@ -22,6 +22,8 @@
 
 namespace quorate::api {
 
+class shard_set_listener;
+
 durable::engine_options engine_options_of(const std::string& set, const durable_options& options);
 
 /// Writes a problem to standard error.
@@ -43,6 +45,9 @@ public:
     return handlers_;
   }
   void add_counters(std::vector<counter>& counters);
+  /// Keeps the refused partitions of the database, if any, published for the health check, as long
+  /// as this host and `set` exist. Call it once.
+  void start_health_reports(const std::weak_ptr<const shard_set_listener>& set);
   /// Fails the remaining requests, and waits for running handlers. Call it after the hand-off.
   void close();
 
@@ -68,6 +73,8 @@ private:
   }
   void fail_crashed_request(const durable::invocation& input);
   void report(durable::problem problem, std::uint64_t now_ms);
+  void schedule_health_report(const std::weak_ptr<const shard_set_listener>& set,
+                              std::uint64_t reported);
 
   const std::shared_ptr<client::state> store_;
   handler_table handlers_;

@@ -410,7 +410,7 @@ void add_status_subcommand(verb_table& to) {
      "failure tolerance differs from the target, if a member is unresponsive, or if a "
      "member or learner has halted, has lost its disk, or is almost out of disk space or "
      "memory. PROBLEMS lists unowned shards, unreachable hosts, requests that keep failing, "
-     "queues with ready jobs and no worker, "
+     "refused database partitions, queues with ready jobs and no worker, "
      "dead letters, zones whose failure would stop writes, and certificates that expire "
      "within 14 days.",
      {{"status --address db1:7400", "the cluster that db1 belongs to"},

@@ -1,5 +1,6 @@
 #include "runtime/client/sharding/keys.hpp"
 
+#include "runtime/base/check.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/kv/internal_keys.hpp"
 #include "runtime/kv/key_ranges.hpp"
@@ -77,6 +78,13 @@ std::string shard_keys::assignment_key(std::string_view process, std::uint32_t n
   return assignments_prefix(process) + padded_number(number);
 }
 
+std::string shard_keys::health_report_key(shard_key_kind kind, std::string_view process) const {
+  const auto found = std::find_if(health_report_folders.begin(), health_report_folders.end(),
+                                  [kind](const auto& x) { return x.first == kind; });
+  QUORATE_CHECK(found != health_report_folders.end(), static_cast<int>(kind));
+  return prefix_ + found->second + escape_name(process);
+}
+
 std::string shard_keys::ownership_key(std::uint32_t number) const {
   return ownership_prefix() + padded_number(number);
 }
@@ -120,9 +128,11 @@ std::optional<shard_key> shard_keys::parse(std::string_view key) const {
                              std::pair{"heir/", shard_key_kind::successor},
                              std::pair{"deaths/", shard_key_kind::death_count},
                              std::pair{"host/", shard_key_kind::host},
-                             std::pair{"liveness/", shard_key_kind::liveness_check},
-                             std::pair{"failing/", shard_key_kind::failing_requests}};
+                             std::pair{"liveness/", shard_key_kind::liveness_check}};
   for (const auto& [folder, kind] : kinds)
+    if (const auto part = without_prefix(*rest, folder))
+      return parse_process_key(kind, *part);
+  for (const auto& [kind, folder] : health_report_folders)
     if (const auto part = without_prefix(*rest, folder))
       return parse_process_key(kind, *part);
   return std::nullopt;

@@ -7,10 +7,12 @@
 #include "runtime/base/shard_of.hpp"
 #include "runtime/kv/key_names.hpp"
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace quorate::sharding {
 
@@ -43,9 +45,16 @@ enum class shard_key_kind : std::uint8_t {
   unreachable, ///< A caller can't connect to a process. Attached to the caller's lease.
   evicted,     ///< An operator has evicted a process.
   host, ///< A fenced host and its address. Attached to its host lease, which peers may revoke.
-  liveness_check,   ///< A fenced host must delete this key, or its lease is revoked.
-  failing_requests, ///< A caller's requests keep failing. Attached to the caller's lease.
+  liveness_check,     ///< A fenced host must delete this key, or its lease is revoked.
+  failing_requests,   ///< A caller's requests keep failing. The value is the error's name.
+  refused_partitions, ///< A host refuses partitions of its database. The value is their number.
 };
+
+/// The kinds of keys by which a member reports a problem to the health checks, with their folders.
+/// Each key is attached to the member's lease.
+inline constexpr std::array health_report_folders{
+  std::pair{shard_key_kind::failing_requests, "failing/"},
+  std::pair{shard_key_kind::refused_partitions, "refused/"}};
 
 struct shard_key {
   shard_key_kind kind{};
@@ -109,9 +118,8 @@ public:
   std::string unreachable_reports_prefix() const {
     return prefix_ + "unreachable/";
   }
-  std::string failing_requests_key(std::string_view process) const {
-    return prefix_ + "failing/" + escape_name(process);
-  }
+  /// `kind` must be in `health_report_folders`. If `process` is empty, returns the keys' prefix.
+  std::string health_report_key(shard_key_kind kind, std::string_view process = {}) const;
   std::string host_key(std::string_view process) const {
     return prefix_ + "host/" + escape_name(process);
   }

@@ -23,7 +23,8 @@ kv::txn_step member_txn_factory::make_member_put_step(const member_value& member
 
 void member_txn_factory::append_report_deletions(kv::txn_block& block) const {
   block.then.push_back(erase(keys_.quota_key(process_)));
-  block.then.push_back(erase(keys_.failing_requests_key(process_)));
+  for (const auto& [kind, folder] : health_report_folders)
+    block.then.push_back(erase(keys_.health_report_key(kind, process_)));
   block.then.emplace_back(kv::erase_step{kv::prefix_range(keys_.unreachable_report_key(process_))});
 }
 

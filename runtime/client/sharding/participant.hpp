@@ -94,6 +94,9 @@ public:
   /// Records a request to a fenced set that has failed with an error that `failing_requests`
   /// counts.
   void on_request_failed(shard_set_id id, errc code, std::uint64_t now_ms);
+  /// See `shard_owner::set_health_report`.
+  void set_health_report(shard_set_id id, shard_key_kind kind,
+                         const std::optional<std::string>& value);
   /// Starts tracking the owners of the set's shards.
   void subscribe_to_owners(shard_set_id id);
   /// Returns the set's owners, or null until `subscribe_to_owners` was called and they have been

@@ -40,6 +40,12 @@ void participant::on_request_failed(shard_set_id id, errc code, std::uint64_t no
     found->second.failover->failures.record(code, now_ms);
 }
 
+void participant::set_health_report(shard_set_id id, shard_key_kind kind,
+                                    const std::optional<std::string>& value) {
+  if (const auto found = shard_sets_.find(id); found != shard_sets_.end())
+    found->second.owner.set_health_report(kind, value);
+}
+
 /// A fenced host also waits for a member of its name that has no host lease, such as a process of
 /// release 0.5.0.
 name_registration_state participant::name_state_of(const shard_set& set,
@@ -109,7 +115,7 @@ void participant::collect_failover_effects(shard_set_id id, shard_set& set, effe
   if (set.coordinator)
     set.coordinator->set_unreached_members(monitor.unreached_hosts(), now_ms);
   failures.tick(now_ms);
-  set.owner.set_failing_requests(failures.cause());
+  set.owner.set_health_report(shard_key_kind::failing_requests, failures.cause());
 }
 
 } // namespace quorate::sharding

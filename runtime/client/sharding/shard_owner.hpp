@@ -97,9 +97,9 @@ public:
   }
   /// Reports to the coordinator how this process reaches `owner`.
   void set_route(const std::string& owner, route_kind route);
-  /// Publishes why this process's requests keep failing, or nullopt if they don't.
-  void set_failing_requests(const std::optional<std::string>& cause) {
-    fault_reports_.set(keys_.failing_requests_key(process_name_), cause);
+  /// Publishes a problem for the health checks, or withdraws it if `value` is nullopt.
+  void set_health_report(shard_key_kind kind, const std::optional<std::string>& value) {
+    fault_reports_.set(keys_.health_report_key(kind, process_name_), value);
   }
 
   // -- store requests, one at a time --------------------------------------------------------------
