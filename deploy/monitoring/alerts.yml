@@ -198,6 +198,14 @@ groups:
         annotations:
           summary: A set's database lacks evicted states
           description: "Check its URL, and restore its newest data (docs/postgres.md#when-the-database-fails)."
+      - alert: QuorateRowsRefused
+        expr: sum by (job, shards) (quorate_durable_refused_rows) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: An index or constraint of a set's database refuses states
+          description: "The hosts' logs name the keys (docs/troubleshooting.md#rows-are-refused)."
       - alert: QuorateShardsUnowned
         expr: max by (job, shards) (quorate_health_unowned_shards) > 0
         for: 2m

@@ -3,6 +3,7 @@ rule_files:
   - ../../../deploy/monitoring/alerts.yml
 tests:
   - name: a cluster whose nodes are all down has no leader
+    interval: 1m
     input_series:
       - {series: 'up{job="quorate-down", instance="a"}', values: 0+0x5}
       - {series: 'up{job="quorate-healthy", instance="a"}', values: 0+0x5}
@@ -17,6 +18,7 @@ tests:
               summary: No leader
               description: Start the members that are down, to restore the quorum.
   - name: a member whose data differs from the leader's is reported
+    interval: 1m
     input_series:
       - {series: 'quorate_state_diverged{job="quorate", instance="a", member="n3"}', values: 1+0x5}
     alert_rule_test:
@@ -28,6 +30,7 @@ tests:
               summary: Members have different data
               description: Find and replace the minority.
   - name: shards that stay unowned page once per cluster, and a brief gap doesn't
+    interval: 1m
     input_series:
       - {series: 'quorate_health_unowned_shards{job="quorate", instance="a", shards="carts"}', values: 64+0x5}
       - {series: 'quorate_health_unowned_shards{job="quorate", instance="b", shards="carts"}', values: 64+0x5}
@@ -41,6 +44,7 @@ tests:
               summary: Shards have no owner
               description: Start a process that joins the set (docs/troubleshooting.md#shards-have-no-owner).
   - name: requests that keep failing page, and a host that was briefly unreachable doesn't
+    interval: 1m
     input_series:
       - {series: 'quorate_health_failing_requests{job="quorate", instance="a", shards="carts"}', values: 2+0x5}
       - {series: 'quorate_health_unreachable_owners{job="quorate", instance="a", shards="carts"}', values: 0 0 1 0}
@@ -54,6 +58,7 @@ tests:
               description: quorate status names the caller and the error (docs/troubleshooting.md#requests-keep-failing).
       - {eval_time: 2m, alertname: QuorateOwnersUnreachable, exp_alerts: []}
   - name: an expiring certificate is reported once, also by an older release
+    interval: 1m
     input_series:
       - {series: 'quorate_certificate_expiry_timestamp_seconds{job="quorate", instance="new", kind="ca"}', values: 86400+0x5}
       - {series: 'quorate_certificate_expiry_timestamp_seconds{job="quorate", instance="new", kind="leaf"}', values: 9000000+0x5}
@@ -70,6 +75,7 @@ tests:
           - exp_labels: {job: quorate, instance: old, severity: warning}
             exp_annotations: *expiring
   - name: a lasting export lag is reported once per set, and a brief lag isn't
+    interval: 1m
     input_series:
       - {series: 'quorate_durable_export_lag_seconds{job="quorate", instance="a", shards="orders"}', values: 70+60x5}
       - {series: 'quorate_durable_export_lag_seconds{job="quorate", instance="b", shards="orders"}', values: 1+0x5}
@@ -82,3 +88,17 @@ tests:
             exp_annotations:
               summary: A set's changes haven't reached its database for a minute
               description: Read the hosts' logs (docs/postgres.md#when-the-database-fails).
+  - name: rows that stay refused are reported once per set, and a successful retry isn't
+    interval: 1m
+    input_series:
+      - {series: 'quorate_durable_refused_rows{job="quorate", instance="a", shards="orders"}', values: 2+0x7}
+      - {series: 'quorate_durable_refused_rows{job="quorate", instance="b", shards="orders"}', values: 1+0x7}
+      - {series: 'quorate_durable_refused_rows{job="quorate", instance="a", shards="stock"}', values: 0 0 0 0 0 1 1 0}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: QuorateRowsRefused
+        exp_alerts:
+          - exp_labels: {job: quorate, shards: orders, severity: warning}
+            exp_annotations:
+              summary: An index or constraint of a set's database refuses states
+              description: The hosts' logs name the keys (docs/troubleshooting.md#rows-are-refused).
