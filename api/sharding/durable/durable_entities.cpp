@@ -270,6 +270,7 @@ result<durable_entities> durable_entities::join_program(const client& store,
         if (const auto alive = weak.lock())
           alive->add_counters(counters);
       });
+    host->start_health_reports(*set);
   }
   (*set)->declare_fenced();
   if (host == nullptr)
