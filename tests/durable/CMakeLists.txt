@@ -4,7 +4,7 @@ quorate_test(NAME durable_api_tests SOURCES backlog_test.cpp changed_types_test.
                                             durable_api_test.cpp operations_test.cpp replies_test.cpp ACTORS)
 # A program of its own, because `quorate::testing` would hide GoogleTest's namespace from the other tests.
 quorate_test(NAME durable_handler_tests SOURCES database_api_test.cpp database_health_test.cpp handler_actions_test.cpp
-                                                ../../examples/saga/saga_test.cpp ACTORS)
+                                                rewrite_api_test.cpp ../../examples/saga/saga_test.cpp ACTORS)
 quorate_add_test(NAME durable.an_unlisted_message_is_one_compile_error
                  COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/unlisted_message_test" "${CMAKE_CXX_COMPILER}")
 

@@ -4,6 +4,7 @@
 #include "api/sharding/durable/handler_context.hpp"
 #include "api/sharding/durable/type_registry.hpp"
 #include "runtime/base/handler_scope.hpp"
+#include "runtime/client/durable/rewriter.hpp"
 
 #include <algorithm>
 #include <exception>
@@ -38,6 +39,11 @@ void fail_handler_call(durable::handler_result& output, error reason, failure_ki
 
 bool is_reply(kv::envelope_kind kind) {
   return kind == kv::envelope_kind::entity_reply || kind == kv::envelope_kind::job_reply;
+}
+
+bool is_rewrite(const durable::invocation& input) {
+  const auto& tag = detail::description_of<durable::rewrite_request>().tag;
+  return input.call && input.message.view().substr(0, tag.size()) == tag;
 }
 
 std::string subject_of(const durable::invocation& input) {
@@ -260,6 +266,23 @@ result<std::string> handler_table::write_state(std::string changed, const local_
   return type.write(std::move(changed));
 }
 
+/// Returns what a handler would write that only calls `save`. Errors: `malformed`,
+/// `value_too_large`.
+result<std::string> handler_table::convert_state(const shared_bytes& stored) const {
+  const auto state = read_state(stored);
+  if (!state)
+    return state.error();
+  std::string cause = "it doesn't have the fields of its type, or the result exceeds 1 MiB.";
+  try {
+    if (auto local = program_.convert({state->type_index, state->bytes.view()}); !local.empty())
+      return write_state(std::move(local), *state, stored.view());
+  } catch (const std::exception& thrown) {
+    cause = std::string{"upgrade_from threw: "} + thrown.what();
+  }
+  return make_error(errc::malformed,
+                    "A state of " + describe_tag(stored.view()) + " can't be converted: " + cause);
+}
+
 // -- handlers -------------------------------------------------------------------------------------
 
 durable::handler_result handler_table::run(const durable::invocation& input) const {
@@ -281,10 +304,28 @@ durable::handler_result handler_table::run(const durable::invocation& input) con
   return std::move(current.output);
 }
 
+void handler_table::run_rewrite(durable_context::call& current) const {
+  auto& output = current.output;
+  std::string type;
+  if (!current.input.state.empty()) {
+    auto converted = convert_state(current.input.state);
+    if (!current.accept(converted))
+      return;
+    const auto tag = durable::split_tag(*converted);
+    type = kv::escape_name(tag.type) + '/' + std::to_string(tag.version);
+    output.state = std::move(*converted);
+    output.forces_export = true;
+  }
+  output.reply = fields::write_tagged(type).value_or("");
+  output.passivates = true; // A scan of all entities would fill the cache.
+}
+
 void handler_table::run_message_handler(durable_context::call& current) const {
   const auto& input = current.input;
   auto& output = current.output;
   const auto index = input.type_index ? *input.type_index : messages_.find(input.message.view());
+  if (!index && is_rewrite(input))
+    return run_rewrite(current);
   if (!index)
     return fail_handler_call(output, index.error(), failure_kind::unknown_type);
   const auto& type = messages_.message(*index);

@@ -96,6 +96,8 @@ private:
   result<local_value> read_state(const shared_bytes& stored) const;
   result<std::string> write_state(std::string changed, const local_value& previous,
                                   std::string_view stored) const;
+  result<std::string> convert_state(const shared_bytes& stored) const;
+  void run_rewrite(durable_context::call& current) const;
   void run_message_handler(durable_context::call& current) const;
   void run_reply_handler(durable_context::call& current) const;
   void take_output(durable_context::call& current, const local_value& state,

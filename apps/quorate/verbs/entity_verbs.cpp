@@ -11,6 +11,7 @@
 #include "apps/quorate/command/words.hpp"
 #include "apps/quorate/kv/kv_text.hpp"
 #include "apps/quorate/verbs/entity_database_verbs.hpp"
+#include "apps/quorate/verbs/entity_rewrite_verb.hpp"
 #include "apps/quorate/verbs/queue_arguments.hpp"
 #include "apps/quorate/verbs/verbs.hpp"
 
@@ -453,6 +454,7 @@ void add_entity_verbs(verb_table& table) {
                    with_connection({all}),
                    resolve_dead_letters<false>});
   add_entity_control_verbs(table);
+  add_entity_rewrite_verb(table);
   add_entity_database_verbs(table);
 }
 

@@ -236,7 +236,8 @@ result<change_set> engine::apply(activation& entity, handler_result& outcome) {
     check_receiver(each.set);
   if (const auto& handled = entity.mailbox.front(); handled.origin == task::source::inbox)
     changes.writes.push_back({handled.inbox_key, {}});
-  if (outcome.state && *outcome.state != entity.state) {
+  const bool is_forced = outcome.forces_export && control_.database.uses_database();
+  if (outcome.state && (is_forced || *outcome.state != entity.state)) {
     entity.state = std::move(*outcome.state);
     const bool leaves_tombstone = entity.state.empty() && control_.database.uses_database()
                                   && !mutated(mutant::database_erase_leaves_no_tombstone);

@@ -73,6 +73,8 @@ struct handler_result {
   bool passivates = false;
   std::vector<error> problems{}; ///< Mistakes that don't fail the call.
   std::string reply_layout{};    ///< For a question, whose `reply` is a local value.
+  /// In a set with a database, `state` is written even if it is unchanged, to renew its JSON.
+  bool forces_export = false;
 };
 
 } // namespace quorate::durable
