@@ -77,7 +77,7 @@ database_run::database_run(std::uint64_t seed, trace& lines, database_coverage& 
   database_.retention_ms = rng_.chance(20) ? rng_.below(rng_.chance(50) ? 200 : 5'000)
                                            : long_retention_ms;
   database_.export_delay_ms = rng_.between(10, 300);
-  database_.check_interval_ms = rng_.between(500, 3'000);
+  database_.check_interval_ms = rng_.between(100, database_.retention_ms < 200 ? 300 : 3'000);
   database_.load_timeout_ms = rng_.between(100, 1'000);
   database_.batch_keys_max = rng_.between(1, 8);
   stores_.delay_ms_max = rng_.between(2, 20);

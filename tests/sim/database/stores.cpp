@@ -142,7 +142,16 @@ result<durable::database_reply> simulated_stores::execute(
   const auto* batch = std::get_if<durable::export_request>(&request);
   if ((bind != nullptr && is_being_administered) || (batch != nullptr && refuses_exports))
     return make_error(errc::database_unavailable);
+  entity_states evicted;
+  for (const auto& row : batch != nullptr ? batch->rows : std::vector<durable::state_row>{})
+    if (!may_have_lost && !is_being_administered && attachment().uses_database()
+        && attachment().id == batch->id
+        && row.modified <= find(durable::horizon_key(keys)).mod_revision
+        && !find(keys.key(folder::state, row.key)).mod_revision)
+      evicted.emplace(row.key, row_of(row.key));
   auto out = tables.execute(request, time.now() / 1'000);
+  for (const auto& [entity, state] : evicted)
+    require(row_of(entity) == state, "a late export changes no evicted state", entity);
   if (batch != nullptr)
     for (const auto& key : batch->keys_to_verify)
       if (out.versions.count(key) != 0)
