@@ -1,11 +1,11 @@
 // Reads the facts for the health checks from the store, within a budget.
 #include "quorate/health.hpp"
 #include "api/queues/queue_requests.hpp"
-#include "runtime/client/durable/keys.hpp"
-#include "runtime/client/sharding/keys.hpp"
+#include "runtime/durable/keys.hpp"
 #include "runtime/health/readings.hpp"
 #include "runtime/kv/internal_keys.hpp"
 #include "runtime/kv/key_names.hpp"
+#include "runtime/sharding/keys.hpp"
 
 #include <algorithm>
 #include <optional>

@@ -7,7 +7,7 @@
 // Thread safety: constants, and functions without shared state.
 #pragma once
 
-#include "runtime/client/durable/database/entity_database.hpp"
+#include "runtime/durable/database/entity_database.hpp"
 
 #include <string>
 #include <vector>

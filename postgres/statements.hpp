@@ -3,7 +3,7 @@
 // Thread safety: functions without shared state.
 #pragma once
 
-#include "runtime/client/durable/database/entity_database.hpp"
+#include "runtime/durable/database/entity_database.hpp"
 
 #include <cstdint>
 #include <string>

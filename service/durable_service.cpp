@@ -1,7 +1,7 @@
 #include "service/durable_service.hpp"
 
 #include "service/config_check.hpp"
-#include "service/entities/entity_server.hpp"
+#include "service/durable/entity_server.hpp"
 
 #include <quorate/error_kind.hpp>
 #include <quorate/option_list.hpp>

@@ -1,9 +1,9 @@
 // The permissions that shard sets and queues need for their internal keys.
 #include "quorate/access_control.hpp"
-#include "runtime/client/durable/keys.hpp"
-#include "runtime/client/sharding/keys.hpp"
+#include "runtime/durable/keys.hpp"
 #include "runtime/kv/internal_keys.hpp"
 #include "runtime/queues/keys.hpp"
+#include "runtime/sharding/keys.hpp"
 
 #include <algorithm>
 

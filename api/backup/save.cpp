@@ -4,10 +4,10 @@
 #include "api/backup/backup_file.hpp"
 #include "api/backup/etcd_snapshot.hpp"
 #include "api/backup/output_file.hpp"
+#include "api/durable/database.hpp"
 #include "api/facade.hpp"
 #include "api/process/seed.hpp"
 #include "api/replies.hpp"
-#include "api/sharding/durable/database.hpp"
 #include "runtime/backup/file_format.hpp"
 
 #include <algorithm>

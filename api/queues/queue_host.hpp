@@ -4,7 +4,7 @@
 #pragma once
 
 #include "runtime/client/queues/queue_worker.hpp"
-#include "runtime/client/sharding/process_entry.hpp"
+#include "runtime/sharding/process_entry.hpp"
 
 #include <functional>
 #include <map>

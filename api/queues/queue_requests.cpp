@@ -1,7 +1,7 @@
 #include "api/queues/queue_requests.hpp"
 
 #include "runtime/base/limits.hpp"
-#include "runtime/client/sharding/request.hpp"
+#include "runtime/client/store_request.hpp"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 // Evicts a process from a shard set, or readmits it. An eviction is a key in the store, which makes
 // the set's coordinator move the process's shards away.
 #include "quorate/shards.hpp"
-#include "runtime/client/sharding/keys.hpp"
+#include "runtime/sharding/keys.hpp"
 
 #include <algorithm>
 

@@ -10,8 +10,8 @@
 #include "api/queues/queue_host.hpp"
 #include "api/sharding/entities/signals.hpp"
 #include "network/resolver.hpp" // This file's CAF type ids follow the resolver's.
-#include "runtime/client/sharding/calls/outbound_calls.hpp"
-#include "runtime/client/sharding/participant.hpp"
+#include "runtime/sharding/calls/outbound_calls.hpp"
+#include "runtime/sharding/participant.hpp"
 
 #include <caf/actor.hpp>
 #include <caf/message_handler.hpp>

@@ -4,7 +4,7 @@
 #include "api/facade.hpp"
 #include "api/sharding/participant_actor.hpp"
 #include "runtime/base/limits.hpp"
-#include "runtime/client/sharding/keys.hpp"
+#include "runtime/sharding/keys.hpp"
 
 #include <atomic>
 #include <future>

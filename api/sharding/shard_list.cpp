@@ -1,6 +1,6 @@
 #include "quorate/shards.hpp"
-#include "runtime/client/sharding/keys.hpp"
 #include "runtime/kv/internal_keys.hpp"
+#include "runtime/sharding/keys.hpp"
 
 #include <algorithm>
 #include <map>

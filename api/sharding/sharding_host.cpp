@@ -1,8 +1,8 @@
 #include "api/sharding/sharding_host.hpp"
 
+#include "api/durable/crash_reporter.hpp"
 #include "api/facade.hpp"
 #include "api/sharding/calls/call_host.hpp"
-#include "api/sharding/durable/crash_reporter.hpp"
 #include "api/sharding/participant_actor.hpp"
 
 #include <algorithm>

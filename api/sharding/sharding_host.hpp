@@ -3,8 +3,8 @@
 
 #include "quorate/result.hpp"
 #include "actors/framework/mail.hpp"
+#include "api/durable/turn_queue.hpp"
 #include "api/leases/local_leases.hpp"
-#include "api/sharding/durable/turn_queue.hpp"
 
 #include <caf/actor.hpp>
 

@@ -4,7 +4,7 @@
 
 #include "messages/calls.hpp"
 #include "messages/wire.hpp"
-#include "runtime/client/sharding/calls/started_call.hpp"
+#include "runtime/sharding/calls/started_call.hpp"
 
 #include <memory>
 #include <string>

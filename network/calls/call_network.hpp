@@ -8,7 +8,7 @@
 #include "network/calls/call_connection.hpp"
 #include "network/tls_files.hpp"
 #include "platform/descriptor.hpp"
-#include "runtime/client/sharding/calls/inbound_calls.hpp"
+#include "runtime/sharding/calls/inbound_calls.hpp"
 #include "runtime/wire/link.hpp"
 
 #include <atomic>

@@ -4,7 +4,7 @@
 #include "messages/wire.hpp"
 #include "network/calls/call_connection.hpp"
 #include "platform/watched_socket.hpp"
-#include "runtime/client/sharding/calls/sent_calls.hpp"
+#include "runtime/sharding/calls/sent_calls.hpp"
 #include "runtime/wire/link.hpp"
 
 #include <boost/asio/io_context.hpp>

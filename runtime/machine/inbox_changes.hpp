@@ -1,5 +1,5 @@
 // Finds out how a transaction changes the inboxes of durable entities, from its keys alone.
-// runtime/client/durable/keys.hpp defines those keys.
+// runtime/durable/keys.hpp defines those keys.
 #pragma once
 
 #include "runtime/base/work_budget.hpp"

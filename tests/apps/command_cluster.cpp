@@ -1,6 +1,6 @@
 #include "tests/apps/command_cluster.hpp"
 
-#include "runtime/client/durable/database/memory_tables.hpp"
+#include "runtime/durable/database/memory_tables.hpp"
 #include "apps/quorate/command/command.hpp"
 #include "tests/support/json_schema.hpp"
 #include "tests/support/wait_until.hpp"

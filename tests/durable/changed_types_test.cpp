@@ -1,6 +1,6 @@
 // Releases with different types on one set, through the public interface.
 #include "quorate/quorate.hpp"
-#include "runtime/client/durable/records.hpp"
+#include "runtime/durable/records.hpp"
 #include "tests/support/wait_until.hpp"
 
 #include <gmock/gmock.h>

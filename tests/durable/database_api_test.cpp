@@ -2,7 +2,7 @@
 #include "quorate/backup.hpp"
 #include "quorate/quorate.hpp"
 #include "quorate/testing/memory_database.hpp"
-#include "runtime/client/durable/database/memory_tables.hpp"
+#include "runtime/durable/database/memory_tables.hpp"
 #include "tests/support/wait_until.hpp"
 
 #include <gmock/gmock.h>

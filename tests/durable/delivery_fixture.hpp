@@ -1,7 +1,7 @@
 // Extends the engine's fixture with inboxes, clock steps, crashes and an operator.
 #pragma once
 
-#include "runtime/client/durable/edits.hpp"
+#include "runtime/durable/edits.hpp"
 #include "tests/durable/engine_fixture.hpp"
 
 #include <gmock/gmock.h>

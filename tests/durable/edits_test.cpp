@@ -1,5 +1,5 @@
 // An operator's transactions on a real store.
-#include "runtime/client/durable/edits.hpp"
+#include "runtime/durable/edits.hpp"
 
 #include "runtime/base/limits.hpp"
 #include "runtime/kv/key_ranges.hpp"

@@ -1,7 +1,7 @@
 // A `durable::engine` on a real store, where the test decides when and how each write is executed.
 #pragma once
 
-#include "runtime/client/durable/engine.hpp"
+#include "runtime/durable/engine.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/store.hpp"
 #include "runtime/kv/txn_builder.hpp"

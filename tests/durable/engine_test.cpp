@@ -1,4 +1,4 @@
-#include "runtime/client/durable/request_retry.hpp"
+#include "runtime/durable/request_retry.hpp"
 #include "runtime/queues/transitions.hpp"
 #include "tests/durable/engine_fixture.hpp"
 

@@ -3,8 +3,8 @@
 // The model gives each field, alternative and enumerator an identity that renames and moves keep. A
 // value maps those identities to numbers in a common unit, independently of any layout.
 #include "runtime/base/random.hpp"
-#include "runtime/client/durable/layout_json.hpp"
-#include "runtime/client/durable/stored_type.hpp"
+#include "runtime/schema/layout_json.hpp"
+#include "runtime/schema/stored_type.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,11 +1,11 @@
 // The stored format of durable entities, which later releases have to read.
 #include "quorate/durable/description.hpp"
 #include "runtime/base/shard_of.hpp"
-#include "runtime/client/durable/keys.hpp"
-#include "runtime/client/durable/layout_json.hpp"
-#include "runtime/client/durable/records.hpp"
+#include "runtime/durable/keys.hpp"
+#include "runtime/durable/records.hpp"
 #include "runtime/kv/internal_keys.hpp"
 #include "runtime/kv/key_ranges.hpp"
+#include "runtime/schema/layout_json.hpp"
 
 #include <gtest/gtest.h>
 

@@ -2,7 +2,7 @@
 #include "quorate/quorate.hpp"
 #include "api/queues/queue_requests.hpp"
 #include "runtime/base/limits.hpp"
-#include "runtime/client/durable/edits.hpp"
+#include "runtime/durable/edits.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
 #include "tests/support/wait_until.hpp"

@@ -1,8 +1,8 @@
 // The decisions of a rewrite, against a scripted store, database and hosts, in virtual time.
-#include "runtime/client/durable/rewriter.hpp"
+#include "runtime/durable/rewriter.hpp"
 
-#include "runtime/client/sharding/keys.hpp"
 #include "runtime/kv/key_ranges.hpp"
+#include "runtime/sharding/keys.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // The pacing of passivations, in virtual time.
-#include "runtime/client/sharding/entities/entity_table.hpp"
+#include "runtime/sharding/entities/entity_table.hpp"
 
 #include <gtest/gtest.h>
 

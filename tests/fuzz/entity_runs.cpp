@@ -1,9 +1,9 @@
 // Fuzz targets for the decoders of entity messages.
 #include "quorate/entities/fields.hpp"
-#include "api/sharding/durable/json_input.hpp"
+#include "api/durable/json_input.hpp"
 #include "runtime/base/check.hpp"
-#include "runtime/client/durable/conversion.hpp"
-#include "runtime/client/durable/layout_json.hpp"
+#include "runtime/schema/conversion.hpp"
+#include "runtime/schema/layout_json.hpp"
 #include "tests/durable/json_sample.hpp"
 #include "tests/entities/order.hpp"
 #include "tests/fuzz/targets.hpp"

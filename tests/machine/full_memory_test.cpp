@@ -1,7 +1,7 @@
 // Tests which writes the leader still proposes at the memory limit.
 #include "runtime/base/codec.hpp"
 #include "runtime/base/limits.hpp"
-#include "runtime/client/durable/keys.hpp"
+#include "runtime/durable/keys.hpp"
 #include "runtime/kv/commands.hpp"
 #include "runtime/kv/internal_keys.hpp"
 #include "runtime/kv/key_ranges.hpp"

@@ -1,6 +1,6 @@
 // The requests of `quorate::postgres`.
 #include "runtime/base/random.hpp"
-#include "runtime/client/durable/database/memory_tables.hpp"
+#include "runtime/durable/database/memory_tables.hpp"
 #include "tests/postgres/real_postgres.hpp"
 
 #include <algorithm>

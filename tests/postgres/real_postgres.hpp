@@ -2,7 +2,7 @@
 #pragma once
 
 #include "quorate/postgres.hpp"
-#include "runtime/client/durable/database/entity_database.hpp"
+#include "runtime/durable/database/entity_database.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

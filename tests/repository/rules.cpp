@@ -81,7 +81,8 @@ const std::map<std::string, names> modules_seen_by{
     "service", "etcd", "tests"}},
 };
 
-/// The other modules of runtime/ that each module may include. No module includes `client`.
+/// The other modules of runtime/ that each module may include. No module of the node includes
+/// `client`.
 const std::map<std::string, names> runtime_modules_seen_by{
   {"base", {}},
   {"options", {"base"}},
@@ -97,6 +98,9 @@ const std::map<std::string, names> runtime_modules_seen_by{
   {"recover", {"base", "kv", "membership", "storage", "machine"}},
   {"backup", {"base", "kv", "auth", "membership", "storage", "machine"}},
   {"client", {"base", "kv", "queues"}},
+  {"sharding", {"base", "kv", "client"}},
+  {"schema", {"base"}},
+  {"durable", {"base", "kv", "queues", "client", "sharding", "schema"}},
   {"queues", {"base", "kv"}},
   {"health", {"base"}},
   {"driver",
@@ -112,8 +116,8 @@ const names thread_headers{"thread", "mutex", "shared_mutex", "condition_variabl
 
 /// Iterating over these differs from one standard library to the next, and then replicas differ.
 const names unordered_headers{"unordered_map", "unordered_set"};
-const names ordered_modules{"raft", "membership", "client", "queues",
-                            "auth", "procedures", "driver"};
+const names ordered_modules{"raft",       "membership", "client",   "queues", "auth",
+                            "procedures", "driver",     "sharding", "schema", "durable"};
 
 bool is_standard(std::string_view header) {
   return header.find_first_of("./") == std::string_view::npos;

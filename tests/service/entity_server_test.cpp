@@ -1,5 +1,5 @@
 // Tests the HTTP API of durable entities on a cluster in this process.
-#include "service/entities/entity_server.hpp"
+#include "service/durable/entity_server.hpp"
 
 #include "quorate/access_control.hpp"
 #include "quorate/local_cluster.hpp"

@@ -1,6 +1,6 @@
 // A faulty process, caller or coordinator must not disturb the rest of a set.
-#include "runtime/client/sharding/reachability.hpp"
 #include "runtime/kv/txn_builder.hpp"
+#include "runtime/sharding/reachability.hpp"
 #include "tests/sharding/world.hpp"
 
 #include <gtest/gtest.h>

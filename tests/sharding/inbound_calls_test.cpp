@@ -1,5 +1,5 @@
 // Tests how a shard's owner admits, queues, starts and completes calls.
-#include "runtime/client/sharding/calls/inbound_calls.hpp"
+#include "runtime/sharding/calls/inbound_calls.hpp"
 
 #include "runtime/base/limits.hpp"
 

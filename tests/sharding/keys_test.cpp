@@ -1,5 +1,5 @@
 // Pins the key formats and hashes that all releases and client languages must agree on.
-#include "runtime/client/sharding/keys.hpp"
+#include "runtime/sharding/keys.hpp"
 
 #include "runtime/base/shard_of.hpp"
 

@@ -1,5 +1,5 @@
 // Tests how shard owners are derived from a set's keys.
-#include "runtime/client/sharding/known_owners.hpp"
+#include "runtime/sharding/known_owners.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Tests nested calls against the thread limit and against a drain, in a process that calls itself.
-#include "runtime/client/sharding/calls/shard_calls.hpp"
+#include "runtime/sharding/calls/shard_calls.hpp"
 
 #include <gtest/gtest.h>
 

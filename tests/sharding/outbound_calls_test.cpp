@@ -1,8 +1,8 @@
 // Tests the routing, ordering and completion of outgoing shard calls.
-#include "runtime/client/sharding/calls/outbound_calls.hpp"
+#include "runtime/sharding/calls/outbound_calls.hpp"
 
 #include "runtime/base/limits.hpp"
-#include "runtime/client/sharding/calls/sent_calls.hpp"
+#include "runtime/sharding/calls/sent_calls.hpp"
 
 #include <gtest/gtest.h>
 

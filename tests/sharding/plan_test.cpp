@@ -1,5 +1,5 @@
 // Tests the balance of shard assignments, and how many shards move.
-#include "runtime/client/sharding/plan.hpp"
+#include "runtime/sharding/plan.hpp"
 
 #include "runtime/base/random.hpp"
 

@@ -1,5 +1,5 @@
 // Tests calls from a process to its own shards, and relayed calls.
-#include "runtime/client/sharding/calls/shard_calls.hpp"
+#include "runtime/sharding/calls/shard_calls.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Tests when a process releases a shard.
-#include "runtime/client/sharding/shard_owner.hpp"
+#include "runtime/sharding/shard_owner.hpp"
 
 #include "runtime/kv/store.hpp"
 

@@ -1,7 +1,7 @@
 #include "tests/sharding/world.hpp"
 
 #include "runtime/base/codec.hpp"
-#include "runtime/client/sharding/keys.hpp"
+#include "runtime/sharding/keys.hpp"
 
 #include <gtest/gtest.h>
 

@@ -5,9 +5,9 @@
 #pragma once
 
 #include "runtime/base/random.hpp"
-#include "runtime/client/sharding/participant.hpp"
 #include "runtime/kv/store.hpp"
 #include "runtime/kv/watches.hpp"
+#include "runtime/sharding/participant.hpp"
 
 #include <cstddef>
 #include <cstdint>

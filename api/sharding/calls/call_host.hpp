@@ -6,7 +6,7 @@
 #include "api/sharding/calls/shard_set_calls.hpp"
 #include "network/calls/call_connection.hpp"
 #include "platform/task_thread.hpp"
-#include "runtime/client/sharding/calls/shard_calls.hpp"
+#include "runtime/sharding/calls/shard_calls.hpp"
 
 #include <array>
 #include <atomic>

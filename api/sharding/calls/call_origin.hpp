@@ -1,8 +1,8 @@
 // Marks the shard calls that a handler or an entity makes as nested calls.
 #pragma once
 
-#include "runtime/client/sharding/calls/outbound_calls.hpp"
-#include "runtime/client/sharding/calls/started_call.hpp"
+#include "runtime/sharding/calls/outbound_calls.hpp"
+#include "runtime/sharding/calls/started_call.hpp"
 
 #include <cstdint>
 #include <memory>

@@ -1,6 +1,6 @@
 #include "api/sharding/calls/call_permits.hpp"
 
-#include "runtime/client/sharding/keys.hpp"
+#include "runtime/sharding/keys.hpp"
 
 #include <iterator>
 

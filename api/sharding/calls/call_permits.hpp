@@ -5,7 +5,7 @@
 #include "quorate/client.hpp"
 #include "messages/calls.hpp"
 #include "messages/wire.hpp"
-#include "runtime/client/sharding/calls/shard_calls.hpp"
+#include "runtime/sharding/calls/shard_calls.hpp"
 
 #include <cstddef>
 #include <functional>

@@ -7,7 +7,7 @@
 #include "api/user_callbacks.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/tables/metrics.hpp"
-#include "runtime/client/sharding/keys.hpp"
+#include "runtime/sharding/keys.hpp"
 
 #include <algorithm>
 

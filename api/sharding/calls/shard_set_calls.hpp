@@ -9,9 +9,9 @@
 #include "api/callbacks/wait_group.hpp"
 #include "api/sharding/calls/call_origin.hpp"
 #include "network/calls/call_connection.hpp"
-#include "runtime/client/sharding/calls/shard_calls.hpp"
-#include "runtime/client/sharding/entities/entity_table.hpp"
-#include "runtime/client/sharding/host_monitor.hpp"
+#include "runtime/sharding/calls/shard_calls.hpp"
+#include "runtime/sharding/entities/entity_table.hpp"
+#include "runtime/sharding/host_monitor.hpp"
 
 #include <atomic>
 #include <chrono>

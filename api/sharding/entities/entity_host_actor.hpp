@@ -3,7 +3,7 @@
 
 #include "actors/framework/actor.hpp"
 #include "api/sharding/entities/activation.hpp"
-#include "runtime/client/sharding/entities/entity_table.hpp"
+#include "runtime/sharding/entities/entity_table.hpp"
 
 #include <cstdint>
 #include <map>

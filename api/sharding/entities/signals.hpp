@@ -1,7 +1,7 @@
 // The messages of `entity_host_actor`. participant_actor.hpp registers them with CAF.
 #pragma once
 
-#include "runtime/client/sharding/entities/entity_table.hpp"
+#include "runtime/sharding/entities/entity_table.hpp"
 
 #include <thread>
 

@@ -10,7 +10,7 @@
 // Thread safety: not thread-safe. Complexity: O(page + claims of the queue) per poll.
 #pragma once
 
-#include "runtime/client/sharding/request.hpp"
+#include "runtime/client/store_request.hpp"
 #include "runtime/queues/schedule_firing.hpp"
 
 #include <optional>

@@ -1,6 +1,6 @@
 #include "tests/sim/database/operator.hpp"
 
-#include "runtime/client/durable/database/transactions.hpp"
+#include "runtime/durable/database/transactions.hpp"
 
 namespace quorate::sim {
 

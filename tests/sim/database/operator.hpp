@@ -3,7 +3,7 @@
 // Thread safety: not thread-safe. The simulation goes on during each method.
 #pragma once
 
-#include "runtime/client/durable/database/administration.hpp"
+#include "runtime/durable/database/administration.hpp"
 #include "tests/sim/database/host.hpp"
 
 #include <functional>

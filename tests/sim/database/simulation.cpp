@@ -1,8 +1,8 @@
 #include "tests/sim/database/simulation.hpp"
 
-#include "runtime/client/sharding/member_txn_factory.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
+#include "runtime/sharding/member_txn_factory.hpp"
 #include "tests/sim/database/administrator.hpp"
 #include "tests/sim/database/operator.hpp"
 

@@ -1,6 +1,6 @@
 #include "tests/sim/database/stores.hpp"
 
-#include "runtime/client/durable/database/marks.hpp"
+#include "runtime/durable/database/marks.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_rules.hpp"
 

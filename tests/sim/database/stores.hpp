@@ -5,9 +5,9 @@
 #pragma once
 
 #include "runtime/base/random.hpp"
-#include "runtime/client/durable/database/database_fit.hpp"
-#include "runtime/client/durable/database/memory_tables.hpp"
-#include "runtime/client/durable/engine.hpp"
+#include "runtime/durable/database/database_fit.hpp"
+#include "runtime/durable/database/memory_tables.hpp"
+#include "runtime/durable/engine.hpp"
 #include "runtime/kv/store.hpp"
 #include "tests/sim/cluster/events.hpp"
 #include "tests/sim/runner/trace.hpp"

@@ -6,7 +6,7 @@
 
 #include "quorate/result.hpp"
 #include "quorate/types.hpp"
-#include "runtime/client/sharding/calls/started_call.hpp"
+#include "runtime/sharding/calls/started_call.hpp"
 #include "tests/sim/cluster/events.hpp"
 #include "tests/sim/runner/coverage.hpp"
 #include "tests/sim/workers/shard_checks.hpp"

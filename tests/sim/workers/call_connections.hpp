@@ -7,8 +7,8 @@
 #include "messages/calls.hpp"
 #include "messages/wire.hpp"
 #include "runtime/base/random.hpp"
-#include "runtime/client/sharding/calls/inbound_calls.hpp"
-#include "runtime/client/sharding/calls/sent_calls.hpp"
+#include "runtime/sharding/calls/inbound_calls.hpp"
+#include "runtime/sharding/calls/sent_calls.hpp"
 #include "tests/sim/cluster/world.hpp"
 
 #include <cstdint>

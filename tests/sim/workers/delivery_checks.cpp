@@ -1,6 +1,6 @@
 #include "tests/sim/workers/delivery_checks.hpp"
 
-#include "runtime/client/durable/activation.hpp"
+#include "runtime/durable/activation.hpp"
 #include "tests/sim/checks/violation.hpp"
 
 #include <algorithm>

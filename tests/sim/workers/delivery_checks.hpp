@@ -4,7 +4,7 @@
 // Thread safety: not thread-safe. Errors: a broken guarantee is a `violation`.
 #pragma once
 
-#include "runtime/client/durable/keys.hpp"
+#include "runtime/durable/keys.hpp"
 #include "tests/sim/runner/coverage.hpp"
 #include "tests/sim/workers/durable_commands.hpp"
 

@@ -1,6 +1,6 @@
 #include "tests/sim/workers/durable_checks.hpp"
 
-#include "runtime/client/durable/records.hpp"
+#include "runtime/durable/records.hpp"
 #include "tests/sim/checks/violation.hpp"
 
 #include <algorithm>

@@ -4,9 +4,9 @@
 // Thread safety: not thread-safe. Errors: a broken guarantee is a `violation`.
 #pragma once
 
-#include "runtime/client/durable/database/memory_tables.hpp"
-#include "runtime/client/durable/engine.hpp"
-#include "runtime/client/sharding/keys.hpp"
+#include "runtime/durable/database/memory_tables.hpp"
+#include "runtime/durable/engine.hpp"
+#include "runtime/sharding/keys.hpp"
 #include "tests/sim/models/ledger.hpp"
 #include "tests/sim/workers/crash_checks.hpp"
 #include "tests/sim/workers/delivery_checks.hpp"

@@ -2,8 +2,8 @@
 // The processes append to it, and the checks look up the indexes that they find in the log.
 #pragma once
 
-#include "runtime/client/durable/handler.hpp"
-#include "runtime/client/sharding/keys.hpp"
+#include "runtime/durable/handler.hpp"
+#include "runtime/sharding/keys.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "runtime/base/random.hpp"
-#include "runtime/client/durable/edits.hpp"
+#include "runtime/durable/edits.hpp"
 #include "tests/sim/workers/durable_checks.hpp"
 #include "tests/sim/workers/durable_workload.hpp"
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "runtime/base/random.hpp"
-#include "runtime/client/durable/engine.hpp"
+#include "runtime/durable/engine.hpp"
 
 #include <cstdint>
 #include <string>

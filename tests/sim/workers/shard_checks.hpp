@@ -4,7 +4,7 @@
 // Thread safety: not thread-safe. Errors: a failed check throws `violation`.
 #pragma once
 
-#include "runtime/client/sharding/keys.hpp"
+#include "runtime/sharding/keys.hpp"
 #include "tests/sim/cluster/events.hpp"
 #include "tests/sim/models/ledger.hpp"
 #include "tests/sim/runner/coverage.hpp"

@@ -7,8 +7,8 @@
 
 #include "runtime/base/random.hpp"
 #include "runtime/client/caller.hpp"
-#include "runtime/client/sharding/participant.hpp"
 #include "runtime/client/watch_client.hpp"
+#include "runtime/sharding/participant.hpp"
 #include "tests/sim/cluster/world.hpp"
 #include "tests/sim/workers/call_checks.hpp"
 #include "tests/sim/workers/call_connections.hpp"

@@ -1,7 +1,7 @@
 #include "tests/sim/workers/worker_calls.hpp"
 
 #include "runtime/base/shard_of.hpp"
-#include "runtime/client/sharding/keys.hpp"
+#include "runtime/sharding/keys.hpp"
 #include "tests/sim/checks/violation.hpp"
 
 #include <algorithm>

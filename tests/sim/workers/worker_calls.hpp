@@ -5,8 +5,8 @@
 #pragma once
 
 #include "runtime/base/random.hpp"
-#include "runtime/client/sharding/calls/shard_calls.hpp"
-#include "runtime/client/sharding/host_monitor.hpp"
+#include "runtime/sharding/calls/shard_calls.hpp"
+#include "runtime/sharding/host_monitor.hpp"
 #include "tests/sim/cluster/world.hpp"
 #include "tests/sim/workers/call_checks.hpp"
 #include "tests/sim/workers/call_connections.hpp"

@@ -6,7 +6,7 @@
 // Thread safety: not thread-safe.
 #pragma once
 
-#include "runtime/client/durable/engine.hpp"
+#include "runtime/durable/engine.hpp"
 #include "tests/sim/cluster/world.hpp"
 #include "tests/sim/workers/durable_checks.hpp"
 #include "tests/sim/workers/durable_handler.hpp"

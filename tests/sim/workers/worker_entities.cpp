@@ -1,6 +1,6 @@
 #include "tests/sim/workers/worker_entities.hpp"
 
-#include "runtime/client/sharding/keys.hpp"
+#include "runtime/sharding/keys.hpp"
 #include "tests/sim/checks/violation.hpp"
 
 #include <utility>

@@ -5,8 +5,8 @@
 #pragma once
 
 #include "runtime/base/random.hpp"
-#include "runtime/client/sharding/calls/inbound_calls.hpp"
-#include "runtime/client/sharding/entities/entity_table.hpp"
+#include "runtime/sharding/calls/inbound_calls.hpp"
+#include "runtime/sharding/entities/entity_table.hpp"
 #include "tests/sim/cluster/world.hpp"
 #include "tests/sim/workers/call_checks.hpp"
 

@@ -1,0 +1,372 @@
+// The public class `durable_entities`: joining a set, and sending requests.
+#include "quorate/durable.hpp"
+#include "api/durable/database.hpp"
+#include "api/durable/durable_host.hpp"
+#include "api/sharding/calls/call_host.hpp"
+#include "api/sharding/shards.hpp"
+#include "runtime/durable/request_retry.hpp"
+
+#include <algorithm>
+#include <vector>
+
+namespace quorate {
+
+class durable_entities::state {
+public:
+  state(const client& store, std::shared_ptr<api::durable_host> hosted,
+        std::shared_ptr<shards::state> shard_set)
+    : process(client::state::state_of(store)),
+      host(std::move(hosted)),
+      set(std::move(shard_set)),
+      processes(set) {
+    // nop
+  }
+  ~state() {
+    set->close();
+    if (host != nullptr && !actors::process_exit::is_forked_child())
+      host->close();
+  }
+
+  const std::string& name() const noexcept {
+    return set->calls()->options().shard_set_name;
+  }
+
+  const std::shared_ptr<client::state> process;
+  const std::shared_ptr<api::durable_host> host; ///< Null: the process only sends requests.
+  const std::shared_ptr<shards::state> set;
+  const shards processes;
+};
+
+namespace api {
+
+/// A caller's types for one message.
+class caller_types {
+public:
+  caller_types(const detail::type_description& message_type,
+               const detail::type_description& reply_type)
+    : message(message_type),
+      reply(reply_type),
+      metadata(durable::describe_request(message_type, reply_type)) {
+    // nop
+  }
+
+  /// Writes the mistakes in the schemas to standard error, once.
+  void report_schema_problems(const std::string& set) const {
+    std::vector<error> problems;
+    reported_.add_schema_problems(message.description(), problems);
+    reported_.add_schema_problems(reply.description(), problems);
+    for (auto& reason : problems)
+      api::log_durable_problem(set, {{}, std::move(reason)});
+  }
+
+  const durable::stored_type message;
+  const durable::stored_type reply;
+  const shared_bytes metadata;
+
+private:
+  mutable api::reported_problems reported_;
+};
+
+} // namespace api
+
+class durable_entities::request_type : public api::caller_types {
+public:
+  using caller_types::caller_types;
+};
+
+namespace {
+
+result<void> check_durable_options(const durable_options& options) {
+  const auto refuse = [](const char* rule) {
+    return make_error(errc::invalid_argument, std::string{"durable_options::"} + rule);
+  };
+  if (options.idle_timeout.count() < 0)
+    return refuse("idle_timeout must not be negative.");
+  if (options.staged_bytes_max == 0 || options.attempts_max == 0)
+    return refuse("staged_bytes_max and attempts_max must be greater than zero.");
+  if (options.crashes_max <= durable::crash_guard::crashes_to_find_suspects)
+    return refuse("crashes_max must be at least 3.");
+  if (options.idempotency_retention < std::chrono::seconds{1})
+    return refuse("idempotency_retention must be at least one second.");
+  if (options.first_backoff.count() <= 0 || options.longest_backoff < options.first_backoff)
+    return refuse("first_backoff must be greater than zero, and at most longest_backoff.");
+  if (options.evict_after.count() < 0 || options.database_retention.count() < 0)
+    return refuse("evict_after and database_retention must not be negative.");
+  return {};
+}
+
+/// Returns the cluster of a host with a database, unless that host must not join.
+result<fingerprint> check_database_host(const client& store, const std::string& set) {
+  const auto cluster = api::read_cluster_fingerprint(store);
+  const auto control = cluster ? api::read_control_record(store, set) : cluster.error();
+  const auto allowed = control ? durable::check_may_host(set, control->database, *cluster)
+                               : control.error();
+  return allowed ? cluster : allowed.error();
+}
+
+result<durable::reply_record> to_reply_record(const result<std::string>& response) {
+  if (!response)
+    return response.error();
+  auto record = durable::read_record<durable::reply_record>(*response);
+  if (!record)
+    return make_error(
+      errc::outcome_unknown,
+      "The reply is not from a durable entity. All processes that join under this name must use quorate::durable_entities.");
+  return record;
+}
+
+/// Returns the handler's reply as a local value of `type`, or the handler's error.
+result<std::string> to_local_reply(const durable::stored_type& type,
+                                   const result<std::string>& response) {
+  const auto record = to_reply_record(response);
+  if (!record)
+    return record.error();
+  std::string content{record->content.view()};
+  if (record->code != 0)
+    return error{static_cast<errc>(record->code), std::move(content)};
+  auto local = type.read(content);
+  return local && !local->bytes.empty() ? std::move(local->bytes) : std::move(content);
+}
+
+result<json_reply> to_json_reply(const result<std::string>& response) {
+  const auto record = to_reply_record(response);
+  if (!record)
+    return record.error();
+  std::string content{record->content.view()};
+  if (record->code != 0)
+    return json_reply{{}, {static_cast<errc>(record->code), std::move(content)}};
+  return json_reply{std::move(content)};
+}
+
+/// Repeats a request with an idempotency key until it has a definite outcome, or times out.
+class idempotent_request : public std::enable_shared_from_this<idempotent_request> {
+public:
+  idempotent_request(const durable_entities::state& target, std::string key, std::string input,
+                     shared_bytes metadata, std::uint64_t timeout_ms,
+                     client::callback<std::string> done)
+    : set_(target.set),
+      timers_(target.process->sharding().shard_call_host()),
+      key_(std::move(key)),
+      input_(std::move(input)),
+      metadata_(std::move(metadata)),
+      deadline_ms_(actors::boottime_ms() + timeout_ms),
+      done_(std::move(done)) {
+    // nop
+  }
+  idempotent_request(const idempotent_request&) = delete;
+  idempotent_request& operator=(const idempotent_request&) = delete;
+  /// A process that stops drops its timers.
+  ~idempotent_request() {
+    if (done_)
+      fail(make_error(errc::shutting_down));
+  }
+
+  void attempt() {
+    const auto left_ms = deadline_ms_ - std::min(actors::boottime_ms(), deadline_ms_ - 1);
+    if (const auto set = set_.lock())
+      set->call_shard_owner(
+        key_, input_, std::chrono::milliseconds{left_ms},
+        [self = shared_from_this()](const result<std::string>& reply) { self->on_reply(reply); },
+        metadata_);
+  }
+
+private:
+  void on_reply(const result<std::string>& reply) {
+    if (reply)
+      return std::exchange(done_, nullptr)(reply);
+    const auto delay_ms = retry_.on_failure(
+      reply.error().code, deadline_ms_ - std::min(actors::boottime_ms(), deadline_ms_));
+    if (!delay_ms)
+      return fail(reply.error());
+    timers_->run_after(std::chrono::milliseconds{*delay_ms},
+                       [self = shared_from_this()] { self->attempt(); });
+  }
+
+  void fail(error reason) {
+    if (retry_.is_in_doubt() && reason.code != errc::outcome_unknown)
+      reason = make_error(errc::outcome_unknown,
+                          "An earlier attempt may have taken effect. The last attempt: "
+                            + to_string(reason));
+    api::run_completion<std::string>(std::exchange(done_, nullptr), std::move(reason));
+  }
+
+  const std::weak_ptr<shards::state> set_;
+  const std::shared_ptr<api::call_host> timers_;
+  const std::string key_;
+  const std::string input_;
+  const shared_bytes metadata_;
+  const std::uint64_t deadline_ms_;
+  client::callback<std::string> done_;
+  durable::request_retry retry_;
+};
+
+/// Passes the owner's encoded `reply_record` to `on_reply`.
+template <class Callback>
+void start_request(const durable_entities::state& target, std::string key,
+                   result<std::string> message, const shared_bytes& metadata,
+                   const request_options& options, Callback on_reply) {
+  client::callback<std::string> done =
+    [set = std::weak_ptr{target.set},
+     callback = std::move(on_reply)](const result<std::string>& reply) {
+      if (const auto joined = reply ? nullptr : set.lock())
+        joined->on_request_failed(reply.error().code);
+      callback(reply);
+    };
+  const auto scope = target.set->enter_request();
+  if (const auto valid = message ? durable::check_request_keys(key, options.idempotency_key)
+                                 : message.error();
+      !valid)
+    return api::run_completion<std::string>(std::move(done), valid.error());
+  api::report_request_in_handler(target.name());
+  auto input = durable::write_record(
+    durable::request_record{options.idempotency_key, std::move(*message)});
+  if (options.idempotency_key.empty())
+    return target.set->call_shard_owner(std::move(key), std::move(input), options.timeout,
+                                        std::move(done), metadata);
+  const auto timeout = options.timeout.count() > 0
+                         ? options.timeout
+                         : target.process->sharding().options().request_timeout;
+  std::make_shared<idempotent_request>(target, std::move(key), std::move(input), metadata,
+                                       static_cast<std::uint64_t>(clamp_timeout(timeout).count()),
+                                       std::move(done))
+    ->attempt();
+}
+
+result<void> check_may_wait_for(const std::string& set, const std::string& key) {
+  if (!api::is_in_handler_of(set, key))
+    return {};
+  api::report_request_in_handler(set);
+  return make_error(errc::invalid_argument,
+                    "A handler can't wait for a request to its own entity.");
+}
+
+} // namespace
+
+result<durable_entities> durable_entities::join_program(const client& store,
+                                                        const std::string& name,
+                                                        detail::durable_program program,
+                                                        const durable_options& options) {
+  if (const auto valid = check_durable_options(options); !valid)
+    return valid.error();
+  auto layout = options.shards;
+  layout.hash = shard_hash::mixed;
+  const auto cluster = layout.weight > 0 && options.database != nullptr
+                         ? check_database_host(store, name)
+                         : fingerprint{};
+  if (!cluster)
+    return cluster.error();
+  const auto host = layout.weight > 0 ? std::make_shared<api::durable_host>(
+                      client::state::state_of(store), name, std::move(program), options, *cluster)
+                                      : nullptr;
+  const auto set = shards::state::make(
+    store, name, host != nullptr ? host->callbacks() : shard_callbacks{}, layout, false);
+  if (!set)
+    return set.error();
+  if (host != nullptr) {
+    if (const auto registered = host->register_types(store); !registered)
+      return registered.error();
+    (*set)->calls()->set_counter_source(
+      [weak = std::weak_ptr{host}](std::vector<counter>& counters) {
+        if (const auto alive = weak.lock())
+          alive->add_counters(counters);
+      });
+    host->start_health_reports(*set);
+  }
+  (*set)->declare_fenced();
+  if (host == nullptr)
+    (*set)->follow_shard_count();
+  if (host == nullptr || options.database != nullptr)
+    (*set)->qualify();
+  durable_entities out{std::make_shared<state>(store, host, *set)};
+  if (const auto joined = (*set)->join(); !joined)
+    return joined.error();
+  return out;
+}
+
+result<durable_entities> durable_entities::connect(const client& store, const std::string& name,
+                                                   std::uint32_t shard_count) {
+  durable_options options;
+  options.shards.count = shard_count;
+  options.shards.weight = 0;
+  return join_program(store, name, {}, options);
+}
+
+durable_entities::durable_entities(std::shared_ptr<state> implementation)
+  : state_(std::move(implementation)) {
+  // nop
+}
+
+durable_entities::durable_entities(durable_entities&&) noexcept = default;
+durable_entities& durable_entities::operator=(durable_entities&&) noexcept = default;
+durable_entities::~durable_entities() = default;
+
+const shards& durable_entities::processes() const noexcept {
+  return state_->processes;
+}
+
+const durable_entities::request_type& durable_entities::make_request_type(
+  const detail::type_description& message, const detail::type_description& reply) {
+  return *new request_type{message, reply}; // Requests may outlive the destruction of statics.
+}
+
+void durable_entities::send(std::string key, const request_type& type, result<std::string> message,
+                            const request_options& options,
+                            client::callback<std::string> done) const {
+  type.report_schema_problems(name());
+  if (message && !options.idempotency_key.empty())
+    message = type.message.canonical(std::move(*message));
+  start_request(*state_, std::move(key), std::move(message), type.metadata, options,
+                [&type, callback = std::move(done)](const result<std::string>& reply) {
+                  callback(to_local_reply(type.reply, reply));
+                });
+}
+
+result<std::string> durable_entities::send_and_wait(std::string key, const request_type& type,
+                                                    result<std::string> message,
+                                                    const request_options& options) const {
+  if (const auto allowed = check_may_wait_for(name(), key); !allowed)
+    return allowed.error();
+  return api::call_and_wait<std::string>(
+    [&](auto done) { send(std::move(key), type, std::move(message), options, std::move(done)); });
+}
+
+result<std::string> durable_entities::for_set(std::string_view set,
+                                              result<std::string> message) const {
+  if (set != name())
+    return make_error(errc::invalid_argument, "The request is for the set '" + std::string{set}
+                                                + "', but was sent through '" + name() + "'.");
+  return message;
+}
+
+void durable_entities::request_json(const std::string& key, const std::string& message,
+                                    std::string_view json, const request_options& options,
+                                    client::callback<json_reply> done) const {
+  start_request(
+    *state_, key,
+    kv::write_envelope(
+      {kv::envelope_kind::json_request, {}, {}, {}, shared_bytes::copy_of(json), message}),
+    {}, options, [callback = std::move(done)](const result<std::string>& reply) {
+      if (callback)
+        callback(to_json_reply(reply));
+    });
+}
+
+result<json_reply> durable_entities::request_json(const std::string& key,
+                                                  const std::string& message, std::string_view json,
+                                                  const request_options& options) const {
+  if (const auto allowed = check_may_wait_for(name(), key); !allowed)
+    return allowed.error();
+  return api::call_and_wait<json_reply>(
+    [&](auto done) { request_json(key, message, json, options, std::move(done)); });
+}
+
+std::vector<exposed_message> durable_entities::exposed_messages() const {
+  return state_->host != nullptr ? state_->host->handlers().exposed_messages()
+                                 : std::vector<exposed_message>{};
+}
+
+const std::string& durable_entities::name() const noexcept {
+  return state_->name();
+}
+
+} // namespace quorate

@@ -1,0 +1,372 @@
+#include "api/durable/durable_host.hpp"
+
+#include "api/process/seed.hpp"
+#include "api/process/single_line.hpp"
+#include "api/queues/queue_requests.hpp"
+#include "api/replies.hpp"
+#include "api/sharding/calls/call_host.hpp"
+#include "api/sharding/calls/incoming_call.hpp"
+#include "api/sharding/participant_actor.hpp"
+#include "api/sharding/sharding_host.hpp"
+#include "runtime/base/tables/metrics.hpp"
+#include "runtime/durable/database/row_json.hpp"
+
+#include <iostream>
+#include <utility>
+
+namespace quorate::api {
+
+namespace {
+
+durable::engine_options host_options_of(const std::string& set, const durable_options& options,
+                                        const fingerprint& cluster) {
+  auto out = engine_options_of(set, options);
+  if (options.database != nullptr)
+    out.database = {cluster, clamp_job_duration_ms(options.evict_after),
+                    clamp_job_duration_ms(options.database_retention)};
+  return out;
+}
+
+} // namespace
+
+durable::engine_options engine_options_of(const std::string& set, const durable_options& options) {
+  durable::engine_options out;
+  out.set = set;
+  out.shard_count = options.shards.count;
+  out.idle_timeout_ms = clamp_job_duration_ms(options.idle_timeout);
+  out.cache_bytes_max = options.cache_bytes_max;
+  out.staged_bytes_max = options.staged_bytes_max;
+  out.reply_retention_ms = clamp_job_duration_ms(options.idempotency_retention);
+  out.attempts_max = options.attempts_max;
+  out.retry_backoff = {clamp_job_duration_ms(options.first_backoff),
+                       clamp_job_duration_ms(options.longest_backoff)};
+  out.crashes_max = options.crashes_max;
+  out.handler_timeout_ms = clamp_job_duration_ms(options.shards.patience);
+  return out;
+}
+
+void log_durable_problem(const std::string& set, const durable::problem& problem) {
+  std::cerr << "quorate: durable entity " + escape_to_single_line(set + '/' + problem.key) + ": "
+                 + escape_to_single_line(to_string(problem.reason)) + '\n';
+}
+
+durable_host::durable_host(std::shared_ptr<client::state> store, const std::string& set,
+                           detail::durable_program program, const durable_options& options,
+                           const fingerprint& cluster)
+  : store_(std::move(store)),
+    handlers_(set, std::move(program)),
+    handler_threads_max_(options.shards.handler_threads_max),
+    on_problem_(options.on_problem),
+    callbacks_(store_->handle().make_callback_queue()),
+    crash_reporter_(store_->sharding().shared_crash_reporter()),
+    database_(options.database),
+    database_threads_(std::make_shared<thread_pool>(thread_pool::thread_lifetime::transient)),
+    engine_(host_options_of(handlers_.set(), options, cluster), base::random{draw_seed()}) {
+  // nop
+}
+
+result<void> durable_host::register_types(const client& store) {
+  const auto problems = handlers_.register_types(store);
+  if (!problems)
+    return problems.error();
+  for (const auto& reason : *problems)
+    if (on_problem_)
+      report({{}, reason}, 0);
+    else
+      log_durable_problem(handlers_.set(), {{}, reason});
+  return {};
+}
+
+/// Calls `event` under the lock, and performs the effects.
+template <class Event>
+void durable_host::update(Event event) {
+  if (actors::process_exit::is_exiting()) // Callbacks then run inline, and would lock twice.
+    return;
+  std::unique_lock lock{mutex_};
+  const auto now_ms = actors::boottime_ms();
+  engine_.set_time({now_ms, actors::unix_time_ms()});
+  event();
+  perform_effects(lock, now_ms);
+}
+
+/// Returns a callback that passes its arguments to `event` within `update`, if the host exists.
+template <class Event>
+auto durable_host::updater(Event event) {
+  return [weak = weak_from_this(), event](auto&&... arguments) {
+    if (const auto self = weak.lock())
+      self->update([&] { event(std::forward<decltype(arguments)>(arguments)...); });
+  };
+}
+
+shard_callbacks durable_host::callbacks() {
+  return {updater([this](const shard& owned) {
+            engine_.acquire(owned.number, revision{owned.token.value});
+          }),
+          updater([this](const shard& owned) { engine_.release(owned.number); }),
+          [weak = weak_from_this()](incoming_call call) {
+            if (const auto self = weak.lock())
+              self->on_call(std::move(call));
+          }};
+}
+
+void durable_host::close() {
+  update([this] { engine_.release_all(); });
+  callbacks_->close();
+  // The process may exit next, which isn't safe while a thread is inside a database's library.
+  database_threads_->wait_until_idle(std::chrono::seconds{15});
+}
+
+// -- effects --------------------------------------------------------------------------------------
+
+void durable_host::perform_effects(std::unique_lock<std::mutex>& lock, std::uint64_t now_ms) {
+  auto effects = engine_.take_effects();
+  update_watches(effects);
+  set_timer(now_ms);
+  std::vector<pending_call> replied;
+  replied.reserve(effects.replies.size());
+  for (const auto& [id, reply] : effects.replies)
+    replied.push_back(std::move(calls_.extract(id).mapped()));
+  const bool starts_thread = engine_.has_runnable() && may_start_handler()
+                             && !std::exchange(is_thread_starting_, true);
+  auto ended_turn = effects.ends_turn ? std::exchange(turn_, nullptr) : nullptr;
+  lock.unlock();
+
+  ended_turn.reset();
+  if (effects.requests_turn)
+    store_->sharding().suspect_turns().request(updater([this](turn_queue::turn granted) {
+      turn_ = std::move(granted);
+      engine_.grant_turn();
+    }));
+  for (auto& [id, request] : effects.requests)
+    store_->handle().submit(
+      std::visit([](auto& x) { return client_side::client_request{std::move(x)}; },
+                 request.content),
+      updater([this, sent = id](client_side::client_reply reply) {
+        engine_.on_reply(sent, extract_store_reply(std::move(reply)));
+      }));
+  for (auto& [id, request] : effects.database_requests)
+    submit_to_database(id, std::move(request));
+  if (starts_thread)
+    callbacks_->run_concurrently([self = shared_from_this()] { self->run_handlers(); });
+  for (std::size_t i = 0; i < replied.size(); ++i) {
+    const auto& reply = effects.replies[i].second;
+    replied[i].call->answer(reply ? handlers_.messages().reply_in(replied[i].form, reply->view())
+                                  : reply.error());
+  }
+  for (auto& problem : effects.problems)
+    report(std::move(problem), now_ms);
+}
+
+void durable_host::submit_to_database(durable::request_id id, durable::database_request request) {
+  const auto on_reply = updater([this, id](result<durable::database_reply> reply) {
+    engine_.on_database_reply(id, std::move(reply));
+  });
+  std::function<void()> job = [database = database_, set = handlers_.set(),
+                               sent = std::move(request), on_reply]() mutable {
+    if (auto* rows = std::get_if<durable::export_request>(&sent))
+      durable::add_json(*rows);
+    on_reply(database->execute(set, sent));
+  };
+  database_threads_->run(job);
+}
+
+/// Runs under the lock, so that no watch is closed before it is opened.
+void durable_host::update_watches(durable::effects& effects) {
+  for (auto& request : effects.opened_watches) {
+    const auto client_id = client_handle::next_watch_id();
+    const auto id = std::exchange(request.id, client_id);
+    watches_.emplace(id, client_id);
+    store_->handle().open_watch(
+      std::move(request), false,
+      updater([this, id, client_id](const client_side::watch_notification& event) {
+        engine_.on_watch(id, event);
+        if (std::holds_alternative<kv::watch_batch>(event))
+          store_->handle().acknowledge_watch(client_id);
+      }));
+  }
+  for (const auto id : effects.closed_watches)
+    store_->handle().close_watch(watches_.extract(id).mapped());
+}
+
+void durable_host::set_timer(std::uint64_t now_ms) {
+  // Timers can't be cancelled, so a distant timer would pile up with each earlier one that fires.
+  constexpr std::uint64_t delay_ms_max = 10'000;
+  const auto due_ms = engine_.due_ms();
+  if (due_ms >= timer_ms_)
+    return;
+  timer_ms_ = std::clamp(due_ms, now_ms, now_ms + delay_ms_max);
+  store_->sharding().shard_call_host()->run_after(std::chrono::milliseconds{timer_ms_ - now_ms},
+                                                  updater([this, fired_ms = timer_ms_] {
+                                                    if (timer_ms_ == fired_ms)
+                                                      timer_ms_ = durable::never;
+                                                  }));
+}
+
+/// The metric counts the problems that are dropped here.
+void durable_host::report(durable::problem problem, std::uint64_t now_ms) {
+  constexpr std::size_t queued_max = 1'024;
+  const auto second = now_ms / 1'000;
+  if (queued_problems_ >= queued_max
+      || (!on_problem_ && last_logged_second_.exchange(second) == second))
+    return;
+  ++queued_problems_;
+  callbacks_->add_callback([self = shared_from_this(), reported = std::move(problem)] {
+    --self->queued_problems_;
+    if (self->on_problem_)
+      return self->on_problem_(reported.key, reported.reason);
+    log_durable_problem(self->handlers_.set(), reported);
+  });
+}
+
+// -- handlers -------------------------------------------------------------------------------------
+
+/// If the entity is ready, its handler runs on this thread. The key's next call starts before the
+/// commit, so the requests of a hot entity share a transaction.
+void durable_host::on_call(incoming_call call) {
+  durable::reply_form form;
+  auto request = handlers_.accept(call.input(), incoming_call::state::metadata(call).view(), form);
+  if (!request) {
+    if (form.wanted != durable::reply_form::kind::json) // Invalid JSON isn't the service's problem.
+      update([&] {
+        engine_.report(std::string{call.key()}, request.error().code,
+                       "A request was refused: " + request.error().message);
+      });
+    return call.answer(request.error());
+  }
+  const auto pending = std::make_shared<incoming_call>(std::move(call));
+  std::optional<durable::invocation> started;
+  bool accepts_more = false;
+  update([&] {
+    const durable::call_id id{++last_call_};
+    calls_.emplace(id, pending_call{pending, form});
+    const bool are_others_ready = engine_.has_runnable();
+    accepts_more = engine_.request(id, std::string{pending->key()}, std::move(*request),
+                                   incoming_call::state::deadline_ms(*pending));
+    if (!are_others_ready && may_start_handler())
+      started = engine_.next_invocation();
+    handler_threads_ += started ? 1 : 0;
+  });
+  if (started) {
+    auto outcome = run_handler(*started);
+    update([&] {
+      --handler_threads_;
+      engine_.finished(started->activation, std::move(outcome));
+    });
+  }
+  if (accepts_more)
+    pending->let_next_begin();
+}
+
+/// A thread that takes a handler while more handlers are ready requests one more thread. So short
+/// handlers share a thread, and a slow handler delays no other entity.
+void durable_host::run_handlers() {
+  std::optional<durable::invocation> current;
+  durable::handler_result outcome;
+  for (;;) {
+    const auto previous = std::exchange(current, std::nullopt);
+    update([&] {
+      if (previous) {
+        --handler_threads_;
+        engine_.finished(previous->activation, std::move(outcome));
+      } else {
+        is_thread_starting_ = false;
+      }
+      if (may_start_handler())
+        current = engine_.next_invocation();
+      handler_threads_ += current ? 1 : 0;
+    });
+    if (!current)
+      return;
+    outcome = run_handler(*current);
+  }
+}
+
+durable::handler_result durable_host::run_handler(const durable::invocation& input) {
+  std::optional<durable::handler_result> out;
+  std::optional<crash_reporter::scope> on_crash;
+  if (input.call) // The `crash_guard` finds a reminder or message that crashes.
+    on_crash.emplace(*crash_reporter_, [this, &input] { fail_crashed_request(input); });
+  callbacks_->invoke_unless_closed(callback_kind::may_block, [&] { out = handlers_.run(input); });
+  return out ? std::move(*out) : durable::handler_result{make_error(errc::handler_failed)};
+}
+
+/// Fails the request as if its handler had thrown. The failure is stored under the idempotency key,
+/// so no retry crashes the next owner.
+void durable_host::fail_crashed_request(const durable::invocation& input) {
+  constexpr std::chrono::milliseconds flush_time{20}; // Lets the reply leave the process.
+  const auto reason = make_error(errc::handler_failed,
+                                 "The handler of " + durable::describe_tag(input.message.view())
+                                   + " crashed its process.");
+  update([&] {
+    is_crashing_ = true;
+    engine_.finished(input.activation, {reason});
+  });
+  log_durable_problem(handlers_.set(), {input.key, reason});
+  bool is_pending = true;
+  for (auto left = crash_reporter::timeout; is_pending && left > flush_time; left -= flush_time) {
+    update([&] { is_pending = calls_.count(input.call) != 0; });
+    std::this_thread::sleep_for(flush_time);
+  }
+}
+
+// -- monitoring -----------------------------------------------------------------------------------
+
+void durable_host::start_health_reports(const std::weak_ptr<const shard_set_listener>& set) {
+  if (database_ != nullptr)
+    schedule_health_report(set, 0);
+}
+
+/// Polls the engine, so that requests pay nothing. `reported` is the count that was last published.
+void durable_host::schedule_health_report(const std::weak_ptr<const shard_set_listener>& set,
+                                          std::uint64_t reported) {
+  auto poll = [weak = weak_from_this(), set, reported] {
+    const auto self = weak.lock();
+    const auto listener = set.lock();
+    if (self == nullptr || listener == nullptr || actors::process_exit::is_exiting())
+      return;
+    std::unique_lock lock{self->mutex_};
+    const auto count = self->engine_.counts_of_database()->refused_partitions;
+    lock.unlock();
+    if (count != reported)
+      self->store_->sharding().send_if_started(
+        report_health{listener.get(), sharding::shard_key_kind::refused_partitions,
+                      count != 0 ? std::optional{std::to_string(count)} : std::nullopt});
+    self->schedule_health_report(set, count);
+  };
+  store_->sharding().shard_call_host()->run_after(std::chrono::seconds{1}, std::move(poll));
+}
+
+void durable_host::add_counters(std::vector<counter>& counters) {
+  using base::metric;
+  std::unique_lock lock{mutex_};
+  engine_.set_time({actors::boottime_ms(), actors::unix_time_ms()});
+  const auto counts = engine_.counts();
+  const auto database = engine_.counts_of_database();
+  lock.unlock();
+  const auto add = [&](metric name, std::uint64_t value) {
+    base::append_counter(counters, name, value, handlers_.set());
+  };
+  add(metric::durable_changes_total, counts.changes_total);
+  add(metric::durable_commits_total, counts.commits_total);
+  add(metric::durable_dead_letters_total, counts.dead_letters_total);
+  add(metric::durable_overdue_ms, counts.overdue_ms);
+  add(metric::durable_problems_total, counts.problems_total);
+  add(metric::durable_refused_total, counts.refused_total);
+  add(metric::durable_scheduled, counts.scheduled);
+  add(metric::durable_staged_bytes, counts.staged_bytes);
+  add(metric::entities_active, counts.active);
+  add(metric::entities_activated_total, counts.activated_total);
+  add(metric::entities_passivated_total, counts.activated_total - counts.active);
+  if (!database)
+    return;
+  add(metric::durable_database_errors_total, database->errors_total);
+  add(metric::durable_database_loads_total, database->loads_total);
+  add(metric::durable_evicted_total, database->evicted_total);
+  add(metric::durable_export_lag_ms, database->export_lag_ms);
+  add(metric::durable_exported_total, database->exported_total);
+  add(metric::durable_refused_partitions, database->refused_partitions);
+  add(metric::durable_refused_rows, database->refused_rows);
+  add(metric::durable_unexported, database->unexported);
+}
+
+} // namespace quorate::api

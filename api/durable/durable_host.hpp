@@ -1,0 +1,103 @@
+// Connects a `durable::engine` to the clocks, the store, the database, the shard calls and the
+// callback threads.
+#pragma once
+
+#include "quorate/durable.hpp"
+#include "quorate/status.hpp"
+#include "api/callbacks/callback_queue.hpp"
+#include "api/durable/crash_reporter.hpp"
+#include "api/durable/handler_table.hpp"
+#include "api/durable/turn_queue.hpp"
+#include "api/facade.hpp"
+#include "runtime/durable/engine.hpp"
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <unordered_map>
+#include <vector>
+
+namespace quorate::api {
+
+class shard_set_listener;
+
+durable::engine_options engine_options_of(const std::string& set, const durable_options& options);
+
+/// Writes a problem to standard error.
+void log_durable_problem(const std::string& set, const durable::problem& problem);
+
+/// Thread safety: all methods may be called from any thread. No user code runs under the lock.
+class durable_host : public std::enable_shared_from_this<durable_host> {
+public:
+  /// `cluster` is needed only with a database.
+  durable_host(std::shared_ptr<client::state> store, const std::string& set,
+               detail::durable_program program, const durable_options& options,
+               const fingerprint& cluster);
+
+  /// Must precede joining the shard set. Blocks.
+  result<void> register_types(const client& store);
+  /// Returns the callbacks of the set's shards, which don't keep this host alive.
+  shard_callbacks callbacks();
+  const handler_table& handlers() const noexcept {
+    return handlers_;
+  }
+  void add_counters(std::vector<counter>& counters);
+  /// Keeps the refused partitions of the database, if any, published for the health check, as long
+  /// as this host and `set` exist. Call it once.
+  void start_health_reports(const std::weak_ptr<const shard_set_listener>& set);
+  /// Fails the remaining requests, and waits for running handlers. Call it after the hand-off.
+  void close();
+
+private:
+  struct pending_call {
+    std::shared_ptr<incoming_call> call;
+    durable::reply_form form;
+  };
+
+  template <class Event>
+  void update(Event event);
+  template <class Event>
+  auto updater(Event event);
+  void perform_effects(std::unique_lock<std::mutex>& lock, std::uint64_t now_ms);
+  void update_watches(durable::effects& effects);
+  void submit_to_database(durable::request_id id, durable::database_request request);
+  void set_timer(std::uint64_t now_ms);
+  void on_call(incoming_call call);
+  durable::handler_result run_handler(const durable::invocation& input);
+  void run_handlers();
+  bool may_start_handler() const noexcept {
+    return handler_threads_ < handler_threads_max_ && !is_crashing_;
+  }
+  void fail_crashed_request(const durable::invocation& input);
+  void report(durable::problem problem, std::uint64_t now_ms);
+  void schedule_health_report(const std::weak_ptr<const shard_set_listener>& set,
+                              std::uint64_t reported);
+
+  const std::shared_ptr<client::state> store_;
+  handler_table handlers_;
+  const std::size_t handler_threads_max_;
+  const std::function<void(const std::string&, const error&)> on_problem_;
+  const std::shared_ptr<callback_queue> callbacks_;
+  const std::shared_ptr<crash_reporter> crash_reporter_;
+  const std::shared_ptr<entity_database> database_;
+  const std::shared_ptr<thread_pool> database_threads_; ///< Apart from the handlers' threads.
+  std::atomic<std::size_t> queued_problems_{0};
+  std::atomic<std::uint64_t> last_logged_second_{durable::never};
+
+  std::mutex mutex_; ///< Guards the members below.
+  durable::engine engine_;
+  std::unordered_map<durable::call_id, pending_call> calls_;
+  std::uint64_t last_call_ = 0;
+  std::unordered_map<kv::watch_id, kv::watch_id> watches_; ///< From the engine's id to the
+                                                           ///< client's.
+  turn_queue::turn turn_;
+  std::size_t handler_threads_ = 0;
+  bool is_thread_starting_ = false;
+  bool is_crashing_ = false;
+  std::uint64_t timer_ms_ = durable::never;
+};
+
+} // namespace quorate::api

@@ -1,0 +1,125 @@
+#include "api/durable/handler_context.hpp"
+
+#include "api/queues/queue_requests.hpp"
+#include "runtime/durable/keys.hpp"
+#include "runtime/queues/transitions.hpp"
+
+namespace quorate {
+
+namespace {
+
+constexpr const char* expiry_reminder = "_quorate/expiry";
+
+} // namespace
+
+const std::string& durable_context::key() const noexcept {
+  return call_.input.key;
+}
+
+const std::string& durable_context::idempotency_key() const noexcept {
+  return call_.input.idempotency_key;
+}
+
+const std::string& durable_context::sender() const noexcept {
+  return call_.input.envelope.sender;
+}
+
+const std::string& durable_context::sender_set() const noexcept {
+  return call_.input.envelope.sender_set;
+}
+
+std::chrono::system_clock::time_point durable_context::now() const noexcept {
+  return std::chrono::system_clock::time_point{std::chrono::milliseconds{call_.input.wall_ms}};
+}
+
+void durable_context::add_reminder(std::string name, std::chrono::milliseconds delay,
+                                   bool is_periodic, const detail::type_description& type,
+                                   result<std::string> message) {
+  call_.handlers.reported().add_schema_problems(type, call_.output.problems);
+  const auto delay_ms = api::clamp_job_duration_ms(delay);
+  if (is_periodic && delay_ms == 0)
+    message = make_error(errc::invalid_argument, "A reminder's period must be at least 1 ms.");
+  auto stored = call_.to_stored(type, std::move(message));
+  if (stored && is_periodic)
+    stored = kv::write_envelope(
+      {kv::envelope_kind::periodic_reminder, {}, {}, {}, std::move(*stored), {}, 0, delay_ms});
+  if (stored)
+    call_.set_reminder(std::move(name), delay_ms, std::move(*stored));
+}
+
+void durable_context::erase_after(std::chrono::milliseconds delay) {
+  call_.set_reminder(expiry_reminder, api::clamp_job_duration_ms(delay),
+                     kv::write_envelope({kv::envelope_kind::expiry}));
+}
+
+void durable_context::cancel_erase() {
+  cancel_reminder(expiry_reminder);
+}
+
+void durable_context::cancel_reminder(std::string name) {
+  call_.output.reminders.push_back({std::move(name), 0, 0, {}});
+}
+
+void durable_context::cancel_all_reminders() noexcept {
+  call_.output.reminders.clear();
+  call_.output.erases = true;
+}
+
+void durable_context::add_message(std::optional<std::string> set, std::string receiver,
+                                  bool expects_reply, const detail::type_description& type,
+                                  result<std::string> message) {
+  auto target = std::move(set).value_or(call_.handlers.set());
+  auto& output = call_.output;
+  call_.handlers.reported().add_schema_problems(type, call_.output.problems);
+  if (expects_reply && !call_.may_ask(type))
+    return;
+  const auto question_tag = expects_reply ? type.tag : "";
+  if (target != call_.handlers.set()) {
+    if (call_.accept(message))
+      output.messages.push_back(
+        {std::move(target), std::move(receiver), std::move(*message), type.layout, question_tag});
+  } else if (auto stored = call_.to_stored(type, std::move(message))) {
+    output.messages.push_back(
+      {std::move(target), std::move(receiver), std::move(*stored), {}, question_tag});
+  }
+}
+
+void durable_context::enqueue(const std::string& queue_name, const std::string& job_name,
+                              const std::string& value, const job_options& options) {
+  if (auto block = api::make_enqueue_block(queue_name, job_name, value, options,
+                                           call_.output.jobs.size());
+      call_.accept(block))
+    call_.output.jobs.push_back(std::move(*block));
+}
+
+std::string durable_context::add_job(std::string_view queue_name, bool expects_reply,
+                                     const detail::type_description& type,
+                                     const result<std::string>& message,
+                                     const job_options& options) {
+  auto& output = call_.output;
+  call_.handlers.reported().add_schema_problems(type, output.problems);
+  const auto [host, call_number] = call_.input.unique_id;
+  auto name = durable::split_tag(type.tag).type + '/' + kv::fixed_hex(host, 16) + '-'
+              + std::to_string(call_number) + '-' + std::to_string(output.jobs.size());
+  const std::string queue{queue_name};
+  if (const auto value = detail::to_job_text(type, message); call_.accept(value))
+    enqueue(queue, name, *value, options);
+  if (!expects_reply || output.failure.code != errc::none || !call_.may_ask(type))
+    return name;
+  if (!call_.accept(call_.handlers.require_job_replies())) {
+    output.kind = durable::failure_kind::unknown_type; // The cluster may yet be upgraded.
+    return name;
+  }
+  const durable::set_keys keys{call_.handlers.set()};
+  const auto inbox = keys.key(durable::folder::inbox, key(), {})
+                       .substr(keys.prefix(durable::folder::inbox).size());
+  queues::add_asker(output.jobs.back(), queues::asked_key(keys.prefix(), queue, name),
+                    {kv::envelope_kind::job_reply, queue, name, {}, inbox, type.tag});
+  return name;
+}
+
+void durable_context::passivate() noexcept {
+  call_.output.passivates = true;
+}
+
+} // namespace quorate

@@ -1,0 +1,54 @@
+// The state behind a `durable_context`: one handler call, and the actions that it has taken.
+#pragma once
+
+#include "api/durable/handler_table.hpp"
+
+#include <optional>
+#include <string>
+#include <utility>
+
+namespace quorate {
+
+// Hidden only here: in the public header, GCC would warn of the fields of `durable_program`.
+class QUORATE_LOCAL durable_context::call {
+public:
+  /// Returns whether `action` is valid. The first invalid action fails the handler call.
+  template <class T>
+  bool accept(const result<T>& action) {
+    if (!action && output.failure.code == errc::none)
+      output.failure = action.error();
+    return static_cast<bool>(action);
+  }
+
+  /// Returns a message to an entity of this set in the stored form.
+  std::optional<shared_bytes> to_stored(const detail::type_description& type,
+                                        result<std::string> message) {
+    if (!accept(message))
+      return std::nullopt;
+    const auto index = handlers.messages().find(*message);
+    auto stored = index ? handlers.messages().message(*index).from_sender(std::move(*message),
+                                                                          type.layout)
+                        : make_error(errc::invalid_argument, index.error().message);
+    return accept(stored) ? std::optional{std::move(*stored)} : std::nullopt;
+  }
+
+  void set_reminder(std::string name, std::uint64_t delay_ms, shared_bytes message) {
+    output.reminders.push_back({std::move(name), input.wall_ms + delay_ms, 0, std::move(message),
+                                durable::make_notes({}, std::to_string(delay_ms))});
+  }
+
+  /// Returns whether the handler may ask with this message.
+  bool may_ask(const detail::type_description& question) {
+    return accept(handlers.find_question(question.tag)
+                    ? result<void>{}
+                    : make_error(errc::invalid_argument,
+                                 "The behavior asks with " + durable::describe_tag(question.tag)
+                                   + ", but has no on_reply for that message."));
+  }
+
+  const api::handler_table& handlers;
+  const durable::invocation& input;
+  durable::handler_result output{};
+};
+
+} // namespace quorate

@@ -1,0 +1,420 @@
+#include "api/durable/handler_table.hpp"
+
+#include "api/durable/handler_context.hpp"
+#include "api/durable/type_registry.hpp"
+#include "api/queues/queue_requests.hpp"
+#include "runtime/base/handler_scope.hpp"
+#include "runtime/durable/rewriter.hpp"
+
+#include <algorithm>
+#include <exception>
+#include <set>
+
+namespace quorate::api {
+
+namespace {
+
+using durable::describe_tag;
+using durable::failure_kind;
+
+thread_local durable_context::call* current_call = nullptr;
+
+/// Makes a handler call the `current_call` of this thread.
+class call_scope {
+public:
+  explicit call_scope(durable_context::call& call) noexcept {
+    current_call = &call;
+  }
+  call_scope(const call_scope&) = delete;
+  call_scope& operator=(const call_scope&) = delete;
+  ~call_scope() {
+    current_call = nullptr;
+  }
+};
+
+void fail_handler_call(durable::handler_result& output, error reason, failure_kind kind) {
+  output.failure = std::move(reason);
+  output.kind = kind;
+}
+
+bool is_reply(kv::envelope_kind kind) {
+  return kind == kv::envelope_kind::entity_reply || kind == kv::envelope_kind::job_reply;
+}
+
+bool is_rewrite(const durable::invocation& input) {
+  const auto& tag = detail::description_of<durable::rewrite_request>().tag;
+  return input.call && input.message.view().substr(0, tag.size()) == tag;
+}
+
+std::string subject_of(const durable::invocation& input) {
+  return is_reply(input.envelope.kind) ? "the reply to " + describe_tag(input.envelope.subject)
+                                       : describe_tag(input.message.view());
+}
+
+result<void> check_unique(const std::vector<const detail::type_description*>& types) {
+  std::set<std::string_view> tags;
+  for (const auto* type : types)
+    if (!tags.insert(type->tag).second)
+      return make_error(errc::invalid_argument,
+                        "The behavior registers " + describe_tag(type->tag) + " twice.");
+  return {};
+}
+
+} // namespace
+
+bool reported_problems::is_first_report(const void* subject) {
+  const std::lock_guard guard{mutex_};
+  return subjects_.insert(subject).second;
+}
+
+void reported_problems::add_schema_problems(const detail::type_description& type,
+                                            std::vector<error>& out) {
+  if (type.incomplete_schemas.empty() || !is_first_report(&type))
+    return;
+  for (const auto& name : type.incomplete_schemas)
+    out.push_back(make_error(
+      errc::invalid_argument,
+      "A struct has a member that the schema '" + name
+        + "' doesn't list, so that member is neither stored nor sent. Append it to the struct's own QUORATE_SCHEMA."));
+}
+
+void report_request_in_handler(const std::string& set) {
+  if (current_call == nullptr)
+    return;
+  auto problem = make_error(
+    errc::invalid_argument,
+    "A handler made a request to an entity of '" + set
+      + "'. That request isn't part of the handler's transaction, and is repeated if the handler runs again. Use self.send instead.");
+  auto& problems = current_call->output.problems;
+  if (problems.empty() || problems.back().message != problem.message)
+    problems.push_back(std::move(problem));
+}
+
+bool is_in_handler_of(const std::string& set, const std::string& key) {
+  return current_call != nullptr && set == current_call->handlers.set()
+         && key == current_call->input.key;
+}
+
+// -- types ----------------------------------------------------------------------------------------
+
+result<void> handler_table::check_program() const {
+  for (const auto* types : {&program_.states, &program_.messages, &program_.questions})
+    if (auto unique = check_unique(*types); !unique)
+      return unique;
+  for (const auto* listed : program_.required)
+    if (std::none_of(program_.messages.begin(), program_.messages.end(),
+                     [listed](const auto* handled) { return handled->tag == listed->tag; }))
+      return make_error(errc::invalid_argument, "The set '" + set_ + "' lists "
+                                                  + describe_tag(listed->tag)
+                                                  + ", but the behavior has no handler for it.");
+  return {};
+}
+
+result<std::vector<error>> handler_table::use_local_types() {
+  if (const auto valid = check_program(); !valid)
+    return valid.error();
+  for (const auto* type : program_.states)
+    states_.emplace_back(*type);
+  for (std::size_t index = 0; index < program_.messages.size(); ++index)
+    messages_.add(durable::stored_type{*program_.messages[index]},
+                  durable::stored_type{*program_.replies[index]});
+  has_job_replies_ = true;
+  return finish_types();
+}
+
+result<std::vector<error>> handler_table::register_types(const client& store) {
+  if (const auto valid = check_program(); !valid)
+    return valid.error();
+  store_ = store;
+  constexpr int attempts_max = 20; // Hosts that start together write the same records.
+  for (int attempt = 1;; ++attempt) {
+    auto registry = type_registry::read(store, set_);
+    const auto added = registry ? add_types(*registry) : registry.error();
+    const auto written = added ? registry->write() : added.error();
+    if (!written)
+      return written.error();
+    if (*written)
+      break;
+    if (attempt == attempts_max)
+      return make_error(errc::overloaded, "Other hosts keep changing the set's recorded layouts.");
+  }
+  if (!program_.questions.empty()) // Usually spares a handler this request.
+    static_cast<void>(require_job_replies());
+  return finish_types();
+}
+
+result<std::vector<error>> handler_table::finish_types() {
+  for (const auto& each : program_.exposed)
+    if (const auto exposed = json_.expose(each, messages_); !exposed)
+      return exposed.error();
+  for (const auto& each : program_.answers)
+    answers_.emplace_back(*each.description);
+  std::vector<error> problems;
+  for (const auto* types : {&program_.states, &program_.messages, &program_.replies})
+    for (const auto* type : *types)
+      reported_.add_schema_problems(*type, problems);
+  return problems;
+}
+
+result<void> handler_table::add_types(type_registry& registry) {
+  states_.clear();
+  messages_ = {};
+  for (const auto* type : program_.states) {
+    auto state = registry.add(*type);
+    if (!state)
+      return state.error();
+    states_.push_back(std::move(*state));
+  }
+  for (std::size_t index = 0; index < program_.messages.size(); ++index) {
+    auto message = registry.add(*program_.messages[index]);
+    auto reply = message ? registry.add(*program_.replies[index], program_.messages[index])
+                         : message.error();
+    if (!reply)
+      return reply.error();
+    messages_.add(std::move(*message), std::move(*reply));
+  }
+  return {};
+}
+
+std::string handler_table::layout_of(std::string_view stored) const {
+  for (const auto* types : {&program_.states, &program_.messages})
+    for (const auto* type : *types)
+      if (stored.substr(0, type->tag.size()) == type->tag)
+        return type->layout;
+  return {};
+}
+
+std::optional<std::size_t> handler_table::find_question(std::string_view tag) const {
+  for (std::size_t index = 0; index < program_.questions.size(); ++index)
+    if (program_.questions[index]->tag == tag)
+      return index;
+  return std::nullopt;
+}
+
+result<void> handler_table::require_job_replies() const {
+  if (has_job_replies_)
+    return {};
+  auto supported = require_queue_settings_level(*store_, "Asking a job queue");
+  if (supported)
+    has_job_replies_ = true;
+  return supported;
+}
+
+// -- requests -------------------------------------------------------------------------------------
+
+result<durable::incoming_request> handler_table::accept(std::string_view input,
+                                                        std::string_view metadata,
+                                                        durable::reply_form& form) const {
+  auto request = durable::read_record<durable::request_record>(input);
+  if (!request)
+    return make_error(
+      errc::malformed,
+      "The call is not a request to a durable entity. All processes that join under this name must use quorate::durable_entities.");
+  const auto wrapped = kv::read_envelope(request->message.view());
+  if (!wrapped || wrapped->kind != kv::envelope_kind::json_request)
+    return messages_.accept(std::move(*request), metadata, form);
+  auto converted = json_.read(*wrapped);
+  auto out = converted ? messages_.accept(
+               {std::move(request->idempotency_key), std::move(converted->first)},
+               converted->second, form)
+                       : converted.error();
+  form.wanted = durable::reply_form::kind::json;
+  return out;
+}
+
+// -- states ---------------------------------------------------------------------------------------
+
+result<handler_table::local_value> handler_table::to_local(const durable::stored_type& type,
+                                                           std::size_t index,
+                                                           const shared_bytes& stored) {
+  auto read = type.read(stored.view());
+  if (!read)
+    return read.error();
+  return local_value{index, read->bytes.empty() ? stored : std::move(read->bytes),
+                     read->had_unknown_fields};
+}
+
+result<handler_table::local_value> handler_table::read_state(const shared_bytes& stored) const {
+  if (stored.empty())
+    return local_value{};
+  for (std::size_t index = 0; index < states_.size(); ++index)
+    if (states_[index].matches(stored.view()))
+      return to_local(states_[index], index, stored);
+  return make_error(errc::malformed,
+                    "The entity's state is " + describe_tag(stored.view())
+                      + ", which its owner can't read. Run a release that knows this version.");
+}
+
+/// Keeps the fields of the `stored` state that this process doesn't know.
+result<std::string> handler_table::write_state(std::string changed, const local_value& previous,
+                                               std::string_view stored) const {
+  const auto& type = states_.front();
+  const auto unknown_fields = previous.had_unknown_fields ? stored : std::string_view{};
+  if (previous.type_index == 0)
+    return type.write(std::move(changed), unknown_fields);
+  // A state of a later version stays in that version if `upgrade_from` only drops its last fields.
+  const auto& other = states_[previous.type_index];
+  auto kept = type.write_into(other, previous.bytes.view(), changed);
+  if (kept && !*kept)
+    return kept->error();
+  if (kept
+      && type.canonical(program_.convert({previous.type_index, **kept})) == type.canonical(changed))
+    return other.write(std::move(**kept), unknown_fields);
+  if (previous.had_unknown_fields)
+    return make_error(errc::malformed, "A newer release has added fields to " + describe_tag(stored)
+                                         + ", which this process would lose in its upgrade.");
+  return type.write(std::move(changed));
+}
+
+/// Returns what a handler would write that only calls `save`. Errors: `malformed`,
+/// `value_too_large`.
+result<std::string> handler_table::convert_state(const shared_bytes& stored) const {
+  const auto state = read_state(stored);
+  if (!state)
+    return state.error();
+  std::string cause = "it doesn't have the fields of its type, or the result exceeds 1 MiB.";
+  try {
+    if (auto local = program_.convert({state->type_index, state->bytes.view()}); !local.empty())
+      return write_state(std::move(local), *state, stored.view());
+  } catch (const std::exception& thrown) {
+    cause = std::string{"upgrade_from threw: "} + thrown.what();
+  }
+  return make_error(errc::malformed,
+                    "A state of " + describe_tag(stored.view()) + " can't be converted: " + cause);
+}
+
+// -- handlers -------------------------------------------------------------------------------------
+
+durable::handler_result handler_table::run(const durable::invocation& input) const {
+  const auto kind = input.envelope.kind;
+  durable_context::call current{*this, input};
+  if (kind == kv::envelope_kind::expiry) {
+    current.output.erases = true;
+    current.output.state.emplace();
+    return std::move(current.output);
+  }
+  try {
+    const call_scope scope{current};
+    const base::handler_scope in_handler;
+    is_reply(kind) ? run_reply_handler(current) : run_message_handler(current);
+  } catch (const std::exception& thrown) {
+    current.output.failure = make_error(errc::handler_failed, "The handler of " + subject_of(input)
+                                                                + " threw: " + thrown.what());
+  }
+  return std::move(current.output);
+}
+
+void handler_table::run_rewrite(durable_context::call& current) const {
+  auto& output = current.output;
+  std::string type;
+  if (!current.input.state.empty()) {
+    auto converted = convert_state(current.input.state);
+    if (!current.accept(converted))
+      return;
+    const auto tag = durable::split_tag(*converted);
+    type = kv::escape_name(tag.type) + '/' + std::to_string(tag.version);
+    output.state = std::move(*converted);
+    output.forces_export = true;
+  }
+  output.reply = fields::write_tagged(type).value_or("");
+  output.passivates = true; // A scan of all entities would fill the cache.
+}
+
+void handler_table::run_message_handler(durable_context::call& current) const {
+  const auto& input = current.input;
+  auto& output = current.output;
+  const auto index = input.type_index ? *input.type_index : messages_.find(input.message.view());
+  if (!index && is_rewrite(input))
+    return run_rewrite(current);
+  if (!index)
+    return fail_handler_call(output, index.error(), failure_kind::unknown_type);
+  const auto& type = messages_.message(*index);
+  // No host with the sender's fields could join the set, so waiting wouldn't help.
+  const auto stored = type.from_sender(input.message, input.envelope.layout);
+  if (!stored)
+    return fail_handler_call(output, stored.error(), failure_kind::permanent);
+  const auto message = to_local(type, *index, *stored);
+  const auto state = message ? read_state(input.state) : message.error();
+  if (!state)
+    return fail_handler_call(output, state.error(), failure_kind::unknown_type);
+  if (message->had_unknown_fields && reported_.is_first_report(&type))
+    output.problems.push_back(
+      make_error(errc::malformed, "A newer release has added fields to the message "
+                                    + subject_of(input) + ", which this process ignores."));
+  auto returned = program_.run(current, {state->type_index, state->bytes.view()},
+                               {*index, message->bytes.view()});
+  if (returned.reply && *returned.reply) {
+    // The asker's set converts a reply, like any message from another set.
+    const bool is_question = input.envelope.kind == kv::envelope_kind::question;
+    auto& local = **returned.reply;
+    auto reply = is_question ? std::move(local) : messages_.reply(*index).write(std::move(local));
+    if (current.accept(reply))
+      output.reply = std::move(*reply);
+    if (is_question)
+      output.reply_layout = program_.replies[*index]->layout;
+  }
+  take_output(current, *state, std::move(returned));
+}
+
+void handler_table::run_reply_handler(durable_context::call& current) const {
+  const auto& reply = current.input.envelope;
+  auto& output = current.output;
+  const auto index = find_question(reply.subject);
+  const auto state = index ? read_state(current.input.state)
+                           : make_error(errc::malformed, "The entity's owner has no handler for "
+                                                           + subject_of(current.input) + '.');
+  if (!state)
+    return fail_handler_call(output, state.error(), failure_kind::unknown_type);
+  result<std::string> answer = std::string{};
+  if (reply.code != 0) {
+    answer = error{static_cast<errc>(reply.code), std::string{reply.content.view()}};
+  } else if (reply.kind == kv::envelope_kind::job_reply) {
+    answer = detail::from_job_text(program_.answers[*index], reply.content.view());
+    if (!answer)
+      answer = output.problems.emplace_back(make_error(
+        errc::response_lost, "The job '" + reply.sender + "' is done, but its result is invalid: "
+                               + answer.error().message));
+  } else if (const auto& type = answers_[*index]; !type.description().tag.empty()) {
+    const auto stored = type.matches(reply.content.view())
+                          ? type.from_sender(reply.content, reply.layout)
+                          : make_error(errc::malformed, "The asker expects another type for "
+                                                          + subject_of(current.input) + '.');
+    if (!stored)
+      return fail_handler_call(output, stored.error(), failure_kind::permanent);
+    const auto local = to_local(type, *index, *stored);
+    if (!local)
+      return fail_handler_call(output, local.error(), failure_kind::unknown_type);
+    answer = std::string{local->bytes.view()};
+  }
+  take_output(
+    current, *state,
+    program_.run_reply(current, {state->type_index, state->bytes.view()}, *index, answer));
+}
+
+/// Takes the handler's error, or the state that the handler has left.
+void handler_table::take_output(durable_context::call& current, const local_value& state,
+                                detail::durable_program::output returned) const {
+  auto& output = current.output;
+  if (!returned.reply)
+    return fail_handler_call(
+      output,
+      make_error(errc::malformed, "The entity's state, or " + subject_of(current.input)
+                                    + ", doesn't have the fields of its type."),
+      failure_kind::unknown_type);
+  if (!current.accept(*returned.reply) && output.failure.code == errc::none)
+    output.failure.code = errc::handler_failed; // An error without a code.
+  if (output.failure.code != errc::none)
+    return;
+  if (!returned.state)
+    return;
+  auto written = returned.state->empty()
+                   ? std::string{}
+                   : write_state(std::move(*returned.state), output.erases ? local_value{} : state,
+                                 current.input.state.view());
+  if (current.accept(written))
+    output.state = std::move(*written);
+  else if (output.failure.code == errc::malformed)
+    output.kind = failure_kind::unknown_type;
+}
+
+} // namespace quorate::api

@@ -1,0 +1,117 @@
+// Runs a service's typed handlers on the bytes that `durable::engine` provides.
+#pragma once
+
+#include "quorate/client.hpp"
+#include "quorate/durable/behavior.hpp"
+#include "api/durable/json_messages.hpp"
+#include "runtime/durable/handler.hpp"
+#include "runtime/durable/message_types.hpp"
+
+#include <atomic>
+#include <cstddef>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace quorate::api {
+
+class type_registry;
+
+/// Remembers the lasting problems that have been reported, so that each is reported once.
+///
+/// Thread safety: all methods may be called from any thread.
+class reported_problems {
+public:
+  /// Returns true once for each object.
+  bool is_first_report(const void* subject);
+  /// Appends the mistakes that the compiler has found in the schemas of a type, once for each type.
+  void add_schema_problems(const detail::type_description& type, std::vector<error>& out);
+
+private:
+  std::mutex mutex_;
+  std::set<const void*> subjects_;
+};
+
+/// Reports a problem if this thread is in a handler, and now makes a request to an entity of `set`.
+void report_request_in_handler(const std::string& set);
+/// Returns whether this thread is in a handler of that entity.
+bool is_in_handler_of(const std::string& set, const std::string& key);
+
+/// Thread safety: all methods may be called from any thread after `register_types`.
+class handler_table {
+public:
+  handler_table(std::string set, detail::durable_program program)
+    : set_(std::move(set)),
+      program_(std::move(program)) {
+    // nop
+  }
+
+  const std::string& set() const noexcept {
+    return set_;
+  }
+  const durable::message_types& messages() const noexcept {
+    return messages_;
+  }
+  /// Checks the types against each other and against their recorded layouts, and updates those
+  /// records. Blocks. Returns the mistakes in the schemas.
+  result<std::vector<error>> register_types(const client& store);
+  /// Replaces `register_types` where there is no store.
+  result<std::vector<error>> use_local_types();
+  /// Returns this process's layout of a state or message, or an empty string.
+  std::string layout_of(std::string_view stored) const;
+  std::vector<exposed_message> exposed_messages() const {
+    return json_.describe();
+  }
+  /// Returns the index of the handler for the reply to a message.
+  std::optional<std::size_t> find_question(std::string_view tag) const;
+  /// Fails unless every leader sends the replies of jobs. Blocks, until it has succeeded once.
+  result<void> require_job_replies() const;
+
+  /// Decodes and checks a request, and sets `form`.
+  result<durable::incoming_request> accept(std::string_view input, std::string_view metadata,
+                                           durable::reply_form& form) const;
+  reported_problems& reported() const noexcept {
+    return reported_;
+  }
+  /// Calls the handler, and turns a `std::exception` into a failure.
+  durable::handler_result run(const durable::invocation& input) const;
+
+private:
+  /// A value in the form that the handler's types read.
+  struct local_value {
+    std::size_t type_index = 0;
+    shared_bytes bytes{};
+    bool had_unknown_fields = false;
+  };
+
+  result<void> check_program() const;
+  result<void> add_types(type_registry& registry);
+  result<std::vector<error>> finish_types();
+  static result<local_value> to_local(const durable::stored_type& type, std::size_t index,
+                                      const shared_bytes& stored);
+  result<local_value> read_state(const shared_bytes& stored) const;
+  result<std::string> write_state(std::string changed, const local_value& previous,
+                                  std::string_view stored) const;
+  result<std::string> convert_state(const shared_bytes& stored) const;
+  void run_rewrite(durable_context::call& current) const;
+  void run_message_handler(durable_context::call& current) const;
+  void run_reply_handler(durable_context::call& current) const;
+  void take_output(durable_context::call& current, const local_value& state,
+                   detail::durable_program::output returned) const;
+
+  const std::string set_;
+  const detail::durable_program program_;
+  std::vector<durable::stored_type> states_;
+  durable::message_types messages_;
+  std::vector<durable::stored_type> answers_;
+  json_messages json_;
+  std::optional<client> store_;
+  mutable std::atomic<bool> has_job_replies_{false};
+  mutable reported_problems reported_;
+};
+
+} // namespace quorate::api

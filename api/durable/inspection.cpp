@@ -1,0 +1,101 @@
+#include "quorate/durable/inspection.hpp"
+
+#include "api/durable/database.hpp"
+#include "api/durable/items.hpp"
+#include "api/durable/type_registry.hpp"
+#include "api/queues/queue_requests.hpp"
+#include "runtime/durable/edits.hpp"
+#include "runtime/durable/keys.hpp"
+#include "runtime/kv/internal_keys.hpp"
+#include "runtime/kv/key_names.hpp"
+#include "runtime/kv/key_ranges.hpp"
+#include "runtime/kv/txn_builder.hpp"
+
+#include <algorithm>
+
+namespace quorate {
+
+namespace {
+
+constexpr std::size_t durable_page_keys_max = 1'000;
+
+/// Reads one response, which the store limits to about 1 MiB.
+result<kv::range_reply> read_durable_page(const client& store, kv::key_range keys,
+                                          std::uint64_t limit) {
+  auto page = txns::key_value_query(std::move(keys));
+  page.limit = limit;
+  return api::request_and_wait<kv::range_reply>(
+    store, kv::store_request{kv::range_request{std::move(page)}});
+}
+
+result<durable_set_info> count_durable_keys(client& store, const std::string& set) {
+  using durable::folder;
+  durable_set_info out{set};
+  range_options options;
+  options.count_only = true;
+  for (const auto& [kind, count] :
+       {std::pair{folder::state, &out.entities}, std::pair{folder::reminders, &out.with_reminders},
+        std::pair{folder::inbox, &out.messages}, std::pair{folder::dead, &out.dead_letters}}) {
+    const auto found = store.range(prefix(durable::set_keys{set}.prefix(kind)), options);
+    if (!found)
+      return found.error();
+    *count = found->count;
+  }
+  // Neither a role that may read only the entities' keys, nor an unreadable record, hides the sets.
+  const auto control = api::read_control_record(store, set);
+  if (!control && control.error().code != errc::not_authorised
+      && control.error().code != errc::malformed)
+    return control.error();
+  out.paused = control && control->is_paused;
+  out.has_database = control && control->database.uses_database();
+  return out;
+}
+
+} // namespace
+
+result<std::vector<durable_set_info>> list_durable_sets(client store) {
+  std::vector<durable_set_info> out;
+  for (auto rest = kv::prefix_range(kv::entity_keys);;) {
+    const auto first = read_durable_page(store, rest, 1);
+    if (!first)
+      return first.error();
+    if (first->range.records.empty())
+      return out;
+    const auto& key = first->range.records.front().key;
+    const auto slash = key.find('/', kv::entity_keys.size());
+    rest.from = slash != key.npos ? kv::prefix_range(key.substr(0, slash + 1)).to : key + '\0';
+    const auto name = kv::unescape_name(key.substr(0, slash).substr(kv::entity_keys.size()));
+    if (!name || slash == key.npos)
+      continue;
+    auto counted = count_durable_keys(store, *name);
+    if (!counted)
+      return counted.error();
+    out.push_back(std::move(*counted));
+  }
+}
+
+result<durable_page> list_durable_items(client store, const std::string& set,
+                                        durable_item_kind kind, const std::string& key,
+                                        const std::string& cursor) {
+  return list_durable_items(std::move(store), set, kind, key, cursor, durable_page_keys_max);
+}
+
+result<durable_page> list_durable_items(client store, const std::string& set,
+                                        durable_item_kind kind, const std::string& key,
+                                        const std::string& cursor, std::size_t limit) {
+  const auto listed = api::folder_of(kind);
+  const durable::set_keys keys{set};
+  auto range = durable::range_of(keys, listed, key);
+  range.from = std::max(range.from, cursor);
+  const auto page = read_durable_page(store, std::move(range),
+                                      std::clamp<std::size_t>(limit, 1, durable_page_keys_max));
+  const auto types = page ? api::type_registry::read(std::move(store), set) : page.error();
+  if (!types)
+    return types.error();
+  const auto& records = page->range.records;
+  return durable_page{
+    api::items_in(records, keys, listed, [&](std::string_view x) { return types->layout_of(x); }),
+    page->range.has_more && !records.empty() ? records.back().key + '\0' : ""};
+}
+
+} // namespace quorate

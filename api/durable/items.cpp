@@ -1,0 +1,80 @@
+#include "api/durable/items.hpp"
+
+#include "runtime/durable/records.hpp"
+#include "runtime/schema/layout_json.hpp"
+#include "runtime/schema/stored_type.hpp"
+
+namespace quorate::api {
+
+namespace {
+
+/// Returns a state, or an unreadable record, as a single delivery of its raw bytes.
+durable::reminder_list deliveries_in(durable::folder kind, const shared_bytes& value) {
+  const durable::delivery raw{{}, 0, 0, value};
+  if (kind == durable::folder::state)
+    return {raw};
+  if (kind == durable::folder::reminders)
+    return durable::read_record<durable::reminder_list>(value.view())
+      .value_or(durable::reminder_list{raw});
+  return {durable::read_delivery(value)};
+}
+
+std::string note_of(const kv::envelope& x) {
+  const auto from = " from " + x.sender_set + '/' + x.sender;
+  switch (x.kind) {
+  case kv::envelope_kind::question:
+    return "question" + from;
+  case kv::envelope_kind::entity_reply:
+  case kv::envelope_kind::job_reply:
+    return (x.code == 0 ? "reply" : std::string{to_string(static_cast<errc>(x.code))}) + from;
+  case kv::envelope_kind::periodic_reminder:
+    return "every " + std::to_string(x.period_ms) + " ms";
+  case kv::envelope_kind::expiry:
+    return "erases the entity";
+  default:
+    return x.sender.empty() ? "" : "message" + from;
+  }
+}
+
+} // namespace
+
+durable::folder folder_of(durable_item_kind kind) noexcept {
+  using durable::folder;
+  return kind == durable_item_kind::state      ? folder::state
+         : kind == durable_item_kind::reminder ? folder::reminders
+         : kind == durable_item_kind::message  ? folder::inbox
+                                               : folder::dead;
+}
+
+std::vector<durable_item> items_in(const std::vector<kv::record>& records,
+                                   const durable::set_keys& keys, durable::folder listed,
+                                   const std::function<std::string(std::string_view)>& layout_of) {
+  std::vector<durable_item> out;
+  for (const auto& record : records) {
+    const auto entity_key = keys.entity_of(listed, record.key);
+    if (!entity_key
+        || (listed == durable::folder::state && record.value.view() == durable::tombstone))
+      continue;
+    const bool has_id = listed == durable::folder::inbox || listed == durable::folder::dead;
+    for (const auto& each : deliveries_in(listed, record.value)) {
+      const auto opened = each.open();
+      const auto bytes = opened.content.view();
+      const bool is_text = opened.code != 0 || opened.kind == kv::envelope_kind::job_reply;
+      const auto type = durable::split_tag(opened.subject.empty() ? bytes : opened.subject);
+      const auto layout = is_text ? "" : opened.layout.empty() ? layout_of(bytes) : opened.layout;
+      const bool is_expiry = opened.kind == kv::envelope_kind::expiry;
+      const auto json = [&](durable::json_form form) {
+        return is_expiry ? "{}" : durable::value_as_json(layout, bytes, form).value_or("");
+      };
+      out.push_back({*entity_key, is_expiry ? "_expiry" : type.type, type.version,
+                     std::string{is_text ? bytes : durable::split_tag(bytes).fields},
+                     json(durable::json_form::inspection), each.reminder, each.due_ms,
+                     each.attempts, std::string{each.cause()},
+                     std::string{has_id ? durable::id_in(record.key) : ""}, note_of(opened),
+                     json(durable::json_form::api)});
+    }
+  }
+  return out;
+}
+
+} // namespace quorate::api

@@ -1,0 +1,23 @@
+// Converts JSON to the values of durable entities, by their layouts (docs/durable-http.md).
+//
+// Thread safety: functions without shared state. They accept any text.
+#pragma once
+
+#include "quorate/durable/names.hpp"
+#include "runtime/schema/layout.hpp"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace quorate::api {
+
+enum class unknown_fields : std::uint8_t { refuse, ignore };
+
+/// Returns a tagged value of `type`, whose parsed layout is `fields`. A missing field gets its
+/// default, and an empty text counts as `{}`. Errors: `invalid_argument`, which names the field;
+/// `value_too_large`.
+result<std::string> from_json(const detail::json_type& type, const durable::layout& fields,
+                              std::string_view text, unknown_fields policy);
+
+} // namespace quorate::api

@@ -1,0 +1,59 @@
+#include "api/durable/json_messages.hpp"
+
+#include "api/durable/json_input.hpp"
+#include "api/durable/json_schema.hpp"
+
+#include <utility>
+
+namespace quorate::api {
+
+result<void> json_messages::expose(const detail::json_type& message,
+                                   const durable::message_types& handled) {
+  const auto& type = *message.description;
+  const auto invalid = [&](const char* problem) {
+    return make_error(errc::invalid_argument,
+                      "The behavior exposes " + durable::describe_tag(type.tag) + problem);
+  };
+  const auto index = handled.find(type.tag);
+  if (!index)
+    return invalid(", but has no handler for that message.");
+  const auto& reply = handled.reply(*index);
+  entry added{message, durable::stored_type{type}, reply.local_layout(),
+              durable::describe_request(type, reply.description())};
+  const auto is_unknown = [](const durable::layout& x) { return x.kind == '?'; };
+  if (contains(added.local.local_layout(), is_unknown)
+      || (!reply.description().tag.empty() && contains(added.reply, is_unknown)))
+    return invalid(", but a struct in that message or its reply needs a QUORATE_SCHEMA for JSON.");
+  if (!by_name_.emplace(durable::split_tag(type.tag).type, std::move(added)).second)
+    return invalid(", and another message of that name.");
+  return {};
+}
+
+result<std::pair<std::string, std::string_view>> json_messages::read(
+  const kv::envelope& request) const {
+  const auto found = by_name_.find(request.subject);
+  if (found == by_name_.end()) {
+    std::string names;
+    for (const auto& [name, each] : by_name_)
+      names += (names.empty() ? "" : ", ") + name;
+    return make_error(errc::malformed, "The entity's owner doesn't expose that message; it exposes "
+                                         + (names.empty() ? "none" : names) + '.');
+  }
+  const auto& [message, local, reply, metadata] = found->second;
+  auto tagged = from_json(message, local.local_layout(), request.content.view(),
+                          unknown_fields::refuse);
+  if (!tagged)
+    return tagged.error();
+  return std::pair{local.canonical(std::move(*tagged)), std::string_view{metadata}};
+}
+
+std::vector<exposed_message> json_messages::describe() const {
+  std::vector<exposed_message> out;
+  out.reserve(by_name_.size());
+  for (const auto& [name, each] : by_name_)
+    out.push_back(
+      {name, json_schema_of(each.local.local_layout(), false), json_schema_of(each.reply, true)});
+  return out;
+}
+
+} // namespace quorate::api

@@ -1,0 +1,37 @@
+// The messages that a host exposes as JSON.
+//
+// Thread safety: immutable after `expose`.
+#pragma once
+
+#include "quorate/durable.hpp"
+#include "runtime/durable/message_types.hpp"
+
+#include <map>
+#include <string>
+#include <vector>
+
+namespace quorate::api {
+
+class json_messages {
+public:
+  /// Errors: `invalid_argument`.
+  result<void> expose(const detail::json_type& message, const durable::message_types& handled);
+
+  /// Converts a `json_request` to a tagged value, and returns it with the metadata that a caller
+  /// with the host's types would send. Errors: `malformed`, and those of `from_json`.
+  result<std::pair<std::string, std::string_view>> read(const kv::envelope& request) const;
+
+  std::vector<exposed_message> describe() const;
+
+private:
+  struct entry {
+    detail::json_type message;
+    durable::stored_type local;
+    durable::layout reply;
+    std::string metadata;
+  };
+
+  std::map<std::string, entry> by_name_;
+};
+
+} // namespace quorate::api

@@ -1,0 +1,366 @@
+// The functions of quorate/durable/inspection.hpp that change a set.
+#include "quorate/durable/inspection.hpp"
+#include "api/durable/database.hpp"
+#include "api/queues/queue_requests.hpp"
+#include "runtime/base/limits.hpp"
+#include "runtime/durable/edits.hpp"
+#include "runtime/durable/engine.hpp"
+#include "runtime/kv/key_ranges.hpp"
+#include "runtime/kv/txn_builder.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <thread>
+
+namespace quorate {
+
+namespace {
+
+/// Reads and writes one set on behalf of an operator.
+class set_operation {
+public:
+  /// Builds an edit. It is called again after each conflict.
+  using planner = std::function<result<durable::edit>(const durable::set_editor&,
+                                                      const std::vector<kv::record>& found)>;
+
+  set_operation(const client& store, const std::string& set) : store_(store), set_(set) {
+    // nop
+  }
+
+  /// Lets `apply` write an edit for a host of 0.4.0, after it has waited for an owner record.
+  void accept_legacy_owners() {
+    accepts_legacy_owners_ = true;
+  }
+
+  /// Writes the edit that `plan` builds from the records that `queries` find. Returns the number of
+  /// deleted keys, or nothing if there was nothing to change.
+  result<std::optional<std::uint64_t>> apply(const std::vector<kv::range_query>& queries,
+                                             const planner& plan) {
+    using namespace std::chrono_literals;
+    const auto started = std::chrono::steady_clock::now();
+    kv::txn_block announcement;
+    auto waited = 0ms;
+    for (int refusals = 0;;) {
+      std::vector<kv::record> found;
+      const auto editor = read_editor(std::exchange(announcement, {}), queries, found);
+      auto edit = editor ? plan(*editor, found) : editor.error();
+      if (!edit)
+        return edit.error();
+      if (edit->transaction.blocks.empty())
+        return std::optional<std::uint64_t>{};
+      if (edit->legacy_token > accepted_token_) {
+        if (waited < 3s) {
+          std::this_thread::sleep_for(50ms);
+          waited += 50ms;
+          continue;
+        }
+        if (!accepts_legacy_owners_)
+          return make_error(errc::feature_level_too_low,
+                            "A host of release 0.4.0 owns an affected shard, and would ignore "
+                            "this change. Upgrade or stop the set's hosts of 0.4.0.");
+        accepted_token_ = editor->newest_token();
+      }
+      waited = 0ms;
+      const auto written = api::write_and_wait(store_, std::move(edit->transaction));
+      if (written && written->blocks.at(0).succeeded)
+        return std::optional{erased_keys(written->blocks.front())};
+      // Another operator may shrink the control record again after its announcement.
+      if (!written && (written.error().code != errc::memory_full || ++refusals > 5))
+        return written.error();
+      if (written && std::chrono::steady_clock::now() - started > 10s)
+        return make_error(errc::precondition_failed,
+                          "Concurrent writes have kept changing the affected entities or shards. "
+                          "Pause the set, and try again.");
+      announcement = std::move(edit->announcement);
+    }
+  }
+
+  /// Reads one response, which the store limits to about 1 MiB.
+  result<kv::range_result> read(kv::range_query query, std::uint64_t limit) const {
+    query.limit = limit;
+    auto reply = api::request_and_wait<kv::range_reply>(
+      store_, kv::store_request{kv::range_request{std::move(query)}});
+    return reply ? result<kv::range_result>{std::move(reply->range)} : reply.error();
+  }
+
+  result<void> for_each(kv::key_range rest,
+                        const std::function<void(const kv::record&)>& visit) const {
+    for (;;) {
+      const auto page = read(txns::key_value_query(rest), 1'000);
+      if (!page)
+        return page.error();
+      std::for_each(page->records.begin(), page->records.end(), visit);
+      if (!page->has_more || page->records.empty())
+        return {};
+      rest.from = page->records.back().key + '\0';
+    }
+  }
+
+private:
+  static std::uint64_t erased_keys(const kv::block_result& block) {
+    std::uint64_t out = 0;
+    for (const auto& step : block.steps)
+      if (const auto* erased = std::get_if<kv::erase_done>(&step))
+        out += erased->count;
+    return out;
+  }
+
+  /// Reads in the transaction of the announcement, if there is one, to be ahead of the hosts.
+  result<kv::txn_result> run_reads(kv::txn_block announcement,
+                                   const std::vector<kv::txn_step>& reads) const {
+    if (!announcement.then.empty()) {
+      announcement.then.insert(announcement.then.end(), reads.begin(), reads.end());
+      announcement.otherwise = reads;
+      auto written = api::write_and_wait(store_, txns::single_block_txn(std::move(announcement)));
+      if (written || written.error().code != errc::answer_forgotten)
+        return written;
+    }
+    auto reply = api::request_and_wait<kv::txn_read_reply>(
+      store_, kv::store_request{kv::txn_read_request{txns::single_block_txn({{}, reads, {}})}});
+    return reply ? result<kv::txn_result>{std::move(reply->results)} : reply.error();
+  }
+
+  result<durable::set_editor> read_editor(kv::txn_block announcement,
+                                          const std::vector<kv::range_query>& queries,
+                                          std::vector<kv::record>& found) const {
+    auto reads = durable::set_editor::queries(set_);
+    reads.insert(reads.end(), queries.begin(), queries.end());
+    const auto results = run_reads(std::move(announcement), reads);
+    if (!results)
+      return results.error();
+    std::vector<kv::record> records;
+    const auto& steps = results->blocks.at(0).steps;
+    for (std::size_t step = 0; step < steps.size(); ++step)
+      if (const auto* range = std::get_if<kv::range_result>(&steps[step])) {
+        auto& out = step + queries.size() < steps.size() ? records : found;
+        out.insert(out.end(), range->records.begin(), range->records.end());
+      }
+    return durable::set_editor::from(set_, records);
+  }
+
+  const client& store_;
+  const std::string& set_;
+  bool accepts_legacy_owners_ = false;
+  revision accepted_token_{}; ///< Owners up to this token have had time to write their records.
+};
+
+result<bool> set_durable_pause(const client& store, const std::string& set, bool is_paused) {
+  const auto changed = set_operation{store, set}.apply(
+    {txns::first_key_query(kv::prefix_range(durable::set_keys{set}.prefix()))},
+    [&](const durable::set_editor& editor, const auto& found) -> result<durable::edit> {
+      auto edit = editor.set_paused(is_paused);
+      // A paused set can be resumed after its last key has been removed.
+      if (found.empty() && (is_paused || edit.transaction.blocks.empty()))
+        return make_error(errc::key_absent, "No set of durable entities has that name.");
+      return edit;
+    });
+  return changed ? result<bool>{changed->has_value()} : changed.error();
+}
+
+/// Writes the edit of `plan` for one entity. `plan` gets the first key of each of the `ranges`.
+/// Fails with the message `absent` if there is nothing to change.
+result<void> edit_entity(const client& store, const std::string& set, const std::string& key,
+                         const std::vector<kv::key_range>& ranges,
+                         const set_operation::planner& plan, const char* absent) {
+  if (auto valid = durable::check_request_keys(key, {}); !valid)
+    return valid;
+  std::vector<kv::range_query> queries(ranges.size());
+  std::transform(ranges.begin(), ranges.end(), queries.begin(), txns::first_key_query);
+  bool has_database = false;
+  const auto erased = set_operation{store, set}.apply(
+    queries, [&](const durable::set_editor& editor, const auto& found) {
+      has_database = editor.database().uses_database();
+      return plan(editor, found);
+    });
+  if (!erased)
+    return erased.error();
+  // A tombstone deletes no key.
+  return erased->value_or(0) != 0 || (erased->has_value() && has_database)
+           ? result<void>{}
+           : make_error(errc::key_absent, absent);
+}
+
+/// Reads the reminder lists that a retry of `letters` needs, up to the size of a transaction.
+result<std::map<std::string, kv::record>> read_reminder_lists(
+  const set_operation& operation, const durable::set_keys& keys,
+  const std::vector<kv::record>& letters) {
+  std::map<std::string, kv::record> out;
+  std::size_t bytes = 0;
+  for (const auto& letter : letters) {
+    const auto entity = keys.entity_of(durable::folder::dead, letter.key);
+    if (!entity || out.count(*entity) != 0 || durable::reminder_of(letter).empty())
+      continue;
+    const auto list = operation.read(
+      txns::key_value_query(durable::range_of(keys, durable::folder::reminders, *entity)), 1);
+    if (!list)
+      return list.error();
+    out[*entity] = list->records.empty() ? kv::record{} : list->records.front();
+    bytes += out[*entity].value.size();
+    if (bytes >= durable::set_editor::bytes_target)
+      break;
+  }
+  return out;
+}
+
+} // namespace
+
+// -- pausing --------------------------------------------------------------------------------------
+
+result<bool> pause_durable_set(const client& store, const std::string& set) {
+  return set_durable_pause(store, set, true);
+}
+
+result<bool> resume_durable_set(const client& store, const std::string& set) {
+  return set_durable_pause(store, set, false);
+}
+
+result<bool> is_durable_set_paused(client store, const std::string& set) {
+  const auto control = api::read_control_record(std::move(store), set);
+  return control ? result<bool>{control->is_paused} : control.error();
+}
+
+// -- removing -------------------------------------------------------------------------------------
+
+result<void> remove_durable_entity(const client& store, const std::string& set,
+                                   const std::string& key) {
+  const auto erase_all = [&] {
+    return edit_entity(
+      store, set, key, durable::entity_ranges(durable::set_keys{set}, key),
+      [&](const durable::set_editor& editor, const auto& found) {
+        return found.empty() && !editor.database().uses_database() ? durable::edit{}
+                                                                   : editor.remove_entity(key);
+      },
+      "Nothing is stored for that entity.");
+  };
+  if (auto erased = erase_all(); erased || erased.error().code != errc::too_many_keys)
+    return erased;
+  const auto messages = remove_durable_messages(store, set, key);
+  const auto letters = messages ? discard_dead_letters(store, set, key) : messages;
+  if (!letters)
+    return letters.error();
+  const auto rest = erase_all();
+  return rest || rest.error().code == errc::key_absent ? result<void>{} : rest;
+}
+
+result<void> remove_durable_reminder(const client& store, const std::string& set,
+                                     const std::string& key, const std::string& name) {
+  if (auto valid = durable::check_request_keys(key, {}); !valid)
+    return valid;
+  if (name.empty())
+    return make_error(errc::invalid_argument, "A reminder's name can't be empty.");
+  const durable::set_keys keys{set};
+  set_operation operation{store, set};
+  std::vector<std::string> letter_keys;
+  const auto plan = [&](const durable::set_editor& editor,
+                        const std::vector<kv::record>& list) -> result<durable::edit> {
+    letter_keys.clear();
+    const auto scanned = operation.for_each(
+      durable::range_of(keys, durable::folder::dead, key), [&](const kv::record& letter) {
+        if (letter_keys.size() < durable::set_editor::letters_max
+            && durable::reminder_of(letter) == name)
+          letter_keys.push_back(letter.key);
+      });
+    if (!scanned)
+      return scanned.error();
+    return editor.remove_reminder(key, name, list.empty() ? kv::record{} : list[0], letter_keys);
+  };
+  for (bool is_first = true;; is_first = false) {
+    const auto changed = operation.apply(
+      {txns::key_value_query(durable::range_of(keys, durable::folder::reminders, key))}, plan);
+    if (!changed)
+      return changed.error();
+    if (is_first && !changed->has_value())
+      return make_error(errc::key_absent, "The entity has no reminder of that name.");
+    if (letter_keys.size() < durable::set_editor::letters_max)
+      return {};
+  }
+}
+
+result<void> remove_durable_message(const client& store, const std::string& set,
+                                    const std::string& key, const std::string& id) {
+  const auto stored = kv::single_key(durable::set_keys{set}.key(durable::folder::inbox, key, {})
+                                     + id);
+  return edit_entity(
+    store, set, key, {stored},
+    [&](const durable::set_editor& editor, const auto& found) {
+      return found.empty() ? durable::edit{} : editor.erase(key, {stored});
+    },
+    "The entity has no pending message with that id.");
+}
+
+result<std::uint64_t> remove_durable_messages(const client& store, const std::string& set,
+                                              const std::string& key) {
+  set_operation operation{store, set};
+  std::uint64_t removed = 0;
+  for (auto rest = durable::range_of(durable::set_keys{set}, durable::folder::inbox, key);
+       !kv::is_empty(rest);) {
+    // The rest of a batch's capacity is for messages that arrive in its range meanwhile.
+    const auto page = operation.read(txns::keys_only_query(rest), limits::keys_per_change_max / 10);
+    if (!page)
+      return page.error();
+    if (page->records.empty())
+      break;
+    const kv::key_range batch{rest.from,
+                              page->has_more ? page->records.back().key + '\0' : rest.to};
+    const auto erased = operation.apply({}, [&](const durable::set_editor& editor, const auto&) {
+      return editor.erase(key, {batch});
+    });
+    if (!erased)
+      return erased.error();
+    removed += erased->value_or(0);
+    rest.from = batch.to;
+  }
+  return removed;
+}
+
+// -- dead letters ---------------------------------------------------------------------------------
+
+result<std::uint64_t> retry_dead_letters(const client& store, const std::string& set,
+                                         const std::string& key) {
+  const durable::set_keys keys{set};
+  set_operation operation{store, set};
+  operation.accept_legacy_owners();
+  auto rest = durable::range_of(keys, durable::folder::dead, key);
+  durable::letter_index index; // It also keeps a letter that fails again from being retried twice.
+  if (const auto scanned = operation.for_each(rest, [&](const kv::record& x) { index.add(x); });
+      !scanned)
+    return scanned.error();
+  std::uint64_t retried = 0;
+  std::uint64_t kept = 0;
+  while (!kv::is_empty(rest)) {
+    durable::retry_edit batch;
+    std::string next;
+    auto limit = durable::set_editor::letters_max;
+    const auto plan = [&](const durable::set_editor& editor, const auto&) -> result<durable::edit> {
+      const auto page = operation.read(txns::key_value_query(rest), limit);
+      const auto lists = page ? read_reminder_lists(operation, keys, page->records) : page.error();
+      if (!lists)
+        return lists.error();
+      batch = editor.retry(page->records, *lists, index);
+      next = batch.examined != 0 ? page->records[batch.examined - 1].key + '\0' : rest.to;
+      limit = (limit + 1) / 2; // After a conflict, a smaller batch is more likely to succeed.
+      return durable::edit{batch.transaction, batch.announcement, batch.legacy_token};
+    };
+    if (const auto written = operation.apply({}, plan); !written)
+      return written.error();
+    retried += batch.retried;
+    kept += batch.kept;
+    rest.from = next;
+  }
+  if (kept != 0)
+    return make_error(errc::too_many_keys,
+                      "Some dead letters stay, because their entities' reminders are at their "
+                      "limit or unreadable: "
+                        + std::to_string(kept) + " kept, " + std::to_string(retried) + " retried.");
+  return retried;
+}
+
+result<std::uint64_t> discard_dead_letters(client store, const std::string& set,
+                                           const std::string& key) {
+  const auto range = durable::range_of(durable::set_keys{set}, durable::folder::dead, key);
+  const auto erased = store.erase(erase_request{{range.from, range.to}});
+  return erased ? result<std::uint64_t>{erased->count} : erased.error();
+}
+
+} // namespace quorate

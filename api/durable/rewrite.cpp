@@ -1,0 +1,93 @@
+// Connects `durable::rewriter` to the store, the database and the set's hosts.
+#include "quorate/durable/rewrite.hpp"
+
+#include "quorate/durable.hpp"
+#include "actors/lease_signals.hpp"
+#include "api/durable/database.hpp"
+#include "api/queues/queue_requests.hpp"
+#include "runtime/durable/database/entity_database.hpp"
+#include "runtime/durable/rewriter.hpp"
+
+#include <atomic>
+#include <optional>
+#include <thread>
+
+namespace quorate {
+
+namespace {
+
+using durable::rewriter;
+
+/// `keys` must not be empty.
+result<rewriter::replies> send_rewrite_requests(const durable_entities& set,
+                                                const std::vector<std::string>& keys) {
+  return api::call_and_wait<rewriter::replies>([&](const auto& done) {
+    const auto replies = std::make_shared<rewriter::replies>(keys.size(), std::string{});
+    const auto outstanding = std::make_shared<std::atomic<std::size_t>>(keys.size());
+    for (std::size_t index = 0; index < keys.size(); ++index)
+      set.request(keys[index], durable::rewrite_request{}, {},
+                  [replies, outstanding, index, done](const result<std::string>& reply) {
+                    (*replies)[index] = reply;
+                    if (--*outstanding == 0)
+                      done(std::move(*replies));
+                  });
+  });
+}
+
+result<rewriter::page> to_rewrite_page(result<durable::database_reply> found) {
+  if (!found)
+    return found.error();
+  rewriter::page out{{}, std::move(found->cursor)};
+  for (auto& row : found->rows)
+    if (!row.state.empty())
+      out.states.push_back({std::move(row.key), row.state.size()});
+  return out;
+}
+
+/// Without `joined`, connects on first use, so that a mistyped name creates no shard set.
+result<rewrite_outcome> run_rewriter(const client& store, const std::string& set,
+                                     const durable_entities* joined,
+                                     const rewrite_options& options) {
+  rewriter::endpoints io;
+  io.read = [&](const kv::range_query& query) {
+    return api::request_and_wait<kv::range_reply>(store,
+                                                  kv::store_request{kv::range_request{query}});
+  };
+  io.status = [&] {
+    return api::request_and_wait<kv::store_state>(store,
+                                                  kv::store_request{kv::store_status_request{}});
+  };
+  if (options.database != nullptr)
+    io.list_database = [&](const std::string& cursor) {
+      return to_rewrite_page(api::read_database_page(store, set, *options.database, cursor));
+    };
+  std::optional<durable_entities> caller;
+  io.send = [&](const std::vector<std::string>& keys) {
+    if (joined == nullptr) {
+      auto connected = durable_entities::connect(store, set);
+      if (!connected)
+        return rewriter::replies(keys.size(), connected.error());
+      joined = &caller.emplace(std::move(*connected));
+    }
+    auto replies = send_rewrite_requests(*joined, keys);
+    return replies ? std::move(*replies) : rewriter::replies(keys.size(), replies.error());
+  };
+  io.now_ms = actors::boottime_ms;
+  io.wait = [](std::uint64_t ms) { std::this_thread::sleep_for(std::chrono::milliseconds{ms}); };
+  io.progress = options.progress;
+  return rewriter{set, std::move(io), api::clamp_job_duration_ms(options.retry_timeout)}.run();
+}
+
+} // namespace
+
+result<rewrite_outcome> rewrite_durable_set(const client& store, const std::string& set,
+                                            const rewrite_options& options) {
+  return run_rewriter(store, set, nullptr, options);
+}
+
+result<rewrite_outcome> rewrite_durable_set(const client& store, const durable_entities& set,
+                                            const rewrite_options& options) {
+  return run_rewriter(store, set.name(), &set, options);
+}
+
+} // namespace quorate

@@ -1,0 +1,78 @@
+#include "api/durable/type_registry.hpp"
+
+#include <utility>
+
+namespace quorate::api {
+
+result<type_registry> type_registry::read(client store, const std::string& set) {
+  type_registry out{std::move(store), set};
+  for (const auto& folder : {out.keys_.prefix(durable::folder::layout), out.keys_.types_prefix()}) {
+    const auto found = out.store_.range(prefix(folder));
+    // A role that may only read the entities' own keys gets the layouts of release 0.4.0.
+    if (!found
+        && (found.error().code != errc::not_authorised || folder != out.keys_.types_prefix()))
+      return found.error();
+    if (found)
+      for (const auto& entry : found->entries)
+        out.records_[entry.key] = {entry.value, entry.modified};
+  }
+  return out;
+}
+
+std::string type_registry::value_of(const std::string& key) const {
+  const auto found = records_.find(key);
+  return found != records_.end() ? found->second.value : "";
+}
+
+std::string type_registry::layout_of(std::string_view stored) const {
+  const auto tag = durable::split_tag(stored);
+  const auto full = value_of(keys_.type(tag.type, tag.version));
+  return full.empty() ? value_of(keys_.layout(tag.type, tag.version)) : full;
+}
+
+result<durable::stored_type> type_registry::add(const detail::type_description& type,
+                                                const detail::type_description* message) {
+  if (type.tag.empty())
+    return durable::stored_type{type};
+  const bool has_schema = !durable::split_tag(type.tag).type.empty();
+  const auto& named = has_schema ? type : *message;
+  const auto tag = durable::split_tag(named.tag);
+  const auto key = keys_.type(tag.type, tag.version) + (has_schema ? "" : "/reply");
+  const auto short_key = keys_.layout(tag.type, tag.version);
+  const auto recorded = has_schema ? layout_of(type.tag) : value_of(key);
+  auto merged = durable::record_of(type, recorded);
+  if (!merged)
+    return make_error(
+      errc::invalid_argument,
+      (has_schema ? "In " : "In the reply to ") + durable::describe_tag(named.tag) + ", "
+        + merged.error().message + ". The set has recorded " + recorded + ", and this process has "
+        + type.layout
+        + ". Give the type a new version or, if no such value is stored, delete the keys " + key
+        + " and " + short_key + '.');
+  const auto text = to_text(*merged);
+  durable::stored_type out{type, std::move(*merged)};
+  if (auto& full = records_[key]; full.value != text)
+    full = {text, full.modified, true, full.is_optional && out.is_original()};
+  if (has_schema && out.is_original() && records_.count(short_key) == 0)
+    records_[short_key] = {type.short_layout, {}, true};
+  return out;
+}
+
+result<bool> type_registry::write() {
+  // The layouts for release 0.4.0 come first: their prefix sorts last.
+  for (auto next = records_.rbegin(); next != records_.rend(); ++next) {
+    const auto& [key, changed] = *next;
+    if (!changed.is_changed)
+      continue;
+    const auto written = store_.run(
+      txn{{is_unchanged(key, changed.modified)}, {put_request{key, changed.value}}, {}});
+    // A host must be able to start in a full store, because only its handlers can free the memory.
+    if (!written && (written.error().code != errc::memory_full || !changed.is_optional))
+      return written.error();
+    if (written && !written->succeeded)
+      return false;
+  }
+  return true;
+}
+
+} // namespace quorate::api

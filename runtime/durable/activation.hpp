@@ -1,0 +1,121 @@
+// The in-memory state of an active durable entity. Private to `durable::engine`.
+#pragma once
+
+#include "runtime/base/shard_of.hpp"
+#include "runtime/durable/agenda.hpp"
+#include "runtime/durable/effects.hpp"
+#include "runtime/durable/handler.hpp"
+#include "runtime/durable/keys.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <list>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+namespace quorate::durable {
+
+/// A request, reminder or message, from its arrival until its changes are durable.
+struct task {
+  enum class source : std::uint8_t { request, reminder, inbox };
+
+  source origin = source::request;
+  delivery content;
+  call_id call{};
+  std::uint64_t deadline_ms = never;
+  std::string idempotency_key;
+  std::uint64_t request_hash = 0;
+  std::optional<std::size_t> type_index; ///< See `incoming_request`.
+  std::string inbox_key;
+  bool is_inherited = false; ///< The shard's previous owner may have run this delivery.
+  /// The store has refused the handler's changes, which counts as a failed attempt.
+  std::optional<error> refusal;
+
+  // Set when the task is staged:
+  bool has_changes = false;
+  shared_bytes reply;
+  std::optional<error> failure; ///< The cause, if the changes record a failed attempt.
+  bool is_dead = false;         ///< That attempt was the last.
+
+  /// Identifies a reminder or message among those of its entity. Never zero. A reminder that
+  /// replaces another has the same name, so its message counts, too.
+  std::uint64_t delivery_hash() const {
+    if (origin == source::inbox)
+      return sharding::fnv1a(id_in(inbox_key)) | 1U;
+    return (31 * sharding::fnv1a(content.reminder) + sharding::fnv1a(content.message.view())) | 1U;
+  }
+};
+
+/// Returns a sentence about a reminder or message that hasn't been delivered.
+inline std::string describe_delivery(const task& x, const std::string& predicate) {
+  if (x.origin == task::source::reminder)
+    return "The reminder '" + x.content.reminder + "' " + predicate;
+  return "The message " + std::string{id_in(x.inbox_key)} + ' ' + predicate
+         + (x.is_dead ? "" : ", and blocks the entity's inbox");
+}
+
+/// The reply that is stored or staged under an idempotency key.
+struct reply_lookup {
+  std::size_t tasks = 0;                       ///< The unfinished requests with that key.
+  request_id read{};                           ///< Set while the store is being read.
+  result<shared_bytes> reply = shared_bytes{}; ///< Empty: the key is unused.
+};
+
+/// The delivery of an entity's due reminders and of one page of its inbox. An entity's next
+/// wake-up starts only when these deliveries are durable, so it never reads a handled message.
+struct wakeup_state {
+  std::uint64_t waiting_since_ms = 0; ///< Steady time, like the other times here.
+  bool awaits_load = true;
+  request_id inbox_read{}; ///< Set while the inbox is being read.
+  /// False if a delivery that an earlier owner may have run hasn't been attempted.
+  bool is_complete = false;
+  std::list<task> deliveries{};        ///< The tasks that haven't started.
+  std::size_t tasks = 0;               ///< The tasks that aren't durable yet.
+  bool is_inbox_blocked = false;       ///< A message has failed, and later messages must wait.
+  bool has_backlog = false;            ///< The oldest waiting delivery remains after this wake-up.
+  std::uint64_t next_inbox_ms = never; ///< When the inbox has to be read again.
+  std::set<std::string> postponed_reminders{};
+  std::uint64_t retry_ms = never; ///< When postponed or dropped deliveries are tried again.
+};
+
+struct activation {
+  activation_id id{};
+  address location;
+  revision token{};
+  revision written_by{}; ///< No decided write of the entity, by any owner, is newer.
+
+  request_id load{}; ///< Set while the entity is being loaded.
+  bool is_loaded = false;
+  shared_bytes state;      ///< Includes the staged changes.
+  reminder_list reminders; ///< Includes the staged changes.
+  bool has_dead_letters = false;
+  std::multimap<std::string, std::string> dead_reminders; ///< Store keys, by the reminder's name.
+  std::map<std::string, reply_lookup> lookups;
+
+  std::list<task> mailbox; ///< The running task, and the waiting requests.
+  std::list<task> staged;  ///< Handled tasks that wait for their own or an earlier commit.
+  std::optional<wakeup_state> wakeup;
+  bool is_scheduled = false;
+  bool is_running = false;
+  bool is_delivering = false;   ///< The running handler has a reminder or a message.
+  bool prefers_request = false; ///< Requests and deliveries take turns.
+  bool is_result_stale = false; ///< The running handler has seen changes that were rolled back.
+  /// The last commit failed. Tasks are staged one at a time, so each failure rolls back one task.
+  bool is_cautious = false;
+  bool passivates = false;
+
+  // Set while the entity is idle:
+  std::optional<std::list<activation*>::iterator> idle_position;
+  std::uint64_t idle_since_ms = 0;
+  std::size_t cached_bytes = 0;
+};
+
+/// Estimates the memory of a request, without its reply.
+inline std::size_t request_size(const activation& entity, const task& request) {
+  return sizeof(task) + entity.location.second.size() + request.idempotency_key.size()
+         + request.content.message.size();
+}
+
+} // namespace quorate::durable

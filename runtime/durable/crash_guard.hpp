@@ -1,0 +1,149 @@
+// Finds the reminder or message whose handler crashes its process (ADR 43).
+//
+// Each shard has an `owner_record`, which only a graceful release deletes. An owner that finds the
+// record knows that its predecessor has crashed, and takes the next of these steps:
+//
+// 1. Before it runs deliveries that it has inherited, it lists their entities in the record.
+// 2. Entities that the predecessor has listed are suspects. Their deliveries run one at a time, and
+//    the record counts a crash for each delivery before its handler starts.
+// 3. A delivery with too many crashes is dead-lettered.
+//
+// Without a crash, a shard costs one write when it is acquired, and one when it is released.
+//
+// Thread safety: not thread-safe. Complexity: O(log entities) per delivery, plus the record's size.
+#pragma once
+
+#include "runtime/durable/agenda.hpp"
+#include "runtime/durable/group_commit.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace quorate::durable {
+
+struct task;
+
+class crash_guard {
+public:
+  /// The crashes after which a delivery is a suspect.
+  static constexpr std::uint32_t crashes_to_find_suspects = 2;
+  /// The change sets of records have ids from here on, above those of all activations.
+  static constexpr activation_id first_write{std::uint64_t{1} << 63};
+
+  enum class verdict : std::uint8_t { wait, run, dead_letter };
+
+  /// `keys` must outlive the guard.
+  crash_guard(const set_keys& keys, std::uint32_t crashes_max) noexcept
+    : keys_(keys),
+      crashes_max_(crashes_max) {
+    // nop
+  }
+
+  // -- shards
+
+  void add_shard(std::uint32_t shard, revision token);
+  /// Takes the stored record, which is empty if there is none. Returns the suspected entities.
+  std::vector<std::string> on_record(std::uint32_t shard, std::string_view stored);
+  /// Returns the transaction that declares a graceful release.
+  kv::txn_block remove_shard(std::uint32_t shard);
+
+  // -- deliveries
+
+  /// Decides on an entity's next delivery. After `wait`, ask again when `take_progress` is true.
+  verdict admit(const address& entity, const task& next);
+  bool is_suspect(const address& entity);
+  bool take_progress() noexcept {
+    return std::exchange(has_progressed_, false);
+  }
+  /// Follows `admit` when the handler has returned, or if it won't run after all.
+  void leave(const address& entity, bool has_returned);
+  /// Lets other suspects run although this entity's handler hasn't returned.
+  void on_stuck(const address& entity);
+  /// Precedes `remove_shard` if the entity's handler is running, and may still crash the process.
+  void on_abandoned(const address& entity, activation_id handler);
+  /// Must be called when any handler has returned or is stuck.
+  void end_abandoned(activation_id handler) noexcept;
+  /// Forgets a delivery's crashes, so that it runs again after an operator's retry.
+  void on_dead_letter(const address& entity, std::uint64_t delivery_hash);
+  /// Forgets an entity whose deliveries have been attempted. A suspect stays unless `is_complete`.
+  void end_wakeup(const address& entity, bool is_complete);
+
+  // -- The sets of a process take turns, so that only one suspect runs in the process.
+
+  /// Returns true once when a suspect needs a turn.
+  bool take_turn_request() noexcept;
+  void grant_turn() noexcept {
+    turn_ = turn::granted;
+    has_progressed_ = true;
+  }
+  /// Returns true once when a granted turn has ended.
+  bool take_ended_turn() noexcept;
+
+  // -- records
+
+  std::vector<change_set> take_writes(std::uint64_t now_ms);
+  /// A failed write is repeated at `retry_ms`.
+  void on_written(activation_id id, const error& failure, std::uint64_t retry_ms);
+  std::uint64_t due_ms() const noexcept {
+    return std::min(changed_shards_.empty() || retry_ms_ == 0 ? never : retry_ms_, rewrite_ms_);
+  }
+
+private:
+  enum class turn : std::uint8_t { none, requested, granted, used };
+  struct listed_entity {
+    bool is_suspect = false;
+    std::map<std::uint64_t, std::uint32_t> crashes{}; ///< By delivery.
+    std::uint64_t counted = 0; ///< The admitted delivery, whose crash is counted in advance.
+    std::uint64_t version = 0; ///< The version of the record that has this entry.
+  };
+  struct guarded_shard {
+    revision token{};
+    bool is_read = false;
+    bool has_crashed = false;
+    std::map<std::string, listed_entity> entities{};
+    std::size_t key_bytes = 0; ///< The size of the keys in `entities`, without suspects.
+    std::uint64_t version = 0;
+    std::uint64_t durable_version = 0;
+    std::uint64_t staged_version = 0; ///< Zero unless a write is undecided.
+    activation_id write{};
+  };
+
+  /// Returns whether a crash now would be blamed on a suspect, or may be caused by one.
+  bool is_isolating() const noexcept {
+    return isolated_ || abandoned_ || !acquittals_.empty();
+  }
+  listed_entity* find(const address& entity);
+  verdict admit_suspect(const address& entity, listed_entity& entry, std::uint64_t delivery_hash);
+  std::uint64_t change(std::uint32_t shard);
+  static owner_record record_of(const guarded_shard& shard, bool only_suspects);
+
+  const set_keys& keys_;
+  const std::uint32_t crashes_max_;
+  std::map<std::uint32_t, guarded_shard> shards_;
+  std::set<std::uint32_t> changed_shards_;
+  std::map<activation_id, std::uint32_t> writes_;
+  std::uint64_t last_write_ = first_write.value;
+  std::uint64_t retry_ms_ = 0;
+  /// A full store has refused these records. No delivery waits for them, but operators do.
+  std::set<std::uint32_t> unwritten_shards_;
+  std::uint64_t rewrite_ms_ = never;
+
+  std::set<address> waiting_suspects_;
+  std::optional<address> isolated_;
+  activation_id abandoned_{}; ///< An isolated handler that has outlasted its shard.
+  /// The shards whose stored record counts a crash that hasn't happened, and the version without
+  /// it.
+  std::map<std::uint32_t, std::uint64_t> acquittals_;
+  turn turn_ = turn::none;
+  bool has_progressed_ = false;
+};
+
+} // namespace quorate::durable

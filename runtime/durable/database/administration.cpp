@@ -1,0 +1,211 @@
+#include "runtime/durable/database/administration.hpp"
+
+#include "runtime/durable/database/loader.hpp"
+#include "runtime/durable/database/marks.hpp"
+#include "runtime/durable/database/transactions.hpp"
+#include "runtime/kv/key_ranges.hpp"
+#include "runtime/kv/txn_builder.hpp"
+#include "runtime/sharding/restriction.hpp"
+
+#include <algorithm>
+
+namespace quorate::durable {
+
+namespace {
+
+constexpr int control_attempts_max = 20;
+
+error concurrent_change_error() {
+  return make_error(errc::precondition_failed,
+                    "Another operator is changing the set. Repeat the command.");
+}
+
+/// Returns the keys of the commit markers, which are shard numbers.
+kv::key_range commit_marker_range(const set_keys& keys) {
+  return {keys.markers_prefix() + '0', keys.markers_prefix() + char{'9' + 1}};
+}
+
+} // namespace
+
+error database_administrator::not_attached_error() {
+  return make_error(errc::key_absent, "No database is attached to that set.");
+}
+
+error database_administrator::database_changed_error() {
+  return make_error(errc::precondition_failed,
+                    "The database has changed meanwhile. Repeat the command.");
+}
+
+// -- the store ------------------------------------------------------------------------------------
+
+result<database_administrator::snapshot> database_administrator::read() const {
+  auto queries = set_editor::queries(set_);
+  queries.emplace_back(txns::key_value_query(mark_range(keys_)));
+  queries.emplace_back(txns::keys_only_query(commit_marker_range(keys_)));
+  queries.emplace_back(txns::keys_only_query(kv::single_key(horizon_key(keys_))));
+  for (auto& each : sharding::restriction_queries(sharding::shard_keys{set_}))
+    queries.push_back(std::move(each));
+  const auto reply = io_.store(grouped_read(queries));
+  auto records = records_in(reply);
+  auto editor = records ? set_editor::from(set_, *records) : records.error();
+  if (!editor)
+    return editor.error();
+  return snapshot{std::move(*editor), read_marks(keys_, *records), std::move(*records),
+                  std::get<kv::txn_read_reply>(*reply).store_revision};
+}
+
+/// Replaces the attachment `expected`, and returns the store's state after that change.
+result<database_administrator::snapshot> database_administrator::change(
+  const attachment& expected, const transition& apply) const {
+  for (int attempt = 0; attempt < control_attempts_max; ++attempt) {
+    const auto before = read();
+    if (!before)
+      return before.error();
+    auto next = before->editor.database();
+    if (next.epoch != expected.epoch)
+      break;
+    const auto steps = apply(next, *before);
+    if (!steps)
+      return steps.error();
+    const auto succeeded = has_succeeded(
+      io_.store({kv::change{before->editor.set_database(next, *steps)}}));
+    if (!succeeded)
+      return succeeded.error();
+    if (!*succeeded)
+      continue;
+    auto after = read();
+    if (after && after->editor.database().epoch != expected.epoch + 1
+        && next.phase != attachment_phase::none)
+      break;
+    return after;
+  }
+  return concurrent_change_error();
+}
+
+/// Runs the blocks in one transaction, provided that the attachment is still that of `current`.
+result<void> database_administrator::write_while_unchanged(
+  snapshot& current, const std::vector<kv::txn_block>& blocks) const {
+  const auto epoch = current.editor.database().epoch;
+  for (int attempt = 0; attempt < control_attempts_max; ++attempt) {
+    const auto succeeded = has_succeeded(
+      io_.store(grouped_txn({{current.editor.is_control_unchanged()}, {}, {}}, blocks)));
+    if (succeeded.value_or(false))
+      return {};
+    auto newer = succeeded ? read() : succeeded.error();
+    if (!newer)
+      return newer.error();
+    if (newer->editor.database().epoch != epoch)
+      break;
+    current = std::move(*newer);
+  }
+  return concurrent_change_error();
+}
+
+/// Reads the resident states page by page. `page` has the options of each query.
+result<void> database_administrator::visit_states(kv::range_query page,
+                                                  const page_visitor& visit) const {
+  for (page.keys = range_of(keys_, folder::state, {});;) {
+    const auto reply = io_.store({kv::store_request{kv::range_request{page}}});
+    const auto* found = reply ? std::get_if<kv::range_reply>(&*reply) : nullptr;
+    if (found == nullptr)
+      return reply ? make_error(errc::malformed) : reply.error();
+    const auto& records = found->range.records;
+    if (records.empty())
+      return {};
+    if (auto visited = visit(records); !visited || !found->range.has_more)
+      return visited;
+    page.keys.from = records.back().key + '\0';
+  }
+}
+
+/// Returns a revision up to which a restored store and the database have the same history. It is at
+/// least the revision of each evicted state. Hosts neither export nor evict after a restore.
+revision database_administrator::common_revision(const snapshot& current) const {
+  auto out = read_horizon(keys_, current.records);
+  bool has_old_hosts = !out;
+  for (const auto& [id, mark] : current.marks) {
+    out = std::max(out, mark.modified);
+    has_old_hosts |= !mark.has_witness;
+  }
+  // Release 0.5.0 doesn't raise the horizon. No host has committed to a set of another cluster.
+  if (has_old_hosts && current.editor.database().cluster != io_.cluster)
+    for (const auto& record : current.records)
+      if (kv::in_range(commit_marker_range(keys_), record.key))
+        out = std::max(out, record.mod_revision);
+  return out;
+}
+
+// -- the database ---------------------------------------------------------------------------------
+
+result<database_administrator::comparison> database_administrator::compare() const {
+  auto found = io_.database(binding_query{});
+  auto current = found ? read() : found.error();
+  if (!current)
+    return current.error();
+  const auto fit = fit_of(*found, io_.cluster, current->editor.database(),
+                          read_horizon(keys_, current->records));
+  return comparison{std::move(*found), std::move(*current), fit};
+}
+
+result<database_administrator::snapshot> database_administrator::read_if_matching() const {
+  auto compared = compare();
+  if (!compared)
+    return compared.error();
+  if (!compared->store.editor.database().uses_database())
+    return not_attached_error();
+  if (compared->fit != database_fit::matching)
+    return fit_error(compared->fit, set_);
+  return std::move(compared->store);
+}
+
+result<void> database_administrator::check_idle(const set_binding& binding) {
+  if (binding.idle_ms >= quiet_ms)
+    return {};
+  return make_error(errc::precondition_failed,
+                    "The cluster " + to_string(binding.owner.cluster)
+                      + " has used this database within the last 12 seconds. If that cluster has "
+                        "stopped, repeat the command. A copy for tests needs its own database.");
+}
+
+result<void> database_administrator::bind(const bind_request& request) const {
+  const auto reply = io_.database(request);
+  if (!reply)
+    return reply.error();
+  const auto bound = reply->binding.value_or(set_binding{});
+  if (bound.owner != request.binding.owner || bound.id != request.binding.id)
+    return database_changed_error();
+  return {};
+}
+
+result<database_reply> database_administrator::read_page(const std::string& cursor) const {
+  const auto current = read_if_matching();
+  if (!current)
+    return current.error();
+  auto page = io_.database(
+    load_request{timeline_of(current->editor.database()), current->marks, {}, cursor});
+  if (const auto missing = page ? missing_marks(current->marks, page->marks) : export_marks{};
+      !missing.empty())
+    return database_behind_error(partitions_of(missing).size());
+  return page;
+}
+
+result<shared_bytes> database_administrator::read_state(const std::string& key) const {
+  const auto state_key = keys_.key(folder::state, key);
+  const auto records = records_in(
+    io_.store(grouped_read({txns::key_value_query(kv::single_key(state_key)),
+                            txns::key_value_query(mark_range(keys_, partition_of(key)))})));
+  if (!records)
+    return records.error();
+  if (records->empty() || records->front().key == state_key)
+    return records->empty() || records->front().value.view() == tombstone ? shared_bytes{}
+                                                                          : records->front().value;
+  // A host may write and export a newer state meanwhile, which is as good.
+  const state_load load{{}, {}, key, read_marks(keys_, *records), revision{sharding::never}};
+  const auto current = read_if_matching();
+  const auto reply = current ? io_.database(
+                       load_request{timeline_of(current->editor.database()), load.marks, {key}})
+                             : current.error();
+  return reply ? loaded_state(load, *reply) : reply.error();
+}
+
+} // namespace quorate::durable

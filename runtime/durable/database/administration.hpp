@@ -1,0 +1,109 @@
+// An operator's procedures for a set with a database. Each procedure is idempotent, and may run
+// while hosts run. After an error, the operator repeats it.
+//
+// Thread safety: not thread-safe. The procedures do their I/O through the blocking functions of
+// `endpoints`.
+#pragma once
+
+#include "quorate/durable/database.hpp"
+#include "runtime/client/store_request.hpp"
+#include "runtime/durable/database/database_fit.hpp"
+#include "runtime/durable/edits.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace quorate::durable {
+
+class database_administrator {
+public:
+  struct endpoints {
+    std::function<sharding::store_response(const sharding::request&)> store;
+    std::function<result<database_reply>(const database_request&)> database;
+    fingerprint cluster{}; ///< The store's cluster.
+  };
+
+  /// A running host uses the database every five seconds.
+  static constexpr std::uint64_t quiet_ms = 12'000;
+
+  database_administrator(const std::string& set, endpoints io)
+    : set_(set),
+      keys_(set),
+      io_(std::move(io)) {
+    // nop
+  }
+
+  /// Returns an entity's state from the store or the database; empty if the entity has none.
+  result<shared_bytes> read_state(const std::string& key) const;
+  /// Returns a page of all rows, including tombstones. The first page has an empty cursor.
+  result<database_reply> read_page(const std::string& cursor) const;
+  /// See `reconcile_durable_set`, `adopt_durable_set` and `detach_durable_set`.
+  result<reconcile_outcome> reconcile(const reconcile_options& allowed) const;
+  result<adoption_outcome> adopt(bool accepts_loss) const;
+  result<void> detach() const;
+
+private:
+  static constexpr std::size_t write_bytes_target = std::size_t{1} << 20;
+
+  struct snapshot {
+    set_editor editor;
+    export_marks marks;
+    std::vector<kv::record> records;
+    revision at{};
+  };
+  /// The database's binding, and the store afterwards.
+  struct comparison {
+    database_reply found;
+    snapshot store;
+    database_fit fit{};
+  };
+  struct audit_result {
+    reconcile_outcome outcome;
+    export_marks missing;
+    std::map<std::uint32_t, row_digest> baselines; ///< These make the rows pass the next audit.
+    std::string loss;                              ///< Describes the loss, if there is any.
+  };
+  /// Changes an attachment, and returns the further steps of that transaction.
+  using transition = std::function<result<kv::txn_block>(attachment&, const snapshot&)>;
+  using page_visitor = std::function<result<void>(const std::vector<kv::record>&)>;
+
+  // -- administration.cpp
+  static error not_attached_error();
+  static error database_changed_error();
+  static result<void> check_idle(const set_binding& binding);
+  result<snapshot> read() const;
+  result<comparison> compare() const;
+  result<snapshot> read_if_matching() const;
+  result<snapshot> change(const attachment& expected, const transition& apply) const;
+  result<void> write_while_unchanged(snapshot& current,
+                                     const std::vector<kv::txn_block>& blocks) const;
+  result<void> visit_states(kv::range_query page, const page_visitor& visit) const;
+  result<void> bind(const bind_request& request) const;
+  revision common_revision(const snapshot& current) const;
+
+  // -- administration_reconcile.cpp
+  result<audit_result> audit(const snapshot& current, const bind_request& planned) const;
+  result<bind_request> plan_binding(const comparison& compared,
+                                    const reconcile_options& allowed) const;
+
+  // -- administration_adopt.cpp
+  result<void> replace_residents(snapshot& current, revision common, bool writes,
+                                 adoption_outcome& counts) const;
+  result<void> take_over(const snapshot& current, const set_binding& former) const;
+  result<kv::txn_block> restrict_if_unattached(const snapshot& current) const;
+
+  // -- administration_detach.cpp
+  result<void> copy_into_store(snapshot current) const;
+  result<void> check_free_memory() const;
+  result<void> delete_tombstones(snapshot current) const;
+
+  const std::string set_;
+  const set_keys keys_;
+  const endpoints io_;
+};
+
+} // namespace quorate::durable

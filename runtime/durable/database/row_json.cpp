@@ -1,0 +1,38 @@
+#include "runtime/durable/database/row_json.hpp"
+
+#include "runtime/kv/key_names.hpp"
+#include "runtime/schema/layout_json.hpp"
+#include "runtime/schema/stored_type.hpp"
+
+namespace quorate::durable {
+
+namespace {
+
+constexpr std::size_t row_json_bytes_max = std::size_t{8} << 20;
+
+} // namespace
+
+void add_json(export_request& request) {
+  std::map<std::string, std::optional<json_converter>> converters;
+  for (auto& row : request.rows) {
+    if (row.state.empty())
+      continue;
+    const auto tag = split_tag(row.state.view());
+    row.type = kv::escape_name(tag.type) + '/' + std::to_string(tag.version);
+    const auto [converter, is_new] = converters.try_emplace(row.type);
+    if (const auto layout = request.layouts.find(row.type);
+        is_new && layout != request.layouts.end())
+      converter->second.emplace(layout->second);
+    if (converter->second)
+      row.json = converter->second->convert(row.state.view(), json_form::api).value_or("");
+    if (row.json.size() > row_json_bytes_max)
+      row.json = {};
+    // Every backslash starts an escape of the form \uXXXX.
+    constexpr std::string_view null_escape = "\\u0000";
+    for (auto at = row.json.find(null_escape); at != row.json.npos;
+         at = row.json.find(null_escape, at))
+      row.json.replace(at, null_escape.size(), "\\ufffd");
+  }
+}
+
+} // namespace quorate::durable

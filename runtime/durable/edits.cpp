@@ -1,0 +1,282 @@
+#include "runtime/durable/edits.hpp"
+
+#include "runtime/base/limits.hpp"
+#include "runtime/kv/key_ranges.hpp"
+#include "runtime/kv/txn_builder.hpp"
+
+#include <algorithm>
+
+namespace quorate::durable {
+
+namespace {
+
+/// Every host receives the control record, and a full store keeps it in its reserve.
+constexpr std::size_t edited_bytes_max = std::size_t{16} << 10;
+
+static_assert(2 * set_editor::letters_max + 2 <= limits::txn_steps_max);
+
+std::string letter_group(const kv::record& letter, const std::string& name) {
+  return letter.key.substr(0, letter.key.rfind('/') + 1) + name;
+}
+
+result<reminder_list> read_stored_list(const kv::record& list) {
+  return list.mod_revision ? read_record<reminder_list>(list.value.view()) : reminder_list{};
+}
+
+/// Inserts a reminder that is due immediately. Returns false if the list's limits don't allow it.
+bool insert_due_reminder(reminder_list& list, const delivery& letter) {
+  const auto later = std::find_if(list.begin(), list.end(),
+                                  [](const delivery& x) { return x.due_ms != 0; });
+  const auto added = list.insert(later, delivery{letter.reminder, 0, 0, letter.message});
+  if (list.size() <= limits::durable_reminders_max
+      && write_record(list).size() <= limits::durable_reminder_bytes_max)
+    return true;
+  list.erase(added);
+  return false;
+}
+
+/// Returns a dead letter as an inbox's record. An unreadable letter keeps its bytes.
+shared_bytes as_inbox_record(const kv::record& stored) {
+  const auto letter = read_record<delivery>(stored.value.view());
+  if (!letter)
+    return stored.value;
+  // An inbox's annotation is an envelope, but a reminder's annotation is a delay.
+  const auto annotation = letter->reminder.empty() ? letter->annotation() : std::string_view{};
+  return write_record(
+    delivery{letter->reminder, 0, 0, letter->message, make_notes({}, annotation)});
+}
+
+} // namespace
+
+kv::key_range range_of(const set_keys& keys, folder kind, const std::string& entity) {
+  if (entity.empty())
+    return kv::prefix_range(keys.prefix(kind));
+  const bool is_single = kind == folder::state || kind == folder::reminders;
+  return is_single ? kv::single_key(keys.key(kind, entity))
+                   : kv::prefix_range(keys.key(kind, entity, {}));
+}
+
+std::vector<kv::key_range> entity_ranges(const set_keys& keys, const std::string& entity) {
+  return {range_of(keys, folder::state, entity), range_of(keys, folder::reminders, entity),
+          range_of(keys, folder::inbox, entity), range_of(keys, folder::dead, entity)};
+}
+
+std::string reminder_of(const kv::record& letter) {
+  return read_record<delivery>(letter.value.view()).value_or(delivery{}).reminder;
+}
+
+void letter_index::add(const kv::record& letter) {
+  newest_revision_ = std::max(newest_revision_, letter.mod_revision);
+  if (const auto name = reminder_of(letter); !name.empty()) {
+    auto& newest = newest_[letter_group(letter, name)];
+    newest = std::max(newest, std::pair{letter.mod_revision, letter.key});
+  }
+}
+
+bool letter_index::has_newer(const kv::record& letter, const std::string& name) const {
+  const auto newest = newest_.find(letter_group(letter, name));
+  return newest != newest_.end() && newest->second > std::pair{letter.mod_revision, letter.key};
+}
+
+// -- the control record and the owners ------------------------------------------------------------
+
+std::vector<kv::txn_step> set_editor::queries(const std::string& set) {
+  const set_editor editor{set};
+  return {txns::key_value_query(kv::single_key(editor.keys_.control())),
+          txns::key_value_query(kv::prefix_range(editor.keys_.owners_prefix())),
+          txns::key_value_query(kv::single_key(editor.shard_keys_.layout_key())),
+          txns::keys_only_query(kv::prefix_range(editor.shard_keys_.ownership_prefix()))};
+}
+
+result<set_editor> set_editor::from(const std::string& set,
+                                    const std::vector<kv::record>& records) {
+  set_editor out{set};
+  std::map<std::string_view, const kv::record*> by_key;
+  for (const auto& record : records)
+    by_key.emplace(record.key, &record);
+  if (const auto stored = by_key.find(out.keys_.control()); stored != by_key.end()) {
+    const auto control = read_record<control_record>(stored->second->value.view());
+    if (!control)
+      return control.error();
+    out.is_paused_ = control->is_paused;
+    out.database_ = control->database;
+    out.control_revision_ = stored->second->mod_revision;
+  }
+  for (const auto& record : records) {
+    const auto key = out.shard_keys_.parse(record.key);
+    if (key && key->kind == sharding::shard_key_kind::layout)
+      out.layout_ = sharding::parse_layout(record.value.view());
+    if (!key || key->kind != sharding::shard_key_kind::ownership)
+      continue;
+    out.newest_token_ = std::max(out.newest_token_, record.create_revision);
+    const auto stored = by_key.find(out.keys_.owner(key->shard_number));
+    const auto owner = read_record<owner_record>(
+      stored != by_key.end() ? stored->second->value.view() : std::string_view{});
+    if (!owner || owner->token != record.create_revision)
+      out.legacy_tokens_.emplace(key->shard_number, record.create_revision);
+  }
+  if (out.layout_ && out.layout_->hash != shard_hash::mixed)
+    out.legacy_tokens_.clear(); // A plain shard set has this name. Its owners host no entities.
+  return out;
+}
+
+/// Considers all shards if `entity` is empty, or if its shard is unknown.
+revision set_editor::legacy_token_of(const std::string& entity) const {
+  if (!entity.empty() && layout_) {
+    const auto found = legacy_tokens_.find(layout_->shard_of(entity));
+    return found != legacy_tokens_.end() ? found->second : revision{};
+  }
+  revision newest{};
+  for (const auto& [shard, token] : legacy_tokens_)
+    newest = std::max(newest, token);
+  return newest;
+}
+
+kv::comparison set_editor::is_control_unchanged() const {
+  return txns::mod_revision_equals(keys_.control(), control_revision_);
+}
+
+/// Keeps the attachment.
+kv::txn_block set_editor::write_control(control_record control) const {
+  control.database = database_;
+  return {{is_control_unchanged()}, {txns::put(keys_.control(), write_record(control))}, {}};
+}
+
+/// Requires that each shard has the owner that was read, or none. One comparison covers all shards,
+/// and also a new shard count, because that changes only while no shard has an owner.
+kv::comparison set_editor::no_new_owner() const {
+  return {kv::prefix_range(shard_keys_.ownership_prefix()),
+          kv::compare_target::created,
+          kv::relation::less,
+          newest_token_.value + 1,
+          {}};
+}
+
+/// An empty name in `entities` stands for all entities.
+edit set_editor::make_edit(const std::set<std::string>& entities, const kv::txn_block& changes,
+                           revision legacy_token) const {
+  if (changes.then.empty())
+    return {};
+  control_record control{is_paused_, {entities.begin(), entities.end()}, false};
+  if (entities.count({}) != 0 || write_record(control).size() > edited_bytes_max)
+    control = {is_paused_, {}, true};
+  const auto announcement = write_control(control);
+  auto block = announcement;
+  block.conditions.push_back(no_new_owner());
+  block.conditions.insert(block.conditions.end(), changes.conditions.begin(),
+                          changes.conditions.end());
+  block.then.insert(block.then.end(), changes.then.begin(), changes.then.end());
+  return {txns::single_block_txn(std::move(block)), announcement, legacy_token};
+}
+
+// -- edits ----------------------------------------------------------------------------------------
+
+edit set_editor::set_paused(bool is_paused) const {
+  if (is_paused == is_paused_)
+    return {};
+  auto block = write_control({is_paused, {}, false});
+  if (is_paused)
+    block.conditions.push_back(no_new_owner());
+  return {
+    txns::single_block_txn(std::move(block)), {}, is_paused ? legacy_token_of({}) : revision{}};
+}
+
+kv::txn set_editor::set_database(attachment next, const kv::txn_block& changes) const {
+  next.epoch = database_.epoch + 1;
+  auto block = changes;
+  block.conditions.push_back(is_control_unchanged());
+  block.then.push_back(
+    txns::put(keys_.control(), write_record(control_record{is_paused_, {}, true, next})));
+  return txns::single_block_txn(std::move(block));
+}
+
+edit set_editor::remove_entity(const std::string& entity) const {
+  auto out = erase(entity, entity_ranges(keys_, entity));
+  // The first step writes the control record, and the second step deletes the state.
+  if (database_.uses_database())
+    out.transaction.blocks.front().then.at(1) = txns::put(keys_.key(folder::state, entity),
+                                                          std::string{tombstone});
+  return out;
+}
+
+edit set_editor::erase(const std::string& entity, const std::vector<kv::key_range>& ranges) const {
+  kv::txn_block changes;
+  for (const auto& range : ranges)
+    changes.then.emplace_back(kv::erase_step{range});
+  return make_edit({entity}, changes, legacy_token_of(entity));
+}
+
+result<edit> set_editor::remove_reminder(const std::string& entity, const std::string& name,
+                                         const kv::record& list,
+                                         const std::vector<std::string>& letter_keys) const {
+  auto reminders = read_stored_list(list);
+  if (!reminders)
+    return reminders.error();
+  const auto key = keys_.key(folder::reminders, entity);
+  kv::txn_block changes{{txns::mod_revision_equals(key, list.mod_revision)}, {}, {}};
+  if (const auto found = find_reminder(*reminders, name); found != reminders->end()) {
+    reminders->erase(found);
+    changes.then.push_back(reminders->empty() ? txns::erase(key)
+                                              : txns::put(key, write_record(*reminders)));
+  }
+  for (const auto& letter_key : letter_keys)
+    changes.then.push_back(txns::erase(letter_key));
+  return make_edit({entity}, changes, legacy_token_of(entity));
+}
+
+retry_edit set_editor::retry(const std::vector<kv::record>& letters,
+                             const std::map<std::string, kv::record>& lists,
+                             const letter_index& index) const {
+  retry_edit out;
+  kv::txn_block changes;
+  std::set<std::string> entities;
+  std::map<std::string, result<reminder_list>> opened;
+  std::set<std::string> extended;
+  revision legacy_token{};
+  std::size_t bytes = 0;
+  for (; out.examined < std::min(letters.size(), letters_max) && bytes < bytes_target;
+       ++out.examined) {
+    const auto& stored = letters[out.examined];
+    const auto entity = keys_.entity_of(folder::dead, stored.key);
+    if (!entity || !index.covers(stored))
+      continue;
+    const auto letter = read_record<delivery>(stored.value.view()).value_or(delivery{});
+    const auto owner = letter.reminder.empty() ? revision{} : legacy_token_of(*entity);
+    if (letter.reminder.empty() || owner) { // A host of 0.4.0 would overwrite the reminder list.
+      changes.then.push_back(txns::put(
+        keys_.key(folder::inbox, *entity, retried_id(id_in(stored.key))), as_inbox_record(stored)));
+      legacy_token = std::max(legacy_token, owner);
+      ++out.retried;
+    } else if (!index.has_newer(stored, letter.reminder)) {
+      const auto list = lists.find(*entity);
+      if (list == lists.end())
+        break;
+      if (opened.count(*entity) == 0) {
+        opened.emplace(*entity, read_stored_list(list->second));
+        changes.conditions.push_back(txns::mod_revision_equals(
+          keys_.key(folder::reminders, *entity), list->second.mod_revision));
+        bytes += list->second.value.size();
+      }
+      auto& reminders = opened.at(*entity);
+      if (!reminders || find_reminder(*reminders, letter.reminder) == reminders->end()) {
+        if (!reminders || !insert_due_reminder(*reminders, letter)) {
+          ++out.kept;
+          continue;
+        }
+        extended.insert(*entity);
+        ++out.retried;
+      }
+    }
+    changes.conditions.push_back(txns::mod_revision_equals(stored.key, stored.mod_revision));
+    changes.then.push_back(txns::erase(stored.key));
+    entities.insert(*entity);
+    bytes += 7 * stored.key.size() + stored.value.size(); // Three ranges and a put have such keys.
+  }
+  for (const auto& entity : extended)
+    changes.then.push_back(
+      txns::put(keys_.key(folder::reminders, entity), write_record(*opened.at(entity))));
+  static_cast<edit&>(out) = make_edit(entities, changes, legacy_token);
+  return out;
+}
+
+} // namespace quorate::durable

@@ -1,0 +1,134 @@
+// Builds the transactions by which an operator changes a set of durable entities while hosts run.
+//
+// Each transaction rewrites the set's `control_record` by compare-and-swap. This makes the hosts
+// reload the edited entities, serializes operators, and lets a transaction take effect at most
+// once, even if it is sent again. If a condition fails, the caller reads everything again.
+//
+// Thread safety: values, and functions without shared state.
+#pragma once
+
+#include "messages/txn.hpp"
+#include "runtime/durable/keys.hpp"
+#include "runtime/durable/records.hpp"
+#include "runtime/sharding/keys.hpp"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace quorate::durable {
+
+/// Returns the keys of one entity in a folder, or of all entities if `entity` is empty.
+kv::key_range range_of(const set_keys& keys, folder kind, const std::string& entity);
+
+/// Returns the ranges that the removal of an entity deletes. Stored replies aren't among them, so
+/// that a repeated request isn't applied again.
+std::vector<kv::key_range> entity_ranges(const set_keys& keys, const std::string& entity);
+
+/// Returns the reminder's name in a dead letter; empty for a message or an unreadable record.
+std::string reminder_of(const kv::record& letter);
+
+struct edit {
+  /// One block, whose first step writes the control record. No block: there is nothing to change.
+  kv::txn transaction;
+  /// Writes only the control record, and is useful after `transaction` has failed. It may use a
+  /// full store's reserve, after which `transaction` adds no data. It also delays the commits of a
+  /// busy entity until its host has reloaded it. Empty if the edit changes no entity.
+  kv::txn_block announcement;
+  /// The newest token of an affected owner that has no `owner_record`, or zero. That owner is a
+  /// host of 0.4.0, or has only just acquired its shard. Then only a retry may be written.
+  revision legacy_token{};
+};
+
+struct retry_edit : edit {
+  std::size_t examined = 0; ///< The number of leading letters that the edit has dealt with.
+  std::size_t retried = 0;  ///< The letters that will be delivered again.
+  std::size_t kept = 0;     ///< The letters that stay, because a list is full or unreadable.
+};
+
+/// Summarizes all dead letters of a retry, which may need several transactions.
+class letter_index {
+public:
+  void add(const kv::record& letter);
+  /// Returns false for a letter that was written after all added letters.
+  bool covers(const kv::record& letter) const noexcept {
+    return letter.mod_revision <= newest_revision_;
+  }
+  /// Returns whether the entity has a newer letter of the reminder `name`.
+  bool has_newer(const kv::record& letter, const std::string& name) const;
+
+private:
+  revision newest_revision_{};
+  /// Maps an entity's key prefix plus a reminder's name to its newest letter's revision and key.
+  std::map<std::string, std::pair<revision, std::string>> newest_;
+};
+
+/// The control record and the shard owners of a set at one revision, and the edits based on them.
+class set_editor {
+public:
+  /// A transaction has two conditions and two steps for each letter, and the store allows 128.
+  static constexpr std::size_t letters_max = 60;
+  /// A retry takes no further letter into a transaction of this size.
+  static constexpr std::size_t bytes_target = std::size_t{1} << 20;
+
+  /// Returns the reads that `from` needs, which must run in one transaction.
+  static std::vector<kv::txn_step> queries(const std::string& set);
+  /// Takes the records that the `queries` have found, in any order, and ignores all other records.
+  /// Errors: `malformed` for an unreadable control record.
+  static result<set_editor> from(const std::string& set, const std::vector<kv::record>& records);
+
+  /// Returns the token of the most recently acquired shard.
+  revision newest_token() const noexcept {
+    return newest_token_;
+  }
+
+  const attachment& database() const noexcept {
+    return database_;
+  }
+  kv::comparison is_control_unchanged() const;
+
+  edit set_paused(bool is_paused) const;
+  /// Replaces the attachment and raises its epoch, with the conditions and steps of `changes`.
+  kv::txn set_database(attachment next, const kv::txn_block& changes) const;
+  /// Deletes the `entity_ranges`. In a set with a database, a tombstone replaces the state.
+  edit remove_entity(const std::string& entity) const;
+  /// Deletes keys of `entity`, or of any entities if `entity` is empty. The store refuses more than
+  /// `limits::keys_per_change_max` keys.
+  edit erase(const std::string& entity, const std::vector<kv::key_range>& ranges) const;
+  /// Removes a reminder from `list`, which is an empty record if the entity has no reminders. Also
+  /// deletes the reminder's dead letters, of which `letter_keys` may name up to `letters_max`. They
+  /// must be read after `list`. Errors: `malformed` for an unreadable list.
+  result<edit> remove_reminder(const std::string& entity, const std::string& name,
+                               const kv::record& list,
+                               const std::vector<std::string>& letter_keys) const;
+  /// Retries the first of the `letters`, which are in key order. `lists` maps entities to their
+  /// reminder lists as above. Stops at a reminder's letter whose entity isn't in `lists`.
+  retry_edit retry(const std::vector<kv::record>& letters,
+                   const std::map<std::string, kv::record>& lists, const letter_index& index) const;
+
+private:
+  explicit set_editor(const std::string& set) : keys_(set), shard_keys_(set) {
+    // nop
+  }
+
+  revision legacy_token_of(const std::string& entity) const;
+  kv::txn_block write_control(control_record control) const;
+  kv::comparison no_new_owner() const;
+  edit make_edit(const std::set<std::string>& entities, const kv::txn_block& changes,
+                 revision legacy_token) const;
+
+  set_keys keys_;
+  sharding::shard_keys shard_keys_;
+  bool is_paused_ = false;
+  attachment database_;
+  revision control_revision_{};
+  std::optional<sharding::shard_layout> layout_;
+  revision newest_token_{};
+  std::map<std::uint32_t, revision> legacy_tokens_; ///< By shard.
+};
+
+} // namespace quorate::durable

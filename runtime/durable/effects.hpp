@@ -1,0 +1,48 @@
+// The output of `durable::engine`, which its host performs.
+#pragma once
+
+#include "messages/watch.hpp"
+#include "runtime/client/store_request.hpp"
+#include "runtime/durable/database/entity_database.hpp"
+#include "runtime/durable/handler.hpp"
+
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace quorate::durable {
+
+/// Identifies a request to the store or the database.
+using request_id = strong<struct durable_request_tag, std::uint64_t>;
+
+using sharding::store_response;
+
+/// The current time on both clocks.
+struct instant {
+  std::uint64_t steady_ms = 0;
+  std::uint64_t wall_ms = 0; ///< Unix time.
+};
+
+/// A failure that an operator should see.
+struct problem {
+  std::string key; ///< Empty if the failure concerns no single entity.
+  error reason;
+};
+
+struct effects {
+  std::vector<std::pair<request_id, sharding::request>> requests;
+  /// The host calls `add_json` on an export, and answers with `engine::on_database_reply`.
+  std::vector<std::pair<request_id, database_request>> database_requests;
+  std::vector<kv::watch_begin> opened_watches; ///< To be opened before any watch is closed.
+  std::vector<kv::watch_id> closed_watches;
+  /// An encoded `reply_record`, or an error that didn't come from a handler.
+  std::vector<std::pair<call_id, result<shared_bytes>>> replies;
+  std::vector<problem> problems;
+  /// The sets of a process take turns to run a delivery that is suspected of crashing it. The host
+  /// handles `ends_turn` first, and answers `requests_turn` with `engine::grant_turn`.
+  bool ends_turn = false;
+  bool requests_turn = false;
+};
+
+} // namespace quorate::durable

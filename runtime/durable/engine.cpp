@@ -1,0 +1,306 @@
+#include "runtime/durable/engine.hpp"
+
+#include "runtime/base/limits.hpp"
+#include "runtime/base/mutants.hpp"
+#include "runtime/base/shard_of.hpp"
+
+#include <algorithm>
+
+namespace quorate::durable {
+
+namespace {
+
+/// Requests enter a mailbox early, so that their idempotency keys are looked up concurrently. The
+/// other requests stay in the key's call queue, where they can still follow a moving shard.
+constexpr std::size_t mailbox_window = 64;
+constexpr std::size_t mailbox_window_bytes = std::size_t{1} << 20;
+/// Bounds how long a step of the wall clock goes unnoticed.
+constexpr std::uint64_t clock_check_ms = 10'000;
+
+error shard_not_owned() {
+  return make_error(errc::unreachable, "The entity's shard moved before the request was handled.");
+}
+
+} // namespace
+
+result<void> check_request_keys(std::string_view key, std::string_view idempotency_key) {
+  if (key.empty() || key.size() > limits::durable_key_bytes_max)
+    return make_error(errc::invalid_argument, "A durable entity's key must have 1 to 4,096 bytes.");
+  if (idempotency_key.size() > limits::durable_key_bytes_max)
+    return make_error(errc::invalid_argument, "An idempotency key is limited to 4,096 bytes.");
+  return {};
+}
+
+engine::engine(engine_options options, base::random rng)
+  : options_(std::move(options)),
+    keys_(options_.set),
+    clock_(options_.retry_backoff),
+    scanner_(keys_, options_.shard_count, clock_, agenda_, effects_),
+    writer_(options_.set, options_.reply_retention_ms, rng),
+    fence_(options_.set, effects_),
+    guard_(keys_, options_.crashes_max) {
+  if (options_.database)
+    database_.emplace(*this, rng.fork(1));
+}
+
+void engine::set_time(instant measured) {
+  const auto step = clock_.set(measured);
+  if (step == delivery_clock::step::forward) {
+    report(
+      {}, errc::precondition_failed,
+      "The wall clock has jumped forward. Reminders follow it if it stays there for 30 seconds.");
+  } else if (step == delivery_clock::step::back) {
+    report(
+      {}, errc::precondition_failed,
+      "The wall clock has jumped back. Reminders that were set before wait for their whole delay at most.");
+    scanner_.rescan(false);
+    for (const auto& [id, entity] : activations_) // The scan misses staged reminders.
+      agenda_.hint_reminder(entity.location, clock_.due_ms(entity.reminders));
+  }
+}
+
+// -- shards ---------------------------------------------------------------------------------------
+
+std::uint32_t engine::shard_of(std::string_view key) const noexcept {
+  return sharding::shard_layout{options_.shard_count, shard_hash::mixed}.shard_of(key);
+}
+
+void engine::acquire(std::uint32_t shard, revision token) {
+  release(shard);
+  shards_.emplace(shard, owned_shard{token, now().steady_ms});
+  clock_.on_shard_acquired();
+  writer_.observe(token);
+  guard_.add_shard(shard, token);
+  scanner_.add_shard(shard);
+  if (database_)
+    database_->exports.add_shard(shard, token);
+}
+
+void engine::release(std::uint32_t shard) {
+  const auto owned = shards_.extract(shard);
+  if (!owned)
+    return;
+  writer_.discard({shard, owned.mapped().token});
+  scanner_.remove_shard(shard);
+  fence_.remove_shard(shard);
+  agenda_.remove_shard(shard);
+  if (database_)
+    database_->exports.remove_shard(shard);
+  for (auto next = by_address_.lower_bound({shard, {}});
+       next != by_address_.end() && next->first.first == shard;) {
+    auto& entity = *(next++)->second;
+    while (!entity.staged.empty())
+      complete(entity, entity.staged,
+               make_error(errc::outcome_unknown,
+                          "The entity's shard moved before the write was confirmed."));
+    while (!entity.mailbox.empty())
+      complete(entity, entity.mailbox, shard_not_owned());
+    if (entity.is_delivering)
+      guard_.on_abandoned(entity.location, entity.id);
+    wakeups_.erase(entity.id);
+    passivate(entity);
+  }
+  release_guard({shard, owned.mapped().token});
+}
+
+void engine::release_all() {
+  while (!shards_.empty())
+    release(shards_.begin()->first);
+}
+
+// -- requests -------------------------------------------------------------------------------------
+
+bool engine::request(call_id call, std::string key, incoming_request content,
+                     std::uint64_t deadline_ms) {
+  const auto refuse = [&](error reason) {
+    effects_.replies.emplace_back(call, std::move(reason));
+    return false;
+  };
+  if (const auto valid = check_request_keys(key, content.idempotency_key); !valid)
+    return refuse(valid.error());
+  const auto shard = shard_of(key);
+  if (shards_.count(shard) == 0)
+    return refuse(shard_not_owned());
+  if (request_bytes_ + fence_.held_bytes() >= options_.staged_bytes_max) {
+    ++counts_.refused_total;
+    return refuse(make_error(errc::overloaded,
+                             "Too many requests are waiting for the store at the entity's owner."));
+  }
+  auto& entity = activate({shard, std::move(key)});
+  auto& added = entity.mailbox.emplace_back();
+  added.call = call;
+  added.deadline_ms = deadline_ms;
+  added.content.message = std::move(content.message);
+  added.idempotency_key = std::move(content.idempotency_key);
+  added.request_hash = content.hash;
+  added.type_index = content.type_index;
+  const auto size = request_size(entity, added);
+  request_bytes_ += size;
+  if (!added.idempotency_key.empty())
+    if (auto& lookup = entity.lookups[added.idempotency_key]; lookup.tasks++ == 0)
+      lookup.read = probe(entity, added.idempotency_key);
+  const auto waiting = entity.mailbox.size();
+  advance(entity);
+  return waiting < mailbox_window && waiting * size < mailbox_window_bytes;
+}
+
+/// Removes the first of `tasks`, and sends `reply` if that task is a request.
+void engine::complete(activation& entity, std::list<task>& tasks, result<shared_bytes> reply) {
+  const auto& done = tasks.front();
+  if (done.origin != task::source::request) {
+    --entity.wakeup->tasks;
+  } else {
+    // A stored reply is the same at every owner.
+    const bool is_from_cache = reply && !done.has_changes && done.idempotency_key.empty();
+    if (is_from_cache && !mutated(mutant::durable_read_unfenced))
+      fence_.hold(done.call, {entity.location.first, entity.token}, std::move(*reply));
+    else
+      effects_.replies.emplace_back(done.call, std::move(reply));
+    request_bytes_ -= request_size(entity, done) + done.reply.size();
+    if (const auto lookup = entity.lookups.find(done.idempotency_key);
+        lookup != entity.lookups.end() && --lookup->second.tasks == 0)
+      entity.lookups.erase(lookup);
+  }
+  tasks.pop_front();
+}
+
+// -- activation and passivation -------------------------------------------------------------------
+
+activation* engine::find(activation_id id) {
+  const auto found = activations_.find(id);
+  return found != activations_.end() ? &found->second : nullptr;
+}
+
+activation& engine::activate(address location) {
+  auto*& entity = by_address_[location];
+  if (entity == nullptr) {
+    const activation_id id{++counts_.activated_total};
+    entity = &activations_[id];
+    entity->id = id;
+    entity->token = shards_.at(location.first).token;
+    entity->written_by = writer_.last_revision();
+    entity->location = std::move(location);
+  }
+  leave_cache(*entity);
+  return *entity;
+}
+
+/// Takes the entity's next step after any event. May destroy the activation.
+void engine::advance(activation& entity) {
+  if (entity.wakeup)
+    collect_reminders(entity);
+  const bool can_start = is_ready(entity) && (has_delivery(entity) || has_request(entity));
+  if (entity.wakeup)
+    end_wakeup_if_done(entity);
+  const bool needs_state = !entity.mailbox.empty() || (entity.wakeup && entity.wakeup->awaits_load);
+  if (needs_state && !entity.is_loaded && !entity.load)
+    entity.load = read({entity.id, folder::state});
+  if (can_start && !std::exchange(entity.is_scheduled, true))
+    runnable_.push_back(entity.id);
+  if (needs_state || entity.wakeup || entity.load || entity.is_running || !entity.staged.empty()
+      || entity.idle_position)
+    return;
+  if (entity.passivates || !entity.is_loaded)
+    return passivate(entity);
+  entity.idle_position = idle_.insert(idle_.end(), &entity);
+  entity.idle_since_ms = now().steady_ms;
+  constexpr std::size_t index_bytes = 200; // The activation's nodes in the maps and the list.
+  entity.cached_bytes = sizeof(activation) + index_bytes + 2 * entity.location.second.size()
+                        + entity.state.size();
+  for (const auto& each : entity.reminders)
+    entity.cached_bytes += sizeof(delivery) + each.reminder.size() + each.message.size();
+  for (const auto& [name, letter] : entity.dead_reminders)
+    entity.cached_bytes += index_bytes + name.size() + letter.size();
+  cached_bytes_ += entity.cached_bytes;
+}
+
+void engine::leave_cache(activation& entity) {
+  if (const auto position = std::exchange(entity.idle_position, std::nullopt)) {
+    idle_.erase(*position);
+    cached_bytes_ -= entity.cached_bytes;
+  }
+}
+
+void engine::passivate(activation& entity) {
+  leave_cache(entity);
+  by_address_.erase(entity.location);
+  activations_.erase(activations_.find(entity.id));
+}
+
+// -- effects --------------------------------------------------------------------------------------
+
+void engine::on_reply(request_id id, store_response reply) {
+  if (id == commit_request_)
+    on_commit(writer_.on_reply(std::move(reply), now().steady_ms));
+  else if (id == scan_request_)
+    on_records(scanner_.on_reply(reply));
+  else if (id == fence_request_)
+    fence_.on_reply(reply);
+  else if (id == probe_request_)
+    on_probes(reply);
+  else if (!database_ || !database_->context.on_reply(id, reply))
+    on_read(id, std::move(reply));
+}
+
+void engine::report(std::string key, errc code, std::string message) {
+  effects_.problems.push_back({std::move(key), error{code, std::move(message)}});
+}
+
+void engine::report(const activation& entity, const std::string& context, const error& reason) {
+  report(entity.location.second, reason.code, context + ": " + reason.message);
+}
+
+effects engine::take_effects() {
+  if (control_.is_pending && writer_.is_idle())
+    apply_control();
+  if (database_)
+    advance_database();
+  if (now().steady_ms >= stuck_check_ms_)
+    report_stuck_handlers();
+  do
+    start_wakeups();
+  while (readmit());
+  take_guard_effects();
+  while (!idle_.empty()
+         && (cached_bytes_ > options_.cache_bytes_max
+             || now().steady_ms >= idle_.front()->idle_since_ms + options_.idle_timeout_ms))
+    passivate(*idle_.front());
+  if (auto commit = writer_.next_request(now().steady_ms))
+    effects_.requests.emplace_back(commit_request_ = request_id{++last_request_},
+                                   std::move(*commit));
+  if (auto page = scanner_.next_request())
+    effects_.requests.emplace_back(scan_request_ = request_id{++last_request_}, std::move(*page));
+  if (auto confirmation = fence_.next_request())
+    effects_.requests.emplace_back(fence_request_ = request_id{++last_request_},
+                                   std::move(*confirmation));
+  send_reads();
+  send_probes();
+  counts_.problems_total += effects_.problems.size();
+  check_invariants();
+  return std::exchange(effects_, {});
+}
+
+std::uint64_t engine::due_ms() const {
+  auto out = std::min({writer_.due_ms(), scanner_.due_ms(), guard_.due_ms(), stuck_check_ms_});
+  if (database_)
+    out = std::min(out, database_due_ms());
+  if (!idle_.empty())
+    out = std::min(out, idle_.front()->idle_since_ms + options_.idle_timeout_ms);
+  if (const auto delay_ms = agenda_.due_in_ms(now()); delay_ms != never && can_wake())
+    out = std::min(out, now().steady_ms + std::min(delay_ms, clock_check_ms));
+  return out;
+}
+
+engine_counts engine::counts() const {
+  auto out = counts_;
+  out.active = activations_.size();
+  out.staged_bytes = writer_.staged_bytes();
+  out.scheduled = agenda_.size();
+  auto since_ms = agenda_.waiting_since_ms(now());
+  for (const auto id : wakeups_)
+    since_ms = std::min(since_ms, activations_.at(id).wakeup->waiting_since_ms);
+  out.overdue_ms = now().steady_ms - since_ms;
+  return out;
+}
+
+} // namespace quorate::durable

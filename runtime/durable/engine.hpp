@@ -1,0 +1,275 @@
+// The durable entities of one set in one process: loads them, schedules their handlers, stages the
+// results, and releases each reply when everything that its handler has seen is durable.
+//
+//   engine.set_time(now);                           // before each event
+//   engine.acquire(shard, token);
+//   engine.request(call, key, content, deadline_ms);
+//   while (auto next = engine.next_invocation())    // handlers may run concurrently
+//     engine.finished(next->activation, run_handler(*next));
+//   perform(engine.take_effects());                 // after each event, and at `due_ms`
+//
+// Thread safety: not thread-safe. Complexity: O(log entities) per event, plus the size of what is
+// written.
+#pragma once
+
+#include "runtime/base/backoff.hpp"
+#include "runtime/durable/activation.hpp"
+#include "runtime/durable/crash_guard.hpp"
+#include "runtime/durable/database/attacher.hpp"
+#include "runtime/durable/database/exporter.hpp"
+#include "runtime/durable/database/loader.hpp"
+#include "runtime/durable/delivery_clock.hpp"
+#include "runtime/durable/group_commit.hpp"
+#include "runtime/durable/read_fence.hpp"
+#include "runtime/durable/shard_scanner.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <list>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace quorate::durable {
+
+/// `durable_options` documents most members.
+struct engine_options {
+  std::string set;
+  std::uint32_t shard_count = 64;
+  std::uint64_t idle_timeout_ms = 120'000;
+  std::size_t cache_bytes_max = std::size_t{256} << 20;
+  std::size_t staged_bytes_max = std::size_t{64} << 20;
+  std::uint64_t reply_retention_ms = 600'000;
+  std::uint32_t attempts_max = 10;
+  base::backoff retry_backoff{1'000, 600'000};
+  std::uint64_t handler_timeout_ms = 30'000; ///< A handler that runs longer is reported.
+  std::uint64_t store_retry_ms = 5'000;      ///< The delay of a wake-up after the store failed it.
+  /// The delay of a delivery that this process can't read. An operator's edit ends it early.
+  std::uint64_t unknown_type_retry_ms = 60'000;
+  std::uint32_t crashes_max = 4;
+  std::optional<database_options> database{}; ///< Set if the host has a database.
+};
+
+struct engine_counts {
+  std::uint64_t active = 0;
+  std::uint64_t activated_total = 0;
+  std::uint64_t commits_total = 0;
+  std::uint64_t changes_total = 0; ///< Handler calls whose changes were committed.
+  std::uint64_t refused_total = 0; ///< Calls refused by the store, or with `overloaded`.
+  std::uint64_t dead_letters_total = 0;
+  std::uint64_t problems_total = 0;
+  std::uint64_t staged_bytes = 0;
+  std::uint64_t scheduled = 0; ///< Entities that wait for a reminder or a message.
+  /// How long the oldest due reminder has waited, or the oldest inbox has had a backlog.
+  std::uint64_t overdue_ms = 0;
+};
+
+/// Validates an entity's key and an optional idempotency key.
+result<void> check_request_keys(std::string_view key, std::string_view idempotency_key);
+
+class engine {
+public:
+  engine(engine_options options, base::random rng);
+
+  void set_time(instant measured);
+
+  void acquire(std::uint32_t shard, revision token);
+  /// Drops the shard's entities and fails their requests. A commit in flight needn't be awaited:
+  /// it precedes the next owner, or fails.
+  void release(std::uint32_t shard);
+  void release_all();
+
+  /// Returns false if the key's next request should wait for this request's reply.
+  bool request(call_id call, std::string key, incoming_request content, std::uint64_t deadline_ms);
+  bool has_runnable() const noexcept {
+    return !runnable_.empty() && writer_.staged_bytes() < options_.staged_bytes_max;
+  }
+  /// Starts a handler call, which `finished` must follow.
+  std::optional<invocation> next_invocation();
+  void finished(activation_id id, handler_result outcome);
+
+  void on_reply(request_id id, store_response reply);
+  void on_database_reply(request_id id, result<database_reply> reply);
+  void on_watch(kv::watch_id id, const client_side::watch_notification& update) {
+    on_records(scanner_.on_watch(id, update));
+  }
+  /// Follows `effects::requests_turn`, when no other set of the process has a turn.
+  void grant_turn() noexcept {
+    guard_.grant_turn();
+  }
+
+  /// Adds a problem to the effects. `key` is empty if no single entity is concerned.
+  void report(std::string key, errc code, std::string message);
+
+  effects take_effects();
+  /// Returns the steady time at which `take_effects` has to be called again.
+  std::uint64_t due_ms() const;
+  engine_counts counts() const;
+  std::optional<database_counts> counts_of_database() const;
+
+private:
+  struct pending_read {
+    activation_id activation{};
+    folder kind{};
+    /// An idempotency key, the first key of a page of dead letters, or the name of another set.
+    std::string argument{};
+    revision revision_min{}; ///< For a probe: an older replica may lack the stored reply.
+  };
+  struct owned_shard {
+    revision token{};
+    std::uint64_t acquired_ms = 0; ///< Steady time.
+  };
+  /// The latest `control_record`, and the edits that the activations don't reflect yet.
+  struct control_state {
+    revision created{};
+    revision modified{}; ///< Zero until the record has been read.
+    std::uint64_t version = 0;
+    bool is_paused = false;
+    bool is_pending = false;
+    bool has_edited_all = false;
+    std::set<std::string> edited{};
+    attachment database{};
+  };
+  struct database_parts {
+    database_parts(engine& host, base::random rng);
+
+    database_context context;
+    attacher attachment;
+    exporter exports;
+    loader loads;
+  };
+
+  const instant& now() const noexcept {
+    return clock_.now();
+  }
+
+  // -- engine.cpp: the lifecycle of activations
+  std::uint32_t shard_of(std::string_view key) const noexcept;
+  activation* find(activation_id id);
+  activation& activate(address location);
+  void advance(activation& entity);
+  void leave_cache(activation& entity);
+  void passivate(activation& entity);
+  void complete(activation& entity, std::list<task>& tasks, result<shared_bytes> reply);
+  void report(const activation& entity, const std::string& context, const error& reason);
+
+  // -- engine_reads.cpp
+  request_id read(pending_read query);
+  kv::store_request to_request(const pending_read& query, const std::string& key) const;
+  void send_reads();
+  void on_read(request_id id, store_response reply);
+  request_id probe(const activation& entity, std::string idempotency_key);
+  void send_probes();
+  void on_probes(const store_response& reply);
+  void on_entity(activation& entity, const store_response& reply);
+  void load_dead_reminders(activation& entity);
+  void on_dead_reminders(activation& entity, const result<kv::range_result>& page);
+  void end_load(activation& entity, const result<void>& outcome);
+  void check_receiver(const std::string& set);
+
+  // -- engine_handlers.cpp: from the mailbox to the commit
+  static bool is_ready(const activation& entity);
+  static bool has_request(const activation& entity);
+  bool prepare_request(activation& entity);
+  void finish_request(activation& entity, const handler_result& outcome,
+                      result<change_set> changes);
+  void finish_delivery(activation& entity, const handler_result& outcome,
+                       result<change_set> changes);
+  void add_reply(const activation& entity, const result<shared_bytes>& reply,
+                 const std::string& layout, change_set& changes);
+  key_write inbox_write(const std::string& set, const std::string& key, kv::envelope message);
+  result<change_set> apply(activation& entity, handler_result& outcome);
+  void stage(activation& entity, change_set changes);
+  void report_stuck_handlers();
+
+  // -- engine_commits.cpp
+  void on_commit(commit_result outcome);
+  void on_committed(activation& entity);
+  void on_commit_failed(activation& entity, const error& reason);
+  void roll_back(activation& entity);
+
+  // -- engine_wakeups.cpp
+  bool can_wake() const noexcept;
+  void start_wakeups();
+  bool is_inherited(const activation& entity, const delivery& reminder) const;
+  void collect_reminders(activation& entity);
+  void end_wakeup_if_done(activation& entity);
+  void on_inbox(activation& entity, const result<kv::range_result>& page);
+  void block_inbox(activation& entity, std::uint64_t delay_ms);
+  void postpone(activation& entity, const task& delayed, std::uint64_t delay_ms);
+  void abort_wakeup(activation& entity, std::uint64_t retry_ms);
+  bool has_delivery(activation& entity);
+  bool prepare_delivery(activation& entity);
+
+  // -- engine_reminders.cpp
+  void repeat_periodic_reminder(const task& handled, handler_result& outcome) const;
+  result<void> change_reminders(activation& entity, const handler_result& outcome,
+                                change_set& changes);
+  result<void> cancel_dead_letters(const activation& entity, const handler_result& outcome,
+                                   change_set& changes) const;
+  void stage_failed_attempt(activation& entity, error reason, bool is_final);
+
+  // -- engine_control.cpp
+  void on_records(const shard_scanner::found_records& found);
+  void on_control(const kv::record& stored);
+  void apply_control();
+  void on_owner_record(std::uint32_t shard, std::string_view stored);
+  crash_guard::verdict admit(activation& entity);
+  bool readmit();
+  void take_guard_effects();
+  void release_guard(const ownership& shard);
+
+  // -- engine_database.cpp
+  std::optional<std::uint64_t> last_use_ms(const address& location) const;
+  void load_evicted_state(activation& entity, export_marks marks, revision store_revision);
+  void on_evicted_state(const state_load& load, result<shared_bytes> state);
+  void advance_database();
+  std::uint64_t database_due_ms() const;
+
+  // -- invariants.cpp
+  void check_invariants() const;
+
+  const engine_options options_;
+  const set_keys keys_;
+  delivery_clock clock_;
+  effects effects_;
+  engine_counts counts_;
+  agenda agenda_;
+  shard_scanner scanner_;
+  group_commit writer_;
+  read_fence fence_;
+  crash_guard guard_;
+  control_state control_;
+
+  std::map<std::uint32_t, owned_shard> shards_;
+  std::map<activation_id, activation> activations_;
+  std::map<address, activation*> by_address_;
+  std::deque<activation_id> runnable_;
+  std::map<activation_id, std::uint64_t> handler_deadlines_;
+  std::uint64_t stuck_check_ms_ = never;
+  std::list<activation*> idle_; ///< The least recently used entity first.
+  std::size_t cached_bytes_ = 0;
+  std::size_t request_bytes_ = 0;
+  std::set<activation_id> wakeups_;
+  std::set<activation_id> awaiting_guard_;
+  std::set<std::string> checked_receivers_;
+  std::uint64_t receivers_expire_ms_ = 0;
+
+  std::uint64_t last_request_ = 0;
+  request_id commit_request_{};
+  request_id scan_request_{};
+  request_id fence_request_{};
+  std::map<request_id, pending_read> queued_reads_;
+  std::map<request_id, pending_read> sent_reads_;
+  request_id probe_request_{};
+  std::deque<std::pair<request_id, pending_read>> queued_probes_;
+  std::vector<std::pair<request_id, pending_read>> sent_probes_;
+  std::optional<database_parts> database_;
+};
+
+} // namespace quorate::durable

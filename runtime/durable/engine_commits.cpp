@@ -1,0 +1,122 @@
+// The part of `engine` that releases replies after a commit, and rolls back a failed commit.
+#include "runtime/durable/engine.hpp"
+#include "runtime/queues/keys.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace quorate::durable {
+
+void engine::on_commit(commit_result outcome) {
+  const auto& failure = outcome.failure;
+  auto& decided = outcome.decided;
+  if (failure.code != errc::none && decided.empty())
+    report({}, failure.code, "Writes are blocked by a commit in doubt: " + failure.message);
+  const auto belongs_to_guard = [&](activation_id id) {
+    if (id < crash_guard::first_write)
+      return false;
+    guard_.on_written(id, failure, now().steady_ms + options_.store_retry_ms);
+    if (failure.code != errc::none && failure.code != errc::outcome_unknown)
+      report({}, failure.code,
+             "The record that detects crashes can't be written: " + failure.message);
+    return true;
+  };
+  decided.erase(std::remove_if(decided.begin(), decided.end(), belongs_to_guard), decided.end());
+  for (const auto id : decided)
+    if (auto* entity = find(id)) {
+      entity->written_by = writer_.last_revision();
+      if (database_)
+        database_->exports.on_changed(entity->location);
+    }
+  if (database_ && failure.code == errc::memory_full)
+    database_->exports.on_memory_pressure();
+  for (const auto& [id, key] : outcome.dropped_jobs) {
+    const auto* entity = find(id);
+    const auto job = queues::parse_key(key).value_or(queues::parsed_key{});
+    report(entity != nullptr ? entity->location.second : "", errc::precondition_failed,
+           "The job '" + job.name + "' was dropped, because the queue '" + job.queue
+             + "' has a recent job of that name.");
+  }
+  if (failure.code == errc::none) {
+    counts_.commits_total += decided.empty() ? 0 : 1;
+    counts_.changes_total += decided.size();
+    for (const auto id : decided)
+      if (auto* entity = find(id))
+        on_committed(*entity);
+  } else {
+    for (const auto id : decided)
+      if (auto* entity = find(id))
+        on_commit_failed(*entity, failure);
+    for (const auto id : std::set<activation_id>{decided.begin(), decided.end()})
+      if (auto* entity = find(id))
+        roll_back(*entity);
+  }
+  for (const auto& [shard, token] : outcome.lost)
+    if (const auto owned = shards_.find(shard);
+        owned != shards_.end() && owned->second.token == token)
+      release(shard);
+  if (outcome.control)
+    on_control(*outcome.control);
+}
+
+void engine::on_committed(activation& entity) {
+  entity.is_cautious = false;
+  if (const auto& done = entity.staged.front(); done.failure) {
+    if (done.is_dead) {
+      ++counts_.dead_letters_total;
+      guard_.on_dead_letter(entity.location, done.delivery_hash());
+    }
+    report(entity, describe_delivery(done, done.is_dead ? "was dead-lettered" : "will be retried"),
+           *done.failure);
+  }
+  do
+    complete(entity, entity.staged, entity.staged.front().reply);
+  while (!entity.staged.empty() && !entity.staged.front().has_changes);
+  advance(entity);
+}
+
+/// Handles the first staged task that has changes. A refusal always concerns a single task.
+void engine::on_commit_failed(activation& entity, const error& reason) {
+  while (!entity.staged.front().has_changes)
+    complete(entity, entity.staged, reason);
+  if (reason.code != errc::outcome_unknown) {
+    ++counts_.refused_total;
+    report(entity, "The store refused a write", reason);
+  }
+  auto& failed = entity.staged.front();
+  if (failed.origin != task::source::request) {
+    const bool is_store_at_fault = reason.code == errc::outcome_unknown
+                                   || reason.code == errc::memory_full
+                                   || reason.code == errc::storage_full;
+    if (!is_store_at_fault && !failed.failure) {
+      failed.refusal = reason;
+      return;
+    }
+    postpone(entity, failed, options_.store_retry_ms);
+  }
+  complete(entity, entity.staged, reason);
+}
+
+/// Reloads the entity, and repeats the handler calls that have built on the discarded changes.
+void engine::roll_back(activation& entity) {
+  if (entity.is_running && !std::exchange(entity.is_result_stale, true))
+    entity.staged.splice(entity.staged.end(), entity.mailbox, entity.mailbox.begin());
+  while (!entity.staged.empty()) {
+    auto& last = entity.staged.back();
+    request_bytes_ -= std::exchange(last.reply, {}).size();
+    last.failure.reset();
+    last.is_dead = false;
+    auto& queue = last.origin == task::source::request ? entity.mailbox : entity.wakeup->deliveries;
+    queue.splice(queue.begin(), entity.staged, std::prev(entity.staged.end()));
+  }
+  entity.is_cautious = true;
+  entity.is_loaded = false;
+  entity.load = read({entity.id, folder::state});
+  for (auto& [key, lookup] : entity.lookups)
+    if (lookup.reply && !lookup.reply->empty())
+      lookup.read = read({entity.id, folder::reply, key});
+  // A cancelled reminder may be back. The load replaces this estimate, unless it fails.
+  agenda_.hint_reminder(entity.location, now().wall_ms + options_.store_retry_ms);
+}
+
+} // namespace quorate::durable

@@ -1,0 +1,129 @@
+// The part of `engine` that follows operators' actions, and the `crash_guard`.
+#include "runtime/durable/engine.hpp"
+#include "runtime/kv/txn_builder.hpp"
+
+namespace quorate::durable {
+
+void engine::on_records(const shard_scanner::found_records& found) {
+  for (const auto& record : found.control)
+    on_control(record);
+  if (found.owner)
+    on_owner_record(found.owner->first, found.owner->second.view());
+}
+
+// -- operators ------------------------------------------------------------------------------------
+
+void engine::on_control(const kv::record& stored) {
+  if (stored.mod_revision <= control_.modified)
+    return;
+  const auto record = read_record<control_record>(stored.value.view()).value_or(control_record{});
+  const bool is_next = stored.version == control_.version + 1
+                       && (control_.version == 0 || stored.create_revision == control_.created);
+  const bool is_still_absent = stored.version == 0 && control_.version == 0;
+  if (is_next && !record.has_edited_all) {
+    control_.edited.insert(record.edited.begin(), record.edited.end());
+  } else if (!is_still_absent) {
+    control_.has_edited_all = true;
+    if (control_.modified) // No scan starts before the record is known.
+      scanner_.rescan(true);
+  }
+  control_.is_paused = record.is_paused;
+  control_.is_pending = true;
+  control_.created = stored.create_revision;
+  control_.modified = stored.mod_revision;
+  control_.version = stored.version;
+  control_.database = record.database;
+  if (!database_)
+    return;
+  database_->exports.set_control_revision(stored.mod_revision);
+  if (auto& context = database_->context; context.attached.epoch != record.database.epoch) {
+    context.attached = record.database;
+    context.access = database_access::unchecked;
+    database_->exports.restart();
+  }
+  if (control_.has_edited_all)
+    database_->exports.rescan();
+  for (const auto& key : record.edited)
+    database_->exports.on_changed({shard_of(key), key});
+}
+
+/// Loads the edited entities again. No change set is in flight, so none of their staged changes has
+/// been committed.
+void engine::apply_control() {
+  auto affected = control_.is_paused ? wakeups_ : std::set<activation_id>{};
+  if (control_.has_edited_all)
+    for (const auto& [id, entity] : activations_)
+      affected.insert(id);
+  for (const auto& key : control_.edited) {
+    const address location{shard_of(key), key};
+    if (const auto active = by_address_.find(location); active != by_address_.end())
+      affected.insert(active->second->id);
+    if (shards_.count(location.first) != 0)
+      agenda_.hint_deliveries(location, now().steady_ms, now().steady_ms);
+  }
+  control_.edited.clear();
+  control_.has_edited_all = control_.is_pending = false;
+  writer_.accept_control(control_.modified, affected);
+  for (const auto id : affected) {
+    auto& entity = activations_.at(id);
+    if (entity.idle_position) {
+      passivate(entity);
+      continue;
+    }
+    roll_back(entity);
+    if (entity.wakeup)
+      abort_wakeup(entity, now().steady_ms);
+  }
+  for (const auto id : std::set<activation_id>{wakeups_}) // A short pause may have stopped these.
+    advance(activations_.at(id));
+}
+
+// -- crashes --------------------------------------------------------------------------------------
+
+void engine::on_owner_record(std::uint32_t shard, std::string_view stored) {
+  for (auto& key : guard_.on_record(shard, stored))
+    // The record may come from a time with another shard count.
+    if (shard_of(key) == shard)
+      agenda_.hint_deliveries({shard, std::move(key)}, now().steady_ms, now().steady_ms);
+    else
+      guard_.end_wakeup({shard, std::move(key)}, true);
+}
+
+crash_guard::verdict engine::admit(activation& entity) {
+  const auto verdict = guard_.admit(entity.location, entity.wakeup->deliveries.front());
+  if (verdict == crash_guard::verdict::wait)
+    awaiting_guard_.insert(entity.id);
+  return verdict;
+}
+
+/// Asks again for the deliveries that wait. Returns false if nothing has changed for them.
+bool engine::readmit() {
+  if (!guard_.take_progress())
+    return false;
+  for (const auto id : std::exchange(awaiting_guard_, {}))
+    if (auto* entity = find(id))
+      advance(*entity);
+  return true;
+}
+
+void engine::take_guard_effects() {
+  effects_.ends_turn = guard_.take_ended_turn();
+  effects_.requests_turn = guard_.take_turn_request();
+  for (auto& changes : guard_.take_writes(now().steady_ms))
+    writer_.stage(std::move(changes));
+}
+
+/// Tells the shard's next owner that this process hasn't crashed. If the request fails, that owner
+/// only takes unneeded precautions.
+void engine::release_guard(const ownership& shard) {
+  auto block = guard_.remove_shard(shard.first);
+  if (block.then.empty())
+    return;
+  block.conditions.push_back(txns::create_revision_equals(
+    sharding::shard_keys{options_.set}.ownership_key(shard.first), shard.second));
+  effects_.requests.emplace_back(
+    request_id{++last_request_},
+    sharding::request{kv::change{txns::single_block_txn(std::move(block))}});
+}
+
+} // namespace quorate::durable

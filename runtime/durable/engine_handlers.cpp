@@ -1,0 +1,270 @@
+// The part of `engine` that takes a task from the mailbox through its handler, and stages its
+// changes.
+#include "runtime/base/limits.hpp"
+#include "runtime/base/mutants.hpp"
+#include "runtime/durable/engine.hpp"
+#include "runtime/queues/transitions.hpp"
+
+namespace quorate::durable {
+
+namespace {
+
+/// Bounds the handler calls that one failed commit rolls back.
+constexpr std::size_t staged_per_entity_max = 1'024;
+
+result<void> check_outputs(const handler_result& outcome) {
+  if (outcome.messages.size() + outcome.jobs.size() > limits::durable_outputs_max)
+    return make_error(errc::too_many_keys, "A handler call is limited to 128 messages and jobs.");
+  for (const auto& each : outcome.messages) {
+    if (each.set.empty() || each.set.size() > limits::name_bytes_max)
+      return make_error(errc::invalid_argument,
+                        "The name of an entity set must have 1 to 255 bytes.");
+    if (auto valid = check_request_keys(each.key, {}); !valid)
+      return valid;
+  }
+  return {};
+}
+
+} // namespace
+
+// -- starting handlers ----------------------------------------------------------------------------
+
+bool engine::is_ready(const activation& entity) {
+  return entity.is_loaded && !entity.is_running
+         && entity.staged.size() < (entity.is_cautious ? 1 : staged_per_entity_max);
+}
+
+bool engine::has_request(const activation& entity) {
+  if (entity.mailbox.empty())
+    return false;
+  const auto lookup = entity.lookups.find(entity.mailbox.front().idempotency_key);
+  return lookup == entity.lookups.end() || !lookup->second.read;
+}
+
+std::optional<invocation> engine::next_invocation() {
+  while (has_runnable()) {
+    auto* entity = find(runnable_.front());
+    runnable_.pop_front();
+    if (entity == nullptr)
+      continue;
+    entity->is_scheduled = false;
+    const bool takes_delivery = is_ready(*entity)
+                                && !(entity->prefers_request && has_request(*entity))
+                                && has_delivery(*entity);
+    entity->prefers_request = takes_delivery;
+    if (takes_delivery ? prepare_delivery(*entity)
+                       : is_ready(*entity) && has_request(*entity) && prepare_request(*entity)) {
+      entity->is_running = true;
+      entity->is_delivering = takes_delivery;
+      const auto deadline_ms = now().steady_ms + options_.handler_timeout_ms;
+      handler_deadlines_.emplace(entity->id, deadline_ms);
+      stuck_check_ms_ = std::min(stuck_check_ms_, deadline_ms);
+      const auto& next = entity->mailbox.front();
+      auto envelope = takes_delivery ? next.content.open() : kv::envelope{};
+      auto message = takes_delivery ? envelope.content : next.content.message;
+      return invocation{
+        entity->id,         entity->location.second,  entity->token, entity->state,
+        std::move(message), next.idempotency_key,     now().wall_ms, std::move(envelope),
+        next.type_index,    writer_.next_unique_id(), next.call};
+    }
+    advance(*entity);
+  }
+  return std::nullopt;
+}
+
+/// Returns whether the first request needs its handler. Otherwise removes it from the mailbox.
+bool engine::prepare_request(activation& entity) {
+  auto& next = entity.mailbox.front();
+  const auto fail = [&](error reason) {
+    complete(entity, entity.mailbox, std::move(reason));
+    return false;
+  };
+  if (now().steady_ms >= next.deadline_ms)
+    return fail(
+      make_error(errc::deadline_exceeded, "The request expired in the entity's mailbox."));
+  if (next.idempotency_key.empty())
+    return true;
+  const auto& earlier = entity.lookups.at(next.idempotency_key).reply;
+  if (!earlier)
+    return fail(earlier.error());
+  if (earlier->empty())
+    return true;
+  const auto record = read_record<reply_record>(earlier->view());
+  if (!record)
+    return fail(record.error());
+  if (record->request_hash != next.request_hash && record->request_hash != 0
+      && next.request_hash != 0)
+    return fail(
+      make_error(errc::invalid_argument,
+                 "The idempotency key was already used for a different request to this entity."));
+  next.reply = *earlier;
+  stage(entity, {});
+  return false;
+}
+
+void engine::report_stuck_handlers() {
+  stuck_check_ms_ = never;
+  for (auto& [id, deadline_ms] : handler_deadlines_) {
+    if (now().steady_ms >= deadline_ms) {
+      deadline_ms = never;
+      guard_.end_abandoned(id);
+      if (const auto* entity = find(id)) {
+        report(*entity, "The entity is unavailable",
+               make_error(errc::deadline_exceeded, "Its handler hasn't returned in time."));
+        guard_.on_stuck(entity->location);
+      }
+    }
+    stuck_check_ms_ = std::min(stuck_check_ms_, deadline_ms);
+  }
+}
+
+// -- staging results ------------------------------------------------------------------------------
+
+void engine::finished(activation_id id, handler_result outcome) {
+  handler_deadlines_.erase(id);
+  guard_.end_abandoned(id);
+  auto* entity = find(id);
+  if (entity == nullptr)
+    return;
+  entity->is_running = false;
+  if (std::exchange(entity->is_delivering, false))
+    guard_.leave(entity->location, true);
+  for (auto& each : outcome.problems)
+    report(entity->location.second, each.code, std::move(each.message));
+  if (std::exchange(entity->is_result_stale, false))
+    return advance(*entity);
+  auto changes = apply(*entity, outcome);
+  if (!changes) {
+    auto failure = changes.error();
+    failure.message.resize(
+      queues::truncate_utf8(failure.message, limits::job_error_text_bytes_max).size());
+    changes = std::move(failure);
+  }
+  if (entity->mailbox.front().origin == task::source::request)
+    finish_request(*entity, outcome, std::move(changes));
+  else
+    finish_delivery(*entity, outcome, std::move(changes));
+  advance(*entity);
+}
+
+void engine::finish_request(activation& entity, const handler_result& outcome,
+                            result<change_set> changes) {
+  const auto failure = changes ? error{} : changes.error();
+  if (outcome.kind != failure_kind::attempt || failure.code == errc::handler_failed)
+    report(entity, "A request failed", failure);
+  if (outcome.kind != failure_kind::attempt)
+    return complete(entity, entity.mailbox, failure);
+  auto& handled = entity.mailbox.front();
+  handled.reply = write_record(reply_record{handled.request_hash,
+                                            static_cast<std::uint16_t>(failure.code),
+                                            changes ? outcome.reply : failure.message});
+  auto staged = std::move(changes).value_or(change_set{});
+  if (const auto& key = handled.idempotency_key; !key.empty()) {
+    staged.writes.push_back(
+      {keys_.key(folder::reply, entity.location.second, key), handled.reply, true});
+    entity.lookups.at(key).reply = handled.reply;
+  }
+  stage(entity, std::move(staged));
+}
+
+void engine::finish_delivery(activation& entity, const handler_result& outcome,
+                             result<change_set> changes) {
+  const auto reply = changes ? result<shared_bytes>{outcome.reply} : changes.error();
+  if (handler_result nothing; !changes && changes.error().code == errc::refused)
+    changes = apply(entity, nothing);
+  if (changes) {
+    add_reply(entity, reply, outcome.reply_layout, *changes);
+    return stage(entity, std::move(*changes));
+  }
+  const auto kind = outcome.kind;
+  if (kind != failure_kind::unknown_type || mutated(mutant::durable_unknown_type_uses_attempts))
+    return stage_failed_attempt(entity, changes.error(), kind == failure_kind::permanent);
+  const auto& waiting = entity.mailbox.front();
+  report(entity, describe_delivery(waiting, "waits for a process that can handle it"),
+         changes.error());
+  postpone(entity, waiting, options_.unknown_type_retry_ms);
+  complete(entity, entity.mailbox, shared_bytes{});
+}
+
+/// Adds the outcome of the first task to the inbox of its sender, if the task is a question.
+void engine::add_reply(const activation& entity, const result<shared_bytes>& reply,
+                       const std::string& layout, change_set& changes) {
+  const auto question = kv::read_envelope(entity.mailbox.front().content.message.view());
+  if (!question || question->kind != kv::envelope_kind::question)
+    return;
+  changes.writes.push_back(
+    inbox_write(question->sender_set, question->sender,
+                {kv::envelope_kind::entity_reply, options_.set, entity.location.second,
+                 reply ? layout : "", reply ? *reply : reply.error().message, question->subject,
+                 static_cast<std::uint16_t>(reply ? errc::none : reply.error().code)}));
+}
+
+key_write engine::inbox_write(const std::string& set, const std::string& key,
+                              kv::envelope message) {
+  return {set_keys{set}.key(folder::inbox, key, writer_.next_message_id()),
+          write_record(seal(std::move(message)))};
+}
+
+/// Applies a handler's result to the activation, and returns the writes. Changes nothing on error.
+result<change_set> engine::apply(activation& entity, handler_result& outcome) {
+  if (outcome.failure.code != errc::none)
+    return outcome.failure;
+  if (const auto valid = check_outputs(outcome); !valid)
+    return valid.error();
+  change_set changes;
+  changes.jobs = std::move(outcome.jobs);
+  for (const auto& each : outcome.messages)
+    changes.writes.push_back(inbox_write(
+      each.set, each.key,
+      {each.question_tag.empty() ? kv::envelope_kind::message : kv::envelope_kind::question,
+       options_.set, entity.location.second, each.layout, each.message, each.question_tag}));
+  if (changes.bytes() > limits::durable_output_bytes_max)
+    return make_error(errc::value_too_large,
+                      "The messages and jobs of a handler call are limited to 4 MiB together.");
+  repeat_periodic_reminder(entity.mailbox.front(), outcome);
+  if (const auto cancelled = cancel_dead_letters(entity, outcome, changes); !cancelled)
+    return cancelled.error();
+  if (const auto changed = change_reminders(entity, outcome, changes); !changed)
+    return changed.error();
+  for (const auto& change : outcome.reminders)
+    entity.dead_reminders.erase(change.reminder);
+  if (outcome.erases) {
+    entity.dead_reminders.clear();
+    entity.has_dead_letters = false;
+  }
+  for (const auto& each : outcome.messages)
+    check_receiver(each.set);
+  if (const auto& handled = entity.mailbox.front(); handled.origin == task::source::inbox)
+    changes.writes.push_back({handled.inbox_key, {}});
+  const bool is_forced = outcome.forces_export && control_.database.uses_database();
+  if (outcome.state && (is_forced || *outcome.state != entity.state)) {
+    entity.state = std::move(*outcome.state);
+    const bool leaves_tombstone = entity.state.empty() && control_.database.uses_database()
+                                  && !mutated(mutant::database_erase_leaves_no_tombstone);
+    changes.writes.push_back({keys_.key(folder::state, entity.location.second),
+                              leaves_tombstone ? shared_bytes::copy_of(tombstone) : entity.state});
+  }
+  entity.passivates = outcome.passivates;
+  return changes;
+}
+
+/// Moves the first task out of the mailbox. Even a task without changes waits for earlier commits,
+/// because its reply may reveal their changes.
+void engine::stage(activation& entity, change_set changes) {
+  auto& handled = entity.mailbox.front();
+  request_bytes_ += handled.reply.size();
+  handled.has_changes = !changes.writes.empty() || !changes.jobs.empty()
+                        || !changes.erased_prefix.empty();
+  if (!handled.has_changes
+      && (entity.staged.empty() || mutated(mutant::durable_reply_before_commit)))
+    return complete(entity, entity.mailbox, handled.reply);
+  if (handled.has_changes) {
+    changes.activation = entity.id;
+    changes.shard = {entity.location.first, entity.token};
+    changes.is_inbox_delivery = handled.origin == task::source::inbox;
+    writer_.stage(std::move(changes));
+  }
+  entity.staged.splice(entity.staged.end(), entity.mailbox, entity.mailbox.begin());
+}
+
+} // namespace quorate::durable

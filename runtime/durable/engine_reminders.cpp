@@ -1,0 +1,150 @@
+// The part of `engine` that changes an entity's reminders, and records failed attempts.
+#include "runtime/base/limits.hpp"
+#include "runtime/base/mutants.hpp"
+#include "runtime/durable/engine.hpp"
+
+#include <algorithm>
+
+namespace quorate::durable {
+
+namespace {
+
+/// Beyond this number, the dead letters of cancelled reminders wouldn't fit into one transaction.
+constexpr std::size_t cancelled_letters_max = limits::durable_outputs_max;
+
+/// Sets a reminder, or cancels it if `change` has no message. Returns whether the list changed.
+bool replace_reminder(reminder_list& reminders, const delivery& change) {
+  const auto previous = find_reminder(reminders, change.reminder);
+  const bool existed = previous != reminders.end();
+  if (existed)
+    reminders.erase(previous);
+  if (change.message.empty())
+    return existed;
+  const auto is_earlier = [](const delivery& a, const delivery& b) { return a.due_ms < b.due_ms; };
+  reminders.insert(std::upper_bound(reminders.begin(), reminders.end(), change, is_earlier),
+                   change);
+  return true;
+}
+
+shared_bytes encode_reminders(const reminder_list& reminders) {
+  return reminders.empty() ? std::string{} : write_record(reminders);
+}
+
+} // namespace
+
+/// Sets the next occurrence before the handler's own changes, which may cancel or replace it.
+void engine::repeat_periodic_reminder(const task& handled, handler_result& outcome) const {
+  const auto& fired = handled.content;
+  if (fired.reminder.empty() || outcome.erases)
+    return;
+  const auto period_ms = std::min(fired.open().period_ms, limits::job_duration_ms_max);
+  if (period_ms == 0)
+    return;
+  const auto late_ms = fired.due_ms != 0 ? now().wall_ms - std::min(now().wall_ms, fired.due_ms)
+                                         : 0;
+  outcome.reminders.insert(outcome.reminders.begin(),
+                           {fired.reminder, now().wall_ms + period_ms - late_ms % period_ms, 0,
+                            fired.message, make_notes({}, std::to_string(period_ms))});
+}
+
+/// Removes the handled reminder, and applies the handler's changes. Changes nothing on error.
+result<void> engine::change_reminders(activation& entity, const handler_result& outcome,
+                                      change_set& changes) {
+  const auto& handled = entity.mailbox.front();
+  const bool has_fired = handled.origin == task::source::reminder;
+  bool has_changed = has_fired || (outcome.erases && !entity.reminders.empty());
+  if (!has_changed && outcome.reminders.empty())
+    return {};
+  auto reminders = outcome.erases ? reminder_list{} : entity.reminders;
+  if (has_fired)
+    replace_reminder(reminders, {handled.content.reminder, 0, 0, {}});
+  for (const auto& change : outcome.reminders) {
+    if (!change.message.empty()
+        && (change.reminder.empty() || change.reminder.size() > limits::durable_key_bytes_max))
+      return make_error(errc::invalid_argument, "A reminder's name must have 1 to 4,096 bytes.");
+    has_changed = replace_reminder(reminders, change) || has_changed;
+    if (reminders.size() > limits::durable_reminders_max)
+      return make_error(errc::too_many_keys, "An entity is limited to 4,096 reminders.");
+  }
+  if (!has_changed)
+    return {};
+  auto encoded = encode_reminders(reminders);
+  if (encoded.size() > limits::durable_reminder_bytes_max)
+    return make_error(errc::value_too_large,
+                      "An entity's reminders are limited to 1 MiB together.");
+  changes.writes.push_back(
+    {keys_.key(folder::reminders, entity.location.second), std::move(encoded)});
+  entity.reminders = std::move(reminders);
+  agenda_.set_reminder(entity.location, clock_.due_ms(entity.reminders));
+  return {};
+}
+
+/// Deletes the dead letters that the handler has made obsolete, so that no retry delivers them.
+result<void> engine::cancel_dead_letters(const activation& entity, const handler_result& outcome,
+                                         change_set& changes) const {
+  if (!entity.has_dead_letters || mutated(mutant::durable_dead_letter_outlives_cancel))
+    return {};
+  if (outcome.erases) {
+    changes.erased_prefix = keys_.key(folder::dead, entity.location.second, {});
+    return {};
+  }
+  std::set<std::string_view> letters;
+  for (const auto& change : outcome.reminders)
+    for (auto [next, end] = entity.dead_reminders.equal_range(change.reminder); next != end; ++next)
+      letters.insert(next->second);
+  if (letters.size() + outcome.messages.size() + outcome.jobs.size() > cancelled_letters_max)
+    return make_error(
+      errc::too_many_keys,
+      "A handler call is limited to 128 messages, jobs and changes of dead-lettered reminders.");
+  for (const auto key : letters)
+    changes.writes.push_back({std::string{key}, {}});
+  return {};
+}
+
+/// Schedules the next attempt of the first reminder or message, or dead-letters it.
+void engine::stage_failed_attempt(activation& entity, error reason, bool is_final) {
+  auto& failed = entity.mailbox.front();
+  const bool is_reminder = failed.origin == task::source::reminder;
+  const auto& key = entity.location.second;
+  change_set changes;
+  auto retry = failed.content;
+  failed.is_dead = ++retry.attempts >= options_.attempts_max || is_final;
+  const auto delay_ms = options_.retry_backoff.delay_after_failures(retry.attempts);
+  retry.due_ms = now().wall_ms + delay_ms;
+  if (failed.is_dead) {
+    add_reply(entity, reason, {}, changes);
+    if (auto question = retry.open(); question.kind == kv::envelope_kind::question) {
+      question.kind = kv::envelope_kind::message; // A retry must not send a second reply.
+      question.subject.clear();
+      auto plain = seal(std::move(question));
+      retry.message = std::move(plain.message);
+      retry.notes = std::move(plain.notes);
+    }
+    // The letter of a reminder that release 0.4.0 has retried through the inbox is a reminder's,
+    // too.
+    const auto letter = keys_.key(folder::dead, key,
+                                  retry.reminder.empty() ? dead_message_id(id_in(failed.inbox_key))
+                                                         : writer_.next_message_id());
+    changes.writes.push_back(
+      {letter, write_record(delivery{retry.reminder, now().wall_ms, retry.attempts,
+                                     std::exchange(retry.message, {}),
+                                     make_notes(to_string(reason), retry.annotation())})});
+    entity.has_dead_letters = true;
+    if (!retry.reminder.empty())
+      entity.dead_reminders.emplace(retry.reminder, letter);
+  }
+  if (is_reminder) {
+    replace_reminder(entity.reminders, retry);
+    changes.writes.push_back(
+      {keys_.key(folder::reminders, key), encode_reminders(entity.reminders)});
+  } else if (failed.is_dead) {
+    changes.writes.push_back({failed.inbox_key, {}});
+  } else {
+    changes.writes.push_back({failed.inbox_key, write_record(retry)});
+    block_inbox(entity, delay_ms);
+  }
+  failed.failure = std::move(reason);
+  stage(entity, std::move(changes));
+}
+
+} // namespace quorate::durable

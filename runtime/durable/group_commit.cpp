@@ -1,0 +1,370 @@
+#include "runtime/durable/group_commit.hpp"
+
+#include "runtime/base/debug_check.hpp"
+#include "runtime/base/limits.hpp"
+#include "runtime/base/mutants.hpp"
+#include "runtime/kv/key_ranges.hpp"
+#include "runtime/kv/lease_ids.hpp"
+#include "runtime/kv/txn_builder.hpp"
+
+#include <map>
+#include <string_view>
+
+namespace quorate::durable {
+
+namespace {
+
+// The store allows 128 steps along a path of nested blocks, and 1,024 in total. The root block has
+// a condition and a read for each shard, for the marker, and for the control record. The writes go
+// into nested blocks.
+constexpr std::size_t batch_shards_max = 94;
+constexpr std::size_t block_steps_max = 28;
+constexpr std::size_t batch_steps_max = 790;
+constexpr std::size_t steps_per_job = 6;
+static_assert(limits::durable_outputs_max * steps_per_job + 6 <= batch_steps_max);
+
+/// A batch is closed at this size, so that it doesn't delay other clients for long.
+constexpr std::size_t batch_bytes_target = std::size_t{1} << 20;
+constexpr std::size_t batch_change_sets_max = 4'096;
+/// All keys of a lease are deleted in one step of the store.
+constexpr std::size_t replies_per_lease = 5'000;
+
+// Both values have the same size, so that a full store accepts either.
+constexpr const char* marker_committed = "c";
+constexpr const char* marker_aborted = "a";
+
+const std::string& key_of_job(const kv::txn_block& job) {
+  return std::get<kv::put_step>(job.then.front()).key;
+}
+
+/// Merges change sets, which must outlive this object. The last write of a key wins, and the first
+/// job of a name.
+class merged_changes {
+public:
+  bool has_capacity_for(const change_set& changes) const {
+    // A transaction must not write a key that it also deletes.
+    for (const auto prefix : erased_prefixes_)
+      for (const auto& write : changes.writes)
+        if (write.key.compare(0, prefix.size(), prefix) == 0)
+          return false;
+    return bytes_ < batch_bytes_target
+           && writes_.size() + erased_prefixes_.size() + changes.writes.size() + 1
+                  + steps_per_job * (jobs_.size() + changes.jobs.size())
+                <= batch_steps_max;
+  }
+
+  void add(const change_set& changes) {
+    bytes_ += changes.bytes();
+    if (!changes.erased_prefix.empty()) {
+      const auto [first, end] = kv::find_range(writes_, kv::prefix_range(changes.erased_prefix));
+      writes_.erase(first, end);
+      erased_prefixes_.insert(changes.erased_prefix);
+    }
+    for (const auto& write : changes.writes) {
+      if (const auto* replaced = std::exchange(writes_[write.key], &write))
+        bytes_ -= replaced->key.size() + replaced->value.size();
+      expiring_keys_ += write.expires ? 1 : 0;
+    }
+    for (const auto& job : changes.jobs)
+      jobs_.emplace(key_of_job(job), &job);
+  }
+
+  std::size_t expiring_keys() const noexcept {
+    return expiring_keys_;
+  }
+
+  kv::txn to_txn(kv::txn_block root, lease_id lease,
+                 std::map<std::string, std::size_t>& job_blocks) const {
+    auto out = txns::single_block_txn(std::move(root));
+    auto& blocks = out.blocks;
+    const auto nest = [&blocks](std::size_t parent, kv::txn_block block) {
+      blocks[parent].then.emplace_back(kv::block_step{static_cast<std::uint32_t>(blocks.size())});
+      blocks.push_back(std::move(block));
+      return blocks.size() - 1;
+    };
+    auto open_block = [&, current = std::size_t{0}]() mutable {
+      if (blocks[current].then.size() >= block_steps_max)
+        current = nest(0, {});
+      return current;
+    };
+    for (const auto& [key, write] : writes_) {
+      const auto block = open_block();
+      blocks[block].then.push_back(
+        write->value.empty()
+          ? txns::erase(key)
+          : txns::put(write->key, write->value, write->expires ? lease : lease_id{}));
+    }
+    for (const auto prefix : erased_prefixes_) {
+      const auto block = open_block();
+      blocks[block].then.emplace_back(kv::erase_step{kv::prefix_range(prefix)});
+    }
+    for (const auto& [key, job] : jobs_)
+      job_blocks.emplace(key, nest(open_block(), *job));
+    return out;
+  }
+
+private:
+  std::map<std::string_view, const key_write*> writes_;
+  std::map<std::string_view, const kv::txn_block*> jobs_;
+  std::set<std::string_view> erased_prefixes_;
+  std::size_t bytes_ = 0;
+  std::size_t expiring_keys_ = 0;
+};
+
+kv::comparison is_unmodified_since(const std::string& key, revision seen) {
+  return {
+    kv::single_key(key), kv::compare_target::modified, kv::relation::less, seen.value + 1, {}};
+}
+
+/// Returns the record that a step has read, or an empty record.
+kv::record record_read_by(const kv::txn_step_result& step) {
+  const auto* record = sharding::first_record_of(step);
+  return record != nullptr ? *record : kv::record{};
+}
+
+} // namespace
+
+std::size_t change_set::bytes() const noexcept {
+  std::size_t out = sizeof(change_set) + erased_prefix.size();
+  for (const auto& write : writes)
+    out += sizeof(key_write) + write.key.size() + write.value.size();
+  for (const auto& job : jobs)
+    for (const auto& step : job.then)
+      if (const auto* put = std::get_if<kv::put_step>(&step))
+        out += (&step == &job.then.front() ? steps_per_job : 1) * put->key.size()
+               + put->value.size();
+  return out;
+}
+
+group_commit::group_commit(const std::string& set, std::uint64_t retention_ms, base::random rng)
+  : keys_(set),
+    shard_keys_(set),
+    retention_ms_(retention_ms),
+    rng_(rng),
+    writer_id_(rng_.next()),
+    batch_size_max_(batch_change_sets_max) {
+  // nop
+}
+
+void group_commit::stage(change_set changes) {
+  staged_bytes_ += changes.bytes();
+  staged_.push_back(std::move(changes));
+}
+
+void group_commit::discard(const ownership& shard) {
+  if (batch_shards_.count(shard) != 0)
+    discarded_shards_.insert(shard);
+  discard_if([&shard](const change_set& x) { return x.shard == shard; });
+}
+
+void group_commit::accept_control(revision modified, const std::set<activation_id>& discarded) {
+  QUORATE_DEBUG_CHECK(is_idle(), "batch", batch_size_);
+  control_revision_ = modified;
+  discard_if([&discarded](const change_set& x) { return discarded.count(x.activation) != 0; });
+}
+
+void group_commit::discard_if(const std::function<bool(const change_set&)>& matches) {
+  const auto release = [&](const change_set& changes) {
+    const bool is_discarded = matches(changes);
+    staged_bytes_ -= is_discarded ? changes.bytes() : 0;
+    return is_discarded;
+  };
+  staged_.erase(std::remove_if(staged_.begin() + static_cast<std::ptrdiff_t>(batch_size_),
+                               staged_.end(), release),
+                staged_.end());
+}
+
+// -- requests -------------------------------------------------------------------------------------
+
+std::uint64_t group_commit::due_ms() const noexcept {
+  if (backoff_.not_before_ms() != 0)
+    return backoff_.not_before_ms();
+  return is_in_flight_ || lease_expiries_.empty() ? sharding::never : lease_expiries_.front().first;
+}
+
+std::optional<sharding::request> group_commit::next_request(std::uint64_t now_ms) {
+  if (!backoff_.may_send(now_ms) || is_in_flight_)
+    return std::nullopt;
+  if (phase_ == phase::idle && due_ms() <= now_ms) {
+    is_in_flight_ = true;
+    phase_ = phase::revoking;
+    return sharding::request{kv::change{kv::lease_revocation{lease_expiries_.front().second}}};
+  }
+  if (staged_.empty())
+    return std::nullopt;
+  is_in_flight_ = true;
+  if (phase_ == phase::idle)
+    return sharding::request{start_batch(now_ms)};
+  return sharding::request{kv::change{txns::single_block_txn(fenced_block(marker_aborted))}};
+}
+
+kv::change group_commit::start_batch(std::uint64_t now_ms) {
+  merged_changes merged;
+  for (const auto& changes : staged_) {
+    if (batch_size_ == batch_size_max_ || batch_shards_.size() == batch_shards_max
+        || !merged.has_capacity_for(changes))
+      break;
+    // After a refusal, no other change may use the memory that is reserved for deliveries.
+    if (batch_size_max_ < batch_change_sets_max
+        && changes.is_inbox_delivery != staged_.front().is_inbox_delivery)
+      break;
+    merged.add(changes);
+    batch_shards_.insert(changes.shard);
+    ++batch_size_;
+  }
+  if (merged.expiring_keys() > 0
+      && (now_ms >= lease_.usable_until_ms || lease_.keys >= replies_per_lease)) {
+    phase_ = phase::granting;
+    lease_ = {kv::random_lease_id(rng_.next()), 0, 0};
+    return kv::lease_grant{lease_.id, lease_ttl_ms()};
+  }
+  phase_ = phase::committing;
+  lease_.keys += merged.expiring_keys();
+  batch_clock_ = clock_;
+  return merged.to_txn(fenced_block(marker_committed), lease_.id, job_blocks_);
+}
+
+kv::txn_block group_commit::fenced_block(const char* marker_value) const {
+  kv::txn_block out;
+  const auto marker = keys_.commit_marker(batch_shards_.begin()->first);
+  if (!mutated(mutant::durable_message_repeated))
+    out.conditions.push_back(is_unmodified_since(marker, batch_clock_));
+  out.then.push_back(txns::put(marker, marker_value));
+  out.otherwise.emplace_back(txns::key_value_query(kv::single_key(marker)));
+  if (!mutated(mutant::durable_edit_overwritten))
+    out.conditions.push_back(is_unmodified_since(keys_.control(), control_revision_));
+  out.otherwise.emplace_back(txns::key_value_query(kv::single_key(keys_.control())));
+  for (const auto& [shard, token] : batch_shards_) {
+    const auto owner_key = shard_keys_.ownership_key(shard);
+    if (!mutated(mutant::durable_former_owner_writes))
+      out.conditions.push_back(txns::create_revision_equals(owner_key, token));
+    out.otherwise.emplace_back(txns::keys_only_query(kv::single_key(owner_key)));
+  }
+  return out;
+}
+
+// -- replies --------------------------------------------------------------------------------------
+
+commit_result group_commit::on_reply(store_response reply, std::uint64_t now_ms) {
+  QUORATE_DEBUG_CHECK(is_in_flight_, "batch", batch_size_);
+  is_in_flight_ = false;
+  const auto changed = sharding::to_change_result(std::move(reply));
+  if (phase_ == phase::revoking) {         // If this request fails, the lease still expires.
+    constexpr std::uint64_t pause_ms = 10; // Commits go on between overdue revocations.
+    lease_expiries_.pop_front();
+    if (!lease_expiries_.empty())
+      lease_expiries_.front().first = std::max(lease_expiries_.front().first, now_ms + pause_ms);
+    end_batch();
+    return {};
+  }
+  if (!changed)
+    return on_error(changed.error(), now_ms);
+  backoff_.record_success();
+  observe(changed->at_revision);
+  if (phase_ == phase::granting) {
+    lease_.usable_until_ms = now_ms + retention_ms_ / 8;
+    lease_expiries_.emplace_back(now_ms + lease_ttl_ms(), lease_.id);
+  } else if (const auto& root = changed->results.blocks.at(0); !root.succeeded) {
+    return on_conflict(root);
+  } else if (phase_ == phase::committing) {
+    return on_success(changed->results);
+  }
+  end_batch();
+  return {};
+}
+
+/// All blocks of a batch are executed in their order, so a block's result has the block's index.
+commit_result group_commit::on_success(const kv::txn_result& results) {
+  std::vector<std::pair<activation_id, std::string>> dropped;
+  for (std::size_t index = 0; index < batch_size_; ++index)
+    for (const auto& job : staged_[index].jobs)
+      if (const auto block = job_blocks_.extract(key_of_job(job));
+          !block || !results.blocks.at(block.mapped()).succeeded)
+        dropped.emplace_back(staged_[index].activation, key_of_job(job));
+  auto out = decide({});
+  out.dropped_jobs = std::move(dropped);
+  return out;
+}
+
+commit_result group_commit::on_error(const error& reason, std::uint64_t now_ms) {
+  const bool is_transient = sharding::is_transient(reason.code)
+                            || reason.code == errc::answer_forgotten
+                            || reason.code == errc::lease_exists;
+  if (reason.code == errc::lease_unknown)
+    lease_ = {};
+  // Nothing else may be written while a batch is in doubt, so even a refusal is retried then.
+  if (is_transient || phase_ == phase::resolving) {
+    const bool is_reported = !is_transient && reason.code != backoff_.last_error().code;
+    backoff_.record_failure(now_ms, reason);
+    if (phase_ == phase::granting)
+      end_batch();
+    else
+      phase_ = phase::resolving;
+    return {{}, is_reported ? reason : error{}};
+  }
+  batch_size_max_ = 1;
+  if (batch_size_ > 1) {
+    end_batch();
+    return {};
+  }
+  if (reason.code != errc::memory_full || phase_ != phase::committing
+      || !marked_shards_.insert(batch_shards_.begin()->first).second)
+    return decide(reason);
+  phase_ = phase::marking; // The creation of the marker may have been the only growth.
+  return {};
+}
+
+/// A condition has failed, and will fail for every copy of the batch that may still arrive.
+commit_result group_commit::on_conflict(const kv::block_result& reads) {
+  std::vector<ownership> lost;
+  std::size_t step = 1;
+  for (const auto& shard : batch_shards_)
+    if (record_read_by(reads.steps.at(++step)).create_revision != shard.second)
+      lost.push_back(shard);
+  const auto marker = record_read_by(reads.steps.front());
+  const bool is_marked = phase_ == phase::resolving && marker.mod_revision > batch_clock_;
+  commit_result out;
+  if (is_marked && !lost.empty() && lost.front() == *batch_shards_.begin())
+    // The shard's next owner may have written the marker.
+    out = decide(make_error(errc::outcome_unknown, "A shard moved while the write was in doubt."));
+  else if (is_marked && marker.value.view() == marker_committed)
+    out = decide({});
+  else
+    end_batch();
+  for (const auto& shard : lost)
+    discard(shard);
+  out.lost = std::move(lost);
+  if (auto control = record_read_by(reads.steps.at(1)); control.mod_revision > control_revision_)
+    out.control = std::move(control);
+  return out;
+}
+
+commit_result group_commit::decide(error failure) {
+  commit_result out{{}, std::move(failure)};
+  out.decided.reserve(batch_size_);
+  for (; batch_size_ > 0; --batch_size_) {
+    out.decided.push_back(staged_.front().activation);
+    staged_bytes_ -= staged_.front().bytes();
+    staged_.pop_front();
+  }
+  end_batch();
+  if (out.failure.code == errc::none) {
+    batch_size_max_ = std::min(2 * batch_size_max_, batch_change_sets_max);
+  } else {
+    const std::set<activation_id> failed{out.decided.begin(), out.decided.end()};
+    discard_if([&failed](const change_set& x) { return failed.count(x.activation) != 0; });
+  }
+  return out;
+}
+
+/// Undecided change sets stay at the front, and go into the next batch.
+void group_commit::end_batch() {
+  phase_ = phase::idle;
+  batch_size_ = 0;
+  batch_shards_.clear();
+  job_blocks_.clear();
+  for (const auto& shard : std::exchange(discarded_shards_, {}))
+    discard(shard);
+}
+
+} // namespace quorate::durable

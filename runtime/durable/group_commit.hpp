@@ -1,0 +1,166 @@
+// Writes the changes of many handler calls in one fenced transaction, one transaction at a time.
+//
+// Each transaction requires that the process still owns all of its shards, and that no operator has
+// written the `control_record`. It also writes the commit marker of its first shard, provided that
+// the marker is no newer than the last revision that this writer has seen. After an unknown outcome
+// the writer tries to write "aborted" to the marker under the same conditions. At most one of the
+// two transactions can succeed, however late either arrives, and the marker's value shows which
+// (ADR 39).
+//
+// Thread safety: not thread-safe. Complexity: O(log batch) per write.
+#pragma once
+
+#include "runtime/base/random.hpp"
+#include "runtime/durable/effects.hpp"
+#include "runtime/durable/handler.hpp"
+#include "runtime/durable/keys.hpp"
+#include "runtime/sharding/keys.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace quorate::durable {
+
+/// A shard's number and fencing token.
+using ownership = std::pair<std::uint32_t, revision>;
+
+struct key_write {
+  std::string key;
+  shared_bytes value;   ///< Empty: the key is deleted.
+  bool expires = false; ///< The key is deleted after the retention of replies.
+};
+
+/// The atomic changes of one handler call.
+struct change_set {
+  activation_id activation{};
+  ownership shard;
+  std::vector<key_write> writes{};
+  std::vector<kv::txn_block> jobs{};
+  std::string erased_prefix{}; ///< If set, all keys with this prefix are deleted.
+  /// The changes remove a message from its inbox, or record its failed attempt. A store that is
+  /// full accepts such changes if they are alone in their transaction.
+  bool is_inbox_delivery = false;
+
+  /// Estimates the memory that the changes occupy.
+  std::size_t bytes() const noexcept;
+};
+
+struct commit_result {
+  /// The activation of each change set that is decided, in staging order.
+  std::vector<activation_id> decided{};
+  /// Unless this is set, the decided change sets are durable. Otherwise the later change sets of
+  /// the same activations have been discarded.
+  error failure{};
+  /// The shards that the process no longer owns. Their change sets have been discarded.
+  std::vector<ownership> lost{};
+  std::optional<kv::record> control{}; ///< Set if the `control_record` has changed.
+  /// The jobs that weren't added, because their names are taken: their store keys.
+  std::vector<std::pair<activation_id, std::string>> dropped_jobs{};
+};
+
+class group_commit {
+public:
+  group_commit(const std::string& set, std::uint64_t retention_ms, base::random rng);
+
+  /// Must be called with the token of each acquired shard.
+  void observe(revision seen) noexcept {
+    clock_ = std::max(clock_, seen);
+  }
+  /// No decided commit, and no token, is newer than this revision.
+  revision last_revision() const noexcept {
+    return clock_;
+  }
+  /// Returns an id that sorts after the ids of all messages that an owned entity has sent.
+  std::string next_message_id() {
+    return message_id(clock_, writer_id_, ++last_message_);
+  }
+  std::pair<std::uint64_t, std::uint64_t> next_unique_id() noexcept {
+    return {writer_id_, ++last_message_};
+  }
+
+  void stage(change_set changes);
+  /// Discards the shard's change sets. Those in flight are still decided, but never sent again.
+  void discard(const ownership& shard);
+  /// Returns whether no change set is in flight or in doubt.
+  bool is_idle() const noexcept {
+    return batch_size_ == 0;
+  }
+  /// Accepts the `control_record` of that revision, and discards the change sets of the entities
+  /// that it concerns. Requires `is_idle`.
+  void accept_control(revision modified, const std::set<activation_id>& discarded);
+
+  std::optional<sharding::request> next_request(std::uint64_t now_ms);
+  commit_result on_reply(store_response reply, std::uint64_t now_ms);
+  /// Returns when a backoff ends, or a lease has to be revoked.
+  std::uint64_t due_ms() const noexcept;
+  /// Includes the change sets in flight.
+  std::size_t staged_bytes() const noexcept {
+    return staged_bytes_;
+  }
+  void check_invariants() const; ///< Defined in invariants.cpp.
+
+private:
+  enum class phase : std::uint8_t {
+    idle,
+    granting, ///< The batch needs a lease for its replies.
+    committing,
+    resolving, ///< The batch is in doubt.
+    marking,   ///< The store is full, so the marker is created alone, from the store's reserve.
+    revoking,
+  };
+  struct reply_lease {
+    lease_id id{};
+    std::uint64_t usable_until_ms = 0;
+    std::size_t keys = 0;
+  };
+
+  /// A lease is never renewed. It outlasts the retention by twice the time for which it is used.
+  std::uint64_t lease_ttl_ms() const noexcept {
+    return retention_ms_ + retention_ms_ / 4;
+  }
+  kv::change start_batch(std::uint64_t now_ms);
+  kv::txn_block fenced_block(const char* marker_value) const;
+  commit_result on_error(const error& reason, std::uint64_t now_ms);
+  commit_result on_conflict(const kv::block_result& reads);
+  commit_result on_success(const kv::txn_result& results);
+  commit_result decide(error failure);
+  void discard_if(const std::function<bool(const change_set&)>& matches);
+  void end_batch();
+
+  const set_keys keys_;
+  const sharding::shard_keys shard_keys_;
+  const std::uint64_t retention_ms_;
+  base::random rng_;
+  const std::uint64_t writer_id_;
+  std::uint64_t last_message_ = 0;
+  revision clock_{}; ///< The highest revision seen. No marker of an owned shard is newer.
+
+  std::deque<change_set> staged_; ///< Starts with the current batch.
+  std::size_t staged_bytes_ = 0;
+  phase phase_ = phase::idle;
+  bool is_in_flight_ = false;
+  std::size_t batch_size_ = 0;
+  std::set<ownership> batch_shards_;
+  std::set<ownership> discarded_shards_; ///< The part of `batch_shards_` that has been discarded.
+  revision batch_clock_{};
+  /// Drops to one after a refusal, to find the refused change set, and doubles with each commit.
+  std::size_t batch_size_max_;
+  std::set<std::uint32_t> marked_shards_; ///< The shards that have been through `marking`.
+  revision control_revision_{};
+  std::map<std::string, std::size_t> job_blocks_; ///< The batch's block of each job, by its key.
+  reply_lease lease_;
+  /// The times by which granted leases should have expired. Each new leader extends all leases.
+  std::deque<std::pair<std::uint64_t, lease_id>> lease_expiries_;
+  sharding::retry_backoff backoff_;
+};
+
+} // namespace quorate::durable

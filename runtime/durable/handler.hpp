@@ -1,0 +1,80 @@
+// The input and the output of one handler call.
+#pragma once
+
+#include "quorate/bytes.hpp"
+#include "quorate/result.hpp"
+#include "messages/txn.hpp"
+#include "runtime/durable/records.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace quorate::durable {
+
+/// Identifies an entity from its activation to its passivation.
+using activation_id = strong<struct durable_activation_tag, std::uint64_t>;
+
+/// Identifies a request to an entity. Chosen by the host.
+using call_id = strong<struct durable_call_tag, std::uint64_t>;
+
+struct incoming_request {
+  std::string idempotency_key; ///< Empty: the request isn't deduplicated.
+  shared_bytes message;
+  std::uint64_t hash = 0; ///< Detects the reuse of an idempotency key. Zero matches every hash.
+  std::optional<std::size_t> type_index{}; ///< In `message_types`, unless the type is unknown.
+};
+
+struct invocation {
+  activation_id activation{};
+  std::string key;
+  revision token{};   ///< The fencing token of the entity's shard.
+  shared_bytes state; ///< Empty: the entity has no stored state.
+  shared_bytes message;
+  std::string idempotency_key;
+  std::uint64_t wall_ms = 0;
+  kv::envelope envelope{}; ///< Set for a reminder or message. Its content is `message`.
+  std::optional<std::size_t> type_index{}; ///< That of the `incoming_request`, if any.
+  /// The pair is unique among all handler calls.
+  std::pair<std::uint64_t, std::uint64_t> unique_id{};
+  call_id call{}; ///< Zero for a reminder or message.
+};
+
+struct outgoing_message {
+  std::string set;
+  std::string key;
+  shared_bytes message;
+  std::string layout{};       ///< Set for a message to another set.
+  std::string question_tag{}; ///< The message's tag, if the sender expects a reply.
+};
+
+enum class failure_kind : std::uint8_t {
+  attempt,
+  /// This process can't read the message or the state, but another release may. A delivery waits,
+  /// and a request's failure isn't stored under its idempotency key.
+  unknown_type,
+  permanent, ///< A delivery is dead-lettered at once.
+};
+
+struct handler_result {
+  /// If set, all other members except `kind` and `problems` are ignored. `errc::refused` ends a
+  /// delivery without another attempt.
+  error failure{};
+  failure_kind kind = failure_kind::attempt;
+  shared_bytes reply{};
+  std::optional<shared_bytes> state{}; ///< The new state, if it changed. Empty bytes delete it.
+  bool erases = false; ///< Deletes all reminders and dead letters, before `reminders` are applied.
+  reminder_list reminders{}; ///< In call order. An entry without a message cancels.
+  std::vector<outgoing_message> messages{};
+  std::vector<kv::txn_block> jobs{}; ///< From `queues::add_job`.
+  bool passivates = false;
+  std::vector<error> problems{}; ///< Mistakes that don't fail the call.
+  std::string reply_layout{};    ///< For a question, whose `reply` is a local value.
+  /// In a set with a database, `state` is written even if it is unchanged, to renew its JSON.
+  bool forces_export = false;
+};
+
+} // namespace quorate::durable

@@ -1,0 +1,87 @@
+#include "runtime/durable/keys.hpp"
+
+#include "runtime/base/shard_of.hpp"
+#include "runtime/kv/internal_keys.hpp"
+#include "runtime/kv/key_names.hpp"
+#include "runtime/kv/key_ranges.hpp"
+
+#include <algorithm>
+
+namespace quorate::durable {
+
+namespace {
+
+constexpr std::size_t position_digits = 8;
+
+bool has_position(folder kind) {
+  return kind == folder::reminders || kind == folder::inbox;
+}
+
+} // namespace
+
+set_keys::set_keys(std::string_view set)
+  : prefix_(std::string{kv::entity_keys} + kv::escape_name(set) + '/'),
+    markers_(std::string{kv::commit_marker_keys} + kv::escape_name(set) + '/') {
+  // nop
+}
+
+std::string set_keys::prefix(folder kind) const {
+  constexpr const char* names[]{"state/", "reminders/", "inbox/", "dead/", "reply/", "layout/"};
+  return prefix_ + names[static_cast<std::size_t>(kind)];
+}
+
+std::string set_keys::key(folder kind, std::string_view entity) const {
+  auto out = prefix(kind);
+  if (has_position(kind))
+    out += kv::fixed_hex(sharding::hash_position_of(entity), position_digits) + '/';
+  out += kv::escape_name(entity);
+  return out;
+}
+
+std::string set_keys::key(folder kind, std::string_view entity, std::string_view id) const {
+  return key(kind, entity) + '/' + kv::escape_name(id);
+}
+
+std::string set_keys::layout(std::string_view type, std::uint64_t version) const {
+  return key(folder::layout, type, std::to_string(version));
+}
+
+std::string set_keys::type(std::string_view name, std::uint64_t version) const {
+  return types_prefix() + kv::escape_name(name) + '/' + std::to_string(version);
+}
+
+kv::key_range set_keys::dead_reminders(std::string_view entity) const {
+  return {key(folder::dead, entity, {}), key(folder::dead, entity, dead_message_id({}))};
+}
+
+kv::key_range set_keys::shard_range(folder kind, std::uint32_t shard, std::uint32_t count) const {
+  const auto first_key = [&](std::uint64_t number) {
+    return prefix(kind) + kv::fixed_hex(((number << 32) + count - 1) / count, position_digits);
+  };
+  return {first_key(shard),
+          shard + 1 < count ? first_key(shard + 1) : kv::prefix_range(prefix(kind)).to};
+}
+
+std::optional<std::string> set_keys::entity_of(folder kind, std::string_view store_key) const {
+  const auto start = prefix(kind).size() + (has_position(kind) ? position_digits + 1 : 0);
+  if (store_key.size() <= start)
+    return std::nullopt;
+  store_key = store_key.substr(0, store_key.find('/', start));
+  auto entity = kv::unescape_name(store_key.substr(start));
+  return entity && key(kind, *entity) == store_key ? entity : std::nullopt;
+}
+
+std::string_view id_in(std::string_view store_key) {
+  return store_key.substr(store_key.rfind('/') + 1);
+}
+
+std::string dead_message_id(std::string_view inbox_id) {
+  inbox_id.remove_prefix(std::min(inbox_id.find_first_not_of("-m"), inbox_id.size()));
+  return 'm' + std::string{inbox_id};
+}
+
+std::string retried_id(std::string_view dead_letter_id) {
+  return '-' + std::string{dead_letter_id};
+}
+
+} // namespace quorate::durable

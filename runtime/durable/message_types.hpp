@@ -1,0 +1,64 @@
+// The messages that a host handles, and their replies. Checks the types of callers and senders, and
+// converts their values (stored_type.hpp).
+//
+// Thread safety: immutable after `add`.
+#pragma once
+
+#include "runtime/durable/handler.hpp"
+#include "runtime/schema/stored_type.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorate::durable {
+
+/// Returns the metadata of a request.
+std::string describe_request(const detail::type_description& message,
+                             const detail::type_description& reply);
+
+/// The form in which a caller can read its reply.
+struct reply_form {
+  enum class kind : std::uint8_t { stored, framed, original, json };
+
+  kind wanted = kind::stored;
+  std::size_t message_index = 0;
+};
+
+class message_types {
+public:
+  /// The description of a `void` reply is empty.
+  void add(stored_type message, stored_type reply);
+
+  /// Returns the index of the type of a stored message. Errors: `malformed`.
+  result<std::size_t> find(std::string_view bytes) const;
+  const stored_type& message(std::size_t index) const {
+    return types_.at(index).message;
+  }
+  const stored_type& reply(std::size_t index) const {
+    return types_.at(index).reply;
+  }
+
+  /// Checks a request, and sets `form`. Callers of release 0.4.0 send no metadata. A
+  /// message of an unknown type is accepted, because its reply may be stored.
+  result<incoming_request> accept(request_record request, std::string_view metadata,
+                                  reply_form& form) const;
+  /// Converts an encoded `reply_record`. Errors: `outcome_unknown`, `response_lost`.
+  result<std::string> reply_in(const reply_form& form, std::string_view record) const;
+
+private:
+  struct handled_type {
+    stored_type message;
+    stored_type reply;
+    std::string metadata;
+  };
+
+  result<bool> check_reply(std::size_t index, const request_metadata& caller) const;
+
+  std::vector<handled_type> types_;
+};
+
+} // namespace quorate::durable

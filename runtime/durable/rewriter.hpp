@@ -1,0 +1,76 @@
+// The procedure of `rewrite_durable_set`: lists a set's states, and sends each entity a
+// `rewrite_request`.
+//
+// Thread safety: not thread-safe. All I/O goes through the blocking functions of `endpoints`.
+#pragma once
+
+#include "quorate/durable/rewrite.hpp"
+#include "quorate/durable/schema.hpp"
+#include "messages/store.hpp"
+#include "runtime/durable/keys.hpp"
+#include "runtime/durable/records.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace quorate::durable {
+
+/// A request that every host handles. It is never exposed as JSON.
+struct rewrite_request {
+  using reply = std::string; ///< The written type; empty if the entity has no state.
+  QUORATE_SCHEMA("_quorate/rewrite", 1)
+};
+
+class rewriter {
+public:
+  struct listed_state {
+    std::string key;
+    std::size_t bytes = 0;
+  };
+  struct page {
+    std::vector<listed_state> states{};
+    std::string cursor{}; ///< The cursor of the next page; empty after the last page.
+  };
+  using replies = std::vector<result<std::string>>;
+
+  struct endpoints {
+    std::function<result<kv::range_reply>(const kv::range_query&)> read;
+    std::function<result<kv::store_state>()> status;
+    /// Lists the database's states, without tombstones. Unset if the caller has no database.
+    std::function<result<page>(const std::string& cursor)> list_database;
+    /// Sends the requests concurrently, and returns one reply for each key.
+    std::function<replies(const std::vector<std::string>& keys)> send;
+    std::function<std::uint64_t()> now_ms;
+    std::function<void(std::uint64_t delay_ms)> wait;
+    std::function<void(const rewrite_outcome&)> progress; ///< Optional.
+  };
+
+  rewriter(const std::string& set, endpoints io, std::uint64_t retry_timeout_ms);
+
+  result<rewrite_outcome> run() &&;
+
+private:
+  template <class Step>
+  auto retry(std::uint64_t timeout_ms, Step step) const;
+  result<attachment> read_attachment() const;
+  result<void> require_key(const std::string& prefix, error otherwise) const;
+  result<void> check_preconditions(bool has_database) const;
+  result<page> list_store(const std::string& cursor) const;
+  result<void> rewrite_pages(bool is_database);
+  result<void> check_memory(std::uint32_t percent_max) const;
+  result<void> rewrite_batch(std::vector<std::string>& pending);
+
+  const std::string set_;
+  const set_keys keys_;
+  const endpoints io_;
+  const std::uint64_t retry_timeout_ms_;
+  /// The keys that were listed in the store, so that their rows aren't rewritten and counted again.
+  std::set<std::string> resident_;
+  rewrite_outcome outcome_;
+};
+
+} // namespace quorate::durable

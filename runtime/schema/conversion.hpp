@@ -1,0 +1,54 @@
+// Converts values between the layouts of one type and version.
+//
+// A *plain* value is encoded by quorate/entities/fields.hpp, and only its own layout can read it.
+// In a *framed* value, each struct starts with its size. Therefore any compatible layout can read
+// it: a struct may end before the reader's last field, or continue with fields that the reader
+// lacks.
+//
+// Thread safety: functions without shared state. They accept any input, and return nothing unless
+// the layout describes it. Complexity: O(bytes * nesting).
+#pragma once
+
+#include "runtime/schema/layout.hpp"
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorate::durable {
+
+/// Each function returns the plain default value of a struct; `layout::detail` is the index.
+using default_values = std::vector<std::function<std::string()>>;
+
+std::optional<std::string> to_framed(const layout& type, std::string_view plain);
+
+struct plain_value {
+  std::string bytes;
+  bool had_unknown_fields = false;
+};
+
+/// Drops unknown fields, and gives missing fields their defaults.
+std::optional<plain_value> to_plain(const layout& type, std::string_view framed,
+                                    const default_values& defaults);
+
+/// Like `to_framed`, but keeps the unknown fields of `previous`, the framed value from which
+/// `plain` was derived. The fields stay with their struct: at its place in a struct, tuple,
+/// optional or variant, under its key in a map, and with an unchanged or the only changed element
+/// of a list.
+///
+/// Also returns nothing if a struct with unknown fields is gone while a struct of its type is new
+/// or changed, because the two may be the same.
+std::optional<std::string> to_framed_preserving(const layout& type, std::string_view plain,
+                                                std::string_view previous,
+                                                const default_values& defaults);
+
+/// Returns the plain default value of each field of a struct, or nothing if it has no default.
+std::vector<std::string> default_fields(const layout_cursor& type, const default_values& defaults);
+
+/// Returns the same plain bytes for equal values: unordered containers are sorted, and negative
+/// zero is zero.
+std::optional<std::string> to_canonical(const layout& type, std::string_view plain);
+
+} // namespace quorate::durable

@@ -1,0 +1,251 @@
+#include "runtime/schema/layout.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+namespace quorate::durable {
+
+// NOLINTBEGIN(misc-no-recursion): up to `layout_depth_max`.
+
+namespace {
+
+// -- parsing --------------------------------------------------------------------------------------
+
+bool consume(std::string_view& text, char expected) {
+  const bool matches = !text.empty() && text.front() == expected;
+  text.remove_prefix(matches ? 1 : 0);
+  return matches;
+}
+
+std::string consume_until(std::string_view& text, std::string_view delimiters) {
+  std::string out{text.substr(0, text.find_first_of(delimiters))};
+  text.remove_prefix(out.size());
+  return out;
+}
+
+bool parse_member(std::string_view& text, layout& out, std::size_t depth) {
+  out.is_added = consume(text, '+');
+  out.is_absent = consume(text, '-');
+  if (const auto end = text.find_first_of(":(),"); end != text.npos && text[end] == ':') {
+    do
+      out.names.push_back(consume_until(text, "|:"));
+    while (consume(text, '|'));
+    consume(text, ':');
+  }
+  if (text.empty() || depth > layout_depth_max)
+    return false;
+  out.kind = text.front();
+  const auto* end = text.data() + text.size();
+  text.remove_prefix(
+    static_cast<std::size_t>(std::from_chars(text.data() + 1, end, out.number).ptr - text.data()));
+  if (consume(text, '{')) {
+    out.detail = consume_until(text, "}");
+    if (!consume(text, '}'))
+      return false;
+  }
+  if (!consume(text, '(') || consume(text, ')'))
+    return true;
+  do {
+    if (!parse_member(text, out.members.emplace_back(), depth + 1))
+      return false;
+  } while (consume(text, ','));
+  return consume(text, ')');
+}
+
+// -- merging --------------------------------------------------------------------------------------
+
+bool is_integer(const layout& type) {
+  return std::string_view{"bcyiu"}.find(type.kind) != std::string_view::npos;
+}
+
+bool has_name(const layout& member, const std::string& name) {
+  return std::find(member.names.begin(), member.names.end(), name) != member.names.end();
+}
+
+/// Returns the type's own text, without its name and members.
+std::string summary_of(const layout& type) {
+  auto out = type.kind + (type.number != 0 || type.kind == '=' ? std::to_string(type.number) : "");
+  return type.detail.empty() || type.kind == 'S' ? out : out + '{' + type.detail + '}';
+}
+
+class layout_merger {
+public:
+  explicit layout_merger(layout_user user) noexcept : user_(user) {
+    // nop
+  }
+
+  bool merge(layout& recorded, const layout& current) {
+    if (recorded.kind == '?') {
+      recorded.kind = current.kind;
+      recorded.number = current.number;
+      recorded.detail = current.detail;
+      recorded.members = current.members;
+    }
+    if (current.kind == '?')
+      return true;
+    if (!merge_number(recorded, current))
+      return fail("has changed from " + summary_of(recorded) + " to " + summary_of(current));
+    const bool is_extensible = is_integer(recorded) || recorded.kind == 'S' || recorded.kind == 'V';
+    if (!is_extensible && recorded.members.size() != current.members.size())
+      return fail("has another number of elements");
+    return merge_members(recorded, current);
+  }
+
+  error conflict() const {
+    return make_error(errc::invalid_argument,
+                      (path_.empty() ? "the value " : '\'' + path_ + "' ") + reason_);
+  }
+
+private:
+  bool merge_number(layout& recorded, const layout& current) const {
+    if (recorded.kind != current.kind)
+      return false;
+    if (recorded.kind == '^' || recorded.kind == '=')
+      return recorded.number == current.number;
+    if (recorded.number == 0 || recorded.kind == 'L') {
+      recorded.number = current.number;
+      recorded.detail = current.detail;
+    }
+    if (recorded.kind == 'S')
+      return recorded.number == current.number || current.number == 0;
+    return recorded.detail == current.detail
+           && (recorded.number <= current.number || user_ == layout_user::caller);
+  }
+
+  bool merge_members(layout& recorded, const layout& current) {
+    auto& known = recorded.members;
+    const auto known_count = known.size();
+    // Enumerators are matched by their values, and other members by their positions.
+    std::vector<const layout*> matches(known_count);
+    std::vector<const layout*> added;
+    for (std::size_t index = 0; index < current.members.size(); ++index) {
+      const auto& member = current.members[index];
+      const auto has_value = [&member](const layout& x) { return x.number == member.number; };
+      const auto position = is_integer(recorded) ? static_cast<std::size_t>(
+                              std::find_if(known.begin(), known.end(), has_value) - known.begin())
+                                                 : index;
+      (position < known_count ? matches[position] : added.emplace_back()) = &member;
+    }
+    // Next to another change, a new name may just as well belong to another member.
+    bool may_rename = added.empty();
+    for (std::size_t i = 0; i < known_count; ++i)
+      may_rename = may_rename && known[i].is_absent == (matches[i] == nullptr);
+    for (const auto* member : added)
+      if (!check_position(known, matches, *member))
+        return false;
+    for (std::size_t i = 0; i < known_count; ++i) {
+      known[i].is_absent = matches[i] == nullptr;
+      if (matches[i] == nullptr)
+        continue;
+      const auto& names = matches[i]->names;
+      const bool is_renamed = !names.empty() && !known[i].names.empty()
+                              && !has_name(known[i], names.back());
+      if (is_renamed && !check_position(known, matches, *matches[i]))
+        return false;
+      if (is_renamed && !may_rename)
+        return fail("takes the place of '" + known[i].names.back()
+                      + "', which is a rename only if nothing is added or removed with it",
+                    names);
+      if (!merge(known[i], *matches[i]))
+        return fail(reason_, names);
+      if (!names.empty()) {
+        auto& history = known[i].names;
+        history.erase(std::remove(history.begin(), history.end(), names.back()), history.end());
+        history.push_back(names.back());
+      }
+    }
+    for (const auto* member : added)
+      known.emplace_back(*member).is_added = recorded.kind == 'S';
+    return true;
+  }
+
+  /// Fails if another member has had the name of `member`, and doesn't have that name now.
+  bool check_position(const std::vector<layout>& known, const std::vector<const layout*>& matches,
+                      const layout& member) {
+    for (std::size_t i = 0; i < known.size() && !member.names.empty(); ++i)
+      if (has_name(known[i], member.names.back())
+          && (matches[i] == nullptr || matches[i]->names != member.names))
+        return fail("has moved to another position", member.names);
+    return true;
+  }
+
+  /// Records the conflict, and prepends the name of a member to its path.
+  bool fail(std::string reason, const std::vector<std::string>& names = {}) {
+    reason_ = std::move(reason);
+    if (!names.empty())
+      path_ = names.back() + (path_.empty() ? "" : '.' + path_);
+    return false;
+  }
+
+  const layout_user user_;
+  std::string path_;
+  std::string reason_;
+};
+
+} // namespace
+
+layout parse_layout(std::string_view text) {
+  layout out;
+  return parse_member(text, out, 0) && text.empty() ? out : layout{};
+}
+
+std::string to_text(const layout& type) {
+  auto out = std::string{type.is_added ? "+" : ""} + (type.is_absent ? "-" : "");
+  for (const auto& name : type.names)
+    out += name + (&name == &type.names.back() ? ':' : '|');
+  out += summary_of(type);
+  for (const auto& member : type.members)
+    out += (&member == &type.members.front() ? '(' : ',') + to_text(member);
+  return type.members.empty() ? out : out + ')';
+}
+
+result<void> merge_layout(layout& recorded, const layout& current, layout_user user) {
+  layout_merger merger{user};
+  return merger.merge(recorded, current) ? result<void>{} : merger.conflict();
+}
+
+layout original_layout(layout recorded) {
+  auto& members = recorded.members;
+  members.erase(
+    std::find_if(members.begin(), members.end(), [](const layout& x) { return x.is_added; }),
+    members.end());
+  for (auto& member : members)
+    member = original_layout(std::move(member));
+  return recorded;
+}
+
+bool have_same_fields(const layout& a, const layout& b) {
+  if (a.kind == 'S' && b.kind == 'S' && a.members.size() != b.members.size())
+    return false;
+  for (std::size_t i = 0; i < std::min(a.members.size(), b.members.size()); ++i)
+    if (!have_same_fields(a.members[i], b.members[i]))
+      return false;
+  return true;
+}
+
+bool contains(const layout& type, bool (*matches)(const layout&)) {
+  for (const auto& member : type.members)
+    if (contains(member, matches))
+      return true;
+  return matches(type);
+}
+
+// NOLINTEND(misc-no-recursion)
+
+layout_cursor layout_cursor::member(std::size_t index) const noexcept {
+  static const layout unknown;
+  if (index >= type_->members.size() || depth_ >= layout_depth_max)
+    return layout_cursor{unknown};
+  layout_cursor out{type_->members[index]};
+  out.enclosing_struct_ = type_->kind == 'S' ? this : enclosing_struct_;
+  if (out->kind == '^') {
+    const auto* target = out.enclosing_struct_;
+    for (auto left = out->number; left > 0 && target != nullptr; --left)
+      target = target->enclosing_struct_;
+    out = target != nullptr ? *target : layout_cursor{unknown};
+  }
+  out.depth_ = depth_ + 1;
+  return out;
+}
+
+} // namespace quorate::durable

@@ -1,0 +1,218 @@
+#include "runtime/schema/layout_json.hpp"
+
+#include "runtime/base/utf8.hpp"
+#include "runtime/schema/stored_type.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <cmath>
+
+namespace quorate::durable {
+
+namespace {
+
+constexpr std::size_t json_bytes_max = std::size_t{64} << 20;
+
+// NOLINTBEGIN(misc-no-recursion): up to `layout_depth_max`.
+
+/// Prints a framed value.
+class json_printer {
+public:
+  json_printer(std::string_view encoded, json_form form)
+    : in_(encoded),
+      is_for_api_(form == json_form::api) {
+    // nop
+  }
+
+  std::optional<std::string> print_all(const layout& type) {
+    return print(layout_cursor{type}) && in_.left() == 0 ? std::optional{std::move(out_)}
+                                                         : std::nullopt;
+  }
+
+private:
+  /// Consumes at least one byte if it succeeds.
+  bool print(const layout_cursor& type) {
+    std::uint64_t number = 0;
+    std::string text;
+    if (out_.size() > json_bytes_max)
+      return false;
+    switch (type->kind) {
+    case 'b':
+      return in_.number(number) && append(number != 0 ? "true" : "false");
+    case 'c':
+      return print_integer<std::int8_t>(type);
+    case 'y':
+      return print_integer<std::uint8_t>(type);
+    case 'i':
+      return print_integer<std::int64_t>(type);
+    case 'u':
+      return print_integer<std::uint64_t>(type);
+    case 'f':
+      return print_number<float>();
+    case 'd':
+      return print_number<double>();
+    case 's':
+      return in_.text(text) && append_quoted(text);
+    case 'O':
+      return in_.number(number) && (number == 0 ? append("null") : print(type.member(0)));
+    case 'V':
+      return in_.number(number) && print_alternative(type, number);
+    case 'L':
+      if (is_for_api_ && is_json_object(type))
+        return in_.number(number) && append("{") && print_entries(type.member(0), number)
+               && append("}");
+      return in_.number(number) && append("[") && print_elements(type.member(0), number)
+             && append("]");
+    case 'T':
+      return append("[") && print_tuple(type) && append("]");
+    case 'S':
+      return in_.number(number) && number <= in_.left() && append("{")
+             && print_fields(type, in_.position() + number) && append("}");
+    default:
+      return false;
+    }
+  }
+
+  bool print_elements(const layout_cursor& element, std::uint64_t count) {
+    for (std::uint64_t i = 0; i < count; ++i)
+      if (!append(i == 0 ? "" : ",") || !print(element))
+        return false;
+    return true;
+  }
+
+  bool print_entries(const layout_cursor& pair, std::uint64_t count) {
+    for (std::uint64_t i = 0; i < count; ++i) {
+      append(i == 0 ? "" : ",");
+      const auto key_start = out_.size();
+      if (!print(pair.member(0)))
+        return false;
+      if (out_[key_start] != '"')
+        out_.insert(key_start, 1, '"') += '"';
+      if (!append(":") || !print(pair.member(1)))
+        return false;
+    }
+    return true;
+  }
+
+  bool print_alternative(const layout_cursor& type, std::uint64_t index) {
+    if (!is_for_api_ || index >= type->members.size())
+      return print(type.member(index));
+    return append("{") && append_quoted(json_name_of(type, index)) && append(":")
+           && print(type.member(index)) && append("}");
+  }
+
+  bool print_tuple(const layout_cursor& type) {
+    for (std::size_t i = 0; i < type->members.size(); ++i)
+      if (!append(i == 0 ? "" : ",") || !print(type.member(i)))
+        return false;
+    char padding = 0;
+    return !type->members.empty() || in_.raw(&padding, 1);
+  }
+
+  bool print_fields(const layout_cursor& type, std::size_t end) {
+    for (std::size_t i = 0; i < type->members.size() && in_.position() < end; ++i) {
+      const auto& names = type->members[i].names;
+      append(i == 0 ? "" : ",");
+      append_quoted(is_for_api_     ? json_name_of(type, i)
+                    : names.empty() ? '_' + std::to_string(i)
+                                    : names.back());
+      if (!append(":") || !print(type.member(i)))
+        return false;
+    }
+    return in_.position() == end;
+  }
+
+  template <class Integer>
+  bool print_integer(const layout_cursor& type) {
+    Integer value{};
+    if (!fields::visit(in_, value))
+      return false;
+    for (std::size_t i = 0; is_for_api_ && i < type->members.size(); ++i)
+      if (static_cast<Integer>(type->members[i].number) == value)
+        return append_quoted(json_name_of(type, i));
+    const auto digits = std::to_string(value);
+    return is_for_api_ && type->number >= 64 ? append_quoted(digits) : append(digits.c_str());
+  }
+
+  template <class Number>
+  bool print_number() {
+    Number value{};
+    if (!fields::visit(in_, value))
+      return false;
+    if (!std::isfinite(static_cast<double>(value)))
+      return append("null");
+    char digits[32];
+    out_.append(digits, std::to_chars(digits, digits + sizeof digits, value).ptr);
+    return true;
+  }
+
+  bool append_quoted(std::string_view text) {
+    constexpr const char* hex = "0123456789abcdef";
+    const bool is_text = base::is_utf8(text);
+    out_ += '"';
+    for (const char each : text) {
+      const auto byte = static_cast<unsigned char>(each);
+      if (byte < ' ' || each == '"' || each == '\\' || (byte > '~' && !is_text))
+        out_ += {'\\', 'u', '0', '0', hex[byte >> 4], hex[byte & 15]};
+      else
+        out_ += each;
+    }
+    return append("\"");
+  }
+
+  bool append(const char* text) {
+    out_ += text;
+    return true;
+  }
+
+  fields::reader in_;
+  const bool is_for_api_;
+  std::string out_;
+};
+
+// NOLINTEND(misc-no-recursion)
+
+} // namespace
+
+std::optional<std::string> value_as_json(std::string_view recorded_layout, std::string_view stored,
+                                         json_form form) {
+  return json_converter{recorded_layout}.convert(stored, form);
+}
+
+std::optional<std::string> json_converter::convert(std::string_view stored, json_form form) const {
+  const auto value = split_tag(stored);
+  const auto framed = value.is_framed ? std::string{value.fields}
+                                      : to_framed(original_, value.fields);
+  return framed ? json_printer{*framed, form}.print_all(type_) : std::nullopt;
+}
+
+std::optional<std::string> to_api_json(const layout& type, std::string_view tagged) {
+  const auto framed = to_framed(type, split_tag(tagged).fields);
+  return framed ? json_printer{*framed, json_form::api}.print_all(type) : std::nullopt;
+}
+
+std::string json_name_of(const layout_cursor& type, std::size_t member) {
+  const auto& all = type->members;
+  const auto& names = all[member].names;
+  const auto is_namesake = [&](const layout& x) { return x.names == names; };
+  if (names.empty()
+      || (type->kind == 'V' && std::count_if(all.begin(), all.end(), is_namesake) > 1))
+    return std::to_string(member);
+  // A layout writes other characters than those of identifiers as `%` and a decimal number.
+  auto out = names.back();
+  for (auto at = out.find('%'); at != out.npos; at = out.find('%', at + 1)) {
+    const auto digits = out.substr(at + 1, out[at + 1] < '3' ? 3 : 2);
+    unsigned code = 0;
+    std::from_chars(digits.data(), digits.data() + digits.size(), code);
+    out.replace(at, digits.size() + 1, 1, static_cast<char>(code));
+  }
+  return out;
+}
+
+bool is_json_object(const layout_cursor& container) {
+  const auto pair = container.member(0);
+  return (container->number & layout::map_flag) != 0
+         && std::string_view{"scyiu"}.find(pair.member(0)->kind) != std::string_view::npos;
+}
+
+} // namespace quorate::durable

@@ -1,0 +1,49 @@
+// Converts values to JSON by their layouts, without the service's code.
+#pragma once
+
+#include "runtime/schema/layout.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace quorate::durable {
+
+enum class json_form : std::uint8_t {
+  inspection, ///< The released form of `quorate entity show`.
+  /// For callers and workers (docs/durable-http.md): 64-bit integers are strings, enumerators
+  /// and alternatives have their names, and most maps are objects.
+  api,
+};
+
+/// Converts the fields of a stored value to JSON. Accepts any input, and returns nothing if the
+/// layout doesn't describe the value. Bytes of strings that aren't UTF-8 appear as the code points
+/// U+0080 to U+00FF.
+std::optional<std::string> value_as_json(std::string_view recorded_layout, std::string_view stored,
+                                         json_form form = json_form::inspection);
+/// Like `value_as_json`, for many values of one layout.
+class json_converter {
+public:
+  explicit json_converter(std::string_view recorded_layout)
+    : type_(parse_layout(recorded_layout)),
+      original_(original_layout(type_)) {
+    // nop
+  }
+
+  std::optional<std::string> convert(std::string_view stored, json_form form) const;
+
+private:
+  layout type_;
+  layout original_;
+};
+
+/// Converts a tagged plain value to `json_form::api`.
+std::optional<std::string> to_api_json(const layout& type, std::string_view tagged);
+/// Returns the name of a field, an alternative or an enumerator in that form.
+std::string json_name_of(const layout_cursor& type, std::size_t member);
+/// Returns whether a container is an object in that form: a map with strings or integers as keys.
+bool is_json_object(const layout_cursor& container);
+
+} // namespace quorate::durable
