@@ -18,6 +18,7 @@ namespace {
 
 using json_value = nlohmann::json;
 using durable::layout_cursor;
+using durable::layout_kind;
 
 constexpr std::size_t json_levels_max = 128;
 constexpr std::size_t shown_name_bytes_max = 100;
@@ -149,36 +150,39 @@ public:
 private:
   bool encode(const layout_cursor& type, const json_value& value) {
     switch (type->kind) {
-    case 'b':
+    case layout_kind::boolean:
       return value.is_boolean() ? write(value.get<bool>()) : fail("must be true or false");
-    case 'c':
-    case 'i':
+    case layout_kind::signed_byte:
+    case layout_kind::signed_integer:
       return encode_integer<std::int8_t, std::int64_t>(type, value);
-    case 'y':
-    case 'u':
+    case layout_kind::unsigned_byte:
+    case layout_kind::unsigned_integer:
       return encode_integer<std::uint8_t, std::uint64_t>(type, value);
-    case 'f':
+    case layout_kind::float32:
       return encode_real<float>(value);
-    case 'd':
+    case layout_kind::float64:
       return encode_real<double>(value);
-    case 's':
+    case layout_kind::string:
       return value.is_string()           ? write(value.get_ref<const std::string&>())
              : value.is_number_integer() ? write(value.dump())
                                          : fail("must be a string");
-    case 'O':
+    case layout_kind::optional:
       return write(!value.is_null()) && (value.is_null() || encode(type.member(0), value));
-    case 'V':
+    case layout_kind::variant:
       return encode_variant(type, value);
-    case 'L':
+    case layout_kind::container:
       return durable::is_json_object(type) ? encode_map(type.member(0), value)
                                            : encode_array(type, value);
-    case 'T':
+    case layout_kind::tuple:
       return encode_array(type, value);
-    case 'S':
+    case layout_kind::structure:
       return encode_struct(type, value);
-    default:
-      return fail("has a type that JSON can't express");
+    case layout_kind::unknown:
+    case layout_kind::recursion:
+    case layout_kind::enumerator:
+      break;
     }
+    return fail("has a type that JSON can't express");
   }
 
   template <class Byte, class Wide>
@@ -234,7 +238,7 @@ private:
   }
 
   bool encode_array(const layout_cursor& type, const json_value& value) {
-    const bool is_tuple = type->kind == 'T';
+    const bool is_tuple = type->kind == layout_kind::tuple;
     if (!value.is_array() || (is_tuple && value.size() != type->members.size()))
       return fail(is_tuple
                     ? "must be an array of " + std::to_string(type->members.size()) + " elements"
@@ -263,7 +267,8 @@ private:
     for (std::size_t i = 0; i < names.size(); ++i) {
       const auto given = value.find(names[i]);
       const bool is_absent = given == value.end()
-                             || (given->is_null() && type->members[i].kind != 'O');
+                             || (given->is_null()
+                                 && type->members[i].kind != layout_kind::optional);
       if (is_absent ? !write_default(type, i) : !encode(type.member(i), *given))
         return within(names[i]);
     }

@@ -20,7 +20,9 @@ result<void> json_messages::expose(const detail::json_type& message,
   const auto& reply = handled.reply(*index);
   entry added{message, durable::stored_type{type}, reply.local_layout(),
               durable::describe_request(type, reply.description())};
-  const auto is_unknown = [](const durable::layout& x) { return x.kind == '?'; };
+  const auto is_unknown = [](const durable::layout& x) {
+    return x.kind == durable::layout_kind::unknown;
+  };
   if (contains(added.local.local_layout(), is_unknown)
       || (!reply.description().tag.empty() && contains(added.reply, is_unknown)))
     return invalid(", but a struct in that message or its reply needs a QUORATE_SCHEMA for JSON.");

@@ -12,6 +12,7 @@ namespace quorate::api {
 namespace {
 
 using schema_object = nlohmann::ordered_json;
+using durable::layout_kind;
 
 schema_object integer_schema(const durable::layout& type) {
   if (!type.members.empty()) {
@@ -20,7 +21,8 @@ schema_object integer_schema(const durable::layout& type) {
       out["enum"].push_back(enumerator.names.back());
     return out;
   }
-  const bool is_signed = type.kind == 'i' || type.kind == 'c';
+  const bool is_signed = type.kind == layout_kind::signed_integer
+                         || type.kind == layout_kind::signed_byte;
   if (type.number >= 64)
     return {{"type", "string"}, {"pattern", is_signed ? "^-?[0-9]+$" : "^[0-9]+$"}};
   const auto end = std::int64_t{1} << (type.number - (is_signed ? 1 : 0));
@@ -41,7 +43,7 @@ schema_object object_schema(const durable::layout& type, std::size_t first, std:
   for (auto i = first; i < end; ++i) {
     const auto name = durable::json_name_of(durable::layout_cursor{type}, i);
     out["properties"][name] = schema_of(type.members[i], is_reply);
-    if (is_reply || type.kind == 'V')
+    if (is_reply || type.kind == layout_kind::variant)
       out["required"].push_back(name);
   }
   if (!is_reply) // A later release may add fields to a reply.
@@ -66,40 +68,42 @@ schema_object tuple_schema(const durable::layout& type, bool is_reply) {
 schema_object schema_of(const durable::layout& type, bool is_reply) {
   schema_object out;
   switch (type.kind) {
-  case 'b':
+  case layout_kind::boolean:
     return {{"type", "boolean"}};
-  case 's':
+  case layout_kind::string:
     return {{"type", "string"}};
-  case 'c':
-  case 'y':
-  case 'i':
-  case 'u':
+  case layout_kind::signed_byte:
+  case layout_kind::unsigned_byte:
+  case layout_kind::signed_integer:
+  case layout_kind::unsigned_integer:
     out = integer_schema(type);
     break;
-  case 'f':
-  case 'd':
-    out = {{"type", "number"}, {"format", type.kind == 'f' ? "float" : "double"}};
+  case layout_kind::float32:
+  case layout_kind::float64:
+    out = {{"type", "number"}, {"format", type.kind == layout_kind::float32 ? "float" : "double"}};
     break;
-  case 'O':
+  case layout_kind::optional:
     out = schema_of(type.members.at(0), is_reply);
     out["nullable"] = true;
     if (out.contains("enum"))
       out["enum"].push_back(nullptr);
     return out;
-  case 'V':
+  case layout_kind::variant:
     for (std::size_t i = 0; i < type.members.size(); ++i)
       out["oneOf"].push_back(object_schema(type, i, i + 1, is_reply));
     return out;
-  case 'L':
+  case layout_kind::container:
     if (durable::is_json_object(durable::layout_cursor{type}))
       return {{"type", "object"},
               {"additionalProperties", schema_of(type.members.at(0).members.at(1), is_reply)}};
     return {{"type", "array"}, {"items", schema_of(type.members.at(0), is_reply)}};
-  case 'T':
+  case layout_kind::tuple:
     return tuple_schema(type, is_reply);
-  case 'S':
+  case layout_kind::structure:
     return object_schema(type, 0, type.members.size(), is_reply);
-  default: // A struct within itself, or no reply.
+  case layout_kind::unknown: // No reply.
+  case layout_kind::recursion:
+  case layout_kind::enumerator:
     return {{"type", "object"}};
   }
   if (const bool is_time = type.detail.rfind('@', 0) == 0; !type.detail.empty())

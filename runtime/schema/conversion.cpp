@@ -64,22 +64,38 @@ struct converter {
     if (out.size() > converted_bytes_max)
       return false;
     switch (type->kind) {
-    case 'S':
+    case layout_kind::structure:
       return copy_struct(type, in, out);
-    case 'T':
+    case layout_kind::tuple:
       for (std::size_t i = 0; i < type->members.size(); ++i)
         if (!copy(type.member(i), in, out))
           return false;
       return !type->members.empty() || copy_number(in, out, number); // The padding.
-    case 'O':
+    case layout_kind::optional:
       return copy_number(in, out, number) && (number == 0 || copy(type.member(0), in, out));
-    case 'V':
+    case layout_kind::variant:
       return copy_number(in, out, number) && copy(type.member(number), in, out);
-    case 'L':
+    case layout_kind::container:
       return copy_number(in, out, number) && copy_elements(type, number, in, out);
-    default:
-      return copy_scalar(type->kind, in, out);
+    case layout_kind::boolean:
+    case layout_kind::signed_byte:
+    case layout_kind::unsigned_byte:
+      return copy_bytes(1, in, out);
+    case layout_kind::signed_integer:
+    case layout_kind::unsigned_integer:
+      return copy_number(in, out, number);
+    case layout_kind::float32:
+      return copy_real(sizeof(float), in, out);
+    case layout_kind::float64:
+      return copy_real(sizeof(double), in, out);
+    case layout_kind::string:
+      return copy_number(in, out, number) && copy_bytes(number, in, out);
+    case layout_kind::unknown:
+    case layout_kind::recursion:
+    case layout_kind::enumerator:
+      break;
     }
+    return false;
   }
 
   static bool copy_number(std::string_view& in, std::string& out, std::uint64_t& number) {
@@ -89,20 +105,19 @@ struct converter {
     return is_valid;
   }
 
-  bool copy_scalar(char kind, std::string_view& in, std::string& out) const {
-    std::uint64_t size = kind == 'd' ? sizeof(double) : kind == 'f' ? sizeof(float) : 1;
-    if (kind == 'i' || kind == 'u')
-      return copy_number(in, out, size);
+  static bool copy_bytes(std::uint64_t size, std::string_view& in, std::string& out) {
     std::string_view bytes;
-    if (std::string_view{"bcyfds"}.find(kind) == bytes.npos
-        || (kind == 's' && !copy_number(in, out, size)) || !take_bytes(in, size, bytes))
-      return false;
-    const bool is_negative_zero = is_canonical && (kind == 'f' || kind == 'd')
-                                  && bytes.find_first_not_of('\0') == size - 1
-                                  && bytes.back() == '\x80';
+    const bool is_valid = take_bytes(in, size, bytes);
     out += bytes;
-    if (is_negative_zero)
-      out.back() = '\0';
+    return is_valid;
+  }
+
+  bool copy_real(std::size_t size, std::string_view& in, std::string& out) const {
+    const auto bytes = in.substr(0, size);
+    if (!copy_bytes(size, in, out))
+      return false;
+    if (is_canonical && bytes.find_first_not_of('\0') == size - 1 && bytes.back() == '\x80')
+      out.back() = '\0'; // Negative zero.
     return true;
   }
 
@@ -184,21 +199,22 @@ private:
     auto now_rest = now;
     std::uint64_t old_choice = 0;
     std::uint64_t choice = 0;
-    if (type->kind == 'S')
+    if (type->kind == layout_kind::structure)
       return merge_struct(type, old, now);
-    if (type->kind == 'L')
+    if (type->kind == layout_kind::container)
       return merge_list(type, old, now);
-    if (type->kind == 'T' && !type->members.empty()) {
+    if (type->kind == layout_kind::tuple && !type->members.empty()) {
       for (std::size_t i = 0; i < type->members.size(); ++i)
         if (!merge(type.member(i), old, now))
           return false;
       return true;
     }
-    if ((type->kind == 'O' || type->kind == 'V') && take_number(old_rest, old_choice)
-        && take_number(now_rest, choice) && choice == old_choice
-        && (type->kind == 'V' || choice != 0)) {
+    if ((type->kind == layout_kind::optional || type->kind == layout_kind::variant)
+        && take_number(old_rest, old_choice) && take_number(now_rest, choice)
+        && choice == old_choice && (type->kind == layout_kind::variant || choice != 0)) {
       out_ += encoded_number(choice);
-      return merge(type.member(type->kind == 'V' ? choice : 0), old = old_rest, now = now_rest);
+      return merge(type.member(type->kind == layout_kind::variant ? choice : 0), old = old_rest,
+                   now = now_rest);
     }
     return drop(type, old) && written_.copy(type, now, out_);
   }

@@ -34,7 +34,7 @@ bool parse_member(std::string_view& text, layout& out, std::size_t depth) {
   }
   if (text.empty() || depth > layout_depth_max)
     return false;
-  out.kind = text.front();
+  out.kind = static_cast<layout_kind>(text.front());
   const auto* end = text.data() + text.size();
   text.remove_prefix(
     static_cast<std::size_t>(std::from_chars(text.data() + 1, end, out.number).ptr - text.data()));
@@ -54,8 +54,8 @@ bool parse_member(std::string_view& text, layout& out, std::size_t depth) {
 
 // -- merging --------------------------------------------------------------------------------------
 
-bool is_integer(const layout& type) {
-  return std::string_view{"bcyiu"}.find(type.kind) != std::string_view::npos;
+bool may_have_enumerators(const layout& type) {
+  return type.kind == layout_kind::boolean || is_integer(type.kind);
 }
 
 bool has_name(const layout& member, const std::string& name) {
@@ -64,8 +64,12 @@ bool has_name(const layout& member, const std::string& name) {
 
 /// Returns the type's own text, without its name and members.
 std::string summary_of(const layout& type) {
-  auto out = type.kind + (type.number != 0 || type.kind == '=' ? std::to_string(type.number) : "");
-  return type.detail.empty() || type.kind == 'S' ? out : out + '{' + type.detail + '}';
+  auto out = static_cast<char>(type.kind)
+             + (type.number != 0 || type.kind == layout_kind::enumerator
+                  ? std::to_string(type.number)
+                  : "");
+  return type.detail.empty() || type.kind == layout_kind::structure ? out
+                                                                    : out + '{' + type.detail + '}';
 }
 
 class layout_merger {
@@ -75,17 +79,19 @@ public:
   }
 
   bool merge(layout& recorded, const layout& current) {
-    if (recorded.kind == '?') {
+    if (recorded.kind == layout_kind::unknown) {
       recorded.kind = current.kind;
       recorded.number = current.number;
       recorded.detail = current.detail;
       recorded.members = current.members;
     }
-    if (current.kind == '?')
+    if (current.kind == layout_kind::unknown)
       return true;
     if (!merge_number(recorded, current))
       return fail("has changed from " + summary_of(recorded) + " to " + summary_of(current));
-    const bool is_extensible = is_integer(recorded) || recorded.kind == 'S' || recorded.kind == 'V';
+    const bool is_extensible = may_have_enumerators(recorded)
+                               || recorded.kind == layout_kind::structure
+                               || recorded.kind == layout_kind::variant;
     if (!is_extensible && recorded.members.size() != current.members.size())
       return fail("has another number of elements");
     return merge_members(recorded, current);
@@ -100,13 +106,13 @@ private:
   bool merge_number(layout& recorded, const layout& current) const {
     if (recorded.kind != current.kind)
       return false;
-    if (recorded.kind == '^' || recorded.kind == '=')
+    if (recorded.kind == layout_kind::recursion || recorded.kind == layout_kind::enumerator)
       return recorded.number == current.number;
-    if (recorded.number == 0 || recorded.kind == 'L') {
+    if (recorded.number == 0 || recorded.kind == layout_kind::container) {
       recorded.number = current.number;
       recorded.detail = current.detail;
     }
-    if (recorded.kind == 'S')
+    if (recorded.kind == layout_kind::structure)
       return recorded.number == current.number || current.number == 0;
     return recorded.detail == current.detail
            && (recorded.number <= current.number || user_ == layout_user::caller);
@@ -121,9 +127,9 @@ private:
     for (std::size_t index = 0; index < current.members.size(); ++index) {
       const auto& member = current.members[index];
       const auto has_value = [&member](const layout& x) { return x.number == member.number; };
-      const auto position = is_integer(recorded) ? static_cast<std::size_t>(
+      const auto position = may_have_enumerators(recorded) ? static_cast<std::size_t>(
                               std::find_if(known.begin(), known.end(), has_value) - known.begin())
-                                                 : index;
+                                                           : index;
       (position < known_count ? matches[position] : added.emplace_back()) = &member;
     }
     // Next to another change, a new name may just as well belong to another member.
@@ -155,7 +161,7 @@ private:
       }
     }
     for (const auto* member : added)
-      known.emplace_back(*member).is_added = recorded.kind == 'S';
+      known.emplace_back(*member).is_added = recorded.kind == layout_kind::structure;
     return true;
   }
 
@@ -183,6 +189,11 @@ private:
 };
 
 } // namespace
+
+bool is_integer(layout_kind kind) noexcept {
+  return kind == layout_kind::signed_byte || kind == layout_kind::unsigned_byte
+         || kind == layout_kind::signed_integer || kind == layout_kind::unsigned_integer;
+}
 
 layout parse_layout(std::string_view text) {
   layout out;
@@ -215,7 +226,8 @@ layout original_layout(layout recorded) {
 }
 
 bool have_same_fields(const layout& a, const layout& b) {
-  if (a.kind == 'S' && b.kind == 'S' && a.members.size() != b.members.size())
+  if (a.kind == layout_kind::structure && b.kind == layout_kind::structure
+      && a.members.size() != b.members.size())
     return false;
   for (std::size_t i = 0; i < std::min(a.members.size(), b.members.size()); ++i)
     if (!have_same_fields(a.members[i], b.members[i]))
@@ -237,8 +249,8 @@ layout_cursor layout_cursor::member(std::size_t index) const noexcept {
   if (index >= type_->members.size() || depth_ >= layout_depth_max)
     return layout_cursor{unknown};
   layout_cursor out{type_->members[index]};
-  out.enclosing_struct_ = type_->kind == 'S' ? this : enclosing_struct_;
-  if (out->kind == '^') {
+  out.enclosing_struct_ = type_->kind == layout_kind::structure ? this : enclosing_struct_;
+  if (out->kind == layout_kind::recursion) {
     const auto* target = out.enclosing_struct_;
     for (auto left = out->number; left > 0 && target != nullptr; --left)
       target = target->enclosing_struct_;

@@ -18,12 +18,35 @@ namespace quorate::durable {
 /// Bounds the recursion over a layout, and over a value of a recursive type.
 inline constexpr std::size_t layout_depth_max = 256;
 
+/// The values are the letters in a layout's text. A parsed layout may have any other letter, too.
+enum class layout_kind : char {
+  unknown = '?',
+  boolean = 'b',
+  signed_byte = 'c',
+  unsigned_byte = 'y',
+  signed_integer = 'i',
+  unsigned_integer = 'u',
+  float32 = 'f',
+  float64 = 'd',
+  string = 's',
+  optional = 'O',
+  variant = 'V',
+  container = 'L', ///< A list, set or map.
+  tuple = 'T',
+  structure = 'S',
+  recursion = '^', ///< A reference to an enclosing struct.
+  enumerator = '=',
+};
+
+/// Returns whether the kind is an integer of any size, but not `boolean`.
+bool is_integer(layout_kind kind) noexcept;
+
 /// A parsed layout: `[+][-][name|...:]kind[number][{detail}][(member,...)]`.
 struct layout { // NOLINT(misc-no-recursion)
   static constexpr std::uint64_t map_flag = 1;
   static constexpr std::uint64_t unordered_flag = 2;
 
-  char kind = '?';
+  layout_kind kind = layout_kind::unknown;
   /// A number's bits, a struct's version, a container's flags, an enumerator's value, or how many
   /// structs a recursive reference skips. Release 0.4.0 records none of these.
   std::uint64_t number = 0;

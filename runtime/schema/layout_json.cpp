@@ -37,40 +37,43 @@ private:
     if (out_.size() > json_bytes_max)
       return false;
     switch (type->kind) {
-    case 'b':
+    case layout_kind::boolean:
       return in_.number(number) && append(number != 0 ? "true" : "false");
-    case 'c':
+    case layout_kind::signed_byte:
       return print_integer<std::int8_t>(type);
-    case 'y':
+    case layout_kind::unsigned_byte:
       return print_integer<std::uint8_t>(type);
-    case 'i':
+    case layout_kind::signed_integer:
       return print_integer<std::int64_t>(type);
-    case 'u':
+    case layout_kind::unsigned_integer:
       return print_integer<std::uint64_t>(type);
-    case 'f':
+    case layout_kind::float32:
       return print_number<float>();
-    case 'd':
+    case layout_kind::float64:
       return print_number<double>();
-    case 's':
+    case layout_kind::string:
       return in_.text(text) && append_quoted(text);
-    case 'O':
+    case layout_kind::optional:
       return in_.number(number) && (number == 0 ? append("null") : print(type.member(0)));
-    case 'V':
+    case layout_kind::variant:
       return in_.number(number) && print_alternative(type, number);
-    case 'L':
+    case layout_kind::container:
       if (is_for_api_ && is_json_object(type))
         return in_.number(number) && append("{") && print_entries(type.member(0), number)
                && append("}");
       return in_.number(number) && append("[") && print_elements(type.member(0), number)
              && append("]");
-    case 'T':
+    case layout_kind::tuple:
       return append("[") && print_tuple(type) && append("]");
-    case 'S':
+    case layout_kind::structure:
       return in_.number(number) && number <= in_.left() && append("{")
              && print_fields(type, in_.position() + number) && append("}");
-    default:
-      return false;
+    case layout_kind::unknown:
+    case layout_kind::recursion:
+    case layout_kind::enumerator:
+      break;
     }
+    return false;
   }
 
   bool print_elements(const layout_cursor& element, std::uint64_t count) {
@@ -196,7 +199,8 @@ std::string json_name_of(const layout_cursor& type, std::size_t member) {
   const auto& names = all[member].names;
   const auto is_namesake = [&](const layout& x) { return x.names == names; };
   if (names.empty()
-      || (type->kind == 'V' && std::count_if(all.begin(), all.end(), is_namesake) > 1))
+      || (type->kind == layout_kind::variant
+          && std::count_if(all.begin(), all.end(), is_namesake) > 1))
     return std::to_string(member);
   // A layout writes other characters than those of identifiers as `%` and a decimal number.
   auto out = names.back();
@@ -211,8 +215,9 @@ std::string json_name_of(const layout_cursor& type, std::size_t member) {
 
 bool is_json_object(const layout_cursor& container) {
   const auto pair = container.member(0);
+  const auto key_kind = pair.member(0)->kind;
   return (container->number & layout::map_flag) != 0
-         && std::string_view{"scyiu"}.find(pair.member(0)->kind) != std::string_view::npos;
+         && (key_kind == layout_kind::string || is_integer(key_kind));
 }
 
 } // namespace quorate::durable

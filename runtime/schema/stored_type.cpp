@@ -46,7 +46,7 @@ result<layout> record_of(const detail::type_description& type, std::string_view 
   const auto local = parse_layout(type.layout);
   if (const auto merged = merge_layout(out, local, layout_user::host); !merged)
     return merged.error();
-  const auto is_unknown = [](const layout& x) { return x.kind == '?'; };
+  const auto is_unknown = [](const layout& x) { return x.kind == layout_kind::unknown; };
   if (!have_same_fields(original_layout(out), local)
       && (contains(out, is_unknown) || contains(local, is_unknown)))
     return make_error(
@@ -67,8 +67,8 @@ stored_type::stored_type(const detail::type_description& type, layout recorded)
     original_(original_layout(recorded_)),
     is_original_(have_same_fields(original_, local_)),
     is_always_canonical_(!contains(local_, [](const layout& x) {
-      return x.kind == 'f' || x.kind == 'd'
-             || (x.kind == 'L' && (x.number & layout::unordered_flag) != 0);
+      return x.kind == layout_kind::float32 || x.kind == layout_kind::float64
+             || (x.kind == layout_kind::container && (x.number & layout::unordered_flag) != 0);
     })) {
   auto tag = split_tag(type.tag);
   tag.version |= framed_flag;
