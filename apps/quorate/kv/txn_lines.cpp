@@ -119,17 +119,25 @@ result<txn_step> to_txn_step(result<T> x) {
   return x ? result<txn_step>{txn_step{std::move(*x)}} : x.error();
 }
 
-/// Parses the step `enqueue QUEUE NAME VALUE`. `args` starts with "kv".
-result<txn_step> parse_enqueue_step(const std::vector<std::string>& args) {
+/// Parses the step `enqueue QUEUE NAME VALUE`. `args` starts with "kv". The step depends on the
+/// `earlier` steps of its branch, which order the jobs and reveal duplicates.
+result<txn_step> parse_enqueue_step(const std::vector<std::string>& args,
+                                    std::vector<txn_step>& earlier) {
   if (args.size() != 5)
     return txn_syntax_error("this step is written as: enqueue QUEUE NAME VALUE.");
-  txn out;
-  if (auto added = enqueue(out, args[2], args[3], args[4]); !added)
+  txn branch;
+  branch.then.swap(earlier);
+  const auto added = enqueue(branch, args[2], args[3], args[4]);
+  branch.then.swap(earlier);
+  if (!added)
     return added.error();
-  return std::move(out.then.front());
+  auto step = std::move(earlier.back());
+  earlier.pop_back();
+  return step;
 }
 
-result<txn_step> parse_txn_step(line_reader in, const verb_table& table) {
+result<txn_step> parse_txn_step(line_reader in, const verb_table& table,
+                                std::vector<txn_step>& earlier) {
   std::vector<std::string> args{"kv"};
   while (!in.at_end()) {
     auto token = in.next_token();
@@ -138,7 +146,7 @@ result<txn_step> parse_txn_step(line_reader in, const verb_table& table) {
     args.push_back(std::move(*token));
   }
   if (args[1] == "enqueue")
-    return parse_enqueue_step(args);
+    return parse_enqueue_step(args, earlier);
   if (args[1] == "erase") // The released spelling.
     args[1] = "del";
   if (args[1] != "put" && args[1] != "get" && args[1] != "del")
@@ -179,10 +187,11 @@ result<void> parse_txn_line(txn& into, std::size_t part, const std::string& line
     return txn_syntax_error(
       "this step can never run: the empty line above starts the branch for failed "
       "comparisons, and the transaction has no comparison. Remove that empty line.");
-  auto read = parse_txn_step(line_reader{line}, table);
+  auto& branch = part == 1 ? into.then : into.otherwise;
+  auto read = parse_txn_step(line_reader{line}, table, branch);
   if (!read)
     return read.error();
-  (part == 1 ? into.then : into.otherwise).push_back(std::move(*read));
+  branch.push_back(std::move(*read));
   return {};
 }
 
