@@ -59,10 +59,16 @@ json job_object(const job_info& job) {
   set_bytes_field(out, job.state == job_state::done ? "result" : "value", job.value);
   if (job.state == job_state::done) {
     out["is_result_dropped"] = job.is_result_dropped;
+    if (job.is_refused) {
+      out["is_refused"] = true;
+      set_bytes_field(out, "cause", job.cause);
+    }
     return out;
   }
   out["priority"] = job.priority;
   out["attempts"] = job.attempts;
+  if (job.is_answered)
+    out["is_answered"] = true;
   if (job.state == job_state::failed)
     set_bytes_field(out, "why", job.why);
   else

@@ -376,6 +376,16 @@ void service_log::signalled(const std::string& what) {
                               {"why", "There is nothing to reload; SIGTERM stops the node."}});
 }
 
+void service_log::handler_failed(const handler_problem& problem) {
+  const bool is_job = problem.is_of_queue;
+  state_->write(level::warn, {{"event", is_job ? "job_problem" : "entity_problem"},
+                              {is_job ? "queue" : "set", problem.name},
+                              {is_job ? "job" : "key", problem.key},
+                              {"code", text_of(to_string(problem.reason.code))},
+                              {"why", problem.reason.message},
+                              {"left_out", problem.left_out}});
+}
+
 void service_log::failed(const std::string& what, const error& why) {
   state_->write(level::err, {{"event", "failure"},
                              {"what", what},

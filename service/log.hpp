@@ -6,6 +6,7 @@
 #pragma once
 
 #include <quorate/events.hpp>
+#include <quorate/handler_problem.hpp>
 #include <quorate/history.hpp>
 #include <quorate/membership.hpp>
 #include <quorate/node_troubles.hpp>
@@ -120,6 +121,9 @@ public:
 
   /// A signal came that doesn't end the process.
   void signalled(const std::string& what);
+
+  /// `entity_problem` or `job_problem`.
+  void handler_failed(const handler_problem& problem);
 
   /// Anything else that went wrong.
   void failed(const std::string& what, const error& why);

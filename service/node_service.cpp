@@ -93,6 +93,9 @@ public:
         gate->pass([&](service_log& log) { log.event(event); });
       },
       options));
+    of.set_problem_log([gate = gate_](const handler_problem& problem) {
+      gate->pass([&](service_log& log) { log.handler_failed(problem); });
+    });
     of.subscribe_refusals([gate = gate_](const refusal_record& refusal, std::uint64_t left_out) {
       gate->pass([&](service_log& log) { log.refused(refusal, left_out); });
     });

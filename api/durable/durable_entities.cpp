@@ -3,6 +3,7 @@
 #include "api/durable/database.hpp"
 #include "api/durable/durable_host.hpp"
 #include "api/sharding/calls/call_host.hpp"
+#include "api/sharding/sharding_host.hpp"
 #include "api/sharding/shards.hpp"
 #include "runtime/durable/request_retry.hpp"
 
@@ -50,13 +51,13 @@ public:
     // nop
   }
 
-  /// Writes the mistakes in the schemas to standard error, once.
-  void report_schema_problems(const std::string& set) const {
+  /// Logs the mistakes in the schemas, once.
+  void report_schema_problems(const std::string& set, api::problem_log& log) const {
     std::vector<error> problems;
     reported_.add_schema_problems(message.description(), problems);
     reported_.add_schema_problems(reply.description(), problems);
     for (auto& reason : problems)
-      api::log_durable_problem(set, {{}, std::move(reason)});
+      log.write({false, set, {}, std::move(reason)});
   }
 
   const durable::stored_type message;
@@ -312,7 +313,7 @@ const durable_entities::request_type& durable_entities::make_request_type(
 void durable_entities::send(std::string key, const request_type& type, result<std::string> message,
                             const request_options& options,
                             client::callback<std::string> done) const {
-  type.report_schema_problems(name());
+  type.report_schema_problems(name(), state_->process->sharding().problems());
   if (message && !options.idempotency_key.empty())
     message = type.message.canonical(std::move(*message));
   start_request(*state_, std::move(key), std::move(message), type.metadata, options,

@@ -1,7 +1,6 @@
 #include "api/durable/durable_host.hpp"
 
 #include "api/process/seed.hpp"
-#include "api/process/single_line.hpp"
 #include "api/queues/queue_requests.hpp"
 #include "api/replies.hpp"
 #include "api/sharding/calls/call_host.hpp"
@@ -11,7 +10,6 @@
 #include "runtime/base/tables/metrics.hpp"
 #include "runtime/durable/database/row_json.hpp"
 
-#include <iostream>
 #include <utility>
 
 namespace quorate::api {
@@ -45,11 +43,6 @@ durable::engine_options engine_options_of(const std::string& set, const durable_
   return out;
 }
 
-void log_durable_problem(const std::string& set, const durable::problem& problem) {
-  std::cerr << "quorate: durable entity " + escape_to_single_line(set + '/' + problem.key) + ": "
-                 + escape_to_single_line(to_string(problem.reason)) + '\n';
-}
-
 durable_host::durable_host(std::shared_ptr<client::state> store, const std::string& set,
                            detail::durable_program program, const durable_options& options,
                            const fingerprint& cluster)
@@ -73,7 +66,7 @@ result<void> durable_host::register_types(const client& store) {
     if (on_problem_)
       report({{}, reason}, 0);
     else
-      log_durable_problem(handlers_.set(), {{}, reason});
+      store_->sharding().problems().write({false, handlers_.set(), {}, reason});
   return {};
 }
 
@@ -205,16 +198,16 @@ void durable_host::set_timer(std::uint64_t now_ms) {
 /// The metric counts the problems that are dropped here.
 void durable_host::report(durable::problem problem, std::uint64_t now_ms) {
   constexpr std::size_t queued_max = 1'024;
-  const auto second = now_ms / 1'000;
-  if (queued_problems_ >= queued_max
-      || (!on_problem_ && last_logged_second_.exchange(second) == second))
+  if (!on_problem_)
+    return store_->sharding().problems().report(
+      {false, handlers_.set(), std::move(problem.key), std::move(problem.reason)}, *callbacks_,
+      now_ms);
+  if (queued_problems_ >= queued_max)
     return;
   ++queued_problems_;
   callbacks_->add_callback([self = shared_from_this(), reported = std::move(problem)] {
     --self->queued_problems_;
-    if (self->on_problem_)
-      return self->on_problem_(reported.key, reported.reason);
-    log_durable_problem(self->handlers_.set(), reported);
+    self->on_problem_(reported.key, reported.reason);
   });
 }
 
@@ -301,7 +294,7 @@ void durable_host::fail_crashed_request(const durable::invocation& input) {
     is_crashing_ = true;
     engine_.finished(input.activation, {reason});
   });
-  log_durable_problem(handlers_.set(), {input.key, reason});
+  store_->sharding().problems().write({false, handlers_.set(), input.key, reason});
   bool is_pending = true;
   for (auto left = crash_reporter::timeout; is_pending && left > flush_time; left -= flush_time) {
     update([&] { is_pending = calls_.count(input.call) != 0; });

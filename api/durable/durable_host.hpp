@@ -26,9 +26,6 @@ class shard_set_listener;
 
 durable::engine_options engine_options_of(const std::string& set, const durable_options& options);
 
-/// Writes a problem to standard error.
-void log_durable_problem(const std::string& set, const durable::problem& problem);
-
 /// Thread safety: all methods may be called from any thread. No user code runs under the lock.
 class durable_host : public std::enable_shared_from_this<durable_host> {
 public:
@@ -85,7 +82,6 @@ private:
   const std::shared_ptr<entity_database> database_;
   const std::shared_ptr<thread_pool> database_threads_; ///< Apart from the handlers' threads.
   std::atomic<std::size_t> queued_problems_{0};
-  std::atomic<std::uint64_t> last_logged_second_{durable::never};
 
   std::mutex mutex_; ///< Guards the members below.
   durable::engine engine_;

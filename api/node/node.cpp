@@ -248,6 +248,10 @@ refusal_subscription node::watch_refusals(
   return refusal_subscription{state_->system().watch_refusals(std::move(on_refusal))};
 }
 
+void node::set_problem_log(std::function<void(const handler_problem&)> log) {
+  state_->sharding()->problems().set_sink(std::move(log));
+}
+
 result<leader_task> node::run_on_leader(leader_callbacks callbacks) {
   const auto handle = state_->actor_handle();
   if (!handle)

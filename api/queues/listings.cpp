@@ -1,6 +1,10 @@
 // Lists jobs and queues.
 #include "quorate/queue.hpp"
 #include "api/queues/queue_requests.hpp"
+#include "runtime/kv/envelope.hpp"
+#include "runtime/kv/internal_keys.hpp"
+#include "runtime/kv/key_names.hpp"
+#include "runtime/queues/outcome_marks.hpp"
 #include "runtime/queues/records.hpp"
 
 #include <algorithm>
@@ -11,8 +15,6 @@ namespace quorate {
 namespace {
 
 constexpr std::size_t jobs_per_page_max = 1'000;
-/// Number of job detail records to read per transaction, which is limited to 128 steps.
-constexpr std::size_t job_details_per_txn = 128;
 
 job_info parse_job_info(job_state state, std::string name, const std::string& text) {
   job_info out;
@@ -21,9 +23,14 @@ job_info parse_job_info(job_state state, std::string name, const std::string& te
   if (state == job_state::running) {
     out.process = text;
   } else if (state == job_state::done) {
-    out.is_result_dropped = text == queues::dropped_result;
-    if (!out.is_result_dropped)
+    out.is_result_dropped = text == queues::dropped_form_of(text);
+    out.is_refused = queues::has_mark(text, queues::refusal_mark);
+    if (out.is_refused) {
+      out.cause = queues::without_mark(text, queues::refusal_mark);
+      out.why = out.cause.substr(0, out.cause.find('\n'));
+    } else if (!out.is_result_dropped) {
       out.value = text;
+    }
   } else {
     const auto stored = state == job_state::failed
                           ? queues::parse_failed_job_record(text)
@@ -34,6 +41,7 @@ job_info parse_job_info(job_state state, std::string name, const std::string& te
     out.attempts = stored.job.failed_attempts;
     out.due_ms = stored.job.due_ms;
     out.value = stored.job.value;
+    out.is_answered = stored.job.is_answered;
   }
   return out;
 }
@@ -55,17 +63,28 @@ void add_failure_details(job_info& info, revision created, const std::optional<k
 result<void> load_failure_details(client& store, const queues::queue_keys& keys,
                                   std::vector<job_info>& listed,
                                   const std::vector<revision>& created) {
-  for (std::size_t first = 0; first < listed.size(); first += job_details_per_txn) {
-    std::vector<std::string> details_keys;
-    for (auto i = first; i < std::min(first + job_details_per_txn, listed.size()); ++i)
-      details_keys.push_back(keys.details_key(listed[i].name));
-    const auto found = api::read_keys(store, details_keys);
-    if (!found)
-      return found.error();
-    for (std::size_t i = 0; i < found->size(); ++i)
-      add_failure_details(listed[first + i], created[first + i], (*found)[i]);
-  }
+  std::vector<std::string> details_keys;
+  details_keys.reserve(listed.size());
+  for (const auto& each : listed)
+    details_keys.push_back(keys.details_key(each.name));
+  const auto found = api::read_keys(store, details_keys);
+  if (!found)
+    return found.error();
+  for (std::size_t i = 0; i < found->size(); ++i)
+    add_failure_details(listed[i], created[i], (*found)[i]);
   return {};
+}
+
+/// Reads the value of a `queues::asked_key`, whose content starts with `POSITION/KEY/`.
+std::optional<asking_entity> parse_asker(std::string_view escaped_set, const std::string& record) {
+  const auto reply = kv::read_envelope(record);
+  if (!reply)
+    return std::nullopt;
+  auto path = reply->content.view();
+  path.remove_prefix(path.find('/') + 1);
+  auto set = kv::unescape_name(escaped_set);
+  auto key = kv::unescape_name(path.substr(0, path.find('/')));
+  return set && key ? std::optional{asking_entity{std::move(*set), std::move(*key)}} : std::nullopt;
 }
 
 } // namespace
@@ -92,6 +111,36 @@ result<std::optional<job_info>> queue::find(const std::string& name) {
     out.process = claim->value;
   }
   return std::optional{std::move(out)};
+}
+
+result<std::vector<std::optional<asking_entity>>> queue::find_askers(
+  const std::vector<std::string>& names) {
+  std::vector<std::optional<asking_entity>> out(names.size());
+  range_options first_key;
+  first_key.limit = 1;
+  first_key.keys_only = true;
+  for (auto sets = prefix(std::string{kv::entity_keys}); !names.empty();) {
+    const auto next = client_.range(sets, first_key);
+    if (!next)
+      return next.error();
+    if (next->entries.empty())
+      break;
+    const auto path = next->entries.front().key.substr(kv::entity_keys.size());
+    const auto set = path.substr(0, path.find('/'));
+    const auto set_prefix = std::string{kv::entity_keys}.append(set).append("/");
+    sets.from = prefix(set_prefix).to;
+    std::vector<std::string> asked_keys;
+    asked_keys.reserve(names.size());
+    for (const auto& name : names)
+      asked_keys.push_back(queues::asked_key(set_prefix, name_, name));
+    const auto found = api::read_keys(client_, asked_keys);
+    if (!found)
+      return found.error();
+    for (std::size_t i = 0; i < out.size(); ++i)
+      if ((*found)[i])
+        out[i] = parse_asker(set, (*found)[i]->value);
+  }
+  return out;
 }
 
 result<job_page> queue::list(job_state state, const std::string& cursor) {

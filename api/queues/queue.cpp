@@ -43,6 +43,36 @@ result<std::uint64_t> sum_over_job_pages(const client& store, kv::key_range keys
   }
 }
 
+result<bool> retry_failed_job(client& store, const queues::queue_keys& keys,
+                              const std::string& name, const job_retry_options& options,
+                              std::uint64_t& skipped) {
+  const auto found = api::read_keys(store, {keys.failed_key(name), keys.details_key(name)});
+  if (!found)
+    return found.error();
+  const auto& failed = found->at(0);
+  const auto& details = found->at(1);
+  if (!failed)
+    return false;
+  auto record = queues::parse_failed_job_record(failed->value).job;
+  if (record.is_answered && !options.include_answered) {
+    ++skipped;
+    return false;
+  }
+  record.failed_attempts = 0;
+  record.due_ms = 0;
+  queues::job_details kept;
+  if (details && details->modified >= failed->created)
+    kept.timeout_ms = queues::parse_job_details(details->value).timeout_ms;
+  kv::txn_block block;
+  block.conditions = {queues::mod_revision_equals(keys.failed_key(name), failed->modified)};
+  block.then = {queues::erase(keys.failed_key(name)),
+                queues::put(keys.waiting_key(name), to_text(record)),
+                kept.timeout_ms != 0 ? queues::put(keys.details_key(name), to_text(kept))
+                                     : queues::erase(keys.details_key(name))};
+  const auto written = api::write_and_wait(store, {{std::move(block)}});
+  return written ? result<bool>{written->blocks.at(0).succeeded} : written.error();
+}
+
 /// Stores a setting, or erases its key if `value` is zero.
 result<void> write_setting(const client& store, const std::string& key, std::uint64_t value) {
   if (auto supported = api::require_queue_settings_level(store, "A queue's setting"); !supported)
@@ -56,19 +86,11 @@ result<void> write_setting(const client& store, const std::string& key, std::uin
 
 // -- removing and retrying ------------------------------------------------------------------------
 
-/// Also deletes the job's claim key, which is how a worker that runs the job learns of the
-/// cancellation.
 result<bool> queue::cancel(const std::string& name) {
   if (auto valid = api::check_job_name(name_, name); !valid)
     return valid.error();
-  const queues::queue_keys keys{name_};
-  kv::txn_block block;
-  // The leader needs the details of a job that `complete_job_with_writes` has just completed.
-  block.conditions.push_back(txns::key_absent(keys.done_key(name)));
-  for (const auto& key : {keys.waiting_key(name), keys.claim_key(name), keys.failed_key(name),
-                          keys.details_key(name)})
-    block.then.push_back(queues::erase(key));
-  const auto written = api::write_and_wait(client_, {{std::move(block)}});
+  const auto written = api::write_and_wait(client_,
+                                           {{queues::cancel_job(queues::queue_keys{name_}, name)}});
   if (!written)
     return written.error();
   const auto& steps = written->blocks.at(0).steps;
@@ -109,43 +131,32 @@ result<bool> queue::retry(const std::string& name) {
   if (auto valid = api::check_job_name(name_, name); !valid)
     return valid.error();
   const queues::queue_keys keys{name_};
-  const auto found = api::read_keys(client_, {keys.failed_key(name), keys.details_key(name)});
-  if (!found)
-    return found.error();
-  const auto& failed = found->at(0);
-  const auto& details = found->at(1);
-  if (!failed)
-    return false;
-  auto record = queues::parse_failed_job_record(failed->value).job;
-  record.failed_attempts = 0;
-  record.due_ms = 0;
-  queues::job_details kept;
-  if (details && details->modified >= failed->created)
-    kept.timeout_ms = queues::parse_job_details(details->value).timeout_ms;
-  kv::txn_block block;
-  block.conditions = {queues::mod_revision_equals(keys.failed_key(name), failed->modified)};
-  block.then = {queues::erase(keys.failed_key(name)),
-                queues::put(keys.waiting_key(name), to_text(record)),
-                kept.timeout_ms != 0 ? queues::put(keys.details_key(name), to_text(kept))
-                                     : queues::erase(keys.details_key(name))};
-  const auto written = api::write_and_wait(client_, {{std::move(block)}});
-  return written ? result<bool>{written->blocks.at(0).succeeded} : written.error();
+  std::uint64_t skipped = 0;
+  return retry_failed_job(client_, keys, name, {true}, skipped);
 }
 
 result<std::uint64_t> queue::retry_all() {
+  const auto counts = retry_all({});
+  return counts ? result<std::uint64_t>{counts->retried} : counts.error();
+}
+
+result<job_retry_counts> queue::retry_all(const job_retry_options& options) {
   if (auto valid = api::check_queue_name(name_); !valid)
     return valid.error();
-  const auto retry_page = [this](const std::vector<std::string>& names) -> result<std::uint64_t> {
+  const queues::queue_keys keys{name_};
+  std::uint64_t skipped = 0;
+  const auto retry_page = [&](const std::vector<std::string>& names) -> result<std::uint64_t> {
     std::uint64_t count = 0;
     for (const auto& name : names) {
-      const auto retried = retry(name);
+      const auto retried = retry_failed_job(client_, keys, name, options, skipped);
       if (!retried)
         return retried.error();
       count += *retried ? 1 : 0;
     }
     return count;
   };
-  return sum_over_job_pages(client_, queues::queue_keys{name_}.failed_jobs_range(), retry_page);
+  const auto total = sum_over_job_pages(client_, keys.failed_jobs_range(), retry_page);
+  return total ? result<job_retry_counts>{job_retry_counts{*total, skipped}} : total.error();
 }
 
 // -- settings -------------------------------------------------------------------------------------

@@ -79,16 +79,19 @@ std::uint32_t long_poll_wait_ms(std::chrono::milliseconds deadline) {
 
 result<std::vector<std::optional<key_value>>> read_keys(client& store,
                                                         const std::vector<std::string>& keys) {
-  txn read;
-  for (const auto& key : keys)
-    read.then.emplace_back(range_request{only(key)});
-  auto found = store.run(read);
-  if (!found)
-    return found.error();
+  constexpr std::size_t steps_max = 128;
   std::vector<std::optional<key_value>> out;
-  for (auto& step : found->steps) {
-    auto& entries = std::get<range_result>(step).entries;
-    out.push_back(entries.empty() ? std::nullopt : std::optional{std::move(entries.front())});
+  for (std::size_t first = 0; first < keys.size(); first += steps_max) {
+    txn read;
+    for (auto i = first; i < std::min(first + steps_max, keys.size()); ++i)
+      read.then.emplace_back(range_request{only(keys[i])});
+    auto found = store.run(read);
+    if (!found)
+      return found.error();
+    for (auto& step : found->steps) {
+      auto& entries = std::get<range_result>(step).entries;
+      out.push_back(entries.empty() ? std::nullopt : std::optional{std::move(entries.front())});
+    }
   }
   return out;
 }

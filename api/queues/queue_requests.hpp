@@ -55,7 +55,7 @@ result<Reply> request_and_wait(const client& store, client_side::client_request 
   });
 }
 
-/// Reads up to 128 keys at one revision. An absent key yields `nullopt`.
+/// Reads keys, each 128 of them at one revision. An absent key yields `nullopt`.
 result<std::vector<std::optional<key_value>>> read_keys(client& store,
                                                         const std::vector<std::string>& keys);
 

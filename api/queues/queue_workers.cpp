@@ -10,6 +10,7 @@
 #include "api/simulation_hooks.hpp"
 #include "runtime/base/handler_scope.hpp"
 #include "runtime/base/limits.hpp"
+#include "runtime/queues/outcome_marks.hpp"
 
 #include <atomic>
 #include <condition_variable>
@@ -33,13 +34,30 @@ attempt_report to_report(queues::queue_worker::ended_attempt ended, std::uint32_
     out.state = attempt_state::lost;
   } else if (outcome != kv::attempt_outcome::done) {
     out.state = attempt_state::failed;
-    out.cause = text.view();
-    out.is_dead_letter = outcome == kv::attempt_outcome::rejected || out.attempt >= attempts_max;
+    out.is_refused = queues::is_refusal(ended.result);
+    out.is_postponed = queues::is_postponement(ended.result);
+    out.cause = queues::without_mark(text.view(), out.is_refused ? queues::refusal_mark
+                                                                 : queues::postponement_mark);
+    out.is_dead_letter = !out.is_refused && !out.is_postponed
+                         && (outcome == kv::attempt_outcome::rejected
+                             || out.attempt >= attempts_max);
   }
   return out;
 }
 
+error describe_failed_attempt(const attempt_report& report) {
+  const auto attempt = "Attempt " + std::to_string(report.attempt);
+  if (report.is_dead_letter)
+    return {errc::job_rejected, attempt + " failed, and the job is dead-lettered: " + report.cause};
+  return {errc::handler_failed,
+          attempt + (report.is_postponed ? " is postponed: " : " failed: ") + report.cause};
+}
+
 } // namespace
+
+error postpone(const std::string& cause) {
+  return {errc::overloaded, std::string{queues::postponement_mark} + cause};
+}
 
 /// Thread safety: the `queue_worker_listener` overrides are called by the actor; the other methods
 /// may be called from any thread.
@@ -124,6 +142,8 @@ public:
         callback_queue_->add_callback([self = shared_from_this(), problem = std::move(problem)] {
           self->options_.on_problem(problem);
         });
+      else
+        log_problem({}, std::move(problem));
     }
     if (!effects.ended_attempts.empty())
       report_ended_attempts(std::move(effects.ended_attempts));
@@ -145,15 +165,28 @@ private:
     client_->sharding().update_job_counts(queue_name_, change);
   }
 
+  void log_problem(std::string job_name, error reason) {
+    client_->sharding().problems().report(
+      {true, queue_name_, std::move(job_name), std::move(reason)}, *callback_queue_,
+      actors::boottime_ms());
+  }
+
+  void log_failed_attempts(std::vector<queues::queue_worker::ended_attempt> attempts) {
+    for (auto& each : attempts)
+      if (each.is_recorded && !queues::completes_job(each.result)) {
+        const auto report = to_report(std::move(each), options_.attempts_max);
+        log_problem(report.name, describe_failed_attempt(report));
+      }
+  }
+
   void report_ended_attempts(std::vector<queues::queue_worker::ended_attempt> attempts) {
     update_job_counts([&](auto& counts) {
       for (const auto& each : attempts)
-        if (each.is_recorded)
-          ++(each.result.outcome == kv::attempt_outcome::done ? counts.done_total
-                                                              : counts.failed_total);
+        if (each.is_recorded && !queues::is_postponement(each.result))
+          ++(queues::completes_job(each.result) ? counts.done_total : counts.failed_total);
     });
     if (!options_.on_attempt_ended)
-      return;
+      return log_failed_attempts(std::move(attempts));
     {
       const std::lock_guard guard{mutex_};
       undelivered_report_count_ += attempts.size();

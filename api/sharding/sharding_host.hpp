@@ -3,6 +3,7 @@
 
 #include "quorate/result.hpp"
 #include "actors/framework/mail.hpp"
+#include "api/callbacks/problem_log.hpp"
 #include "api/durable/turn_queue.hpp"
 #include "api/leases/local_leases.hpp"
 
@@ -61,6 +62,10 @@ public:
 
   /// Returns the reporter that the process's durable hosts share.
   std::shared_ptr<crash_reporter> shared_crash_reporter();
+
+  problem_log& problems() const noexcept {
+    return *problems_;
+  }
 
   local_leases& leases() noexcept {
     return leases_;
@@ -152,6 +157,7 @@ private:
   const settings options_;
   const std::shared_ptr<call_host> call_host_;
   const std::shared_ptr<turn_queue> suspect_turns_ = std::make_shared<turn_queue>();
+  const std::shared_ptr<problem_log> problems_ = std::make_shared<problem_log>();
   local_leases leases_;
   std::atomic<std::uint64_t> hand_off_extensions_{0};
   std::mutex mutex_; ///< Guards the members below.

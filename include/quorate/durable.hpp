@@ -51,8 +51,8 @@ struct durable_options {
   std::chrono::milliseconds longest_backoff = std::chrono::minutes{10};
   /// Receives failed and waiting deliveries, exceptions, stuck handlers, unreadable state, refused
   /// writes, dropped jobs, and mistakes in schemas and handlers. `key` is empty if no single entity
-  /// is concerned. May block. Without this callback, at most one problem per second is written to
-  /// standard error.
+  /// is concerned. May block. Without this callback, they are logged
+  /// (`node::set_problem_log`).
   std::function<void(const std::string& key, const error& reason)> on_problem{};
   /// A reminder or message whose handler crashes its process is dead-lettered after this many
   /// crashes. At least 3, because it takes two crashes to find the suspects.

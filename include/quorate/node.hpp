@@ -5,6 +5,7 @@
 #include <quorate/client.hpp>
 #include <quorate/events.hpp>
 #include <quorate/export.hpp>
+#include <quorate/handler_problem.hpp>
 #include <quorate/history.hpp>
 #include <quorate/leader_task.hpp>
 #include <quorate/membership_client.hpp>
@@ -167,6 +168,11 @@ public:
   /// Likewise, until the result ends.
   refusal_subscription watch_refusals(
     std::function<void(const refusal_record&, std::uint64_t left_out)> on_refusal);
+
+  /// Sends `log` the problems of this node's durable sets and queue workers that have no callback
+  /// of their own: up to ten per second and set or queue, from any thread. Without `log`, one per
+  /// second goes to standard error. `service::node_service` sets its own log.
+  void set_problem_log(std::function<void(const handler_problem&)> log);
 
   /// Runs work here while this node leads.
   result<leader_task> run_on_leader(leader_callbacks callbacks);

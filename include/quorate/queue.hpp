@@ -20,9 +20,22 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace quorate {
+
+/// Returns a business refusal, for the handler of a job or a durable entity. Like any error, a
+/// refusal discards the handler's changes. But a refused job, message or reminder isn't retried, so
+/// it blocks no inbox and leaves no dead letter. A caller or asker gets `errc::refused`, with
+/// `reason` as the error's message.
+inline error refuse(std::string reason) {
+  return {errc::refused, std::move(reason)};
+}
+
+/// Returns the error with which a job's handler lets the job wait, without using an attempt. The
+/// delay grows like a backoff, from at least 0.1 s to at most a minute. Listings show `cause`.
+QUORATE_EXPORT error postpone(const std::string& cause);
 
 /// A job as its handler receives it.
 struct job {
@@ -66,7 +79,7 @@ struct job_completion {
 /// How an attempt has ended.
 enum class attempt_state : std::uint8_t {
   done,   ///< The cluster has recorded the result.
-  failed, ///< The cluster has recorded the failure.
+  failed, ///< The cluster has recorded the failure, refusal or postponement.
   /// The job was cancelled, or the worker lost its claim or its lease, before the cluster confirmed
   /// an outcome. The job may run again.
   lost,
@@ -80,6 +93,8 @@ struct attempt_report {
   attempt_state state = attempt_state::done;
   std::string cause{};         ///< The error text of a failed attempt.
   bool is_dead_letter = false; ///< The failure has moved the job to the failed list.
+  bool is_refused = false;     ///< The handler has refused the job; `cause` is the reason.
+  bool is_postponed = false;   ///< The job will run again with the same attempt number.
 };
 
 /// The retry policy of a worker.
@@ -98,10 +113,11 @@ struct work_options {
   /// How long a job stays in the failed list. Zero: until it is retried or removed.
   std::chrono::milliseconds failed_retention = std::chrono::hours{30 * 24};
   /// Receives problems that no handler sees: refusals of the cluster, dropped or unconfirmed
-  /// results, and schedules that don't fire. A lasting problem is reported once.
+  /// results, and schedules that don't fire. A lasting problem is reported once. Without this
+  /// callback, they are logged (`node::set_problem_log`).
   std::function<void(const error&)> on_problem{};
   /// Called once for each started attempt, when its outcome is known. A handler's return alone
-  /// doesn't complete a job.
+  /// doesn't complete a job. Without this callback, failures and postponements are logged.
   std::function<void(const attempt_report&)> on_attempt_ended{};
 };
 
@@ -129,6 +145,26 @@ struct job_info {
   std::uint32_t crashes = 0;   ///< The number of times that a worker crashed while running the job.
   /// The job is done, but its result was discarded because the store was nearly full.
   bool is_result_dropped = false;
+  bool is_refused = false;  ///< The job is done without a result; `cause` is its worker's reason.
+  bool is_answered = false; ///< The entity that asked for the job was told that it has failed.
+};
+
+/// The durable entity that waits for a job's outcome.
+struct asking_entity {
+  std::string set{};
+  std::string key{};
+};
+
+/// Options of `queue::retry_all`.
+struct job_retry_options {
+  /// Also retry the jobs with `job_info::is_answered`. Their askers get no second reply.
+  bool include_answered = false;
+};
+
+/// The result of `queue::retry_all`.
+struct job_retry_counts {
+  std::uint64_t retried = 0;
+  std::uint64_t skipped = 0;
 };
 
 /// One page of `queue::list`.
@@ -267,13 +303,19 @@ public:
   /// Returns a job's state and its value or result, or `nullopt` if there is no such job. The state
   /// `waiting` excludes running jobs here.
   result<std::optional<job_info>> find(const std::string& name);
+  /// Returns the asker of each job, or `nullopt` if no entity waits for the job. Takes two requests
+  /// per durable set, and one more per 128 names. With auth, it needs read access to all sets.
+  result<std::vector<std::optional<asking_entity>>> find_askers(
+    const std::vector<std::string>& names);
 
   /// Removes a waiting, running or failed job. Returns false if there is no such job.
   result<bool> cancel(const std::string& name);
   /// Moves a failed job back to the waiting list. Returns false if there is no such job.
   result<bool> retry(const std::string& name);
-  /// Retries all failed jobs, and returns their number.
+  /// Retries the failed jobs, and returns their number. Skips the jobs with
+  /// `job_info::is_answered`, because their askers may have compensated for the failure.
   result<std::uint64_t> retry_all();
+  result<job_retry_counts> retry_all(const job_retry_options& options);
   /// Removes all `failed` jobs, all `done` jobs, or all `waiting` jobs that aren't running. Returns
   /// their number. After an error, the remaining jobs stay. The names can then be added again.
   result<std::uint64_t> clear(job_state state);
@@ -311,7 +353,8 @@ public:
 
   /// Runs up to `concurrency` jobs at a time, each on its own thread, until the returned object is
   /// destroyed. `handler` may block. It returns the result to record, or an error, after which the
-  /// job is retried; the error `job_rejected` dead-letters the job immediately. Errors:
+  /// job is retried; the error `job_rejected` dead-letters the job immediately. See also
+  /// `refuse` and `postpone`; `memory_full` and `storage_full` postpone the job, too. Errors:
   /// `invalid_argument`, including when this process already works on the queue;
   /// `deadline_exceeded`; and refusals of the cluster, such as `permission_denied`.
   result<queue_workers> work(std::size_t concurrency,
@@ -319,7 +362,7 @@ public:
                              const work_options& options = {});
   /// Like `work`, but the handler also returns writes to the store. They commit in one transaction
   /// with the job's completion, so they apply exactly once. If the cluster refuses the writes, the
-  /// attempt fails. Needs feature level 6.
+  /// attempt fails; a full store only postpones the job. Needs feature level 6.
   result<queue_workers> work_with_writes(std::size_t concurrency,
                                          std::function<result<job_completion>(const job&)> handler,
                                          const work_options& options = {});

@@ -20,6 +20,7 @@
 #include <quorate/events.hpp>
 #include <quorate/explain.hpp>
 #include <quorate/fencing_token.hpp>
+#include <quorate/handler_problem.hpp>
 #include <quorate/health.hpp>
 #include <quorate/history.hpp>
 #include <quorate/leader_task.hpp>

@@ -21,6 +21,15 @@ result<std::string_view> outcome_in(const kv::store& store, const queue_keys& ke
                std::string{parse_failed_job_record(failed->value.view()).error_summary}};
 }
 
+/// Marks a dead letter that a worker has written itself.
+void mark_as_answered(kv::txn_block& block, const kv::store& store, const std::string& failed_key) {
+  const auto* stored = store.find_content(failed_key);
+  auto failed = parse_failed_job_record(stored->value.view());
+  failed.job.is_answered = true;
+  block.conditions.push_back(mod_revision_equals(failed_key, stored->mod_revision));
+  block.then.push_back(put(failed_key, to_text(failed)));
+}
+
 } // namespace
 
 std::pair<job_replies::asked_set::const_iterator, job_replies::asked_set::const_iterator>
@@ -63,9 +72,12 @@ void job_replies::check_next(const kv::store& store, const job_write_context& co
     if (asked == nullptr
         || (waiting != nullptr && waiting->create_revision == asked->create_revision))
       continue;
+    const auto outcome = outcome_in(store, context.keys, name, asked->create_revision);
     kv::txn_block block;
     add_reply_steps(block, context, {next->second, asked->value.view(), asked->mod_revision},
-                    outcome_in(store, context.keys, name, asked->create_revision));
+                    outcome);
+    if (!outcome && outcome.error().code == errc::job_rejected)
+      mark_as_answered(block, store, context.keys.failed_key(name));
     batch.add(std::move(block));
     // The key's deletion makes the job due again, if the job has further keys.
     return check_times_.set_due_time(name, context.wall_ms + reply_retry_ms);

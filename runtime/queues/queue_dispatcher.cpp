@@ -1,6 +1,7 @@
 #include "runtime/queues/queue_dispatcher.hpp"
 
 #include "runtime/base/mutants.hpp"
+#include "runtime/queues/outcome_marks.hpp"
 #include "runtime/queues/recorded_results.hpp"
 
 #include <algorithm>
@@ -16,6 +17,16 @@ namespace {
 constexpr std::uint64_t worker_timeout_ms = 3'000;
 /// After this time, a timeout whose write was lost is proposed again.
 constexpr std::uint64_t timeout_retry_ms = 1'000;
+
+/// Returns what the asker of a completed job gets.
+result<std::string_view> outcome_for_asker(const kv::attempt_result& attempt, bool has_room) {
+  const auto text = attempt.output_or_error.view();
+  if (!is_refusal(attempt))
+    return has_room ? result<std::string_view>{text} : lost_result_error();
+  const auto bytes_max = has_room ? limits::job_error_text_bytes_max : full_store_error_bytes_max;
+  return error{errc::refused,
+               std::string{truncate_utf8(without_mark(text, refusal_mark), bytes_max)}};
+}
 
 } // namespace
 
@@ -137,7 +148,7 @@ void queue_dispatcher::record_job_results(const leader_state& leader, base::rand
     const auto job = state_.find_job(leader.store, attempt.claim.name);
     if (!job || attempt.outcome == kv::attempt_outcome::released) {
       batch.add(release_job(keys, attempt.claim));
-    } else if (attempt.outcome != kv::attempt_outcome::done) {
+    } else if (!completes_job(attempt)) {
       batch.add(fail_job(state_.make_write_context(leader, rng), *job, attempt, request.worker,
                          request.policy));
     } else {
@@ -161,11 +172,12 @@ kv::txn_block queue_dispatcher::record_completion(const leader_state& leader, ba
                             && (!job.asker || output.size() <= dropped_result.size()
                                 || entry.reserve_job_result_bytes(output.size()));
   auto out = complete_job(
-    state_.keys(), attempt.claim, keeps_output ? output : shared_bytes::copy_of(dropped_result),
+    state_.keys(), attempt.claim,
+    keeps_output ? output : shared_bytes::copy_of(dropped_form_of(output.view())),
     entry.lease_for_completed_job(), state_.has_job_details(attempt.claim.name));
   if (job.asker)
     add_reply_steps(out, state_.make_write_context(leader, rng), *job.asker,
-                    has_room ? result<std::string_view>{output.view()} : lost_result_error());
+                    outcome_for_asker(attempt, has_room));
   return out;
 }
 

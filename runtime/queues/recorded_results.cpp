@@ -1,6 +1,7 @@
 #include "runtime/queues/recorded_results.hpp"
 
 #include "runtime/base/limits.hpp"
+#include "runtime/queues/outcome_marks.hpp"
 #include "runtime/queues/transitions.hpp"
 
 namespace quorate::queues {
@@ -35,15 +36,20 @@ kv::job_result_status status_in_store(const kv::store& store, const queue_keys& 
   using status = kv::job_result_status;
   if (attempt.outcome == kv::attempt_outcome::released)
     return status::recorded;
-  if (attempt.outcome != kv::attempt_outcome::done)
-    return is_failure_recorded(store, keys, attempt, worker) ? status::recorded
-                                                             : status::stale_claim;
+  // An older leader records a refusal as a failure.
+  if (attempt.outcome != kv::attempt_outcome::done
+      && is_failure_recorded(store, keys, attempt, worker))
+    return status::recorded;
+  if (!completes_job(attempt))
+    return status::stale_claim;
   const auto* done = store.find_content(keys.done_key(attempt.claim.name));
   if (done == nullptr || done->create_revision <= attempt.claim.claim_token)
     return status::stale_claim;
   if (done->value.view() == attempt.output_or_error.view())
     return status::recorded;
-  return done->value.view() == dropped_result ? status::output_dropped : status::stale_claim;
+  return done->value.view() == dropped_form_of(attempt.output_or_error.view())
+           ? status::output_dropped
+           : status::stale_claim;
 }
 
 } // namespace quorate::queues

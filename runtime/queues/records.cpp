@@ -1,5 +1,7 @@
 #include "runtime/queues/records.hpp"
 
+#include "runtime/queues/outcome_marks.hpp"
+
 #include <algorithm>
 #include <charconv>
 
@@ -46,6 +48,8 @@ std::string join_numbers(Numbers... numbers) {
 
 std::string to_text(const job_record& job) {
   auto out = join_numbers(job.priority);
+  if (job.is_answered)
+    out.insert(job.priority < 0 ? 1 : 0, 1, '0');
   out.append(job.position / position_radix, '0').append(join_numbers(job.failed_attempts));
   out.append(job.position % position_radix, '0').append(join_numbers(job.due_ms));
   out += job.value;
@@ -54,6 +58,7 @@ std::string to_text(const job_record& job) {
 
 std::optional<job_record> parse_job_record(std::string_view text) {
   job_record out;
+  out.is_answered = count_leading_zeros(without_mark(text, "-")) != 0;
   if (!consume_number(text, out.priority))
     return std::nullopt;
   const auto high_position = count_leading_zeros(text) * position_radix;
@@ -64,6 +69,10 @@ std::optional<job_record> parse_job_record(std::string_view text) {
     return std::nullopt;
   out.value = text;
   return out;
+}
+
+std::string dropped_form_of(std::string_view result) {
+  return std::string{has_mark(result, refusal_mark) ? refusal_mark : ""}.append(dropped_result);
 }
 
 std::string to_text(const failed_job_record& failed) {

@@ -15,12 +15,14 @@ namespace quorate::queues {
 
 /// A waiting job, encoded as `PRIORITY ATTEMPTS DUE VALUE`. The position is encoded as leading
 /// zeros, which older releases ignore: `position / 16` in ATTEMPTS, and `position % 16` in DUE.
+/// A leading zero in PRIORITY means `is_answered`.
 struct job_record {
   std::int32_t priority = 0;
   std::uint32_t failed_attempts = 0; ///< The number of failed attempts.
   std::uint64_t due_ms = 0;          ///< The earliest time at which the job may start.
   std::string_view value;
   std::uint8_t position = 0; ///< Orders the jobs that one transaction has added.
+  bool is_answered = false;  ///< The entity that asked for the job was told that it has failed.
 };
 
 std::string to_text(const job_record& job);
@@ -28,6 +30,8 @@ std::optional<job_record> parse_job_record(std::string_view text);
 
 /// Replaces the result of a completed job if the store has no room for the result.
 inline constexpr std::string_view dropped_result = "(dropped: the store was full)";
+/// Returns the replacement of `result` in a full store. A refusal stays a refusal.
+std::string dropped_form_of(std::string_view result);
 
 /// A dead-lettered job, encoded as the first line of its error text, a newline, and its
 /// `job_record`.

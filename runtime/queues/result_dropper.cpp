@@ -15,7 +15,7 @@ namespace {
 constexpr std::size_t dropped_result_bytes_min = 2 * dropped_result.size();
 
 kv::txn_block drop_result(const kv::key_entry& done) {
-  kv::put_step step{done.first, shared_bytes::copy_of(dropped_result)};
+  kv::put_step step{done.first, dropped_form_of(done.second.current.value.view())};
   step.keep_lease = true;
   return {
     {mod_revision_equals(done.first, done.second.current.mod_revision)}, {std::move(step)}, {}};

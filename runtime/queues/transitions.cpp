@@ -5,6 +5,7 @@
 #include "runtime/base/mutants.hpp"
 #include "runtime/kv/key_names.hpp"
 #include "runtime/kv/key_ranges.hpp"
+#include "runtime/queues/outcome_marks.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -26,6 +27,22 @@ std::uint64_t backoff_ms(const kv::retry_policy& policy, std::uint32_t failures,
   return longest / 2 + rng.below(longest / 2 + 1);
 }
 
+/// Postponements aren't counted, so each delay is about twice the job's previous delay. The bounds
+/// prevent a busy loop, and let the job run soon after the cause has ended.
+std::uint64_t postponement_ms(const job_write_context& context, const stored_job& job,
+                              const kv::retry_policy& policy) {
+  constexpr std::uint64_t shortest_ms = 100;
+  const auto longest_ms = std::clamp<std::uint64_t>(policy.longest_backoff_ms, shortest_ms, 60'000);
+  std::uint64_t previous_ms = 0;
+  if (context.error_text_bytes_max == 0) // No details record the previous delay.
+    previous_ms = longest_ms;
+  else if (has_mark(job.details.failure_cause, postponement_mark))
+    previous_ms = std::min(job.record.due_ms - job.details.last_failure_ms, longest_ms);
+  const auto delay_ms = std::clamp(std::max(2 * previous_ms, policy.first_backoff_ms), shortest_ms,
+                                   longest_ms);
+  return delay_ms - context.rng.below(delay_ms / 4);
+}
+
 void put_job_details(kv::txn_block& block, const job_write_context& context, std::string_view name,
                      job_details details) {
   if (context.error_text_bytes_max == 0)
@@ -42,6 +59,7 @@ void add_dead_letter_steps(kv::txn_block& block, const job_write_context& contex
                          : truncate_utf8(
                            job.details.failure_cause,
                            std::min(context.error_text_bytes_max, error_summary_bytes_max));
+  job.record.is_answered = job.record.is_answered || job.asker.has_value();
   block.then.push_back(erase(context.keys.waiting_key(job.name)));
   block.then.push_back(
     put(context.keys.failed_key(job.name), to_text(failed_job_record{summary, job.record})));
@@ -130,18 +148,19 @@ kv::txn_block fail_job(const job_write_context& context, const stored_job& job,
                        const kv::retry_policy& policy) {
   auto out = release_job(context.keys, result.claim);
   auto failed = job;
-  // `max` keeps the counter from wrapping around.
-  failed.record.failed_attempts = std::max(job.record.failed_attempts,
-                                           job.record.failed_attempts + 1);
   failed.details.worker = worker;
   failed.details.failure_cause = result.output_or_error.view();
-  if (result.outcome == kv::attempt_outcome::rejected
-      || failed.record.failed_attempts >= policy.attempts_max) {
-    add_dead_letter_steps(out, context, failed, policy);
-    return out;
+  if (is_postponement(result)) {
+    failed.record.due_ms = context.wall_ms + postponement_ms(context, job, policy);
+  } else {
+    auto& attempts = failed.record.failed_attempts;
+    attempts = std::max(attempts, attempts + 1); // The counter must not wrap around.
+    if (result.outcome == kv::attempt_outcome::rejected || attempts >= policy.attempts_max) {
+      add_dead_letter_steps(out, context, failed, policy);
+      return out;
+    }
+    failed.record.due_ms = context.wall_ms + backoff_ms(policy, attempts, context.rng);
   }
-  failed.record.due_ms = context.wall_ms
-                         + backoff_ms(policy, failed.record.failed_attempts, context.rng);
   out.then.push_back(put(context.keys.waiting_key(job.name), to_text(failed.record)));
   put_job_details(out, context, job.name, failed.details);
   return out;
@@ -175,6 +194,14 @@ kv::txn_block dead_letter_poison_job(const job_write_context& context, const sto
   poison.details.failure_cause = cause;
   add_dead_letter_steps(out, context, poison, policy);
   return out;
+}
+
+kv::txn_block cancel_job(const queue_keys& keys, std::string_view name) {
+  // The leader needs the details of a job that `complete_job_with_writes` has just completed.
+  return {{txns::key_absent(keys.done_key(name))},
+          {erase(keys.waiting_key(name)), erase(keys.claim_key(name)), erase(keys.failed_key(name)),
+           erase(keys.details_key(name))},
+          {}};
 }
 
 kv::txn_block add_job(const queue_keys& keys, std::string_view name, const job_record& record,

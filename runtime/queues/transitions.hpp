@@ -3,7 +3,7 @@
 //
 //   waiting -> claimed -> done
 //      ^          |-----> failed (dead-lettered)
-//      '----------'       after a failed attempt, a crash or a release
+//      '----------'       after a failed attempt, a postponement, a crash or a release
 //
 // Every block is conditional on the keys that it was computed from. A block therefore has no effect
 // if it is outdated, is repeated, or loses a race with a worker of release 0.3.0.
@@ -87,7 +87,7 @@ kv::txn complete_job_with_writes(const queue_keys& keys, const kv::job_claim& cl
 /// Returns the failure of an attempt that has exceeded its timeout.
 kv::attempt_result timed_out_result(kv::job_claim claim, std::uint64_t timeout_ms);
 
-/// Schedules the next attempt, or dead-letters the job.
+/// Schedules the next attempt, or dead-letters the job. A postponement uses no attempt.
 kv::txn_block fail_job(const job_write_context& context, const stored_job& job,
                        const kv::attempt_result& result, const std::string& worker,
                        const kv::retry_policy& policy);
@@ -100,6 +100,10 @@ kv::txn_block record_worker_crash(const job_write_context& context, const stored
 /// Dead-letters a job that has crashed too often.
 kv::txn_block dead_letter_poison_job(const job_write_context& context, const stored_job& job,
                                      const kv::retry_policy& policy);
+
+/// Removes a job that isn't done. Its worker learns of that through the deleted claim. The last
+/// step erases the job's details.
+kv::txn_block cancel_job(const queue_keys& keys, std::string_view name);
 
 /// Adds a job, unless a job of that name is waiting, failed or recently done.
 kv::txn_block add_job(const queue_keys& keys, std::string_view name, const job_record& record,

@@ -57,9 +57,11 @@ json row_of(const job_info& job, bool is_complete) {
   set_bytes_field(out, "key", job.name);
   out["state"] = job_state_name(job.state);
   out["value"] = shown_value(job.value, is_complete);
-  out["note"] = job.is_result_dropped ? "The result was dropped."
-                : job.process.empty() ? ""
-                                      : "runs on " + job.process;
+  out["note"] = job.is_refused          ? "The worker has refused the job."
+                : job.is_answered       ? "Its asker was told that the job has failed."
+                : job.is_result_dropped ? "The result was dropped."
+                : job.process.empty()   ? ""
+                                        : "runs on " + job.process;
   out["time_ms"] = job.state == job_state::failed ? job.failed_ms : job.due_ms;
   out["attempts"] = job.attempts;
   out["error"] = job.cause;

@@ -131,8 +131,10 @@ new_job read_new_job(field_reader& fields) {
   return out;
 }
 
-result<std::string> read_attempt_outcome(field_reader& fields, bool has_failed) {
-  if (!has_failed)
+result<std::string> read_attempt_outcome(field_reader& fields, const std::string& path) {
+  if (path == "/v1/refuse")
+    return refuse(fields.read_payload("reason"));
+  if (path == "/v1/complete")
     return read_job_payload(fields, "result");
   const auto code = fields.read_bool("permanent") ? errc::job_rejected : errc::invalid_argument;
   return make_error(code, fields.read_payload("error"));
@@ -328,8 +330,7 @@ queue_response handle_outcomes(queue_request& request) {
     if (!seen_claims.insert(encode_claim(claim)).second)
       fields.fail("claim", "repeats an earlier claim of the batch");
     queue_name = std::move(claim.queue);
-    outcomes.push_back(
-      {std::move(claim.handle), read_attempt_outcome(fields, request.path == "/v1/fail")});
+    outcomes.push_back({std::move(claim.handle), read_attempt_outcome(fields, request.path)});
   });
   auto options = read_retry_policy(request.fields);
   if (const auto valid = request.fields.finish(); !valid)
@@ -354,7 +355,7 @@ constexpr std::pair<std::string_view, queue_response (*)(queue_request&)> queue_
   {"/v1/enqueue", handle_enqueue},     {"/v1/job", handle_job_status},
   {"/v1/cancel", handle_cancel},       {"/v1/claim", handle_claim},
   {"/v1/heartbeat", handle_heartbeat}, {"/v1/complete", handle_outcomes},
-  {"/v1/fail", handle_outcomes}};
+  {"/v1/fail", handle_outcomes},       {"/v1/refuse", handle_outcomes}};
 
 } // namespace
 

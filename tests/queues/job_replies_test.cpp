@@ -1,5 +1,7 @@
 // Tests how the leader sends a job's outcome to the entity that has asked for the job.
 #include "runtime/base/limits.hpp"
+#include "runtime/client/queues/queue_worker.hpp"
+#include "runtime/queues/outcome_marks.hpp"
 #include "tests/queues/fake_leader.hpp"
 
 #include <gmock/gmock.h>
@@ -33,6 +35,15 @@ protected:
     add_job_result(worker, poll_and_wait(worker).jobs.at(0), outcome, text);
     poll_and_wait(worker);
   }
+  kv::job_result_status fail(const error& reason) {
+    const auto attempt = to_attempt_result({}, reason);
+    add_job_result(worker, poll_and_wait(worker).jobs.at(0), attempt.outcome,
+                   std::string{attempt.output_or_error.view()});
+    return poll_and_wait(worker).results.at(0);
+  }
+  bool is_answered() const {
+    return parse_failed_job_record(value_of(keys.failed_key("j"))).job.is_answered;
+  }
 
   const std::string key = asked_key("_quorate/1/entities/s/", "jobs", "j");
   kv::poll_request worker = new_worker("w", 1);
@@ -53,6 +64,7 @@ TEST_F(asked_job, replies_only_in_the_transaction_of_its_last_failure) {
   EXPECT_EQ(outcomes(), "");
   finish(kv::attempt_outcome::failed, "second");
   EXPECT_EQ(outcomes(), "job_rejected second");
+  EXPECT_TRUE(is_answered());
   EXPECT_EQ(inboxes().at(0).create_revision,
             store.find_content(keys.failed_key("j"))->create_revision);
 }
@@ -75,6 +87,7 @@ TEST_F(asked_job, replies_after_a_worker_of_0_3_has_written_the_result_itself) {
 TEST_F(asked_job, replies_after_a_worker_of_0_3_has_dead_lettered_it) {
   write({{}, {erase(keys.waiting_key("j")), put(keys.failed_key("j"), "why\n0 1 0 x")}, {}});
   EXPECT_EQ(outcomes(), "job_rejected why");
+  EXPECT_TRUE(is_answered());
 }
 
 TEST_F(asked_job, replies_once_if_a_cancellation_races_with_its_result) {
@@ -105,6 +118,55 @@ TEST_F(asked_job, says_that_a_full_store_has_dropped_its_result) {
   finish(kv::attempt_outcome::done, std::string(limits::job_bytes_max, 'r'));
   EXPECT_EQ(outcomes(),
             to_string(errc::response_lost).data() + (' ' + lost_result_error().message));
+}
+
+TEST_F(asked_job, stays_refused_when_its_reason_is_dropped) {
+  const std::string reason(1'000, 'r');
+  EXPECT_EQ(fail({errc::refused, reason}), kv::job_result_status::recorded);
+  excess_memory_bytes = 1'000;
+  EXPECT_EQ(outcomes(), "refused " + reason);
+  EXPECT_FALSE(has_key(keys.failed_key("j")));
+  EXPECT_EQ(value_of(keys.done_key("j")), "(refused by its worker) (dropped: the store was full)");
+}
+
+TEST_F(asked_job, is_refused_in_a_full_store) {
+  is_store_full = true;
+  EXPECT_EQ(fail({errc::refused, "declined"}), kv::job_result_status::output_dropped);
+  EXPECT_EQ(outcomes(), "refused declined");
+  EXPECT_TRUE(has_mark(value_of(keys.done_key("j")), refusal_mark));
+}
+
+TEST_F(asked_job, is_postponed_ever_longer_without_using_an_attempt) {
+  worker.policy.attempts_max = 1;
+  for (int i = 0; i < 20; ++i) {
+    is_store_full = i > 15;
+    ASSERT_EQ(fail(make_error(errc::memory_full)), kv::job_result_status::recorded);
+    const auto stored = value_of(keys.waiting_key("j"));
+    const auto record = parse_job_record(stored).value();
+    EXPECT_EQ(record.failed_attempts, 0U);
+    EXPECT_LE(record.due_ms - wall_ms, i == 0 ? 1'000U : 60'000U);
+    EXPECT_GE(record.due_ms - wall_ms, i < 12 ? 700U : 44'000U);
+    wall_ms = record.due_ms;
+    simulate_leader_change();
+  }
+  EXPECT_EQ(outcomes(), "");
+}
+
+TEST(job_outcome, does_not_depend_on_a_text_that_looks_like_a_mark) {
+  const std::string refusal{refusal_mark};
+  EXPECT_FALSE(completes_job(to_attempt_result({}, refusal)));
+  EXPECT_FALSE(completes_job(to_attempt_result({}, error{errc::job_rejected, refusal})));
+  EXPECT_FALSE(is_postponement(
+    to_attempt_result({}, error{errc::invalid_argument, std::string{postponement_mark}})));
+}
+
+TEST(answered_job, keeps_its_priority) {
+  for (const std::int32_t priority : {INT32_MIN, -1, 0, 10})
+    for (const bool is_answered : {false, true}) {
+      const auto text = to_text(job_record{priority, 0, 0, "x", 17, is_answered});
+      EXPECT_EQ(parse_job_record(text).value().priority, priority);
+      EXPECT_EQ(parse_job_record(text).value().is_answered, is_answered);
+    }
 }
 
 } // namespace

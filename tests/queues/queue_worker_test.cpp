@@ -54,6 +54,7 @@ protected:
   std::vector<error> problems;
   std::string reports;
   int lost_write_replies = 0;
+  bool refuses_writes = false;
 
 private:
   void send(queue_worker::request_id id, sharding::request request) {
@@ -62,6 +63,8 @@ private:
     };
     if (auto* change = std::get_if<kv::change>(&request.content)) {
       EXPECT_TRUE(kv::check_change(*change));
+      if (refuses_writes)
+        return answer(make_error(errc::memory_full));
       auto written = leader.execute(std::move(*change));
       return lost_write_replies-- > 0 ? answer(make_error(errc::outcome_unknown))
                                       : answer(kv::store_reply{std::move(written)});
@@ -201,6 +204,16 @@ TEST_P(a_worker_with_writes, fails_the_attempt_if_the_store_refuses_them) {
   finish({{}, {put("key", {}, lease_id{999})}, {}});
   EXPECT_EQ(reports, "job failed,");
   EXPECT_NE(leader.value_of(leader.keys.failed_key("job")).find("refused"), std::string::npos);
+}
+
+TEST_P(a_worker_with_writes, uses_no_attempt_while_the_store_is_full) {
+  refuses_writes = true;
+  finish({{}, {put("key", {})}, {}});
+  refuses_writes = false;
+  run_for(1'000);
+  ASSERT_FALSE(leader.has_key(leader.keys.failed_key("job")));
+  finish({{}, {put("key", {})}, {}});
+  EXPECT_TRUE(leader.has_key("key"));
 }
 
 TEST_P(a_worker_with_writes, writes_nothing_after_a_cancellation) {

@@ -1,5 +1,6 @@
 #include "apps/quorate/verbs/job_command.hpp"
 
+#include "quorate/queue.hpp"
 #include "apps/quorate/command/words.hpp"
 #include "apps/quorate/kv/child.hpp"
 #include "apps/quorate/kv/guarded.hpp"
@@ -209,6 +210,8 @@ private:
       return std::move(stdout_text_);
     if (code == 0) // Many programs handle SIGTERM by cleaning up and exiting with 0.
       return make_error(errc::invalid_argument, "it was interrupted");
+    if (code == command_.refusal_exit_code && !is_terminating_)
+      return quorate::refuse(stdout_text_.substr(0, stdout_text_.find_last_not_of('\n') + 1));
     const auto summary = stderr_summary(stderr_tail_);
     auto message = "it exited with code " + std::to_string(code)
                    + (summary.empty() ? "" : ": " + summary);

@@ -24,6 +24,8 @@ struct job_command {
   int permanent_failure_exit_code = 0;
   /// Called if the command can't be executed, for a reason that has nothing to do with the job.
   std::function<void(const error&)> on_exec_failure{};
+  /// With this exit code, the command refuses the job, and its output is the reason. Zero: none.
+  int refusal_exit_code = 0;
 };
 
 /// Checks that the program exists and is executable, searching PATH as `execvp` does.
@@ -33,9 +35,9 @@ result<void> check_executable(const std::string& program);
 inline constexpr std::size_t job_output_bytes_max = std::size_t{1} << 20;
 
 /// Runs the command, and returns its standard output if it exits with code 0 and wasn't
-/// interrupted. Errors: `invalid_argument` or `job_rejected`. The first line of the error message
-/// summarizes the failure. The tail of the command's standard error follows, unless the summary
-/// already contains all of it.
+/// interrupted. Errors: `refused`; `invalid_argument` or `job_rejected`, where the first line of
+/// the error message summarizes the failure. The tail of the command's standard error follows,
+/// unless the summary already contains all of it.
 ///
 /// Thread safety: may be called from any thread.
 result<std::string> run_job_command(const job_command& command);

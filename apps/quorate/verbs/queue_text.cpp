@@ -42,6 +42,8 @@ std::vector<std::string> job_table_row(const job_info& job) {
   auto name = quote_last_field(job.name);
   if (job.state == job_state::running)
     return {std::move(name), quote_last_field(job.process)};
+  if (job.is_refused)
+    return {std::move(name), "(refused) " + truncate_for_display(job.why)};
   if (job.state == job_state::done)
     return {std::move(name), job.is_result_dropped ? "(dropped: the store was full)"
                                                    : truncate_for_display(job.value)};
@@ -56,6 +58,33 @@ std::vector<std::string> job_table_row(const job_info& job) {
             quote_last_field(job.why)};
   return {std::move(name), std::move(priority), std::move(attempts),
           job.due_ms == 0 ? "-" : time_text(job.due_ms), truncate_for_display(job.value)};
+}
+
+/// Returns the header and a row for each job. The last columns appear only if a job needs them.
+std::vector<std::vector<std::string>> job_table(
+  job_state state, const std::vector<job_info>& jobs,
+  const std::vector<std::optional<asking_entity>>& askers) {
+  std::vector<std::vector<std::string>> rows{job_table_header(state)};
+  for (const auto& each : jobs)
+    rows.push_back(job_table_row(each));
+  const auto add_column = [&](const char* header, const auto& text_at) {
+    bool is_needed = false;
+    for (std::size_t i = 0; i < jobs.size() && !is_needed; ++i)
+      is_needed = !text_at(i).empty();
+    if (!is_needed)
+      return;
+    rows.front().emplace_back(header);
+    for (std::size_t i = 0; i < jobs.size(); ++i)
+      rows[i + 1].push_back(text_at(i).empty() ? "-" : quote_last_field(text_at(i)));
+  };
+  add_column("ASKER", [&](std::size_t i) -> std::string {
+    if (i < askers.size() && askers[i])
+      return askers[i]->set + '/' + askers[i]->key;
+    return jobs[i].is_answered ? "(answered)" : "";
+  });
+  if (state == job_state::waiting)
+    add_column("WHY", [&](std::size_t i) { return jobs[i].why; });
+  return rows;
 }
 
 } // namespace
@@ -79,16 +108,15 @@ std::string truncate_for_display(std::string_view value) {
   return quote_last_field(value.substr(0, end)) + " ...";
 }
 
-std::string format_jobs_table(job_state state, const std::vector<job_info>& jobs) {
-  std::vector<std::vector<std::string>> rows{job_table_header(state)};
-  for (const auto& each : jobs)
-    rows.push_back(job_table_row(each));
-  return format_aligned_rows(rows);
+std::string format_jobs_table(job_state state, const std::vector<job_info>& jobs,
+                              const std::vector<std::optional<asking_entity>>& askers) {
+  return format_aligned_rows(job_table(state, jobs, askers));
 }
 
-std::string format_job(const job_info& job) {
-  const auto labels = job_table_header(job.state);
-  const auto cells = job_table_row(job);
+std::string format_job(const job_info& job, const std::optional<asking_entity>& asker) {
+  const auto table = job_table(job.state, {job}, {asker});
+  const auto& labels = table.front();
+  const auto& cells = table.back();
   std::vector<std::vector<std::string>> rows{{"STATE", service::job_state_name(job.state)}};
   for (std::size_t i = 0; i < labels.size(); ++i)
     rows.push_back({labels[i], cells[i]});

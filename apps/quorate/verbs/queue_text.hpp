@@ -15,9 +15,10 @@ namespace quorate::app {
 std::optional<job_state> parse_job_state(std::string_view name) noexcept;
 
 /// Formats jobs, which must all be in the given state, as a table.
-std::string format_jobs_table(job_state state, const std::vector<job_info>& jobs);
+std::string format_jobs_table(job_state state, const std::vector<job_info>& jobs,
+                              const std::vector<std::optional<asking_entity>>& askers = {});
 /// Formats a job's state and the cells of its table row, one on each line.
-std::string format_job(const job_info& job);
+std::string format_job(const job_info& job, const std::optional<asking_entity>& asker = {});
 std::string format_queue_settings(const queue_settings& settings);
 
 json_object to_json_object(const schedule_info& schedule);

@@ -55,11 +55,11 @@ int cancel_job(call& context) {
 }
 
 int report_affected_job_count(call& context, const result<std::uint64_t>& count,
-                              const std::string& schema, const std::string& participle) {
+                              const std::string& schema, const std::string& participle,
+                              json_object body = json_object::object()) {
   const auto& name = context.given().operands[0];
   if (!count)
     return context.fail(count.error(), "queue ls", shell_quoted(name));
-  json_object body;
   set_bytes_field(body, "queue", name);
   body["count"] = *count;
   return context.answer(schema, std::move(body),
@@ -78,7 +78,15 @@ int retry_job(call& context) {
     return report_queue_change(context, jobs->retry(context.given().operands[1]),
                                "the job is waiting again.", "isn't in the failed list.");
   disable_default_timeout(context);
-  return report_affected_job_count(context, jobs->retry_all(), "cli-queue-retried", "retried");
+  const auto counts = jobs->retry_all({context.given().has("include-answered")});
+  if (!counts)
+    return report_affected_job_count(context, counts.error(), {}, {});
+  if (counts->skipped != 0)
+    context.around().err << "quorate queue retry: skipped " << counts->skipped
+                         << " of the jobs, because their askers were told of the failure and may "
+                            "have compensated. --include-answered retries them.\n";
+  return report_affected_job_count(context, counts->retried, "cli-queue-retried", "retried",
+                                   {{"skipped", counts->skipped}});
 }
 
 int pause_queue(call& context) {
@@ -123,6 +131,28 @@ int show_or_change_queue_settings(call& context) {
 }
 
 // -- listing and clearing -------------------------------------------------------------------------
+
+/// A user who may read only the queue gets no askers.
+result<std::vector<std::optional<asking_entity>>> find_visible_askers(
+  queue& jobs, const std::vector<job_info>& listed) {
+  std::vector<std::string> names;
+  for (const auto& each : listed)
+    if (each.state == job_state::waiting || each.state == job_state::running)
+      names.push_back(each.name);
+  auto askers = jobs.find_askers(names);
+  if (names.empty() || (!askers && askers.error().code == errc::permission_denied))
+    return std::vector<std::optional<asking_entity>>(listed.size());
+  return askers;
+}
+
+json_object job_object_with_asker(const job_info& job, const std::optional<asking_entity>& asker) {
+  json_object out = service::job_object(job);
+  if (asker) {
+    set_bytes_field(out, "asker_set", asker->set);
+    set_bytes_field(out, "asker", asker->key);
+  }
+  return out;
+}
 
 int list_all_queues(call& context, std::uint64_t limit) {
   auto cluster = context.cluster();
@@ -169,14 +199,17 @@ int list_jobs(call& context) {
   const bool has_more = *limit != 0 && listed.size() > *limit;
   if (has_more)
     listed.resize(*limit);
+  const auto askers = find_visible_askers(*jobs, listed);
+  if (!askers)
+    return context.fail(askers.error());
   if (!context.json())
-    return context.answer({}, {}, format_jobs_table(*state, listed));
+    return context.answer({}, {}, format_jobs_table(*state, listed, *askers));
   json_object body;
   set_bytes_field(body, "queue", operands[0]);
   body["state"] = service::job_state_name(*state);
   body["jobs"] = json_object::array();
-  for (const auto& each : listed)
-    body["jobs"].push_back(service::job_object(each));
+  for (std::size_t i = 0; i < listed.size(); ++i)
+    body["jobs"].push_back(job_object_with_asker(listed[i], askers->at(i)));
   body["more"] = has_more;
   return context.answer("cli-queue-jobs", std::move(body), {});
 }
@@ -197,8 +230,11 @@ int show_job(call& context) {
     return context.answer(exit_failed, "cli-queue-job", std::move(body), {});
   }
   body["state"] = service::job_state_name((*found)->state);
-  body["job"] = service::job_object(**found);
-  return context.answer("cli-queue-job", std::move(body), format_job(**found));
+  const auto askers = find_visible_askers(*jobs, {**found});
+  if (!askers)
+    return context.fail(askers.error());
+  body["job"] = job_object_with_asker(**found, askers->front());
+  return context.answer("cli-queue-job", std::move(body), format_job(**found, askers->front()));
 }
 
 int clear_jobs(call& context) {
@@ -249,7 +285,8 @@ void add_job_subcommands(verb_table& table) {
      "The default state is waiting, which includes running and delayed jobs. done lists the jobs "
      "completed within the result retention, with their output. failed is the dead-letter list: "
      "jobs that used all their attempts, with the last error. Long values are shortened, except "
-     "with --json.",
+     "with --json. ASKER is the durable entity that waits for a job, if you may read all sets. WHY "
+     "is the cause of the last failure or postponement.",
      {{"queue ls", "all queues"},
       {"queue ls mails", "the pending jobs"},
       {"queue ls mails failed", "the dead-letter list; see 'queue retry'"}},
@@ -284,10 +321,12 @@ void add_queue_control_subcommands(verb_table& table) {
                    2,
                    "retry a failed job, or all failed jobs",
                    "The job gets all its attempts again. Exits with code 1 if the job isn't in the "
-                   "failed list.",
+                   "failed list. --all skips a job if the durable entity that asked for it was "
+                   "told of the failure, because the entity may have compensated.",
                    {{"queue retry mails welcome/17", "after fixing the cause"},
                     {"queue retry mails --all", "after an outage"}},
-                   with_connection({with_value("all", "", "retry all jobs in the failed list")}),
+                   with_connection({with_value("all", "", "retry all jobs in the failed list"),
+                                    with_value("include-answered", "", "with --all: skip no job")}),
                    retry_job});
   table.push_back({"queue clear",
                    "QUEUE done|failed|waiting",

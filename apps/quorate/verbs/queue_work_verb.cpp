@@ -43,9 +43,10 @@ constexpr std::chrono::seconds job_result_flush_timeout{15};
 /// Thread safety: all methods may be called from any thread.
 class job_runner {
 public:
-  job_runner(call& context, int permanent_exit_code)
+  job_runner(call& context, int permanent_exit_code, int refusal_exit_code)
     : context_(context),
-      permanent_failure_exit_code_(permanent_exit_code) {
+      permanent_failure_exit_code_(permanent_exit_code),
+      refusal_exit_code_(refusal_exit_code) {
     const auto& operands = context.given().operands;
     args_.assign(operands.begin() + 1, operands.end());
   }
@@ -67,6 +68,7 @@ public:
       context_.around().err << bytes << std::flush;
     };
     command.permanent_failure_exit_code = permanent_failure_exit_code_;
+    command.refusal_exit_code = refusal_exit_code_;
     command.on_exec_failure = [this](const error& reason) { stop_worker(reason); };
     auto done = run_job_command(command);
     --running_job_count_;
@@ -75,7 +77,8 @@ public:
 
   void print_attempt(const attempt_report& report) {
     const bool has_failed = report.state == attempt_state::failed;
-    const std::string outcome = has_failed                            ? "failed"
+    const std::string outcome = report.is_refused                     ? "refused"
+                                : has_failed                          ? "failed"
                                 : report.state == attempt_state::done ? "done"
                                                                       : "lost";
     const auto summary = report.cause.substr(0, report.cause.find('\n'));
@@ -90,9 +93,10 @@ public:
       body["why"] = summary;
     const std::lock_guard guard{mutex_};
     // Jobs continue even if standard output is closed.
-    static_cast<void>(context_.tell("cli-queue-attempt", std::move(body),
-                                    outcome + ' ' + quote_last_field(report.name)
-                                      + (has_failed ? ": " + summary : "") + '\n'));
+    static_cast<void>(context_.tell(
+      "cli-queue-attempt", std::move(body),
+      outcome + ' ' + quote_last_field(report.name)
+        + (has_failed ? ": " + (report.is_refused ? printable(summary) : summary) : "") + '\n'));
   }
 
   void warn(const error& problem) {
@@ -138,6 +142,7 @@ private:
 
   call& context_;
   const int permanent_failure_exit_code_;
+  const int refusal_exit_code_;
   std::vector<std::string> args_;
   std::atomic<bool> is_draining_{false};
   std::atomic<bool> is_terminating_{false};
@@ -234,6 +239,11 @@ int run_queue_worker(call& context) {
                                                       255);
   if (!permanent_exit_code)
     return context.fail(permanent_exit_code.error());
+  const auto refusal_exit_code = parse_count_option(context.given(), "refusal-exit-code", 0, 255);
+  if (!refusal_exit_code)
+    return context.fail(refusal_exit_code.error());
+  if (*refusal_exit_code != 0 && *refusal_exit_code == *permanent_exit_code)
+    return context.misuse("--refusal-exit-code and --permanent-exit-code must differ.");
   auto options = parse_worker_options(context.given());
   if (!options)
     return context.fail(options.error());
@@ -246,7 +256,8 @@ int run_queue_worker(call& context) {
     return context.fail(usable.error());
   context.take_any_time();
   queue jobs{(*cluster)->client(), context.given().operands[0]};
-  job_runner runner{context, static_cast<int>(*permanent_exit_code)};
+  job_runner runner{context, static_cast<int>(*permanent_exit_code),
+                    static_cast<int>(*refusal_exit_code)};
   options->on_problem = [&runner](const error& problem) { runner.warn(problem); };
   options->on_attempt_ended = [&runner](const attempt_report& x) { runner.print_attempt(x); };
   auto workers = jobs.work(
@@ -282,9 +293,9 @@ void add_queue_work_subcommand(verb_table& to) {
      "running jobs finish. A second signal terminates their commands, which counts as an "
      "attempt. The command of a cancelled, lost or timed-out job gets SIGTERM, and SIGKILL 10 "
      "seconds later. The worker exits if COMMAND can't be executed.\n"
-     "Prints one line per attempt: done or failed once the cluster has recorded the outcome, or "
-     "lost if the job was cancelled or the lease expired before that. Put '--' before a "
-     "COMMAND that has options.",
+     "Prints one line per attempt: done, refused or failed once the cluster has recorded the "
+     "outcome, or lost if the job was cancelled or the lease expired before that. Put '--' "
+     "before a COMMAND that has options.",
      {{"queue work mails -- ./send_mail --fast", "one job at a time, until a signal arrives"},
       {"queue work images --concurrency 4 ./make_thumbnail", "four at a time"},
       {"queue work mails --once ./send_mail", "exit when the queue is empty"}},
@@ -298,6 +309,8 @@ void add_queue_work_subcommand(verb_table& to) {
                    "the time limit of an attempt, unless the job has its own; default none"),
         with_value("permanent-exit-code", "N",
                    "the exit code that moves a job to the failed list without a retry"),
+        with_value("refusal-exit-code", "N",
+                   "the exit code that refuses a job: it is done, and the output is the reason"),
         with_value("keep-failed", "DURATION",
                    "how long a job stays in the failed list; 0s: forever; default 30d"),
         with_value(

@@ -21,14 +21,6 @@
 
 namespace quorate {
 
-/// Returns a business refusal, for a handler that returns a `result`. Like any error, a refusal
-/// discards the handler's changes. But a refused message or reminder isn't retried, so it blocks no
-/// inbox and leaves no dead letter. A caller or asker gets `errc::refused`, with `reason` as the
-/// error's message.
-inline error refuse(std::string reason) {
-  return {errc::refused, std::move(reason)};
-}
-
 /// The actions of a handler. They are committed together with the state if the handler succeeds. An
 /// invalid argument, or an exceeded limit, fails the whole handler call.
 ///

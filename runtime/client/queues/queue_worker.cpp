@@ -3,6 +3,7 @@
 #include "runtime/base/check.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
+#include "runtime/queues/outcome_marks.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -20,6 +21,20 @@ constexpr std::uint64_t permanent_error_backoff_ms = 5'000;
 /// finish together, and sending the first result alone would delay the others by a consensus round.
 constexpr std::uint64_t result_batching_delay_ms = 3;
 
+/// Returns the failure's text, with the mark of a refusal or a postponement. The code decides, so
+/// that a text from elsewhere can't change the outcome.
+std::string marked_cause_of(const error& failure) {
+  if (failure.code == errc::refused)
+    return std::string{refusal_mark} + failure.message;
+  auto cause = failure.message.empty() ? std::string{sentence(failure.code)} : failure.message;
+  if (failure.code == errc::memory_full || failure.code == errc::storage_full)
+    return std::string{postponement_mark} + cause;
+  if (has_mark(cause, refusal_mark)
+      || (has_mark(cause, postponement_mark) && failure.code != errc::overloaded))
+    cause.insert(0, " ");
+  return cause;
+}
+
 } // namespace
 
 kv::attempt_result to_attempt_result(kv::job_claim claim, result<std::string> returned) {
@@ -27,14 +42,15 @@ kv::attempt_result to_attempt_result(kv::job_claim claim, result<std::string> re
     returned = make_error(errc::value_too_large, "The result has "
                                                    + std::to_string(returned->size())
                                                    + " bytes, and the limit is 1 MiB.");
+  if (returned && has_mark(*returned, refusal_mark))
+    returned = make_error(errc::invalid_argument, "A result must not start with the reserved text '"
+                                                    + std::string{refusal_mark} + "'.");
   if (returned)
     return {std::move(claim), kv::attempt_outcome::done, std::move(*returned)};
   const auto& failure = returned.error();
-  const auto cause = failure.message.empty() ? sentence(failure.code)
-                                             : std::string_view{failure.message};
-  return {std::move(claim),
-          failure.code == errc::job_rejected ? kv::attempt_outcome::rejected
-                                             : kv::attempt_outcome::failed,
+  const auto cause = marked_cause_of(failure);
+  const bool is_final = failure.code == errc::job_rejected || failure.code == errc::refused;
+  return {std::move(claim), is_final ? kv::attempt_outcome::rejected : kv::attempt_outcome::failed,
           shared_bytes::copy_of(truncate_utf8(cause, limits::job_error_text_bytes_max))};
 }
 

@@ -44,7 +44,7 @@ struct worker_options {
 using attempt_id = strong<struct job_attempt_tag, std::uint64_t>;
 
 /// Converts a handler's return value to the result for the leader. An output larger than 1 MiB
-/// becomes a failure.
+/// becomes a failure, and the error of a full store a postponement.
 kv::attempt_result to_attempt_result(kv::job_claim claim, result<std::string> returned);
 
 /// Describes `job_result_status::output_dropped`.
@@ -167,7 +167,8 @@ private:
   void start_commit(attempt_id id, pending_result done, kv::txn writes);
   void send_commits(std::uint64_t now_ms);
   void on_commit_reply(request_id id, sharding::store_response response, std::uint64_t now_ms);
-  void fail_commit(pending_result done, const std::string& cause);
+  void fail_commit(pending_result done, const std::string& cause,
+                   errc code = errc::invalid_argument);
 
   const worker_options options_;
   lease_id lease_{};

@@ -58,7 +58,8 @@ void queue_worker::on_commit_reply(request_id id, sharding::store_response respo
     return end_attempt(std::move(commit.done), false);
   if (!written)
     return fail_commit(std::move(commit.done),
-                       "The cluster refused the job's writes: " + to_string(written.error()));
+                       "The cluster refused the job's writes: " + to_string(written.error()),
+                       written.error().code);
   if (had_claim)
     return fail_commit(std::move(commit.done), "A condition of the job's writes didn't hold.");
   if (!commit.may_be_applied)
@@ -68,9 +69,8 @@ void queue_worker::on_commit_reply(request_id id, sharding::store_response respo
   unsent_results_.push_back(std::move(commit.done));
 }
 
-void queue_worker::fail_commit(pending_result done, const std::string& cause) {
-  done.content = to_attempt_result(std::move(done.content.claim),
-                                   make_error(errc::invalid_argument, cause));
+void queue_worker::fail_commit(pending_result done, const std::string& cause, errc code) {
+  done.content = to_attempt_result(std::move(done.content.claim), error{code, cause});
   unsent_results_.push_back(std::move(done));
 }
 

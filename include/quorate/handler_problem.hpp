@@ -1,0 +1,21 @@
+// What the hosts of durable entities and the workers of queues log (`node::set_problem_log`).
+#pragma once
+
+#include <quorate/result.hpp>
+
+#include <cstdint>
+#include <string>
+
+namespace quorate {
+
+/// A failure of a handler, or another problem of a durable set or a queue's worker.
+struct handler_problem {
+  bool is_of_queue = false;
+  std::string name{}; ///< The set or the queue.
+  std::string key{};  ///< The entity's key or the job's name; empty if none is concerned.
+  error reason{};
+  /// How many problems of the set or queue the rate limit has omitted since the previous problem.
+  std::uint64_t left_out = 0;
+};
+
+} // namespace quorate

@@ -1,0 +1,41 @@
+// Refusals and postponements are failures whose text starts with a mark. So they need no feature
+// level: an older leader records an ordinary failure, and older clients show a readable text.
+//
+// Thread safety: functions without shared state.
+#pragma once
+
+#include "messages/queue.hpp"
+
+#include <string_view>
+
+namespace quorate::queues {
+
+/// Precedes the reason in a `rejected` outcome, and in the stored result of the refused job.
+inline constexpr std::string_view refusal_mark = "(refused by its worker) ";
+/// Precedes the cause in a `failed` outcome, and in the job's details.
+inline constexpr std::string_view postponement_mark = "(postponed by its worker) ";
+
+inline bool has_mark(std::string_view text, std::string_view mark) noexcept {
+  return text.substr(0, mark.size()) == mark;
+}
+
+inline std::string_view without_mark(std::string_view text, std::string_view mark) noexcept {
+  return text.substr(has_mark(text, mark) ? mark.size() : 0);
+}
+
+inline bool is_refusal(const kv::attempt_result& x) noexcept {
+  return x.outcome == kv::attempt_outcome::rejected
+         && has_mark(x.output_or_error.view(), refusal_mark);
+}
+
+inline bool is_postponement(const kv::attempt_result& x) noexcept {
+  return x.outcome == kv::attempt_outcome::failed
+         && has_mark(x.output_or_error.view(), postponement_mark);
+}
+
+/// Returns whether the job is done after this outcome.
+inline bool completes_job(const kv::attempt_result& x) noexcept {
+  return x.outcome == kv::attempt_outcome::done || is_refusal(x);
+}
+
+} // namespace quorate::queues
