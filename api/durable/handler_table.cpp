@@ -138,6 +138,8 @@ result<std::vector<error>> handler_table::register_types(const client& store) {
     if (attempt == attempts_max)
       return make_error(errc::overloaded, "Other hosts keep changing the set's recorded layouts.");
   }
+  if (const auto recorded = defaults_.record(store, set_, states_); !recorded)
+    return recorded.error();
   if (!program_.questions.empty()) // Usually spares a handler this request.
     static_cast<void>(require_job_replies());
   return finish_types();
@@ -251,7 +253,7 @@ result<std::string> handler_table::write_state(std::string changed, const local_
   const auto& type = states_.front();
   const auto unknown_fields = previous.had_unknown_fields ? stored : std::string_view{};
   if (previous.type_index == 0)
-    return type.write(std::move(changed), unknown_fields);
+    return defaults_.write_state(type, std::move(changed), unknown_fields);
   // A state of a later version stays in that version if `upgrade_from` only drops its last fields.
   const auto& other = states_[previous.type_index];
   auto kept = type.write_into(other, previous.bytes.view(), changed);
@@ -259,7 +261,7 @@ result<std::string> handler_table::write_state(std::string changed, const local_
     return kept->error();
   if (kept
       && type.canonical(program_.convert({previous.type_index, **kept})) == type.canonical(changed))
-    return other.write(std::move(**kept), unknown_fields);
+    return defaults_.write_state(other, std::move(**kept), unknown_fields);
   if (previous.had_unknown_fields)
     return make_error(errc::malformed, "A newer release has added fields to " + describe_tag(stored)
                                          + ", which this process would lose in its upgrade.");

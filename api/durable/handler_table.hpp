@@ -4,6 +4,7 @@
 #include "quorate/client.hpp"
 #include "quorate/durable/behavior.hpp"
 #include "api/durable/json_messages.hpp"
+#include "api/durable/recorded_defaults.hpp"
 #include "runtime/durable/handler.hpp"
 #include "runtime/durable/message_types.hpp"
 
@@ -106,6 +107,7 @@ private:
   const std::string set_;
   const detail::durable_program program_;
   std::vector<durable::stored_type> states_;
+  recorded_defaults defaults_;
   durable::message_types messages_;
   std::vector<durable::stored_type> answers_;
   json_messages json_;

@@ -2,6 +2,7 @@
 
 #include "quorate/durable/schema.hpp"
 #include "runtime/base/decimal.hpp"
+#include "runtime/schema/element_matching.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -55,9 +56,9 @@ struct converter {
   bool is_canonical = false;
   const default_values* defaults = nullptr;
 
-  /// The `layout::detail` of the structs that were copied, and of those with unknown fields.
-  std::set<std::string_view> structs{};
-  std::set<std::string_view> structs_with_unknown_fields{};
+  /// Is called after the known fields of each struct, with its input bytes and its unknown fields.
+  std::function<void(const layout_cursor&, std::string_view, std::string_view)> on_struct{};
+  bool had_unknown_fields = false;
 
   bool copy(const layout_cursor& type, std::string_view& in, std::string& out) {
     std::uint64_t number = 0;
@@ -137,6 +138,7 @@ struct converter {
 
   bool copy_struct(const layout_cursor& type, std::string_view& in, std::string& out) {
     const auto count = type->members.size();
+    const auto input = in;
     const auto start = out.size();
     std::string_view frame;
     if (reads_frames ? !take_sized(in, frame) : count == 0 && !take_bytes(in, 1, frame))
@@ -145,9 +147,10 @@ struct converter {
     for (; index < count && !(reads_frames && frame.empty()); ++index)
       if (!copy(type.member(index), reads_frames ? frame : in, out))
         return false;
-    structs.insert(type->detail);
-    if (reads_frames && !frame.empty())
-      structs_with_unknown_fields.insert(type->detail);
+    const auto unknown_fields = reads_frames ? frame : std::string_view{};
+    had_unknown_fields = had_unknown_fields || !unknown_fields.empty();
+    if (on_struct)
+      on_struct(type, input.substr(0, input.size() - in.size()), unknown_fields);
     if (writes_frames)
       close_frame(out, start);
     else if (count == 0)
@@ -170,6 +173,41 @@ struct converter {
   }
 };
 
+/// A struct in a value, with its unknown fields.
+using struct_instance = std::pair<const layout*, std::string_view>;
+
+/// What a handler has done to the structs of one C++ type. A changed element of a list, optional or
+/// variant counts as removed and written, because it may just as well have been replaced.
+struct struct_changes {
+  std::set<struct_instance> removed;
+  std::set<struct_instance> written; ///< New, or changed in a field or under a map's key.
+  /// The hashes of the known fields of `written`, now and before the change.
+  std::set<std::size_t> written_hashes;
+  std::multimap<std::size_t, struct_instance> overwritten;
+  /// The unknown fields that the written structs get, which are all defaults.
+  std::string_view inherited;
+
+  /// Any removed struct may be any written struct. Returns true and sets `inherited` if that makes
+  /// no difference, because all of their unknown fields have their defaults.
+  bool resolve(const layout& root, const field_defaults& recorded) {
+    for (const auto& [hash, instance] : overwritten)
+      if (written_hashes.count(hash) != 0) // The struct may have moved, as in a swap.
+        removed.insert(instance);
+    if (removed.empty() || written.empty())
+      return true;
+    for (const auto& [type, unknown_fields] : removed)
+      if (unknown_fields.size() > inherited.size())
+        inherited = unknown_fields;
+    auto paths = nested_struct_paths(root);
+    for (const auto* instances : {&removed, &written})
+      for (const auto& [type, unknown_fields] : *instances)
+        for (const auto bytes : {unknown_fields, inherited})
+          if (!are_defaults(recorded, paths[type], type->members.size(), bytes))
+            return false;
+    return true;
+  }
+};
+
 /// Frames the plain value `now`, and takes the unknown fields from the framed value `old`.
 class preserver {
 public:
@@ -178,127 +216,182 @@ public:
   }
 
   std::optional<std::string> merge_all(const layout& type, std::string_view old,
-                                       std::string_view now) {
-    if (!merge(layout_cursor{type}, old, now))
+                                       std::string_view now, const field_defaults& recorded) {
+    if (!merge_root(type, old, now))
       return std::nullopt;
-    for (const auto lost : dropped_.structs_with_unknown_fields)
-      if (written_.structs.count(lost) != 0)
+    bool needs_second_pass = false;
+    for (auto& [name, changes] : changes_) {
+      if (!changes.resolve(type, recorded))
         return std::nullopt;
+      needs_second_pass = needs_second_pass || !changes.inherited.empty();
+    }
+    // Without stored defaults, an edited struct would follow a later release's other defaults.
+    if (needs_second_pass && !merge_root(type, old, now))
+      return std::nullopt;
     return std::move(out_);
   }
 
 private:
-  /// The bytes of a value, and the bytes by which it is recognized.
-  struct element {
-    std::string_view bytes;
-    std::string identity;
-  };
+  bool merge_root(const layout& type, std::string_view old, std::string_view now) {
+    out_.clear();
+    return merge(layout_cursor{type}, old, now);
+  }
 
   bool merge(const layout_cursor& type, std::string_view& old, std::string_view& now) {
-    auto old_rest = old;
-    auto now_rest = now;
-    std::uint64_t old_choice = 0;
-    std::uint64_t choice = 0;
+    if (out_.size() > converted_bytes_max)
+      return false;
     if (type->kind == layout_kind::structure)
       return merge_struct(type, old, now);
     if (type->kind == layout_kind::container)
-      return merge_list(type, old, now);
-    if (type->kind == layout_kind::tuple && !type->members.empty()) {
-      for (std::size_t i = 0; i < type->members.size(); ++i)
-        if (!merge(type.member(i), old, now))
-          return false;
-      return true;
-    }
-    if ((type->kind == layout_kind::optional || type->kind == layout_kind::variant)
-        && take_number(old_rest, old_choice) && take_number(now_rest, choice)
-        && choice == old_choice && (type->kind == layout_kind::variant || choice != 0)) {
-      out_ += encoded_number(choice);
-      return merge(type.member(type->kind == layout_kind::variant ? choice : 0), old = old_rest,
-                   now = now_rest);
-    }
-    return drop(type, old) && written_.copy(type, now, out_);
+      return merge_container(type, old, now);
+    if (type->kind == layout_kind::optional || type->kind == layout_kind::variant)
+      return merge_choice(type, old, now);
+    if (type->kind != layout_kind::tuple || type->members.empty())
+      return remove(type, old) && add(type, now);
+    for (std::size_t i = 0; i < type->members.size(); ++i)
+      if (!merge(type.member(i), old, now))
+        return false;
+    return true;
+  }
+
+  bool merge_choice(const layout_cursor& type, std::string_view& old, std::string_view& now) {
+    auto old_content = old;
+    auto content = now;
+    std::uint64_t old_choice = 0;
+    std::uint64_t choice = 0;
+    if (!take_number(old_content, old_choice) || !take_number(content, choice))
+      return false;
+    const bool is_variant = type->kind == layout_kind::variant;
+    const auto member = type.member(is_variant ? choice : 0);
+    const bool is_same = choice == old_choice && (is_variant || choice != 0)
+                         && (member->kind == layout_kind::container // It matches its own elements.
+                             || known_fields(member, true, old_content)
+                                  == known_fields(member, false, content));
+    if (!is_same)
+      return remove(type, old) && add(type, now);
+    out_ += encoded_number(choice);
+    old = old_content;
+    now = content;
+    return merge(member, old, now);
   }
 
   bool merge_struct(const layout_cursor& type, std::string_view& old, std::string_view& now) {
-    const auto previous = old;
+    const auto before = known_fields(type, true, old);
+    const auto after = known_fields(type, false, now);
     std::string_view frame;
     std::string_view padding;
     if (!take_sized(old, frame) || (type->members.empty() && !take_bytes(now, 1, padding)))
       return false;
     const auto start = out_.size();
     for (std::size_t i = 0; i < type->members.size(); ++i)
-      if (frame.empty() ? !written_.copy(type.member(i), now, out_)
-                        : !merge(type.member(i), frame, now))
+      if (frame.empty() ? !add(type.member(i), now) : !merge(type.member(i), frame, now))
         return false;
-    out_ += frame;
+    if (before == after) {
+      out_ += frame;
+    } else {
+      changes_[type->detail].overwritten.emplace(std::hash<std::string>{}(before),
+                                                 struct_instance{&*type, frame});
+      finish_written_struct(type, after, frame);
+    }
     close_frame(out_, start);
-    if (std::string_view{out_}.substr(start) != previous.substr(0, previous.size() - old.size()))
-      written_.structs.insert(type->detail);
     return true;
   }
 
-  bool merge_list(const layout_cursor& type, std::string_view& old, std::string_view& now) {
+  bool merge_container(const layout_cursor& type, std::string_view& old, std::string_view& now) {
     const auto member = type.member(0);
     const bool is_map = (type->number & layout::map_flag) != 0;
-    std::vector<element> before;
-    std::vector<element> after;
+    std::vector<container_element> before;
+    std::vector<container_element> after;
     if (!split(member, is_map, true, old, before) || !split(member, is_map, false, now, after))
       return false;
-    std::size_t changed = 0;
-    for (std::size_t i = 0; i < std::min(before.size(), after.size()); ++i)
-      changed += before[i].identity != after[i].identity ? 1U : 0U;
-    const bool is_in_place = !is_map && before.size() == after.size() && changed <= 1;
-    std::multimap<std::string_view, std::string_view> unmatched;
-    for (std::size_t i = 0; i < before.size(); ++i)
-      unmatched.emplace(is_in_place ? after[i].identity : before[i].identity, before[i].bytes);
+    const auto sources = match_elements(before, after,
+                                        (type->number & layout::unordered_flag) == 0);
     out_ += encoded_number(after.size());
-    std::map<std::string_view, std::string_view> matched;
-    for (auto& each : after) {
-      const auto found = unmatched.lower_bound(each.identity);
-      const bool is_new = found == unmatched.end() || found->first != each.identity;
-      if (!is_new)
-        matched.insert(*found);
-      if (is_new ? !written_.copy(member, each.bytes, out_)
-                 : !merge(member, unmatched.extract(found).mapped(), each.bytes))
+    for (std::size_t i = 0; i < after.size(); ++i)
+      if (sources[i] ? !merge(member, before[*sources[i]].bytes, after[i].bytes)
+                     : !add(member, after[i].bytes))
         return false;
-    }
-    for (auto& [identity, bytes] : unmatched) {
-      // Two elements differ only in unknown fields, and either may be the removed element.
-      const auto twin = matched.find(identity);
-      if ((twin != matched.end() && twin->second != bytes) || !drop(member, bytes))
+    for (auto& each : before) // Merging has consumed the bytes of the matched elements.
+      if (!each.bytes.empty() && !remove(member, each.bytes))
         return false;
-    }
     return true;
   }
 
   bool split(const layout_cursor& member, bool is_map, bool is_framed, std::string_view& in,
-             std::vector<element>& elements) const {
+             std::vector<container_element>& elements) const {
     converter known{is_framed, false, true, &defaults_};
     std::uint64_t count = 0;
     bool is_valid = take_number(in, count);
     for (; is_valid && count > 0; --count) {
       auto& [bytes, identity] = elements.emplace_back();
-      auto key = bytes = in;
+      bytes = in;
       is_valid = known.copy(member, in, identity);
       bytes.remove_suffix(in.size());
-      if (is_valid && is_map) {
-        identity.clear();
-        is_valid = known.copy(member.member(0), key, identity);
-      }
+      if (is_map)
+        identity = known_fields(member.member(0), is_framed, bytes);
     }
     return is_valid;
   }
 
-  bool drop(const layout_cursor& type, std::string_view& old) {
+  /// Returns the value at the start of `in` in the canonical plain form, or no bytes.
+  std::string known_fields(const layout_cursor& type, bool is_framed, std::string_view in) const {
+    std::string out;
+    if (!converter{is_framed, false, true, &defaults_}.copy(type, in, out))
+      out.clear();
+    return out;
+  }
+
+  bool add(const layout_cursor& type, std::string_view& now) {
+    converter writer{false, true};
+    writer.on_struct = [this](const layout_cursor& each, std::string_view bytes, std::string_view) {
+      finish_written_struct(each, known_fields(each, false, bytes), {});
+    };
+    return writer.copy(type, now, out_);
+  }
+
+  bool remove(const layout_cursor& type, std::string_view& old) {
+    converter reader{true, false, false, &defaults_};
+    reader.on_struct = [this](const layout_cursor& each, std::string_view,
+                              std::string_view unknown) {
+      changes_[each->detail].removed.emplace(&*each, unknown);
+    };
     std::string ignored;
-    return dropped_.copy(type, old, ignored);
+    return reader.copy(type, old, ignored);
+  }
+
+  /// Records a new or changed struct, and appends its unknown fields.
+  void finish_written_struct(const layout_cursor& type, const std::string& known,
+                             std::string_view unknown) {
+    auto& changes = changes_[type->detail];
+    changes.written.emplace(&*type, unknown);
+    changes.written_hashes.insert(std::hash<std::string>{}(known));
+    out_ += unknown.size() < changes.inherited.size() ? changes.inherited : unknown;
   }
 
   const default_values& defaults_;
-  converter dropped_{true, false, false, &defaults_};
-  converter written_{false, true};
+  std::map<std::string_view, struct_changes> changes_; ///< By `layout::detail`.
   std::string out_;
 };
+
+/// Adds the defaults of the structs within `type` that have a path.
+void add_field_defaults(const layout_cursor& type, const default_values& defaults,
+                        const std::map<const layout*, std::string>& paths, field_defaults& out) {
+  constexpr std::size_t default_bytes_max = 1'024;
+  if (const auto path = paths.find(&*type); path != paths.end()) {
+    const auto values = default_fields(type, defaults);
+    const auto repeated = default_fields(type, defaults); // Reveals a default such as a random id.
+    for (std::size_t i = 0; i < std::min(values.size(), repeated.size()); ++i) {
+      std::string_view plain = values[i];
+      auto& framed = out[path->second].emplace_back();
+      if (plain != repeated[i] || plain.size() > default_bytes_max
+          || !converter{false, true}.copy(type.member(i), plain, framed))
+        framed.clear();
+    }
+  }
+  for (std::size_t i = 0; i < type->members.size(); ++i)
+    if (type->members[i].kind != layout_kind::recursion)
+      add_field_defaults(type.member(i), defaults, paths, out);
+}
 
 } // namespace
 
@@ -327,13 +420,20 @@ std::optional<plain_value> to_plain(const layout& type, std::string_view framed,
   auto bytes = reader.copy_all(type, framed);
   if (!bytes)
     return std::nullopt;
-  return plain_value{std::move(*bytes), !reader.structs_with_unknown_fields.empty()};
+  return plain_value{std::move(*bytes), reader.had_unknown_fields};
 }
 
 std::optional<std::string> to_framed_preserving(const layout& type, std::string_view plain,
                                                 std::string_view previous,
-                                                const default_values& defaults) {
-  return preserver{defaults}.merge_all(type, previous, plain);
+                                                const default_values& defaults,
+                                                const field_defaults& recorded) {
+  return preserver{defaults}.merge_all(type, previous, plain, recorded);
+}
+
+field_defaults field_defaults_of(const layout& type, const default_values& defaults) {
+  field_defaults out;
+  add_field_defaults(layout_cursor{type}, defaults, nested_struct_paths(type), out);
+  return out;
 }
 
 std::optional<std::string> to_canonical(const layout& type, std::string_view plain) {

@@ -9,6 +9,7 @@
 // the layout describes it. Complexity: O(bytes * nesting).
 #pragma once
 
+#include "runtime/schema/field_defaults.hpp"
 #include "runtime/schema/layout.hpp"
 
 #include <functional>
@@ -34,15 +35,19 @@ std::optional<plain_value> to_plain(const layout& type, std::string_view framed,
                                     const default_values& defaults);
 
 /// Like `to_framed`, but keeps the unknown fields of `previous`, the framed value from which
-/// `plain` was derived. The fields stay with their struct: at its place in a struct, tuple,
-/// optional or variant, under its key in a map, and with an unchanged or the only changed element
-/// of a list.
+/// `plain` was derived. The fields stay with their struct: at its place in a struct or tuple, under
+/// its key in a map, and with an unchanged element of a list, optional or variant.
 ///
-/// Also returns nothing if a struct with unknown fields is gone while a struct of its type is new
-/// or changed, because the two may be the same.
+/// If a struct is gone or has moved while a struct of its type is new or changed, the two may or
+/// may not be the same. The function then returns nothing, unless all of their unknown fields have
+/// the `recorded` defaults.
 std::optional<std::string> to_framed_preserving(const layout& type, std::string_view plain,
                                                 std::string_view previous,
-                                                const default_values& defaults);
+                                                const default_values& defaults,
+                                                const field_defaults& recorded = {});
+
+/// Returns the defaults that a host records for the other releases.
+field_defaults field_defaults_of(const layout& type, const default_values& defaults);
 
 /// Returns the plain default value of each field of a struct, or nothing if it has no default.
 std::vector<std::string> default_fields(const layout_cursor& type, const default_values& defaults);

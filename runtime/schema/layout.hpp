@@ -88,6 +88,9 @@ public:
     // nop
   }
 
+  const layout& operator*() const noexcept {
+    return *type_;
+  }
   const layout* operator->() const noexcept {
     return type_;
   }

@@ -19,7 +19,7 @@ error unplaceable_fields(std::string_view tag) {
   return make_error(
     errc::malformed,
     "A newer release has added fields to " + describe_tag(tag)
-      + ", and this process can't tell where they belong after the handler's change.");
+      + ", and this process can't tell where they belong after the handler's change. Run a release that knows those fields.");
 }
 
 } // namespace
@@ -113,7 +113,8 @@ result<plain_value> stored_type::read(std::string_view stored) const {
   return std::move(*out);
 }
 
-result<std::string> stored_type::write(std::string local, std::string_view previous) const {
+result<std::string> stored_type::write(std::string local, std::string_view previous,
+                                       const field_defaults& recorded) const {
   if (previous.empty() && is_original_)
     return local;
   const auto fields = split_tag(local).fields;
@@ -123,7 +124,7 @@ result<std::string> stored_type::write(std::string local, std::string_view previ
   if (!framed)
     return framed.error();
   const auto merged = to_framed_preserving(local_, fields, split_tag(*framed).fields,
-                                           description_->defaults);
+                                           description_->defaults, recorded);
   return merged ? with_framed_tag(merged) : unplaceable_fields(local);
 }
 
@@ -145,7 +146,7 @@ std::optional<result<std::string>> stored_type::write_into(const stored_type& ne
       || !have_same_fields(both, newer.local_) || have_same_fields(local_, newer.local_))
     return std::nullopt;
   const auto merged = to_framed_preserving(local_, split_tag(changed).fields, *framed,
-                                           description_->defaults);
+                                           description_->defaults, newer.defaults());
   const auto out = merged ? to_plain(newer.local_, *merged, newer.description_->defaults)
                           : std::nullopt;
   return out ? result<std::string>{newer.description_->tag + out->bytes}

@@ -66,8 +66,13 @@ public:
   /// Converts a stored value to a local value. Returns empty bytes if the two are the same.
   result<plain_value> read(std::string_view stored) const;
   /// Converts a local value to a stored value, and keeps the unknown fields of the stored value
-  /// `previous`. Errors: also `value_too_large`.
-  result<std::string> write(std::string local, std::string_view previous = {}) const;
+  /// `previous` as `to_framed_preserving` does. Errors: also `value_too_large`.
+  result<std::string> write(std::string local, std::string_view previous = {},
+                            const field_defaults& recorded = {}) const;
+  /// Returns this process's part of the `recorded` defaults.
+  field_defaults defaults() const {
+    return field_defaults_of(local_, description_->defaults);
+  }
 
   /// Checks the layout of a caller or sender. Errors: those of `merge_layout`.
   result<peer_type> check_peer(std::string_view peer_layout) const;

@@ -179,14 +179,41 @@ TEST_F(durable_types, keeps_added_fields_through_a_rollback) {
 
 TEST_F(durable_types, refuses_a_change_that_may_move_unknown_fields) {
   ASSERT_TRUE(run<next::cart>("k", [](auto& self) { self.state().items = {{1, "a"}, {2, "b"}}; }));
-  EXPECT_TRUE(run<cart>("k", [](auto& self) { self.state().items[1].count = 3; }));
-  EXPECT_TRUE(run<cart>("k", [](auto& self) { self.state().items = {{3}, {1}}; }));
+  EXPECT_FALSE(run<cart>("k", [](auto& self) { self.state().items[1].count = 3; }));
+  EXPECT_TRUE(run<cart>("k", [](auto& self) { self.state().items = {{2}, {1}}; }));
   const auto refused = run<cart>("k", [](auto& self) { self.state().items = {{4}}; });
   EXPECT_EQ(refused.error().code, errc::malformed);
   EXPECT_THAT(items().at(0).json,
-              HasSubstr(R"([{"count":3,"color":"b"},{"count":1,"color":"a"}])"));
+              HasSubstr(R"([{"count":2,"color":"b"},{"count":1,"color":"a"}])"));
   EXPECT_TRUE(run<cart>("k", [](auto& self) { self.erase(), self.state().total = 1; }));
   EXPECT_EQ(items().at(0).json, R"({"total":1,"items":[]})");
+}
+
+TEST_F(durable_types, learns_the_defaults_of_a_release_that_joins_later) {
+  const auto rotate = [](auto& self, const touch&) {
+    self->items.push_back({self->items.back().count + 1});
+    self->items.erase(self->items.begin());
+  };
+  const auto old_host = join(durable_behavior<cart>{}.on<touch>(rotate)).value();
+  durable_behavior<next::cart> newer;
+  newer.on<next::pay>([](auto& self, const next::pay&) {
+    self->items = {{1}, {2}, {3, "red"}};
+    return self.state();
+  });
+  string key;
+  int attempts = 0;
+  {
+    const auto new_host = join(newer).value();
+    ASSERT_TRUE(wait_until([&] { // Only the new host has this handler.
+      key = std::to_string(++attempts);
+      return static_cast<bool>(new_host.request(key, next::pay{}));
+    }));
+  }
+  for (const auto* id : {"first", "second"})
+    ASSERT_TRUE(old_host.request(key, touch{}, {id}));
+  EXPECT_EQ(old_host.request(key, touch{}).error().code, errc::malformed);
+  EXPECT_THAT(items().at(0).json,
+              HasSubstr(R"([{"count":3,"color":"red"},{"count":4,"color":"none"},)"));
 }
 
 TEST_F(durable_types, converts_messages_and_replies_between_releases) {

@@ -316,6 +316,7 @@ private:
       return false;
     recorded_ = to_text(*merged);
     hosts_.push_back({schema, stored_type{type, *merged}});
+    defaults_ = merge_defaults(hosts_.back().type->defaults(), defaults_);
     return true;
   }
 
@@ -344,7 +345,7 @@ private:
     fill_in(next, view_of(owner.schema, next));
     draw_.change_value(owner.schema, next);
     const auto written = owner.type->write(encoded(owner.schema, next, tag_),
-                                           *has_unknown_fields ? stored_ : "");
+                                           *has_unknown_fields ? stored_ : "", defaults_);
     EXPECT_TRUE(written || *has_unknown_fields);
     counts_.refused_values += written ? 0 : 1;
     if (written) {
@@ -372,6 +373,7 @@ private:
   std::deque<detail::type_description> descriptions_;
   std::deque<host> hosts_;
   std::string recorded_;
+  field_defaults defaults_;
   std::string stored_;
   model_value truth_;
 };
@@ -410,7 +412,8 @@ TEST(durable_evolution, accepts_any_layout_and_any_bytes) {
     ++converted;
     const auto damaged = damage(*framed, {"\0\1\2\x7f\xff", 5});
     to_plain(layout, damaged, type.defaults);
-    to_framed_preserving(layout, plain, damaged, type.defaults);
+    to_framed_preserving(layout, plain, damaged, type.defaults,
+                         field_defaults_of(layout, type.defaults));
     ASSERT_TRUE(to_plain(layout, *framed, type.defaults)) << to_text(layout);
   }
   EXPECT_GT(converted, 2'000);

@@ -1,0 +1,45 @@
+#include "runtime/schema/field_defaults.hpp"
+
+namespace quorate::durable {
+
+namespace {
+
+// NOLINTNEXTLINE(misc-no-recursion): up to `layout_depth_max`.
+void add_struct_paths(const layout& type, const std::string& path,
+                      std::map<const layout*, std::string>& out) {
+  if (type.kind == layout_kind::structure)
+    out.emplace(&type, path);
+  for (std::size_t i = 0; i < type.members.size(); ++i)
+    add_struct_paths(type.members[i], path + '/' + std::to_string(i), out);
+}
+
+} // namespace
+
+std::map<const layout*, std::string> nested_struct_paths(const layout& type) {
+  std::map<const layout*, std::string> out;
+  add_struct_paths(type, "", out);
+  if (!contains(type, [](const layout& x) { return x.kind == layout_kind::recursion; }))
+    out.erase(&type);
+  return out;
+}
+
+field_defaults merge_defaults(field_defaults preferred, const field_defaults& other) {
+  for (const auto& [path, values] : other)
+    for (auto& merged = preferred[path]; merged.size() < values.size();)
+      merged.push_back(values[merged.size()]);
+  return preferred;
+}
+
+bool are_defaults(const field_defaults& defaults, const std::string& path, std::size_t first,
+                  std::string_view bytes) {
+  const auto found = defaults.find(path);
+  for (auto i = first; found != defaults.end() && i < found->second.size(); ++i) {
+    const auto& value = found->second[i];
+    if (value.empty() || bytes.substr(0, value.size()) != value)
+      break;
+    bytes.remove_prefix(value.size());
+  }
+  return bytes.empty();
+}
+
+} // namespace quorate::durable
