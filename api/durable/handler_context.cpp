@@ -98,12 +98,20 @@ std::string durable_context::add_job(std::string_view queue_name, bool expects_r
                                      const job_options& options) {
   auto& output = call_.output;
   call_.handlers.reported().add_schema_problems(type, output.problems);
-  const auto [host, call_number] = call_.input.unique_id;
-  auto name = durable::split_tag(type.tag).type + '/' + kv::fixed_hex(host, 16) + '-'
-              + std::to_string(call_number) + '-' + std::to_string(output.jobs.size());
   const std::string queue{queue_name};
-  if (const auto value = detail::to_job_text(type, message); call_.accept(value))
-    enqueue(queue, name, *value, options);
+  const auto value = detail::to_job_text(type, message);
+  if (output.failure.code != errc::none || !call_.accept(value)
+      || !call_.accept(api::check_queue_name(queue)))
+    return {};
+  const auto signature = call_.handlers.register_job(queue, type, expects_reply);
+  if (!call_.accept(signature)) {
+    output.kind = durable::failure_kind::unknown_type; // Not the handler's fault.
+    return {};
+  }
+  const auto [host, call_number] = call_.input.unique_id;
+  auto name = durable::split_tag(type.tag).type + '/' + *signature + '.' + kv::fixed_hex(host, 16)
+              + '-' + std::to_string(call_number) + '-' + std::to_string(output.jobs.size());
+  enqueue(queue, name, *value, options);
   if (!expects_reply || output.failure.code != errc::none || !call_.may_ask(type))
     return name;
   if (!call_.accept(call_.handlers.require_job_replies())) {

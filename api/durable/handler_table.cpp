@@ -1,6 +1,7 @@
 #include "api/durable/handler_table.hpp"
 
 #include "api/durable/handler_context.hpp"
+#include "api/durable/job_text.hpp"
 #include "api/durable/type_registry.hpp"
 #include "api/queues/queue_requests.hpp"
 #include "runtime/base/handler_scope.hpp"
@@ -126,6 +127,7 @@ result<std::vector<error>> handler_table::register_types(const client& store) {
   if (const auto valid = check_program(); !valid)
     return valid.error();
   store_ = store;
+  jobs_.use_store(store);
   constexpr int attempts_max = 20; // Hosts that start together write the same records.
   for (int attempt = 1;; ++attempt) {
     auto registry = type_registry::read(store, set_);
@@ -200,6 +202,14 @@ result<void> handler_table::require_job_replies() const {
   if (supported)
     has_job_replies_ = true;
   return supported;
+}
+
+result<std::string> handler_table::register_job(std::string_view queue,
+                                                const detail::type_description& type,
+                                                bool expects_reply) const {
+  const auto index = expects_reply ? find_question(type.tag) : std::nullopt;
+  return jobs_.add(queue, type,
+                   index ? answers_[*index].description() : detail::description_of<void>());
 }
 
 // -- requests -------------------------------------------------------------------------------------
@@ -371,7 +381,12 @@ void handler_table::run_reply_handler(durable_context::call& current) const {
   if (reply.code != 0) {
     answer = error{static_cast<errc>(reply.code), std::string{reply.content.view()}};
   } else if (reply.kind == kv::envelope_kind::job_reply) {
-    answer = detail::from_job_text(program_.answers[*index], reply.content.view());
+    const auto record = jobs_.find(reply.sender_set, reply.sender, *program_.questions[*index],
+                                   answers_[*index].description());
+    if (!record && record.error().code != errc::key_absent)
+      return fail_handler_call(output, record.error(), failure_kind::unknown_type);
+    answer = record ? read_job_result(program_.answers[*index], reply.content.view(), *record)
+                    : record;
     if (!answer)
       answer = output.problems.emplace_back(make_error(
         errc::response_lost, "The job '" + reply.sender + "' is done, but its result is invalid: "

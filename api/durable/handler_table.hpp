@@ -3,6 +3,7 @@
 
 #include "quorate/client.hpp"
 #include "quorate/durable/behavior.hpp"
+#include "api/durable/job_registry.hpp"
 #include "api/durable/json_messages.hpp"
 #include "api/durable/recorded_defaults.hpp"
 #include "runtime/durable/handler.hpp"
@@ -71,6 +72,9 @@ public:
   std::optional<std::size_t> find_question(std::string_view tag) const;
   /// Fails unless every leader sends the replies of jobs. Blocks, until it has succeeded once.
   result<void> require_job_replies() const;
+  /// Records the types of a job, and returns its signature. Blocks, until it has succeeded once.
+  result<std::string> register_job(std::string_view queue, const detail::type_description& type,
+                                   bool expects_reply) const;
 
   /// Decodes and checks a request, and sets `form`.
   result<durable::incoming_request> accept(std::string_view input, std::string_view metadata,
@@ -113,6 +117,7 @@ private:
   json_messages json_;
   std::optional<client> store_;
   mutable std::atomic<bool> has_job_replies_{false};
+  mutable job_registry jobs_;
   mutable reported_problems reported_;
 };
 

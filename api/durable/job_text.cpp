@@ -1,31 +1,76 @@
-// The values and results of typed jobs (quorate/durable/names.hpp).
-#include "quorate/durable/names.hpp"
+#include "api/durable/job_text.hpp"
+
 #include "api/durable/json_input.hpp"
+#include "runtime/schema/job_types.hpp"
 #include "runtime/schema/layout_json.hpp"
 
-#include <utility>
+namespace quorate {
 
-namespace quorate::detail {
+namespace {
 
-result<std::string> to_job_text(const type_description& type, const result<std::string>& tagged) {
-  if (!tagged)
+result<std::string> write_job_text(const durable::layout& type, const result<std::string>& tagged) {
+  if (!tagged || tagged->empty())
     return tagged;
-  if (std::string text; type.layout == "s" && fields::read_tagged(*tagged, text))
+  if (std::string text;
+      type.kind == durable::layout_kind::string && fields::read_tagged(*tagged, text))
     return text;
-  auto json = durable::to_api_json(durable::parse_layout(type.layout), *tagged);
-  if (!json)
-    return make_error(errc::invalid_argument,
-                      "A typed job and its result must consist of types that JSON can express.");
-  return std::move(*json);
+  return durable::to_job_json(type, *tagged);
 }
 
-result<std::string> from_job_text(const json_type& type, std::string_view text) {
+result<std::string> read_job_text(const detail::json_type& type,
+                                  const result<durable::layout>& form, std::string_view text) {
   if (type.description->tag.empty())
     return std::string{};
-  if (type.description->layout == "s")
+  if (!form)
+    return form.error();
+  if (form->kind == durable::layout_kind::string)
     return fields::write_tagged(std::string{text});
-  return api::from_json(type, durable::parse_layout(type.description->layout), text,
-                        api::unknown_fields::ignore);
+  return api::from_json(type, *form, text, api::json_source::job);
 }
 
-} // namespace quorate::detail
+} // namespace
+
+result<std::string> detail::to_job_text(const type_description& type,
+                                        const result<std::string>& tagged) {
+  return write_job_text(durable::parse_layout(type.layout), tagged);
+}
+
+result<std::string> detail::from_job_text(const json_type& type, std::string_view text) {
+  return read_job_text(type, durable::parse_layout(type.description->layout), text);
+}
+
+bool detail::has_job_type(const type_description& type, std::string_view job_name) {
+  return durable::is_job_of(type, job_name);
+}
+
+result<std::string> api::run_typed_job(const detail::job_handler& handler, const job& claimed,
+                                       std::string_view record) {
+  const auto value_form = durable::job_value_layout(*handler.message.description, record);
+  const auto result_form = durable::job_result_layout(*handler.reply, record);
+  const auto message = result_form ? read_job_text(handler.message, value_form, claimed.value)
+                                   : result_form.error();
+  if (!message) // No release can read a value that isn't JSON, so that job doesn't wait.
+    return message.error().code == errc::malformed ? postpone(message.error().message)
+                                                   : message.error();
+  auto reply = handler.run(claimed, *message);
+  if (!reply)
+    return reply;
+  auto text = write_job_text(*result_form, reply);
+  if (!text) // Another attempt would repeat the job's effects, and fail again.
+    return make_error(errc::job_rejected,
+                      "The job has run, but its result can't be sent: " + text.error().message);
+  return text;
+}
+
+result<std::string> api::read_job_result(const detail::json_type& reply, std::string_view text,
+                                         std::string_view record) {
+  if (!reply.description->tag.empty() && !record.empty() && !durable::expects_result(record))
+    return make_error(errc::malformed, "The job was added without a reply type.");
+  const auto form = durable::job_result_layout(*reply.description, record);
+  if (form && form->kind == durable::layout_kind::structure && !form->members.empty()
+      && trim_json(text).empty())
+    return make_error(errc::malformed, "It is empty, but must be a JSON object.");
+  return read_job_text(reply, form, text);
+}
+
+} // namespace quorate

@@ -130,9 +130,9 @@ std::optional<Integer> integer_in(const json_value& value) {
 
 class json_encoder {
 public:
-  json_encoder(const detail::type_description& type, unknown_fields policy)
+  json_encoder(const detail::type_description& type, json_source source)
     : type_(type),
-      policy_(policy),
+      is_job_(source == json_source::job),
       out_(type.tag) {
     // nop
   }
@@ -142,7 +142,7 @@ public:
       return std::move(out_);
     if (problem_.empty())
       return make_error(errc::value_too_large, "A durable entity's message is limited to 1 MiB.");
-    return make_error(errc::invalid_argument,
+    return make_error(is_job_ ? errc::malformed : errc::invalid_argument,
                       (path_.empty() ? "The JSON value " : "The field '" + path_ + "' ") + problem_
                         + '.');
   }
@@ -191,10 +191,12 @@ private:
     const Wide highest = std::numeric_limits<Wide>::max() >> unused_bits;
     const Wide lowest = std::is_signed_v<Wide> ? ~highest : 0;
     auto number = integer_in<Wide>(value);
-    if (!type->members.empty()) {
+    if (!type->members.empty() && !(is_job_ && number)) {
       const auto& all = type->members;
+      const auto* name = value.get_ptr<const std::string*>();
       const auto found = std::find_if(all.begin(), all.end(), [&](const durable::layout& x) {
-        return number ? *number == static_cast<Wide>(x.number) : value == x.names.back();
+        return number ? *number == static_cast<Wide>(x.number)
+                      : name != nullptr && std::count(x.names.begin(), x.names.end(), *name) != 0;
       });
       if (found == all.end())
         return fail("must be one of " + names_in(type));
@@ -221,8 +223,8 @@ private:
 
   bool encode_variant(const layout_cursor& type, const json_value& value) {
     for (std::size_t i = 0; i < type->members.size() && value.is_object() && value.size() == 1; ++i)
-      if (const auto name = durable::json_name_of(type, i); name == value.begin().key())
-        return write(std::uint64_t{i}) && (encode(type.member(i), value.front()) || within(name));
+      if (const auto given = find_member(type, i, value); given != value.end())
+        return write(std::uint64_t{i}) && (encode(type.member(i), *given) || within(given.key()));
     return fail("must be an object with one of the fields " + names_in(type));
   }
 
@@ -255,24 +257,38 @@ private:
   bool encode_struct(const layout_cursor& type, const json_value& value) {
     if (!value.is_object())
       return fail("must be an object");
-    std::vector<std::string> names(type->members.size());
-    for (std::size_t i = 0; i < names.size(); ++i)
-      names[i] = durable::json_name_of(type, i);
-    for (auto next = value.begin(); next != value.end(); ++next)
-      if (policy_ == unknown_fields::refuse && !next->is_null()
-          && std::find(names.begin(), names.end(), next.key()) == names.end())
-        return fail(names.empty() ? "doesn't exist"
-                                  : "doesn't exist; the fields are " + names_in(type))
-               || within(next.key());
-    for (std::size_t i = 0; i < names.size(); ++i) {
-      const auto given = value.find(names[i]);
-      const bool is_absent = given == value.end()
-                             || (given->is_null()
-                                 && type->members[i].kind != layout_kind::optional);
-      if (is_absent ? !write_default(type, i) : !encode(type.member(i), *given))
-        return within(names[i]);
-    }
-    return !names.empty() || write(false); // The padding.
+    std::vector<const json_value*> given(type->members.size());
+    for (std::size_t i = 0; i < given.size(); ++i)
+      if (const auto found = find_member(type, i, value);
+          found != value.end() && !(found->is_null() && is_null_absent(type->members[i].kind)))
+        given[i] = &*found;
+    // Next to a missing field, an unknown field may be that field under another name.
+    if (!is_job_ || std::count(given.begin(), given.end(), nullptr) != 0)
+      for (auto next = value.begin(); next != value.end(); ++next)
+        if (!next->is_null() && std::count(given.begin(), given.end(), &*next) == 0)
+          return fail(given.empty() ? "doesn't exist"
+                                    : "doesn't exist; the fields are " + names_in(type))
+                 || within(next.key());
+    for (std::size_t i = 0; i < given.size(); ++i)
+      if (given[i] == nullptr ? !write_default(type, i) : !encode(type.member(i), *given[i]))
+        return within(durable::json_name_of(type, i));
+    return !given.empty() || write(false); // The padding.
+  }
+
+  json_value::const_iterator find_member(const layout_cursor& type, std::size_t index,
+                                         const json_value& object) const {
+    auto found = object.find(durable::json_name_of(type, index));
+    if (is_job_ && found == object.end())
+      for (const auto& name : durable::json_aliases_of(type, index))
+        if (found = object.find(name); found != object.end())
+          break;
+    return found;
+  }
+
+  /// JavaScript and release 0.5.0 write `null` for an infinity, which isn't the field's default.
+  bool is_null_absent(layout_kind kind) const {
+    return kind != layout_kind::optional
+           && !(is_job_ && (kind == layout_kind::float32 || kind == layout_kind::float64));
   }
 
   bool write_default(const layout_cursor& type, std::size_t index) {
@@ -310,7 +326,7 @@ private:
   }
 
   const detail::type_description& type_;
-  const unknown_fields policy_;
+  const bool is_job_;
   std::map<std::string, std::vector<std::string>> defaults_; ///< By `layout::detail`.
   std::string out_;
   std::string problem_; ///< Empty after a failure: the value is too large.
@@ -321,20 +337,24 @@ private:
 
 } // namespace
 
+std::string_view trim_json(std::string_view text) {
+  return text.substr(0, text.find_last_not_of(std::string_view{"\0 \t\r\n", 5}) + 1);
+}
+
 result<std::string> from_json(const detail::json_type& type, const durable::layout& fields,
-                              std::string_view text, unknown_fields policy) {
-  text = text.substr(0, text.find_last_not_of(std::string_view{"\0 \t\r\n", 5}) + 1);
+                              std::string_view text, json_source source) {
+  text = trim_json(text);
   if (text.find('\0') != text.npos) // The parser would ignore the rest.
     return make_error(errc::invalid_argument, "Invalid JSON: a zero byte; the text must be UTF-8.");
   const auto document = bounded_parser{}.parse(text.empty() ? "{}" : text);
   const auto encoded = document
-                         ? json_encoder{*type.description, policy}.encode_all(fields, *document)
+                         ? json_encoder{*type.description, source}.encode_all(fields, *document)
                          : document.error();
   if (!encoded)
     return encoded.error();
   auto normal = type.normalize(*encoded);
   if (!normal)
-    return make_error(errc::invalid_argument,
+    return make_error(source == json_source::job ? errc::malformed : errc::invalid_argument,
                       "A set or map has a duplicate element, or structs are nested too deeply.");
   return std::move(*normal);
 }

@@ -43,7 +43,7 @@ result<std::pair<std::string, std::string_view>> json_messages::read(
   }
   const auto& [message, local, reply, metadata] = found->second;
   auto tagged = from_json(message, local.local_layout(), request.content.view(),
-                          unknown_fields::refuse);
+                          json_source::request);
   if (!tagged)
     return tagged.error();
   return std::pair{local.canonical(std::move(*tagged)), std::string_view{metadata}};

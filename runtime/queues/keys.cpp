@@ -114,6 +114,10 @@ std::string queue_keys::result_retention_key() const {
   return claims_prefix_ + "retention";
 }
 
+std::string queue_keys::types_key(std::string_view signature) const {
+  return build_queue_key(claims_prefix_, {}, "types/", signature);
+}
+
 /// The range from '0' to ':' covers exactly the folders that start with a digit, which are the
 /// shard folders.
 kv::key_range queue_keys::jobs_and_schedules_range() const {

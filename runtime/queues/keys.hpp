@@ -9,9 +9,10 @@
 //   _quorate/1/claims/QUEUE/paused            exists while the queue is paused
 //   _quorate/1/claims/QUEUE/concurrency       the limit of running jobs, in decimal digits
 //   _quorate/1/claims/QUEUE/retention         the retention of results, in milliseconds
+//   _quorate/1/claims/QUEUE/types/SIGNATURE   the layouts of typed jobs; `parse_key` ignores it
 //
 // SHARD is a hash of NAME. Workers of release 0.3.0 divide a queue among themselves by shard, and
-// ignore `details` and the last three keys. Keys under `claims/` can be written even when the store
+// ignore `details` and the last four keys. Keys under `claims/` can be written even when the store
 // is full.
 //
 // Thread safety: values, and functions without shared state. Complexity: O(length).
@@ -42,6 +43,7 @@ public:
   std::string paused_key() const;
   std::string concurrency_limit_key() const;
   std::string result_retention_key() const;
+  std::string types_key(std::string_view signature) const;
 
   kv::key_range jobs_and_schedules_range() const;
   kv::key_range schedules_range(std::uint32_t shard) const;

@@ -13,6 +13,17 @@ namespace {
 
 constexpr std::size_t json_bytes_max = std::size_t{64} << 20;
 
+/// A layout writes other characters than those of identifiers as `%` and a decimal number.
+std::string unescape_member_name(std::string name) {
+  for (auto at = name.find('%'); at != name.npos; at = name.find('%', at + 1)) {
+    const auto digits = name.substr(at + 1, name[at + 1] < '3' ? 3 : 2);
+    unsigned code = 0;
+    std::from_chars(digits.data(), digits.data() + digits.size(), code);
+    name.replace(at, digits.size() + 1, 1, static_cast<char>(code));
+  }
+  return name;
+}
+
 // NOLINTBEGIN(misc-no-recursion): up to `layout_depth_max`.
 
 /// Prints a framed value.
@@ -20,7 +31,8 @@ class json_printer {
 public:
   json_printer(std::string_view encoded, json_form form)
     : in_(encoded),
-      is_for_api_(form == json_form::api) {
+      is_for_api_(form != json_form::inspection),
+      is_for_job_(form == json_form::job) {
     // nop
   }
 
@@ -29,13 +41,18 @@ public:
                                                          : std::nullopt;
   }
 
+  error failure() const {
+    return make_error(errc::invalid_argument,
+                      (path_.empty() ? "The value " : "The field '" + path_ + "' ") + problem_);
+  }
+
 private:
   /// Consumes at least one byte if it succeeds.
   bool print(const layout_cursor& type) {
     std::uint64_t number = 0;
     std::string text;
     if (out_.size() > json_bytes_max)
-      return false;
+      return fail("is too large as JSON.");
     switch (type->kind) {
     case layout_kind::boolean:
       return in_.number(number) && append(number != 0 ? "true" : "false");
@@ -54,7 +71,7 @@ private:
     case layout_kind::string:
       return in_.text(text) && append_quoted(text);
     case layout_kind::optional:
-      return in_.number(number) && (number == 0 ? append("null") : print(type.member(0)));
+      return in_.number(number) && (number == 0 ? append("null") : print_present(type.member(0)));
     case layout_kind::variant:
       return in_.number(number) && print_alternative(type, number);
     case layout_kind::container:
@@ -74,6 +91,13 @@ private:
       break;
     }
     return false;
+  }
+
+  bool print_present(const layout_cursor& type) {
+    const auto start = out_.size();
+    return print(type)
+           && (!is_for_job_ || out_.compare(start, out_.npos, "null") != 0
+               || fail("has an empty optional within an optional, which JSON can't express."));
   }
 
   bool print_elements(const layout_cursor& element, std::uint64_t count) {
@@ -119,8 +143,10 @@ private:
       append_quoted(is_for_api_     ? json_name_of(type, i)
                     : names.empty() ? '_' + std::to_string(i)
                                     : names.back());
-      if (!append(":") || !print(type.member(i)))
+      if (!append(":") || !print(type.member(i))) {
+        path_.insert(0, json_name_of(type, i) + (path_.empty() ? "" : "."));
         return false;
+      }
     }
     return in_.position() == end;
   }
@@ -131,7 +157,8 @@ private:
     if (!fields::visit(in_, value))
       return false;
     for (std::size_t i = 0; is_for_api_ && i < type->members.size(); ++i)
-      if (static_cast<Integer>(type->members[i].number) == value)
+      if (static_cast<Integer>(type->members[i].number) == value
+          && !(is_for_job_ && type->members[i].is_absent))
         return append_quoted(json_name_of(type, i));
     const auto digits = std::to_string(value);
     return is_for_api_ && type->number >= 64 ? append_quoted(digits) : append(digits.c_str());
@@ -143,7 +170,7 @@ private:
     if (!fields::visit(in_, value))
       return false;
     if (!std::isfinite(static_cast<double>(value)))
-      return append("null");
+      return is_for_job_ ? fail("is infinite or NaN, which JSON can't express.") : append("null");
     char digits[32];
     out_.append(digits, std::to_chars(digits, digits + sizeof digits, value).ptr);
     return true;
@@ -152,6 +179,8 @@ private:
   bool append_quoted(std::string_view text) {
     constexpr const char* hex = "0123456789abcdef";
     const bool is_text = base::is_utf8(text);
+    if (is_for_job_ && !is_text)
+      return fail("isn't UTF-8, which JSON requires. Encode binary data, for example as base64.");
     out_ += '"';
     for (const char each : text) {
       const auto byte = static_cast<unsigned char>(each);
@@ -168,9 +197,17 @@ private:
     return true;
   }
 
+  bool fail(const char* problem) {
+    problem_ = problem;
+    return false;
+  }
+
   fields::reader in_;
   const bool is_for_api_;
+  const bool is_for_job_;
   std::string out_;
+  const char* problem_ = "has a type that JSON can't express.";
+  std::string path_; ///< The field that has failed.
 };
 
 // NOLINTEND(misc-no-recursion)
@@ -189,6 +226,13 @@ std::optional<std::string> json_converter::convert(std::string_view stored, json
   return framed ? json_printer{*framed, form}.print_all(type_) : std::nullopt;
 }
 
+result<std::string> to_job_json(const layout& type, std::string_view tagged) {
+  const auto framed = to_framed(type, split_tag(tagged).fields).value_or("");
+  json_printer printer{framed, json_form::job};
+  auto json = printer.print_all(type);
+  return json ? result<std::string>{std::move(*json)} : printer.failure();
+}
+
 std::optional<std::string> to_api_json(const layout& type, std::string_view tagged) {
   const auto framed = to_framed(type, split_tag(tagged).fields);
   return framed ? json_printer{*framed, json_form::api}.print_all(type) : std::nullopt;
@@ -202,14 +246,14 @@ std::string json_name_of(const layout_cursor& type, std::size_t member) {
       || (type->kind == layout_kind::variant
           && std::count_if(all.begin(), all.end(), is_namesake) > 1))
     return std::to_string(member);
-  // A layout writes other characters than those of identifiers as `%` and a decimal number.
-  auto out = names.back();
-  for (auto at = out.find('%'); at != out.npos; at = out.find('%', at + 1)) {
-    const auto digits = out.substr(at + 1, out[at + 1] < '3' ? 3 : 2);
-    unsigned code = 0;
-    std::from_chars(digits.data(), digits.data() + digits.size(), code);
-    out.replace(at, digits.size() + 1, 1, static_cast<char>(code));
-  }
+  return unescape_member_name(names.back());
+}
+
+std::vector<std::string> json_aliases_of(const layout_cursor& type, std::size_t member) {
+  auto out = type->members[member].names;
+  std::transform(out.begin(), out.end(), out.begin(), unescape_member_name);
+  if (type->kind == layout_kind::variant)
+    out.push_back(std::to_string(member));
   return out;
 }
 

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace quorate::durable {
 
@@ -16,6 +17,8 @@ enum class json_form : std::uint8_t {
   /// For callers and workers (docs/durable-http.md): 64-bit integers are strings, enumerators
   /// and alternatives have their names, and most maps are objects.
   api,
+  /// Like `api`, but refuses a value that JSON would change. An absent enumerator is a number.
+  job,
 };
 
 /// Converts the fields of a stored value to JSON. Accepts any input, and returns nothing if the
@@ -39,10 +42,15 @@ private:
   layout original_;
 };
 
+/// Converts a tagged plain value to `json_form::job`. Errors: `invalid_argument`, which names the
+/// field.
+result<std::string> to_job_json(const layout& type, std::string_view tagged);
 /// Converts a tagged plain value to `json_form::api`.
 std::optional<std::string> to_api_json(const layout& type, std::string_view tagged);
 /// Returns the name of a field, an alternative or an enumerator in that form.
 std::string json_name_of(const layout_cursor& type, std::size_t member);
+/// Returns the names that a field or an alternative may have in another release.
+std::vector<std::string> json_aliases_of(const layout_cursor& type, std::size_t member);
 /// Returns whether a container is an object in that form: a map with strings or integers as keys.
 bool is_json_object(const layout_cursor& container);
 

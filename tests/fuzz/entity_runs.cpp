@@ -25,7 +25,7 @@ void run_json(std::string_view bytes) {
   static const auto type = detail::json_type_of<json_tests::sample>();
   static const auto layout = durable::parse_layout(type.description->layout);
   const auto read = [](std::string_view text) {
-    const auto tagged = api::from_json(type, layout, text, api::unknown_fields::refuse);
+    const auto tagged = api::from_json(type, layout, text, api::json_source::request);
     return tagged ? durable::to_canonical(layout, tagged->substr(type.description->tag.size()))
                   : std::nullopt;
   };

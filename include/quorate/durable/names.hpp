@@ -16,11 +16,14 @@
 #include <quorate/result.hpp>
 
 #include <cstddef>
+#include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 namespace quorate {
 
@@ -70,16 +73,19 @@ json_type json_type_of() {
 }
 
 /// Converts a tagged value to a job's value or result: JSON, except that a string stays as it is.
+/// Errors: `invalid_argument`, if JSON would change the value.
 QUORATE_EXPORT result<std::string> to_job_text(const type_description& type,
                                                const result<std::string>& tagged);
-/// The reverse of `to_job_text`, which ignores unknown fields. Errors: `invalid_argument`,
-/// `value_too_large`.
+/// The reverse of `to_job_text`. Errors: `malformed`, `invalid_argument`, `value_too_large`.
 QUORATE_EXPORT result<std::string> from_job_text(const json_type& type, std::string_view text);
+
+/// Returns whether a job's name has the name and the version of the type.
+QUORATE_EXPORT bool has_job_type(const type_description& type, std::string_view job_name);
 
 /// Returns nothing unless the job has the type `Message`.
 template <class Message>
 std::optional<result<Message>> read_job(std::string_view name, std::string_view value) {
-  if (name.substr(0, name.rfind('/')) != Message::quorate_schema().name)
+  if (!has_job_type(description_of<Message>(), name))
     return std::nullopt;
   const auto tagged = from_job_text(json_type_of<Message>(), value);
   if (!tagged)
@@ -88,6 +94,20 @@ std::optional<result<Message>> read_job(std::string_view name, std::string_view 
   fields::read_tagged(*tagged, message);
   return result<Message>{std::move(message)};
 }
+
+/// A worker's handler of one type.
+struct job_handler {
+  json_type message{};
+  const type_description* reply = nullptr;
+  /// Takes and returns a tagged value. A `void` reply is empty.
+  std::function<result<std::string>(const job&, std::string_view message)> run{};
+};
+
+QUORATE_EXPORT result<queue_workers> work_on_typed_jobs(const client& store,
+                                                        const std::string& queue_name,
+                                                        std::size_t concurrency,
+                                                        std::vector<job_handler> handlers,
+                                                        const work_options& options);
 
 } // namespace detail
 
@@ -113,43 +133,47 @@ struct entity_set {
   }
 };
 
-/// The name of a job queue, with the types of its jobs. A job's name is its type's name, a slash
-/// and a unique id. Its value is JSON, so a worker may use any language.
+/// The name of a job queue, with the types of its jobs. A job's name starts with its type's name
+/// and version, as in `charge/v1.`. Its value is JSON, so a worker may use any language.
 template <class... Messages>
 struct job_queue {
   std::string_view name{};
 
   /// Like `queue::work`. `handler(const job&, const Message&)` must accept each of the `Messages`,
-  /// and return a `result<reply_to<Message>>`. A job of another type, or with an unreadable value,
-  /// fails its attempt, because a worker of another release may understand that job.
+  /// and return a `reply_to<Message>`, or a `result` of that type. A job whose type is unknown or
+  /// conflicts waits for a worker of another release, and uses up no attempts.
   template <class Handler>
   result<queue_workers> work(const client& store, std::size_t concurrency, Handler handler,
                              const work_options& options = {}) const {
-    const auto run = [function = std::move(handler)](const job& claimed) {
-      result<std::string> out = make_error(errc::malformed,
-                                           "The worker has no handler for the job's type.");
-      (try_handler<Messages>(function, claimed, out) || ...);
-      return out;
-    };
-    return queue{store, std::string{name}}.work(concurrency, run, options);
+    const auto shared = std::make_shared<const Handler>(std::move(handler));
+    return detail::work_on_typed_jobs(store, std::string{name}, concurrency,
+                                      {handler_of<Messages>(shared)...}, options);
   }
 
 private:
   template <class Message, class Handler>
-  static bool try_handler(const Handler& handler, const job& claimed, result<std::string>& out) {
+  static detail::job_handler handler_of(const std::shared_ptr<const Handler>& handler) {
+    return {detail::json_type_of<Message>(), &detail::description_of<reply_to<Message>>(),
+            [handler](const job& claimed, std::string_view tagged) {
+              Message message{};
+              fields::read_tagged(tagged, message);
+              return invoke(*handler, claimed, message);
+            }};
+  }
+
+  template <class Message, class Handler>
+  static result<std::string> invoke(const Handler& handler, const job& claimed,
+                                    const Message& message) {
     using reply = reply_to<Message>;
-    const auto message = detail::read_job<Message>(claimed.name, claimed.value);
-    if (!message)
-      return false;
-    const result<reply> outcome = *message ? result<reply>{handler(claimed, **message)}
-                                           : result<reply>{message->error()};
-    if (!outcome)
-      out = outcome.error();
-    else if constexpr (std::is_void_v<reply>)
-      out = std::string{};
-    else
-      out = detail::to_job_text(detail::description_of<reply>(), fields::write_tagged(*outcome));
-    return true;
+    if constexpr (std::is_void_v<reply> && std::is_void_v<decltype(handler(claimed, message))>) {
+      handler(claimed, message);
+      return std::string{};
+    } else if constexpr (const result<reply> outcome{handler(claimed, message)};
+                         std::is_void_v<reply>) {
+      return outcome ? result<std::string>{std::string{}} : outcome.error();
+    } else {
+      return outcome ? fields::write_tagged(*outcome) : outcome.error();
+    }
   }
 };
 

@@ -1,0 +1,31 @@
+// The worker behind `job_queue::work` (quorate/durable/names.hpp).
+#include "api/durable/job_registry.hpp"
+#include "api/durable/job_text.hpp"
+#include "runtime/schema/job_types.hpp"
+
+#include <memory>
+#include <utility>
+
+namespace quorate::detail {
+
+result<queue_workers> work_on_typed_jobs(const client& store, const std::string& queue_name,
+                                         std::size_t concurrency, std::vector<job_handler> handlers,
+                                         const work_options& options) {
+  const auto registry = std::make_shared<api::job_registry>();
+  registry->use_store(store);
+  auto run = [registry, queue_name,
+              all = std::move(handlers)](const job& claimed) -> result<std::string> {
+    for (const auto& handler : all) {
+      const auto& type = *handler.message.description;
+      if (!durable::is_job_of(type, claimed.name))
+        continue;
+      const auto record = registry->find(queue_name, claimed.name, type, *handler.reply);
+      return record ? api::run_typed_job(handler, claimed, *record)
+                    : postpone(record.error().message);
+    }
+    return postpone("The worker has no handler for the job's type and version.");
+  };
+  return queue{store, queue_name}.work(concurrency, std::move(run), options);
+}
+
+} // namespace quorate::detail
