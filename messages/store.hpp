@@ -93,12 +93,20 @@ struct session_trim {
   std::uint64_t memory_bytes_max = 0;
 };
 
+inline constexpr std::uint16_t lease_checkpoint_feature_level = 7;
+
+/// Lowers the TTLs of leases that are never renewed to their remaining time, so that the next
+/// leader doesn't start them over. Proposed by the leader itself.
+struct lease_checkpoint {
+  std::vector<lease_grant> remaining;
+};
+
 /// The payload of a log entry. Format 1 (release 0.1.0) covers the first two alternatives, format 2
-/// the next two, and format 3 the next three. Formats 6 and 7 cover one alternative each.
+/// the next two, and format 3 the next three. Formats 6 to 8 cover one alternative each.
 struct command {
   std::uint16_t format = 1;
   std::variant<open_session, session_write, session_change, housekeeping, session_procedure,
-               auth::session_change, archiving, dispatch, session_trim>
+               auth::session_change, archiving, dispatch, session_trim, lease_checkpoint>
     content;
 };
 
@@ -250,6 +258,11 @@ inspected<Inspector, dispatch> inspect(Inspector& f, dispatch& x) {
 template <class Inspector>
 inspected<Inspector, session_trim> inspect(Inspector& f, session_trim& x) {
   return f.object(x).fields(f.field("memory_bytes_max", x.memory_bytes_max));
+}
+
+template <class Inspector>
+inspected<Inspector, lease_checkpoint> inspect(Inspector& f, lease_checkpoint& x) {
+  return f.object(x).fields(f.field("remaining", x.remaining));
 }
 
 template <class Inspector>

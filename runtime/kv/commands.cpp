@@ -74,6 +74,8 @@ constexpr std::uint16_t reply_replacement_format = 5;
 constexpr std::uint16_t job_dispatch_format = 6;
 /// The format of entries that trim the sessions; unknown to release 0.4.0.
 constexpr std::uint16_t session_trim_format = 7;
+/// The format of lease checkpoints; unknown to release 0.5.0.
+constexpr std::uint16_t lease_checkpoint_format = 8;
 
 /// Returns the index of `Content` in `Variant`, which is its tag in the encoding.
 template <class Content, class Variant, std::uint8_t At = 0>
@@ -100,6 +102,8 @@ std::uint16_t expected_format_of(const command& decoded) {
     return job_dispatch_format;
   if (std::holds_alternative<session_trim>(decoded.content))
     return session_trim_format;
+  if (std::holds_alternative<lease_checkpoint>(decoded.content))
+    return lease_checkpoint_format;
   return decoded.content.index() < session_procedure_tag ? command_format_v2 : command_format_v3;
 }
 
@@ -164,6 +168,10 @@ shared_bytes make_job_dispatch_entry(dispatch changes) {
 
 shared_bytes make_session_trim_entry(session_trim payload) {
   return base::encode(command{session_trim_format, payload});
+}
+
+shared_bytes make_lease_checkpoint_entry(lease_checkpoint payload) {
+  return base::encode(command{lease_checkpoint_format, std::move(payload)});
 }
 
 shared_bytes prepend_principal(const principal& caller, const shared_bytes& command) {

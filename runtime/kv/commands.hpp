@@ -42,6 +42,9 @@ shared_bytes make_job_dispatch_entry(dispatch changes);
 /// Requires feature level 6.
 shared_bytes make_session_trim_entry(session_trim payload);
 
+/// Requires feature level 7.
+shared_bytes make_lease_checkpoint_entry(lease_checkpoint payload);
+
 /// Prefixes `command` with the principal, so that it is authorized again when applied.
 /// `read_command` accepts commands with and without the prefix.
 shared_bytes prepend_principal(const principal& caller, const shared_bytes& command);

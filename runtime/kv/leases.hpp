@@ -37,6 +37,8 @@ public:
   bool add(lease_id id, std::uint64_t ttl_ms);
   /// Removes a lease, which must exist and have no attached keys.
   void remove(lease_id id);
+  /// Lowers a TTL, but not to zero, which means an unknown lease. Ignores a missing lease.
+  void shorten(lease_id id, std::uint64_t ttl_ms);
 
   /// Returns null if the lease doesn't exist.
   const lease* find(lease_id id) const;
@@ -63,5 +65,9 @@ private:
   map by_id_;
   std::uint64_t hash_sum_ = 0;
 };
+
+/// Returns whether the lease measures the retention of job results or of idempotency keys. No
+/// release renews such a lease, or attaches other keys to it. O(key length).
+bool is_retention_lease(const leases::lease& lease);
 
 } // namespace quorate::kv

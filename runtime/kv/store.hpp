@@ -84,6 +84,7 @@ public:
                                        base::work_budget& budget);
   void execute(const housekeeping& op);
   void execute(const archiving& op);
+  void execute(const lease_checkpoint& op);
   void execute(dispatch changes);
 
   /// While a transaction is unfinished, no other change may execute and no read may start. Events

@@ -197,6 +197,11 @@ void store::execute(const housekeeping& op) {
     compact(op.compact_to);
 }
 
+void store::execute(const lease_checkpoint& op) {
+  for (const auto& each : op.remaining)
+    leases_.shorten(each.lease, each.ttl_ms);
+}
+
 /// Applies an entry of the job dispatcher. Returns no result, because the dispatcher reads the
 /// effects from the store.
 void store::execute(dispatch changes) {

@@ -130,6 +130,8 @@ apply_outcome machine::apply_command(const raft::entry& next, base::work_budget&
     store_.execute(std::move(*dispatched));
   else if (const auto* trim = std::get_if<kv::session_trim>(&command->content))
     sessions_.execute(*trim);
+  else if (const auto* checkpoint = std::get_if<kv::lease_checkpoint>(&command->content))
+    store_.execute(*checkpoint);
   else
     store_.execute(std::get<kv::housekeeping>(command->content));
   return {};

@@ -155,6 +155,8 @@ hex_encodings_by_name current_encodings() {
   const kv::txn erasure{{{{}, {kv::erase_step{{"a", "b"}, false}}, {}}}};
   out["dispatch"] = base::hexadecimal(
     kv::make_job_dispatch_entry({{lease_id{7}, 100}, {erasure}}).view());
+  out["lease_checkpoint"] = base::hexadecimal(
+    kv::make_lease_checkpoint_entry({{{lease_id{7}, 100}}}).view());
   out["state_with_archive"] = base::hexadecimal(make_machine_with_archive().encode_snapshot());
   out["chunk"] = base::hexadecimal(encode_history_chunk(make_sample_machine(4).store()).view());
   return out;

@@ -57,6 +57,7 @@ void housekeeper::propose() {
   if (refusal == errc::none && !is_blocked) {
     archive_.propose_changes();
     entry.expired_leases = leases_.take_expired();
+    leases_.propose_checkpoint();
   }
   trim_sessions();
   entry.compact_to = take_compaction_target();

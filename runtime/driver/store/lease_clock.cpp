@@ -13,6 +13,9 @@ namespace {
 constexpr std::size_t leases_scheduled_per_tick = 5'000;
 /// Maximum number of leases that one log entry expires.
 constexpr std::size_t expiries_per_entry_max = 1'000;
+/// The interval between checkpoints is the leadership's age divided by this number, up to a limit.
+constexpr std::uint64_t checkpoint_interval_divisor = 4;
+constexpr std::uint64_t checkpoint_interval_ms_max = 60'000;
 
 } // namespace
 
@@ -100,6 +103,29 @@ std::uint64_t lease_clock::remaining_ms(lease_id id, std::uint64_t ttl_ms,
   const auto known = expiry_by_lease_.find(id);
   const auto due_ms = known != expiry_by_lease_.end() ? known->second : started_ms_ + ttl_ms;
   return is_expiring(id) || due_ms < now_ms ? 0 : due_ms - now_ms;
+}
+
+kv::lease_checkpoint lease_clock::take_checkpoint(const kv::leases& leases, std::uint64_t now_ms) {
+  kv::lease_checkpoint out;
+  if (now_ms <= started_ms_ || now_ms < next_checkpoint_ms_)
+    return out;
+  auto next = leases.by_id().upper_bound(checkpoint_cursor_);
+  for (std::size_t i = 0; i < leases_scheduled_per_tick && next != leases.by_id().end();
+       ++i, ++next) {
+    const auto& [id, lease] = *next;
+    checkpoint_cursor_ = id;
+    // An unscheduled lease must keep its TTL, which will count from the leadership's start.
+    if (!kv::is_retention_lease(lease) || expiry_by_lease_.count(id) == 0)
+      continue;
+    if (const auto left_ms = remaining_ms(id, lease.ttl_ms, now_ms); left_ms < lease.ttl_ms)
+      out.remaining.push_back({id, left_ms});
+  }
+  if (next == leases.by_id().end()) {
+    const auto interval_ms = (now_ms - started_ms_) / checkpoint_interval_divisor;
+    next_checkpoint_ms_ = now_ms + std::min(interval_ms, checkpoint_interval_ms_max);
+    checkpoint_cursor_ = {};
+  }
+  return out;
 }
 
 } // namespace quorate::driver

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "quorate/types.hpp"
+#include "messages/store.hpp"
 #include "runtime/kv/leases.hpp"
 
 #include <cstddef>
@@ -54,6 +55,10 @@ public:
 
   std::uint64_t remaining_ms(lease_id id, std::uint64_t ttl_ms, std::uint64_t now_ms) const;
 
+  /// Returns the remaining times of the next batch of retention leases, if a checkpoint is due.
+  /// Checkpoints are frequent at first, so that even a short leadership records most of its time.
+  kv::lease_checkpoint take_checkpoint(const kv::leases& leases, std::uint64_t now_ms);
+
 private:
   struct proposed_expiry {
     log_index index{};
@@ -66,6 +71,8 @@ private:
   std::uint64_t expiry_suspended_until_ms_ = 0;
   bool inherited_leases_scheduled_ = false;
   lease_id last_scheduled_lease_{};
+  std::uint64_t next_checkpoint_ms_ = 0;
+  lease_id checkpoint_cursor_{}; ///< The last lease that the current pass has visited.
   std::map<lease_id, std::uint64_t> expiry_by_lease_;
   std::set<std::pair<std::uint64_t, lease_id>> expiry_queue_;
   std::deque<proposed_expiry> proposed_expiries_;

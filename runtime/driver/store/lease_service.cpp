@@ -106,24 +106,27 @@ void lease_service::start_ttl(lease_id lease, std::uint64_t ttl_ms) {
 std::vector<lease_id> lease_service::take_expired() {
   const auto& leases = node_.store().leases();
   leader_->clock.schedule_inherited_leases(leases);
-  const auto now_ms = lease_time_ms();
-  const auto grace_ms = mutated(mutant::lease_ends_a_tick_early)
-                          ? 0
-                          : std::min(now_ms, lease_grace_ticks * node_.settings().tick_ms);
-  auto expired = leader_->clock.take_expired(leases, limits::keys_per_change_max,
-                                             now_ms - grace_ms);
+  auto expired = leader_->clock.take_expired(leases, limits::keys_per_change_max, expiry_time_ms());
   postpone_expiry_of_revoked_leases(expired);
   return expired;
 }
 
-/// If a lease's revocation is in the log, a new lease with the same id may follow it. An expiry
-/// proposed now would end that new lease.
-void lease_service::postpone_expiry_of_revoked_leases(std::vector<lease_id>& expired) {
+/// If a lease's revocation is in the log, a new lease with the same id may follow it. An expiry or
+/// a checkpoint that is proposed now would affect that new lease.
+std::vector<lease_id> lease_service::unapplied_revocations() const {
+  std::vector<lease_id> out;
   const auto& log = node_.core().entries();
-  for (auto index = log.last().index; !expired.empty() && index > node_.state().applied().index;
-       --index.value) {
-    const auto revoked = revoked_lease_of(log.entry_at(index));
-    const auto found = revoked ? std::find(expired.begin(), expired.end(), revoked) : expired.end();
+  for (auto index = log.last().index; index > node_.state().applied().index; --index.value)
+    if (const auto revoked = revoked_lease_of(log.entry_at(index)))
+      out.push_back(revoked);
+  return out;
+}
+
+void lease_service::postpone_expiry_of_revoked_leases(std::vector<lease_id>& expired) {
+  if (expired.empty())
+    return;
+  for (const auto revoked : unapplied_revocations()) {
+    const auto found = std::find(expired.begin(), expired.end(), revoked);
     if (found == expired.end())
       continue;
     expired.erase(found);
@@ -133,6 +136,30 @@ void lease_service::postpone_expiry_of_revoked_leases(std::vector<lease_id>& exp
 
 void lease_service::on_expiry_proposed(std::vector<lease_id> leases, log_index index) {
   leader_->clock.on_expiry_proposed(std::move(leases), index, lease_time_ms());
+}
+
+void lease_service::propose_checkpoint() {
+  if (node_.state().nodes().feature_level() < kv::lease_checkpoint_feature_level)
+    return;
+  auto checkpoint = leader_->clock.take_checkpoint(node_.store().leases(), expiry_time_ms());
+  auto& leases = checkpoint.remaining;
+  if (leases.empty())
+    return;
+  auto revoked = unapplied_revocations();
+  std::sort(revoked.begin(), revoked.end());
+  const auto is_revoked = [&revoked](const kv::lease_grant& x) {
+    return std::binary_search(revoked.begin(), revoked.end(), x.lease);
+  };
+  leases.erase(std::remove_if(leases.begin(), leases.end(), is_revoked), leases.end());
+  static_cast<void>(node_.propose(kv::make_lease_checkpoint_entry(std::move(checkpoint))));
+}
+
+/// Returns the time up to which leases have certainly run.
+std::uint64_t lease_service::expiry_time_ms() const noexcept {
+  const auto now_ms = lease_time_ms();
+  return mutated(mutant::lease_ends_a_tick_early)
+           ? now_ms
+           : now_ms - std::min(now_ms, lease_grace_ticks * node_.settings().tick_ms);
 }
 
 std::uint64_t lease_service::lease_time_ms() const noexcept {

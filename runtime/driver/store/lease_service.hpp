@@ -41,6 +41,10 @@ public:
   std::vector<lease_id> take_expired();
   void on_expiry_proposed(std::vector<lease_id> leases, log_index index);
 
+  /// Replicates the remaining times of retention leases when that is due. A lost checkpoint only
+  /// delays their expiry.
+  void propose_checkpoint();
+
   // -- events -------------------------------------------------------------------------------------
 
   void on_elected();
@@ -62,6 +66,8 @@ private:
   };
 
   std::uint64_t lease_time_ms() const noexcept;
+  std::uint64_t expiry_time_ms() const noexcept;
+  std::vector<lease_id> unapplied_revocations() const;
   void postpone_expiry_of_revoked_leases(std::vector<lease_id>& expired);
 
   store_context node_;

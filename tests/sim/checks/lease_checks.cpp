@@ -56,6 +56,12 @@ void lease_checks::scan_leader_log(const process& p, micros now) {
 
 void lease_checks::record_expiry_decision(const process& p, const leader_tenure& r,
                                           const raft::entry& entry, micros now) {
+  // Bound the leader's clock error: each clock jump may add up to two ticks, and clock readings are
+  // rounded.
+  constexpr std::uint64_t rounded_ms = 5;
+  const auto unsure_ms = rounded_ms + 2 * p.clock_leaps * p.options.tick_ms;
+  clock_errors_ms_[p.index] = unsure_ms;
+  fastest_clock_rate_ppm_ = std::max(fastest_clock_rate_ppm_, p.rate_ppm);
   const auto found = parse_housekeeping_entry(entry);
   if (!found || found->expired_leases.empty())
     return;
@@ -63,10 +69,6 @@ void lease_checks::record_expiry_decision(const process& p, const leader_tenure&
   require(p.woke_ms <= r.unpaused_time_ms || p.awake_ms >= p.woke_ms + timeout_ms,
           "a leader that stood still reads its mail before leases end", p.options.name, "awake for",
           p.awake_ms - p.woke_ms);
-  // Bound the leader's clock error: each clock jump may add up to two ticks, and clock readings are
-  // rounded.
-  constexpr std::uint64_t rounded_ms = 5;
-  const auto unsure_ms = rounded_ms + 2 * p.clock_leaps * p.options.tick_ms;
   expiry_decisions_[{entry.index, entry.entry_term}] = {p.index, r,         p.awake_at(now),
                                                         now,     unsure_ms, p.rate_ppm};
 }
@@ -78,6 +80,8 @@ void lease_checks::on_committed(const process& p, const raft::entry& entry, micr
     // A newly committed grant counts as a promise of the full TTL.
     if (ttls_ms_.try_emplace(id, ttl_ms).second)
       record_promise(id, {p.index, tenure_of(p), {now, p.awake_at(now)}, ttl_ms});
+    else if (ttl_ms < ttls_ms_.at(id))
+      on_shortened(id, ttl_ms);
   const auto found = parse_housekeeping_entry(entry);
   const auto known = expiry_decisions_.find({entry.index, entry.entry_term});
   if (!found || known == expiry_decisions_.end())
@@ -87,9 +91,29 @@ void lease_checks::on_committed(const process& p, const raft::entry& entry, micr
     if (ttls_ms_.count(id) == 0)
       continue;
     coverage_.hit(situation::lease_ended);
-    expired_leases_[id] = known->second;
-    check_expiry(id, known->second);
+    expired_leases_[id] = checkpointed_leases_.count(id) != 0
+                            ? with_clocks_of_all_leaders(known->second)
+                            : known->second;
+    check_expiry(id, expired_leases_[id]);
   }
+}
+
+/// Later leaders owe a checkpointed lease only the rest, but the promise of its grant stands.
+void lease_checks::on_shortened(lease_id id, std::uint64_t ttl_ms) {
+  for (const auto* key : log_.state().store().leases().find(id)->keys)
+    require(key->find("/done/") != std::string::npos || key->find("/reply/") != std::string::npos,
+            "only retention leases are shortened", id.value, *key);
+  ttls_ms_[id] = ttl_ms;
+  checkpointed_leases_.insert(id);
+}
+
+/// Any leader may have measured a part of a checkpointed lease's time.
+lease_checks::expiry_decision lease_checks::with_clocks_of_all_leaders(expiry_decision d) const {
+  d.clock_rate_ppm = fastest_clock_rate_ppm_;
+  d.clock_error_ms = 0;
+  for (const auto& [index, error_ms] : clock_errors_ms_)
+    d.clock_error_ms += error_ms;
+  return d;
 }
 
 void lease_checks::check_expiry(lease_id id, const expiry_decision& d) const {

@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -68,6 +69,8 @@ private:
   void record_expiry_decision(const process& p, const leader_tenure& r, const raft::entry& entry,
                               micros now);
   void on_committed(const process& p, const raft::entry& entry, micros now);
+  void on_shortened(lease_id id, std::uint64_t ttl_ms);
+  expiry_decision with_clocks_of_all_leaders(expiry_decision d) const;
   void record_promise(lease_id id, const lease_ttl_promise& given);
   void check_expiry(lease_id id, const expiry_decision& d) const;
   static void require_promise_kept(lease_id id, const lease_ttl_promise& given,
@@ -78,6 +81,9 @@ private:
   std::vector<leader_tenure> tenures_; ///< Indexed by process.
   std::map<std::pair<log_index, quorate::term>, expiry_decision> expiry_decisions_;
   std::map<lease_id, std::uint64_t> ttls_ms_;
+  std::set<lease_id> checkpointed_leases_;
+  std::map<std::size_t, std::uint64_t> clock_errors_ms_; ///< Of each process that has led.
+  std::uint64_t fastest_clock_rate_ppm_ = 0;
   std::map<lease_id, lease_ttl_promise> promises_; ///< The longest-lasting promise for each lease.
   /// The latest promised expiry of each lease, counted from the time of the reply instead of the
   /// request.

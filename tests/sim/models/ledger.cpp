@@ -94,6 +94,11 @@ void ledger::applied(const raft::entry& x, const machine::apply_outcome& what, r
     return model_.execute(*archive);
   if (const auto* trim = std::get_if<kv::session_trim>(&command->content))
     return trimmed(x, *trim);
+  if (const auto* checkpoint = std::get_if<kv::lease_checkpoint>(&command->content)) {
+    require(machine_.nodes().feature_level() >= kv::lease_checkpoint_feature_level,
+            "leases are checkpointed only at their feature level", x.index.value);
+    return model_.execute(*checkpoint);
+  }
   if (const auto* dispatched = std::get_if<kv::dispatch>(&command->content)) {
     require(machine_.nodes().feature_level() >= kv::job_dispatch_feature_level,
             "the dispatcher writes only at its feature level", x.index.value);

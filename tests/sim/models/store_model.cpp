@@ -112,6 +112,12 @@ void store_model::execute(const kv::housekeeping& request) {
   }
 }
 
+void store_model::execute(const kv::lease_checkpoint& request) {
+  for (const auto& each : request.remaining)
+    if (const auto found = leases_.find(each.lease); found != leases_.end())
+      found->second = std::clamp<std::uint64_t>(each.ttl_ms, 1, found->second);
+}
+
 void store_model::execute(const kv::archiving& request) {
   if (request.enabled)
     oldest_archived_revision_ = std::max(oldest_retained_revision(),

@@ -39,6 +39,7 @@ public:
   kv::change_result execute(const kv::change& request);
   void execute(const kv::housekeeping& request);
   void execute(const kv::archiving& request);
+  void execute(const kv::lease_checkpoint& request);
 
   // -- state --------------------------------------------------------------------------------------
 

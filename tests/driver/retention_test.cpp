@@ -1,0 +1,160 @@
+// The retention of job results and idempotency keys continues across leader changes.
+#include "runtime/driver/store/lease_clock.hpp"
+#include "runtime/durable/keys.hpp"
+#include "runtime/kv/commands.hpp"
+#include "runtime/kv/txn_builder.hpp"
+#include "runtime/queues/keys.hpp"
+#include "tests/base/seeds.hpp"
+#include "tests/driver/cluster.hpp"
+
+#include <gtest/gtest.h>
+
+namespace quorate::driver {
+namespace {
+
+const auto retained_result = queues::queue_keys{"a/b"}.done_key("job");
+const auto retained_reply = durable::set_keys{"a/b"}.key(durable::folder::reply, "entity", "id");
+
+class retaining_cluster : public cluster {
+public:
+  explicit retaining_cluster(std::uint64_t seed,
+                             std::uint16_t level = kv::lease_checkpoint_feature_level)
+    : cluster(seed) {
+    defaults.versions.feature_level = level;
+    policy.replace_after_ms = 0;
+    found(3);
+    const auto opened = ask<kv::reply>(leader(), kv::request{kv::open_session_request{}});
+    session_ = std::get<kv::session_opened>(opened.value()).session;
+  }
+
+  lease_id lease_with(const std::vector<std::string>& keys, std::uint64_t ttl_ms) {
+    const lease_id lease{sequence_ + 1};
+    change(kv::lease_grant{lease, ttl_ms});
+    for (const auto& key : keys)
+      change(txns::single_block_txn({{}, {txns::put(key, "", lease)}, {}}));
+    return lease;
+  }
+  /// Returns zero for an expired lease.
+  std::uint64_t ttl_of(lease_id lease) const {
+    const auto* found = world.log().state().store().leases().find(lease);
+    return found != nullptr ? found->ttl_ms : 0;
+  }
+  void restart_all() {
+    for (std::size_t i = 0; i < world.size(); ++i)
+      restart(i);
+  }
+  /// Ends the leadership by a transfer, a crash or a power loss, and steps the wall clocks.
+  void change_leader(base::random& draw) {
+    const auto old = leader();
+    world.set_wall_offset(draw.below(1'000'000'000));
+    if (draw.chance(40))
+      ask<ops::transfer_reply>(old, ops::transfer_request{id(old), id(follower())});
+    else if (draw.chance(70))
+      restart(old);
+    else
+      restart_all();
+    leader();
+  }
+
+private:
+  void change(kv::change content) {
+    ++sequence_;
+    const auto reply = ask<kv::store_reply>(leader(), kv::store_request{kv::make_change_request(
+                                                  {session_, sequence_, 1, std::move(content)})});
+    EXPECT_TRUE(reply);
+  }
+
+  kv::session_id session_{};
+  std::uint64_t sequence_ = 0;
+};
+
+TEST(retention, ends_neither_early_nor_late_under_frequent_leader_changes) {
+  for (std::uint64_t seed = 1; seed <= base::scaled(30); ++seed) {
+    SCOPED_TRACE(seed);
+    base::random draw{seed};
+    retaining_cluster c{seed};
+    const auto ttl_ms = draw.between(5'000, 15'000);
+    const auto earliest = c.world.now() + sim::ms(ttl_ms);
+    const auto lease = c.lease_with({draw.chance(50) ? retained_result : retained_reply}, ttl_ms);
+    const auto term_ms_max = draw.between(400, 3'000);
+    // A leader records four fifths of its time, less a few ticks.
+    for (std::uint64_t recorded_ms = 0; c.ttl_of(lease) != 0; c.change_leader(draw)) {
+      ASSERT_LE(recorded_ms, ttl_ms);
+      const auto term_ms = draw.between(300, term_ms_max);
+      if (c.comes_true([&] { return c.ttl_of(lease) == 0; }, sim::ms(term_ms)))
+        break;
+      recorded_ms += term_ms * 4 / 5 - 4 * c.defaults.tick_ms;
+    }
+    EXPECT_GE(c.world.now(), earliest);
+  }
+}
+
+TEST(retention, leaves_other_leases_their_full_ttl) {
+  retaining_cluster c{1};
+  const queues::queue_keys queue{"done"};
+  const std::vector<lease_id> leases{
+    c.lease_with({}, 5'000),
+    c.lease_with({"jobs/a/done/b"}, 5'000),
+    c.lease_with({queue.claim_key("done")}, 5'000),
+    c.lease_with({queue.failed_key("done")}, 5'000),
+    c.lease_with({retained_result, "user"}, 5'000),
+    c.lease_with({"/user", retained_reply}, 5'000),
+  };
+  for (int i = 0; i < 5; ++i, c.restart_all())
+    c.world.run_for(sim::seconds(3));
+  for (const auto lease : leases)
+    EXPECT_EQ(c.ttl_of(lease), 5'000U) << lease.value;
+}
+
+TEST(retention, of_an_earlier_release_ends_once_the_feature_level_has_risen) {
+  retaining_cluster c{1, 6};
+  const auto lease = c.lease_with({retained_result}, 5'000);
+  c.world.run_for(sim::seconds(3));
+  EXPECT_EQ(c.ttl_of(lease), 5'000U);
+  for (std::size_t i = 0; i < 3; ++i)
+    c.world.at(i).options.versions = membership::this_build;
+  for (int i = 0; i < 5; ++i) {
+    c.restart_all();
+    c.world.run_for(sim::seconds(3));
+  }
+  EXPECT_EQ(c.ttl_of(lease), 0U);
+}
+
+TEST(retention, ignores_a_jump_of_the_leaders_monotonic_clock) {
+  retaining_cluster c{1};
+  const auto lease = c.lease_with({retained_reply}, 60'000);
+  c.world.advance_clock(c.leader(), 3'600'000);
+  c.world.run_for(sim::seconds(5));
+  EXPECT_GT(c.ttl_of(lease), 54'000U);
+}
+
+TEST(lease_checkpoints, skip_a_lease_until_its_expiry_is_scheduled_and_become_rare) {
+  constexpr std::uint64_t hour_ms = 3'600'000;
+  kv::leases leases;
+  leases.add(lease_id{1}, 2 * hour_ms);
+  leases.attach(lease_id{1}, retained_result);
+  lease_clock clock;
+  EXPECT_TRUE(clock.take_checkpoint(leases, 100).remaining.empty());
+  clock.schedule_inherited_leases(leases);
+  std::size_t count = 0;
+  for (std::uint64_t now_ms = 200; now_ms < hour_ms; now_ms += 100)
+    count += clock.take_checkpoint(leases, now_ms).remaining.size();
+  EXPECT_GT(count, 60U);
+  EXPECT_LT(count, 100U);
+}
+
+TEST(lease_checkpoints, cover_many_leases_in_bounded_entries) {
+  kv::leases leases;
+  for (std::uint64_t id = 1; id <= 12'000; ++id) {
+    leases.add(lease_id{id}, 60'000);
+    leases.attach(lease_id{id}, retained_reply);
+  }
+  lease_clock clock;
+  for (const auto expected : {5'000U, 5'000U, 2'000U, 0U}) {
+    clock.schedule_inherited_leases(leases);
+    EXPECT_EQ(clock.take_checkpoint(leases, 1'000).remaining.size(), expected);
+  }
+}
+
+} // namespace
+} // namespace quorate::driver
