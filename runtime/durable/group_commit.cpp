@@ -215,7 +215,7 @@ kv::change group_commit::start_batch(std::uint64_t now_ms) {
   if (merged.expiring_keys() > 0
       && (now_ms >= lease_.usable_until_ms || lease_.keys >= replies_per_lease)) {
     phase_ = phase::granting;
-    lease_ = {kv::random_lease_id(rng_.next()), 0, 0};
+    lease_ = {kv::random_lease_id(rng_.next()), 0, 0, now_ms};
     return kv::lease_grant{lease_.id, lease_ttl_ms()};
   }
   phase_ = phase::committing;
@@ -262,8 +262,11 @@ commit_result group_commit::on_reply(store_response reply, std::uint64_t now_ms)
   backoff_.record_success();
   observe(changed->at_revision);
   if (phase_ == phase::granting) {
-    lease_.usable_until_ms = now_ms + retention_ms_ / 8;
+    // The TTL may have run since the request.
+    lease_.usable_until_ms = lease_.requested_ms + grant_delay_ms_ + retention_ms_ / 8;
     lease_expiries_.emplace_back(now_ms + lease_ttl_ms(), lease_.id);
+    constexpr std::uint64_t first_delay_ms = 250;
+    grant_delay_ms_ = now_ms < lease_.usable_until_ms ? 0 : 2 * grant_delay_ms_ + first_delay_ms;
   } else if (const auto& root = changed->results.blocks.at(0); !root.succeeded) {
     return on_conflict(root);
   } else if (phase_ == phase::committing) {

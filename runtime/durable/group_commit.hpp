@@ -121,11 +121,12 @@ private:
     lease_id id{};
     std::uint64_t usable_until_ms = 0;
     std::size_t keys = 0;
+    std::uint64_t requested_ms = 0;
   };
 
   /// A lease is never renewed. It outlasts the retention by twice the time for which it is used.
   std::uint64_t lease_ttl_ms() const noexcept {
-    return retention_ms_ + retention_ms_ / 4;
+    return retention_ms_ + retention_ms_ / 4 + grant_delay_ms_;
   }
   kv::change start_batch(std::uint64_t now_ms);
   kv::txn_block fenced_block(const char* marker_value) const;
@@ -158,7 +159,8 @@ private:
   revision control_revision_{};
   std::map<std::string, std::size_t> job_blocks_; ///< The batch's block of each job, by its key.
   reply_lease lease_;
-  /// The times by which granted leases should have expired. Each new leader extends all leases.
+  std::uint64_t grant_delay_ms_ = 0; ///< An allowance that grows while grants arrive too late.
+  /// When granted leases should have expired. Below feature level 7, new leaders extend them.
   std::deque<std::pair<std::uint64_t, lease_id>> lease_expiries_;
   sharding::retry_backoff backoff_;
 };

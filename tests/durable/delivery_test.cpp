@@ -252,6 +252,23 @@ TEST_F(durable_delivery, reports_a_receiving_set_that_does_not_exist) {
   EXPECT_EQ(subject->counts().problems_total, 1U);
 }
 
+TEST_F(durable_delivery, stores_a_reply_for_its_whole_retention_although_grants_are_slow) {
+  constexpr std::uint64_t delay_ms = 600;
+  options.reply_retention_ms = 1'000;
+  restart();
+  request("k", "a", "id");
+  std::uint64_t ttl_ms = 0;
+  for (int i = 0; i < 5 && write && std::holds_alternative<kv::lease_grant>(write->second); ++i) {
+    const auto granted = execute(write->second);
+    ttl_ms = granted.ttl_ms;
+    advance(delay_ms);
+    reply_to_write(kv::store_reply{granted});
+  }
+  commit();
+  EXPECT_EQ(keys_in(folder::reply), 1U);
+  EXPECT_GE(ttl_ms, delay_ms + options.reply_retention_ms);
+}
+
 TEST_F(durable_delivery, revokes_a_reply_lease_that_new_leaders_have_extended) {
   request("k", "a", "id");
   settle();
