@@ -66,7 +66,7 @@ TEST(a_worker, is_never_admitted_and_is_removed_soon_after_it_stops) {
 }
 
 TEST(a_node_kind, is_encoded_in_the_released_format) {
-  auto versions = this_build;
+  node_versions versions{1, 1, 6, 6};
   EXPECT_EQ(base::encode(versions), "\x01\x01\x06\x06");
   for (const auto kind : {node_kind::in_memory, node_kind::worker}) {
     versions.kind = kind;
