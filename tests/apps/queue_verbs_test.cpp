@@ -1,4 +1,5 @@
 // Tests the `queue` and `schedule` subcommands.
+#include "quorate/durable.hpp"
 #include "quorate/queue.hpp"
 #include "apps/quorate/verbs/job_command.hpp"
 #include "apps/quorate/verbs/queue_arguments.hpp"
@@ -145,6 +146,55 @@ TEST(queue_verbs, add_show_and_cancel_jobs) {
          {"queue", "work", "mails", "--at-a-time", "0", "true"},
          {"schedule", "add", "mails", "x", "every day", "y"}})
     EXPECT_EQ(quorate.run(wrong).code, exit_usage) << wrong[1];
+}
+
+TEST(queue_work, starts_the_jobs_of_a_transaction_in_order_and_refuses_by_exit_code) {
+  command_cluster quorate{1};
+  EXPECT_THAT(
+    quorate.run({"kv", "txn"}, "\nenqueue q c 1\nenqueue q a 2\nenqueue q b 3\nenqueue q a 4\n")
+      .out,
+    HasSubstr("job added\njob exists already\n"));
+  const auto worked = quorate.run({"queue", "work", "q", "--once", "--refusal-exit-code", "9", "--",
+                                   "sh", "-c", "cat; echo; exit 9"});
+  EXPECT_EQ(worked.code, exit_ok);
+  EXPECT_EQ(worked.out, "refused c: 1\nrefused a: 2\nrefused b: 3\n");
+  EXPECT_THAT(quorate.run({"queue", "ls", "q", "done"}).out, HasSubstr("(refused) 1\n"));
+  EXPECT_EQ(quorate.run({"queue", "show", "q", "c", "--json"}).object()["job"]["cause"], "1");
+}
+
+struct asking_order {
+  int replies = 0;
+  QUORATE_SCHEMA("order", 1, replies)
+};
+struct asked_charge {
+  QUORATE_SCHEMA("charge", 1)
+};
+
+TEST(queue_verbs, show_the_asker_and_skip_its_answered_job_in_a_bulk_retry) {
+  command_cluster quorate{1};
+  durable_behavior<asking_order> behavior;
+  behavior
+    .on<asked_charge>(
+      [](auto& self, const asked_charge& x) { self.ask(job_queue<asked_charge>{"q"}, x); })
+    .on_reply<asked_charge>([](auto& self, const result<void>&) { ++self->replies; });
+  const auto host = durable_entities::join(quorate.nodes().client(), "orders", behavior).value();
+  ASSERT_TRUE(host.request("a/1", asked_charge{}));
+  queue jobs{quorate.nodes().client(), "q"};
+  const auto fail_next = [&](const error& reason) {
+    return jobs.complete(jobs.claim({"w", 60s, 60s}).value().value().handle, reason).value();
+  };
+  ASSERT_TRUE(fail_next(postpone("no bank")));
+  EXPECT_THAT(quorate.run({"queue", "ls", "q"}).out,
+              HasSubstr("orders/a/1  (postponed by its worker) no bank\n"));
+  EXPECT_EQ(quorate.run({"queue", "ls", "q", "--json"}).object()["jobs"][0]["asker"], "a/1");
+  for (int round = 0; round < 2; ++round) {
+    ASSERT_TRUE(fail_next(make_error(errc::job_rejected)));
+    EXPECT_THAT(quorate.run({"queue", "ls", "q", "failed"}).out, HasSubstr("(answered)"));
+    EXPECT_EQ(jobs.retry_all().value(), 0U);
+    EXPECT_EQ(quorate.run({"queue", "retry", "q", "--all", "--json"}).object()["skipped"], 1);
+    EXPECT_EQ(quorate.run({"queue", "retry", "q", "--all", "--include-answered"}).out,
+              "1 job retried.\n");
+  }
 }
 
 TEST(queue_work, gives_each_job_to_a_command_and_records_what_it_prints) {

@@ -48,6 +48,29 @@ TEST_F(queue_of_jobs, runs_each_job_once_and_keeps_its_result) {
     EXPECT_EQ("did " + each.name.substr(3), each.value);
 }
 
+TEST_F(queue_of_jobs, lets_a_handler_postpone_a_job_and_then_refuse_it) {
+  auto mails = open_queue();
+  ASSERT_TRUE(mails.add("job", ""));
+  std::vector<attempt_report> reports;
+  work_options options;
+  options.attempts_max = 1;
+  options.longest_pause = 10ms;
+  options.on_attempt_ended = [&](const attempt_report& x) { reports.push_back(x); };
+  std::atomic<bool> waits{true};
+  auto workers = mails.work(
+    1, [&](const job&) { return waits ? postpone("later") : refuse("never"); }, options);
+  ASSERT_TRUE(wait_until(
+    [&] { return mails.find("job").value()->cause == "(postponed by its worker) later"; }));
+  waits = false;
+  ASSERT_TRUE(wait_until([&] { return mails.find("job").value()->is_refused; }));
+  workers->drain();
+  EXPECT_TRUE(reports.front().is_postponed && !reports.front().is_dead_letter);
+  EXPECT_TRUE(reports.back().is_refused && !reports.back().is_dead_letter);
+  EXPECT_EQ(reports.back().cause, "never");
+  EXPECT_EQ(reports.back().attempt, 1U);
+  EXPECT_FALSE(mails.add("job", "").value());
+}
+
 TEST_F(queue_of_jobs, retries_a_failing_job_and_then_dead_letters_it) {
   auto mails = open_queue();
   ASSERT_TRUE(mails.add("bad", "value"));

@@ -1,6 +1,7 @@
 // Everything together, about real nodes.
 #include "service/node_service.hpp"
 
+#include "quorate/durable.hpp"
 #include "quorate/local_cluster.hpp"
 #include "quorate/storage.hpp"
 #include "runtime/storage/memory_store.hpp"
@@ -84,6 +85,29 @@ TEST_F(a_node_with_a_service, is_ready_once_it_belongs_to_a_cluster) {
   EXPECT_THAT(before->body, HasSubstr("joined"));
   EXPECT_EQ(get("/livez")->status, 200);
   found();
+}
+
+struct failing_tariff {
+  QUORATE_SCHEMA("tariff", 1)
+};
+
+TEST_F(a_node_with_a_service, logs_the_failures_of_handlers_and_workers) {
+  found();
+  durable_behavior<failing_tariff> behavior;
+  behavior.on<failing_tariff>(
+    [](auto&, const failing_tariff&) { throw std::runtime_error{"no tariff"}; });
+  const auto host = durable_entities::join(of->client(), "deals", behavior).value();
+  EXPECT_FALSE(host.request("a", failing_tariff{}));
+  EXPECT_TRUE(wait_until([&] { return lines.has("event=entity_problem set=deals key=a"); }));
+  queue jobs{of->client(), "bank"};
+  ASSERT_TRUE(jobs.add("j", ""));
+  const auto workers = jobs.work(
+    1, [](const job&) -> result<std::string> { throw std::runtime_error{"no bank"}; });
+  EXPECT_TRUE(wait_until([&] {
+    return lines.has(
+      "event=job_problem queue=bank job=j code=handler_failed why=\"Attempt 1 failed: "
+      "The handler threw an exception: no bank\"");
+  }));
 }
 
 TEST_F(a_node_with_a_service, shows_itself_and_its_table) {

@@ -79,6 +79,16 @@ TEST_F(queue_http, returns_json_values_as_strings_or_on_request_as_json) {
   EXPECT_EQ(job["result_encoding"], "utf-8");
 }
 
+TEST_F(queue_http, lets_a_worker_refuse_a_job) {
+  const auto claim = add_and_claim("a");
+  post("refuse", {{"claim", claim}}, 400);
+  post("refuse", {{"claim", claim}, {"reason", "declined"}});
+  auto job = status_of("a");
+  EXPECT_EQ(job["state"], "done");
+  EXPECT_EQ(job["is_refused"], true);
+  EXPECT_EQ(job["cause"], "declined");
+}
+
 TEST_F(queue_http, refuses_a_whole_batch_and_names_the_invalid_element) {
   const auto refusal = [this](const json& second, int status = 400) {
     const auto jobs = json::array({json{{"name", "a"}}, second});

@@ -3,6 +3,7 @@
 #include "runtime/base/limits.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/queues/isolation.hpp"
+#include "runtime/queues/outcome_marks.hpp"
 #include "tests/sim/checks/violation.hpp"
 #include "tests/sim/cluster/world.hpp"
 
@@ -32,6 +33,8 @@ void job_checks::on_job_started(const std::string& process, const kv::assigned_j
           "a job starts only after it is claimed", name, "process", process, "token",
           claim_token.value);
   require(job.value.view() == job_value_for_name(name), "a job starts with its value", name);
+  may_use_fallback_ = may_use_fallback_
+                      || log_.state().nodes().feature_level() < kv::job_dispatch_feature_level;
   auto& tokens = fencing_tokens_by_job_[name];
   require(tokens.insert(claim_token).second, "a job starts once per claim", name, "token",
           claim_token.value);
@@ -44,11 +47,30 @@ void job_checks::on_attempt_ended(const queues::queue_worker::ended_attempt& end
   if (!ended.is_recorded)
     return;
   check_new_events();
-  const auto& [claim, outcome, text] = ended.result;
-  require(queue_history_checker_.is_recorded(claim.name, claim.claim_token,
-                                             outcome == kv::attempt_outcome::done),
-          "the store has the outcome that a worker reports", claim.name, "token",
-          claim.claim_token.value);
+  const auto& [name, token] = ended.result.claim;
+  const auto& history = queue_history_checker_;
+  // Without a dispatcher, a refusal is a permanent failure.
+  require(history.is_recorded(name, token, queues::completes_job(ended.result))
+            || (may_use_fallback_ && queues::is_refusal(ended.result)
+                && history.is_recorded(name, token, false)),
+          "the store has the outcome that a worker reports", name, "token", token.value);
+  if (queues::is_postponement(ended.result))
+    check_postponement(ended);
+}
+
+void job_checks::check_postponement(const queues::queue_worker::ended_attempt& ended) const {
+  const auto& claim = ended.result.claim;
+  const queues::queue_keys keys{queue_name};
+  const auto key = keys.claim_key(claim.name);
+  const auto& events = log_.store().events();
+  const auto release = std::find_if(events.begin(), events.end(), [&](const auto& x) {
+    return x.rev > claim.claim_token && x.key == key;
+  });
+  const auto job = log_.store().find(keys.waiting_key(claim.name), release->rev);
+  require(job
+            && queues::parse_job_record(job->value.view()).value().failed_attempts + 1
+                 == ended.attempt_number,
+          "a postponed job waits, and has used no attempt", claim.name);
 }
 
 bool job_checks::has_isolated_job(std::uint32_t crashes_max) const {

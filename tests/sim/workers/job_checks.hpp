@@ -49,11 +49,14 @@ public:
   std::size_t count_unfinished_keys() const;
 
 private:
+  void check_postponement(const queues::queue_worker::ended_attempt& ended) const;
+
   const ledger& log_;
   coverage& coverage_;
   queue_checker queue_history_checker_;
   std::size_t checked_event_count_ = 0; ///< Number of store events checked so far.
   std::size_t job_name_counter_ = 0;
+  bool may_use_fallback_ = false;
   /// The tokens under which each job has started.
   std::map<std::string, std::set<revision>> fencing_tokens_by_job_;
   /// For each job name and mod revision, the time when `require_no_ready_job` first saw the job

@@ -1,5 +1,6 @@
 #include "tests/sim/workers/queue_checker.hpp"
 
+#include "runtime/queues/outcome_marks.hpp"
 #include "runtime/queues/records.hpp"
 
 namespace quorate::sim {
@@ -20,7 +21,7 @@ void queue_checker::record_event(const std::string& key, revision at,
     current_revision_changes_.released_claim_tokens[name] = before.value().create_revision;
   else if (parsed->kind == key_kind::done && now != nullptr
            && (!before || before->value.view() != now->view()))
-    record_result(name, now->view());
+    record_result(name, queues::without_mark(now->view(), queues::refusal_mark));
   else if (parsed->kind == key_kind::failed && now != nullptr)
     current_revision_changes_.dead_lettered_jobs.insert(name);
   else if (parsed->kind == key_kind::schedule && before && now != nullptr)

@@ -151,9 +151,15 @@ void worker_jobs::send(queues::queue_worker::request_id id, sharding::request re
 }
 
 result<std::string> worker_jobs::random_job_outcome(revision token) {
-  if (rng_.chance(profile_.job_failure_percent))
-    return make_error(rng_.chance(10) ? errc::job_rejected : errc::invalid_argument);
   auto out = std::to_string(token.value) + ' ';
+  if (rng_.chance(profile_.job_failure_percent)) {
+    const auto draw = rng_.below(100);
+    return error{draw < 10   ? errc::job_rejected
+                 : draw < 25 ? errc::refused
+                 : draw < 50 ? errc::memory_full
+                             : errc::invalid_argument,
+                 out};
+  }
   if (rng_.chance(profile_.refused_result_percent))
     out += refused_result_marker;
   if (profile_.has_large_values && large_results_left_ > 0 && rng_.chance(20)) {
