@@ -14,22 +14,28 @@ namespace quorate::api {
 
 namespace {
 
-/// Names a write in a simulation's timeline.
-std::string describe_write(const client_side::client_request& request) {
+simulation_hooks::write describe_write(const client_side::client_request& request) {
   if (const auto* put = std::get_if<kv::put>(&request))
-    return "put of " + put->key;
+    return {"put of ", put->key, put->pre.kind != kv::condition::none};
   if (const auto* erase = std::get_if<kv::erase>(&request))
-    return "erase of " + erase->key;
+    return {"erase of ", erase->key, erase->pre.kind != kv::condition::none};
   if (const auto* procedure = std::get_if<kv::procedure_invocation>(&request))
-    return "call of procedure " + procedure->name;
+    return {"call of procedure ", procedure->name};
   const auto* transaction = std::get_if<kv::txn>(std::get_if<kv::change>(&request));
   if (transaction == nullptr)
-    return "write";
-  for (const auto& block : transaction->blocks)
-    for (const auto& step : block.then)
+    return {"write"};
+  simulation_hooks::write out{"transaction"};
+  bool is_conditional = false;
+  for (const auto& block : transaction->blocks) {
+    is_conditional |= !block.conditions.empty();
+    for (const auto& step : block.then) {
       if (const auto* put = std::get_if<kv::put_step>(&step))
-        return "transaction on " + put->key;
-  return "transaction";
+        return {"transaction on ", put->key, is_conditional};
+      if (const auto* erase = std::get_if<kv::erase_step>(&step); erase != nullptr && out.key.empty())
+        out = {"transaction that erases ", erase->keys.from, is_conditional};
+    }
+  }
+  return out;
 }
 
 /// Lets the simulation inject a fault between a write and its reply.

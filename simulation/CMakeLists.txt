@@ -40,7 +40,8 @@ add_library(
   runner/simulate.cpp
   runner/watchdog.cpp
   supervisor.cpp
-  world.cpp)
+  world.cpp
+  write_kinds.cpp)
 add_library(quorate::simulation ALIAS quorate_simulation)
 quorate_compile_settings(quorate_simulation OPTIMIZED)
 quorate_even_parts(quorate_simulation 1)

@@ -114,6 +114,8 @@ void random_faults::on_due(planned_fault& planned) {
     return inject(planned, trigger::time);
   if (planned.target == aim::point)
     planned.point = choose_point(planned.point_choice);
+  else
+    aim_at_write(planned);
   armed_.push_back(&planned);
   os().threads.call_after(operation_wait / 2, [&planned] {
     planned.to_skip = 0;
@@ -122,6 +124,18 @@ void random_faults::on_due(planned_fault& planned) {
   os().threads.call_after(operation_wait, [this, &planned] {
     inject(planned, planned.operation.empty() ? trigger::time : trigger::in_flight);
   });
+}
+
+/// Widens the aim step by step, because the chosen kind may not occur again.
+void random_faults::aim_at_write(planned_fault& planned) {
+  // A pause makes a write stale, which matters most if the write has no condition.
+  const std::size_t weight = planned.effect.kind == fault_kind::pause ? 6 : 2;
+  planned.write = writes_.choose(planned.point_choice, weight, os().threads.now());
+  os().threads.call_after(operation_wait / 5, [&planned] { planned.to_skip = 0; });
+  os().threads.call_after(operation_wait * 3 / 5, [&planned] {
+    planned.write.resize(std::min<std::size_t>(planned.write.size(), 1));
+  });
+  os().threads.call_after(operation_wait * 4 / 5, [&planned] { planned.write.clear(); });
 }
 
 /// Chooses evenly among the recent points, so that a frequent point doesn't attract every fault.
@@ -134,18 +148,21 @@ std::string random_faults::choose_point(std::uint64_t choice) const {
 }
 
 /// Records an operation of the calling process. Returns the fault that it triggers, or null.
-random_faults::planned_fault* random_faults::match(aim target, std::string description) {
+random_faults::planned_fault* random_faults::match(aim target, std::string description, const write_kind& kind) {
   if (&os().current_host() == &os().net.test_host())
     return nullptr;
   description.resize(std::min(description.size(), description_max));
-  if (target == aim::store_write)
+  if (target == aim::store_write) {
     last_store_write_ = os().threads.now();
-  else if (points_.size() < points_max || points_.count(description) != 0)
+    writes_.add(kind, last_store_write_);
+  } else if (points_.size() < points_max || points_.count(description) != 0) {
     points_[description] = os().threads.now();
+  }
   const auto& name = os().current_host().name;
   const auto found = std::find_if(armed_.begin(), armed_.end(), [&](const planned_fault* x) {
     return x->target == target && x->operation.empty()
            && (x->point.empty() || x->point == description)
+ && x->write.size() <= kind.size() && std::equal(x->write.begin(), x->write.end(), kind.begin())
            && std::count(x->candidates.begin(), x->candidates.end(), name) != 0;
   });
   if (found == armed_.end() || (*found)->to_skip-- != 0)
@@ -175,8 +192,8 @@ void random_faults::after_point(const std::string& description) {
     os().threads.call_when_idle([&] { inject(*planned, trigger::after); });
 }
 
-std::function<void()> random_faults::begin_write(const std::string& description) {
-  auto* found = match(aim::store_write, description);
+std::function<void()> random_faults::begin_write(const simulation_hooks::write& write) {
+  auto* found = match(aim::store_write, write.operation + write.key, kind_of(write));
   if (found == nullptr)
     return {};
   auto& planned = *found;

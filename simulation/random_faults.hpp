@@ -5,6 +5,7 @@
 #pragma once
 
 #include "simulation/supervisor.hpp"
+#include "simulation/write_kinds.hpp"
 
 #include <deque>
 #include <functional>
@@ -26,7 +27,7 @@ public:
   /// Blocks for `duration`, and then until all faults have ended and the processes have recovered.
   void run(nanos duration, testing::fault_options options);
   /// Implements `simulation_hooks::begin_write`.
-  std::function<void()> begin_write(const std::string& description);
+  std::function<void()> begin_write(const simulation_hooks::write& write);
   /// These two report the *points* of a service: its own output, and its ownership checks and
   /// marks. They may block.
   void before_output(const std::string& description);
@@ -46,6 +47,7 @@ private:
     trigger moment = trigger::time;
     std::uint64_t point_choice = 0;
     std::string point;         ///< The point that the fault waits for; empty: any.
+    write_kind write; ///< The kind of write that the fault waits for.
     std::uint64_t to_skip = 0; ///< Spreads the faults over the operations of a sequence.
     nanos flight_time{};
     std::string operation; ///< The description of the triggering operation.
@@ -55,8 +57,9 @@ private:
   planned_fault& plan(const testing::fault_options& options);
   trigger pick_trigger(fault_kind kind);
   void on_due(planned_fault& planned);
+  void aim_at_write(planned_fault& planned);
   std::string choose_point(std::uint64_t choice) const;
-  planned_fault* match(aim target, std::string description);
+  planned_fault* match(aim target, std::string description, const write_kind& kind = {});
   void start_at_send(planned_fault& planned);
   void inject(planned_fault& planned, trigger moment);
 
@@ -67,6 +70,7 @@ private:
   std::deque<planned_fault> plan_;
   std::list<planned_fault*> armed_;     ///< Due, and not injected yet.
   std::map<std::string, nanos> points_; ///< When each point was last reached.
+  write_kinds writes_;
   nanos last_store_write_ = -forever;
 };
 

@@ -56,6 +56,17 @@ void record_notice(const notice& event) {
     os().record.add_event(event.node + " becomes the leader");
 }
 
+void record_incident(simulation_hooks::incident kind, const std::string& description) {
+  constexpr std::uint64_t lines_max = 10; // More would displace the faults in the timeline.
+  const system_call call;
+  const bool is_letter = kind == simulation_hooks::incident::dead_letter;
+  auto& incidents = is_letter ? os().record.dead_letters : os().record.handler_exceptions;
+  if (++incidents.count == 1)
+    incidents.first.assign(description);
+  if (incidents.count <= lines_max)
+    os().record.add_remark(os().current_host().name + (is_letter ? ": dead letter of " : ": exception in the handler of ") + description);
+}
+
 } // namespace
 
 class simulation::state {
@@ -70,6 +81,7 @@ public:
     };
     os().before_output = [this](const std::string& output) { faults.before_output(output); };
     hooks_.on_notice = record_notice;
+    hooks_.on_incident = record_incident;
     hooks_.on_listen = [](int socket) {
       const system_call call;
       if (const auto listener = os().files.find<stream>(socket))
@@ -87,9 +99,9 @@ public:
       const system_call call;
       return processes.draw_file_fault();
     };
-    hooks_.begin_write = [this](const std::string& description) {
+    hooks_.begin_write = [this](const simulation_hooks::write& write) {
       const system_call call;
-      return faults.begin_write(description);
+      return faults.begin_write(write);
     };
     if (!install_simulation_hooks(hooks_))
       fail_seed(
@@ -297,6 +309,14 @@ std::uint64_t simulation::random(std::uint64_t bound) {
   if (bound == 0)
     fail_seed(failure_kind::usage, "simulation::random needs a positive bound.");
   return os().entropy.below(bound);
+}
+
+std::uint64_t simulation::dead_letters() const {
+  return os().record.dead_letters.count;
+}
+
+std::uint64_t simulation::handler_exceptions() const {
+  return os().record.handler_exceptions.count;
 }
 
 milliseconds simulation::elapsed() const {

@@ -7,6 +7,7 @@
 #include "api/sharding/calls/incoming_call.hpp"
 #include "api/sharding/participant_actor.hpp"
 #include "api/sharding/sharding_host.hpp"
+#include "api/simulation_hooks.hpp"
 #include "runtime/base/tables/metrics.hpp"
 #include "runtime/durable/database/row_json.hpp"
 
@@ -197,6 +198,8 @@ void durable_host::set_timer(std::uint64_t now_ms) {
 
 /// The metric counts the problems that are dropped here.
 void durable_host::report(durable::problem problem, std::uint64_t now_ms) {
+  if (problem.is_dead_letter)
+    report_incident(simulation_hooks::incident::dead_letter, handlers_.set(), problem.key, problem.reason.message);
   constexpr std::size_t queued_max = 1'024;
   if (!on_problem_)
     return store_->sharding().problems().report(

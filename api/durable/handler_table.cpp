@@ -4,6 +4,7 @@
 #include "api/durable/job_text.hpp"
 #include "api/durable/type_registry.hpp"
 #include "api/queues/queue_requests.hpp"
+#include "api/simulation_hooks.hpp"
 #include "runtime/base/handler_scope.hpp"
 #include "runtime/durable/rewriter.hpp"
 
@@ -310,6 +311,7 @@ durable::handler_result handler_table::run(const durable::invocation& input) con
     const base::handler_scope in_handler;
     is_reply(kind) ? run_reply_handler(current) : run_message_handler(current);
   } catch (const std::exception& thrown) {
+    report_incident(simulation_hooks::incident::handler_exception, set_, input.key, thrown.what());
     current.output.failure = make_error(errc::handler_failed, "The handler of " + subject_of(input)
                                                                 + " threw: " + thrown.what());
   }

@@ -28,6 +28,7 @@ struct instant {
 struct problem {
   std::string key; ///< Empty if the failure concerns no single entity.
   error reason;
+  bool is_dead_letter = false;
 };
 
 struct effects {

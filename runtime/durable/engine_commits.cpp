@@ -68,6 +68,7 @@ void engine::on_committed(activation& entity) {
     }
     report(entity, describe_delivery(done, done.is_dead ? "was dead-lettered" : "will be retried"),
            *done.failure);
+    effects_.problems.back().is_dead_letter = done.is_dead;
   }
   do
     complete(entity, entity.staged, entity.staged.front().reply);

@@ -38,11 +38,21 @@ void run_record::add_to_fingerprint(std::uint64_t value) {
 }
 
 void run_record::add_event(std::string_view text) {
-  add_line(events, text);
+  add_checked_line(events, text);
 }
 
 void run_record::add_note(std::string_view text) {
-  add_line(notes, text);
+  add_checked_line(notes, text);
+}
+
+void run_record::add_remark(std::string_view text) {
+  add_line(events, text);
+}
+
+void run_record::add_checked_line(timeline_ring& ring, std::string_view text) {
+  for (const unsigned char byte : text)
+    add_to_fingerprint(byte);
+  add_line(ring, text);
 }
 
 void run_record::add_line(timeline_ring& ring, std::string_view text) {
@@ -50,10 +60,8 @@ void run_record::add_line(timeline_ring& ring, std::string_view text) {
   auto formatted = seconds_text(now);
   formatted.insert(0, time_width - std::min(time_width, formatted.size()), ' ');
   formatted += "  ";
-  for (const unsigned char byte : text) {
-    add_to_fingerprint(byte);
+  for (const unsigned char byte : text)
     formatted += byte < ' ' || byte == 0x7f ? '?' : static_cast<char>(byte);
-  }
   auto& line = ring.lines[ring.count++ % ring.lines.size()];
   line.sequence = events.count + notes.count;
   line.text.assign(formatted);

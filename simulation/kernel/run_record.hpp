@@ -46,6 +46,11 @@ struct timeline_ring {
   std::uint64_t count = 0;
 };
 
+struct incident_record {
+  std::uint64_t count = 0;
+  inline_text<240> first;
+};
+
 struct run_record {
   std::atomic<std::uint64_t> progress{0}; ///< Increases whenever virtual time advances.
   nanos now{};
@@ -56,6 +61,8 @@ struct run_record {
   std::size_t faults_due = 0; ///< The number of the last random fault whose time has come.
   std::uint64_t faults_injected = 0;
   std::uint64_t exits = 0; ///< Exits that neither a fault nor the scenario requested.
+  incident_record dead_letters;
+  incident_record handler_exceptions;
   timeline_ring events;
   timeline_ring notes; ///< Separate, so that a flood of notes doesn't displace the faults.
   bool is_finished = false;
@@ -66,6 +73,8 @@ struct run_record {
   void add_to_fingerprint(std::uint64_t value);
   void add_event(std::string_view text);
   void add_note(std::string_view text);
+  /// Adds an event that the replay check ignores, because its text may contain an address.
+  void add_remark(std::string_view text);
   /// Returns events and notes in order, each with its time.
   std::vector<std::string> timeline() const;
 
@@ -75,6 +84,7 @@ struct run_record {
   [[noreturn]] void fail(failure_kind kind, std::string_view message);
 
 private:
+  void add_checked_line(timeline_ring& ring, std::string_view text);
   void add_line(timeline_ring& ring, std::string_view text);
 };
 

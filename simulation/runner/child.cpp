@@ -97,6 +97,8 @@ void read_record(const run_record& record, const fault_selection& selection, run
   outcome.virtual_time = record.now;
   outcome.faults_injected = record.faults_injected;
   outcome.exits = record.exits;
+  outcome.dead_letters = record.dead_letters;
+  outcome.handler_exceptions = record.handler_exceptions;
   outcome.frames.assign(record.frames.begin(),
                         std::find(record.frames.begin(), record.frames.end(), nullptr));
 }

@@ -24,6 +24,8 @@ struct run_outcome {
   nanos cpu_time{};
   std::uint64_t faults_injected = 0;
   std::uint64_t exits = 0;
+  incident_record dead_letters;
+  incident_record handler_exceptions;
   std::vector<void*> frames;
 };
 

@@ -131,6 +131,19 @@ std::vector<std::string> last_lines(const std::string& text) {
   return lines;
 }
 
+void add_incidents(incident_summary& total, const incident_record& added, std::uint64_t seed) {
+  if (total.count == 0 && added.count != 0)
+    total = {0, seed, added.first.str()};
+  total.count += added.count;
+}
+
+std::string summary_line(const std::string& title, const incident_summary& incidents) {
+  if (incidents.count == 0)
+    return {};
+  return title + ": " + std::to_string(incidents.count) + ". The first, in seed "
+         + std::to_string(incidents.first_seed) + ": " + incidents.first.substr(0, incidents.first.find('\n')) + '\n';
+}
+
 /// Adds the passing seeds to `total`, and returns the first failing run.
 std::optional<std::pair<run_request, run_outcome>> run_seeds(const run_request& first,
                                                              const seed_selection& seeds,
@@ -167,6 +180,8 @@ std::optional<std::pair<run_request, run_outcome>> run_seeds(const run_request& 
     total.cpu_time += std::chrono::round<std::chrono::milliseconds>(outcome.cpu_time);
     total.faults += outcome.faults_injected;
     total.exits += outcome.exits;
+    add_incidents(total.dead_letters, outcome.dead_letters, first.seed + i);
+    add_incidents(total.handler_exceptions, outcome.handler_exceptions, first.seed + i);
   }
   return std::nullopt;
 }
@@ -222,7 +237,7 @@ std::string to_string(const simulation_result& outcome) {
   return "Seeds passed: " + std::to_string(outcome.fingerprints.size())
          + ". Virtual time: " + std::to_string(outcome.virtual_time / 1s)
          + " s. Faults: " + std::to_string(outcome.faults)
-         + ". Unrequested exits: " + std::to_string(outcome.exits) + ".\n";
+         + ". Unrequested exits: " + std::to_string(outcome.exits) + ".\n" + summary_line("Dead letters", outcome.dead_letters) + summary_line("Handler exceptions", outcome.handler_exceptions);
 }
 
 } // namespace quorate::testing

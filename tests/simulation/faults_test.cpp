@@ -134,6 +134,31 @@ TEST(faults, every_second_random_fault_hits_a_write_of_a_chosen_process) {
   EXPECT_EQ(count_lines(failure, "n1 for"), 0);
 }
 
+TEST(faults, frequent_writes_do_not_hide_a_rare_write_from_the_random_faults) {
+  const auto scenario = [](simulation& world) {
+    world.start("n1", [&](const node_options& own) {
+      with_client(world, own, false, [](client store) {
+        queue mails{store, "mails"};
+        for (int step = 0;; ++step, sleep_for(100ms)) {
+          const auto id = std::to_string(step);
+          static_cast<void>(mails.add(id, ""));
+          static_cast<void>(store.put("shop/order/" + id, "", absent));
+          static_cast<void>(store.put("shop/log/" + id, ""));
+          if (step % 15 == 0)
+            static_cast<void>(store.put("shop/total", ""));
+        }
+      });
+    });
+    world.run_with_faults(60s, {{fault_kind::pause}, {}, 300ms, 10ms});
+    world.require(false, "End.");
+  };
+  const auto failure = expect_failure(failure_kind::check, "End.", scenario, {1, 1, {"n1"}, 0, 0});
+  // One write in 46 is the rare write, and about 100 faults aim at writes.
+  EXPECT_GT(count_lines(failure, "put of shop/total"), 15);
+  for (const auto* frequent : {"shop/order/", "shop/log/", "jobs/mails/"})
+    EXPECT_GT(count_lines(failure, frequent), 0) << frequent;
+}
+
 TEST(faults, random_faults_hit_each_kind_of_point_but_not_the_traffic_of_nodes) {
   simulation_options options;
   options.initial_nodes = {"n1"};

@@ -4,6 +4,7 @@
 #include <quorate/health.hpp>
 
 #include <csignal>
+#include <stdexcept>
 
 namespace simulation_test {
 namespace {
@@ -73,6 +74,49 @@ TEST(faulty_handlers, the_misuse_of_a_result_fails_only_the_attempt) {
     jobs.add("job", "").value();
     world.eventually([&] { return attempts == 2; }, "The job isn't retried.");
   });
+}
+
+/// Dead-letters a job after two exceptions, and then a reminder after three.
+void throw_until_dead_lettered(simulation& world) {
+  world.start("n1", [&world](const node_options& options) {
+    with_client(world, options, false, [&](const client& store) {
+      queue mails{store, "mails"};
+      const auto workers = mails.work(
+        1, [](const job&) -> result<std::string> { throw std::runtime_error{"no address"}; }, {2});
+      mails.add("welcome", "").value();
+      durable_behavior<visits> behavior;
+      behavior.on<visit_entity>([](auto& self, const visit_entity& request) {
+        if (request.is_faulty)
+          throw std::runtime_error{"closed"};
+        self.set_reminder("again", 5s, visit_entity{true});
+        return 0;
+      });
+      durable_options retries;
+      retries.attempts_max = 3;
+      const auto set = durable_entities::join(store, "visits", behavior, retries).value();
+      set.request("ada", visit_entity{}).value();
+      world.wait_for_stop();
+    });
+  });
+  sleep_for(20s);
+}
+
+TEST(faulty_handlers, dead_letters_and_exceptions_are_in_the_summary_of_passing_seeds) {
+  const auto summary = to_string(simulate({2, 7, {"n1"}}, throw_until_dead_lettered));
+  EXPECT_THAT(summary, HasSubstr("Seeds passed: 2."));
+  EXPECT_THAT(summary, HasSubstr("\nDead letters: 4. The first, in seed 7: mails/welcome: "));
+  EXPECT_THAT(summary, HasSubstr("\nHandler exceptions: 10. The first, in seed 7: mails/welcome: no address\n"));
+}
+
+TEST(faulty_handlers, a_scenario_can_forbid_dead_letters_and_finds_them_in_the_timeline) {
+  const auto scenario = [](simulation& world) {
+    throw_until_dead_lettered(world);
+    EXPECT_EQ(world.handler_exceptions(), 5U);
+    world.require(world.dead_letters() == 0, "A handler failed.");
+  };
+  const auto failure = expect_failure(failure_kind::check, "A handler failed.", scenario, {1, 1, {"n1"}});
+  EXPECT_EQ(count_lines(failure, "n1: exception in the handler of visits/ada: closed"), 3);
+  EXPECT_EQ(count_lines(failure, "n1: dead letter of visits/ada"), 1);
 }
 
 TEST(faulty_handlers, requests_that_keep_failing_are_a_health_problem_until_they_succeed) {

@@ -133,6 +133,11 @@ public:
                   std::chrono::milliseconds timeout = std::chrono::minutes{2});
   /// Adds a line to the timeline. The replay check compares these lines too.
   void note(const std::string& text);
+  /// Returns how many messages, reminders and jobs the hosts of durable entities and the workers of
+  /// `queue::work` have dead-lettered in this seed. A dead letter doesn't fail the seed by itself.
+  std::uint64_t dead_letters() const;
+  /// Returns how often their handlers have thrown a `std::exception`.
+  std::uint64_t handler_exceptions() const;
 
   /// Returns a client of the process `test`. Only that process may call this method and the next
   /// two. The connection has no TLS, and requests time out after 30 s.
@@ -204,6 +209,13 @@ struct failed_seed {
   std::vector<std::string> backtrace{};
 };
 
+/// Events that fail no seed, but often indicate a bug.
+struct incident_summary {
+  std::uint64_t count = 0;
+  std::uint64_t first_seed = 0; ///< The seed of the first event.
+  std::string first{};          ///< Its entity or job, and its cause.
+};
+
 /// The result of `simulate`.
 struct [[nodiscard]] simulation_result {
   std::optional<failed_seed> failure{}; ///< The first failure; later seeds didn't run.
@@ -214,11 +226,13 @@ struct [[nodiscard]] simulation_result {
   std::chrono::milliseconds cpu_time{};
   std::uint64_t faults = 0; ///< Random and hand-placed.
   std::uint64_t exits = 0;  ///< The exits and allowed crashes that nothing requested.
+  incident_summary dead_letters{}; ///< See `simulation::dead_letters`.
+  incident_summary handler_exceptions{};
 };
 
 /// Formats the seed, the reason, the timeline, the end of the output and the replay command.
 QUORATE_EXPORT std::string to_string(const failed_seed& failure);
-/// Formats the failure, or else a line with the totals.
+/// Formats the failure, or else the totals, with any dead letters and handler exceptions.
 QUORATE_EXPORT std::string to_string(const simulation_result& outcome);
 
 /// Runs `scenario` once per seed, each time in a forked child, so the caller doesn't see changes to
