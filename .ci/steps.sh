@@ -128,7 +128,8 @@ step_slow_tests() { QUORATE_SEEDS_PERCENT=500 unity_tests --label-regex slow; }
 # The tests with the label `long` that have a step of their own. The step long-tests runs all others.
 declare -A long_tests=(
   [etcd-clients]='^etcd_clients\.' [ledger]='^ledger\.' [leases]='^leases\.' [simulated-hour]='^simulation\.whole_hour'
-  [simulated-stack]='^simulation\.(failover|features|jobs|reports|shutdown|stack)_' [simulated-examples]='^simulation\.examples_'
+  [simulated-stack]='^simulation\.(durable_differential|failover|features|jobs|reports|shutdown|stack)_'
+  [simulated-examples]='^simulation\.examples_'
   [postgres]='^postgres\.' [saga]='^saga\.' [simulated-saga]='^simulation\.saga_' [simulated-events]='^simulation\.any_event_')
 long_tests_of() { unity_tests --label-regex '^long$' --tests-regex "${long_tests[$1]}"; }
 

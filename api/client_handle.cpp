@@ -31,7 +31,8 @@ simulation_hooks::write describe_write(const client_side::client_request& reques
     for (const auto& step : block.then) {
       if (const auto* put = std::get_if<kv::put_step>(&step))
         return {"transaction on ", put->key, is_conditional};
-      if (const auto* erase = std::get_if<kv::erase_step>(&step); erase != nullptr && out.key.empty())
+      if (const auto* erase = std::get_if<kv::erase_step>(&step);
+          erase != nullptr && out.key.empty())
         out = {"transaction that erases ", erase->keys.from, is_conditional};
     }
   }

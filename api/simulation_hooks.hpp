@@ -1,5 +1,6 @@
 // Hooks for the events that quorate::simulation can't observe in the C library: a node's disk,
-// socket and notices, the writes of clients, ownership checks, and failures of handlers. This header isn't installed.
+// socket and notices, the writes of clients, ownership checks, and failures of handlers. This
+// header isn't installed.
 //
 // Thread safety: the hooks are installed while the process has one thread.
 #pragma once
@@ -59,7 +60,8 @@ inline bool report_ownership_check(const char* description, bool is_owner = true
 inline void report_incident(simulation_hooks::incident kind, std::string_view set_or_queue,
                             std::string_view name, std::string_view cause) {
   if (active_simulation != nullptr)
-    active_simulation->on_incident(kind, std::string{set_or_queue}.append("/").append(name).append(": ").append(cause));
+    active_simulation->on_incident(
+      kind, std::string{set_or_queue}.append("/").append(name).append(": ").append(cause));
 }
 
 } // namespace api

@@ -148,7 +148,8 @@ std::string random_faults::choose_point(std::uint64_t choice) const {
 }
 
 /// Records an operation of the calling process. Returns the fault that it triggers, or null.
-random_faults::planned_fault* random_faults::match(aim target, std::string description, const write_kind& kind) {
+random_faults::planned_fault* random_faults::match(aim target, std::string description,
+                                                   const write_kind& kind) {
   if (&os().current_host() == &os().net.test_host())
     return nullptr;
   description.resize(std::min(description.size(), description_max));
@@ -161,8 +162,8 @@ random_faults::planned_fault* random_faults::match(aim target, std::string descr
   const auto& name = os().current_host().name;
   const auto found = std::find_if(armed_.begin(), armed_.end(), [&](const planned_fault* x) {
     return x->target == target && x->operation.empty()
-           && (x->point.empty() || x->point == description)
- && x->write.size() <= kind.size() && std::equal(x->write.begin(), x->write.end(), kind.begin())
+           && (x->point.empty() || x->point == description) && x->write.size() <= kind.size()
+           && std::equal(x->write.begin(), x->write.end(), kind.begin())
            && std::count(x->candidates.begin(), x->candidates.end(), name) != 0;
   });
   if (found == armed_.end() || (*found)->to_skip-- != 0)

@@ -47,7 +47,7 @@ private:
     trigger moment = trigger::time;
     std::uint64_t point_choice = 0;
     std::string point;         ///< The point that the fault waits for; empty: any.
-    write_kind write; ///< The kind of write that the fault waits for.
+    write_kind write;          ///< The kind of write that the fault waits for.
     std::uint64_t to_skip = 0; ///< Spreads the faults over the operations of a sequence.
     nanos flight_time{};
     std::string operation; ///< The description of the triggering operation.

@@ -64,7 +64,9 @@ void record_incident(simulation_hooks::incident kind, const std::string& descrip
   if (++incidents.count == 1)
     incidents.first.assign(description);
   if (incidents.count <= lines_max)
-    os().record.add_remark(os().current_host().name + (is_letter ? ": dead letter of " : ": exception in the handler of ") + description);
+    os().record.add_remark(os().current_host().name
+                           + (is_letter ? ": dead letter of " : ": exception in the handler of ")
+                           + description);
 }
 
 } // namespace

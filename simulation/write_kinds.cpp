@@ -19,11 +19,14 @@ constexpr nanos branch_lifetime = 20s;
 write_kind kind_of(const simulation_hooks::write& write) {
   const auto key = write.key.substr(0, key_bytes_max);
   const bool is_internal = key.empty() || key.rfind("_quorate/", 0) == 0;
-  write_kind out{is_internal ? "internal" : write.is_conditional ? "conditional" : unconditional_group};
+  write_kind out{is_internal            ? "internal"
+                 : write.is_conditional ? "conditional"
+                                        : unconditional_group};
   for (std::size_t start = 0; start < key.size() && out.size() <= key_segments_max;) {
     const auto end = std::min(key.find_first_of("/:.-", start), key.size());
     if (end != start)
-      out.push_back(key.find_first_of("0123456789", start) < end ? "#" : key.substr(start, end - start));
+      out.push_back(key.find_first_of("0123456789", start) < end ? "#"
+                                                                 : key.substr(start, end - start));
     start = end + 1;
   }
   out.push_back(write.operation);
@@ -47,7 +50,9 @@ write_kind write_kinds::choose(std::uint64_t choice, std::size_t unconditional_w
     remove_old_branches(path, now);
     std::vector<std::string> options;
     for (const auto& [segment, time] : branches_[path])
-      options.insert(options.end(), path.empty() && segment == unconditional_group ? unconditional_weight : 1, segment);
+      options.insert(options.end(),
+                     path.empty() && segment == unconditional_group ? unconditional_weight : 1,
+                     segment);
     if (options.empty() || options.size() == branches_max)
       return path;
     path.push_back(options[choice % options.size()]);

@@ -1,4 +1,5 @@
-// Groups a service's recent writes into kinds, so that a frequent write doesn't attract every fault.
+// Groups a service's recent writes into kinds, so that a frequent write doesn't attract every
+// fault.
 //
 // Thread safety: not thread-safe.
 #pragma once
@@ -13,8 +14,8 @@
 
 namespace quorate::simulated {
 
-/// A path in the tree of kinds: the write's group, the first segments of its key, and its operation.
-/// A shorter path stands for all kinds below it.
+/// A path in the tree of kinds: the write's group, the first segments of its key, and its
+/// operation. A shorter path stands for all kinds below it.
 using write_kind = std::vector<std::string>;
 
 write_kind kind_of(const simulation_hooks::write& write);

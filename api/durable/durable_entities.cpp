@@ -1,5 +1,6 @@
 // The public class `durable_entities`: joining a set, and sending requests.
-#include "quorate/durable.hpp"
+#include "api/durable/durable_entities.hpp"
+
 #include "api/durable/database.hpp"
 #include "api/durable/durable_host.hpp"
 #include "api/sharding/calls/call_host.hpp"
@@ -77,25 +78,6 @@ public:
 
 namespace {
 
-result<void> check_durable_options(const durable_options& options) {
-  const auto refuse = [](const char* rule) {
-    return make_error(errc::invalid_argument, std::string{"durable_options::"} + rule);
-  };
-  if (options.idle_timeout.count() < 0)
-    return refuse("idle_timeout must not be negative.");
-  if (options.staged_bytes_max == 0 || options.attempts_max == 0)
-    return refuse("staged_bytes_max and attempts_max must be greater than zero.");
-  if (options.crashes_max <= durable::crash_guard::crashes_to_find_suspects)
-    return refuse("crashes_max must be at least 3.");
-  if (options.idempotency_retention < std::chrono::seconds{1})
-    return refuse("idempotency_retention must be at least one second.");
-  if (options.first_backoff.count() <= 0 || options.longest_backoff < options.first_backoff)
-    return refuse("first_backoff must be greater than zero, and at most longest_backoff.");
-  if (options.evict_after.count() < 0 || options.database_retention.count() < 0)
-    return refuse("evict_after and database_retention must not be negative.");
-  return {};
-}
-
 /// Returns the cluster of a host with a database, unless that host must not join.
 result<fingerprint> check_database_host(const client& store, const std::string& set) {
   const auto cluster = api::read_cluster_fingerprint(store);
@@ -114,19 +96,6 @@ result<durable::reply_record> to_reply_record(const result<std::string>& respons
       errc::outcome_unknown,
       "The reply is not from a durable entity. All processes that join under this name must use quorate::durable_entities.");
   return record;
-}
-
-/// Returns the handler's reply as a local value of `type`, or the handler's error.
-result<std::string> to_local_reply(const durable::stored_type& type,
-                                   const result<std::string>& response) {
-  const auto record = to_reply_record(response);
-  if (!record)
-    return record.error();
-  std::string content{record->content.view()};
-  if (record->code != 0)
-    return error{static_cast<errc>(record->code), std::move(content)};
-  auto local = type.read(content);
-  return local && !local->bytes.empty() ? std::move(local->bytes) : std::move(content);
 }
 
 result<json_reply> to_json_reply(const result<std::string>& response) {
@@ -243,11 +212,50 @@ result<void> check_may_wait_for(const std::string& set, const std::string& key) 
 
 } // namespace
 
+result<void> api::check_durable_options(const durable_options& options) {
+  const auto refuse = [](const char* rule) {
+    return make_error(errc::invalid_argument, std::string{"durable_options::"} + rule);
+  };
+  if (options.idle_timeout.count() < 0)
+    return refuse("idle_timeout must not be negative.");
+  if (options.staged_bytes_max == 0 || options.attempts_max == 0)
+    return refuse("staged_bytes_max and attempts_max must be greater than zero.");
+  if (options.crashes_max <= durable::crash_guard::crashes_to_find_suspects)
+    return refuse("crashes_max must be at least 3.");
+  if (options.idempotency_retention < std::chrono::seconds{1})
+    return refuse("idempotency_retention must be at least one second.");
+  if (options.first_backoff.count() <= 0 || options.longest_backoff < options.first_backoff)
+    return refuse("first_backoff must be greater than zero, and at most longest_backoff.");
+  if (options.evict_after.count() < 0 || options.database_retention.count() < 0)
+    return refuse("evict_after and database_retention must not be negative.");
+  return {};
+}
+
+result<void> api::check_request_set(std::string_view addressed, const std::string& used) {
+  if (addressed != used)
+    return make_error(errc::invalid_argument, "The request is for the set '"
+                                                + std::string{addressed}
+                                                + "', but was sent through '" + used + "'.");
+  return {};
+}
+
+result<std::string> api::to_local_reply(const durable::stored_type& type,
+                                        const result<std::string>& response) {
+  const auto record = to_reply_record(response);
+  if (!record)
+    return record.error();
+  std::string content{record->content.view()};
+  if (record->code != 0)
+    return error{static_cast<errc>(record->code), std::move(content)};
+  auto local = type.read(content);
+  return local && !local->bytes.empty() ? std::move(local->bytes) : std::move(content);
+}
+
 result<durable_entities> durable_entities::join_program(const client& store,
                                                         const std::string& name,
                                                         detail::durable_program program,
                                                         const durable_options& options) {
-  if (const auto valid = check_durable_options(options); !valid)
+  if (const auto valid = api::check_durable_options(options); !valid)
     return valid.error();
   auto layout = options.shards;
   layout.hash = shard_hash::mixed;
@@ -318,7 +326,7 @@ void durable_entities::send(std::string key, const request_type& type, result<st
     message = type.message.canonical(std::move(*message));
   start_request(*state_, std::move(key), std::move(message), type.metadata, options,
                 [&type, callback = std::move(done)](const result<std::string>& reply) {
-                  callback(to_local_reply(type.reply, reply));
+                  callback(api::to_local_reply(type.reply, reply));
                 });
 }
 
@@ -333,9 +341,8 @@ result<std::string> durable_entities::send_and_wait(std::string key, const reque
 
 result<std::string> durable_entities::for_set(std::string_view set,
                                               result<std::string> message) const {
-  if (set != name())
-    return make_error(errc::invalid_argument, "The request is for the set '" + std::string{set}
-                                                + "', but was sent through '" + name() + "'.");
+  if (const auto valid = api::check_request_set(set, name()); !valid)
+    return valid.error();
   return message;
 }
 

@@ -199,7 +199,8 @@ void durable_host::set_timer(std::uint64_t now_ms) {
 /// The metric counts the problems that are dropped here.
 void durable_host::report(durable::problem problem, std::uint64_t now_ms) {
   if (problem.is_dead_letter)
-    report_incident(simulation_hooks::incident::dead_letter, handlers_.set(), problem.key, problem.reason.message);
+    report_incident(simulation_hooks::incident::dead_letter, handlers_.set(), problem.key,
+                    problem.reason.message);
   constexpr std::size_t queued_max = 1'024;
   if (!on_problem_)
     return store_->sharding().problems().report(

@@ -183,7 +183,8 @@ private:
     if (api::active_simulation != nullptr)
       for (const auto& each : attempts)
         if (const auto report = to_report(each, options_.attempts_max); report.is_dead_letter)
-          api::report_incident(simulation_hooks::incident::dead_letter, queue_name_, report.name, report.cause);
+          api::report_incident(simulation_hooks::incident::dead_letter, queue_name_, report.name,
+                               report.cause);
     update_job_counts([&](auto& counts) {
       for (const auto& each : attempts)
         if (each.is_recorded && !queues::is_postponement(each.result))
@@ -242,7 +243,8 @@ private:
         const base::handler_scope in_handler;
         out = job_handler_(content);
       } catch (const std::exception& thrown) {
- api::report_incident(simulation_hooks::incident::handler_exception, queue_name_, content.name, thrown.what());
+        api::report_incident(simulation_hooks::incident::handler_exception, queue_name_,
+                             content.name, thrown.what());
         out = make_error(errc::outcome_unknown,
                          std::string{"The handler threw an exception: "} + thrown.what());
       }

@@ -141,7 +141,8 @@ std::string summary_line(const std::string& title, const incident_summary& incid
   if (incidents.count == 0)
     return {};
   return title + ": " + std::to_string(incidents.count) + ". The first, in seed "
-         + std::to_string(incidents.first_seed) + ": " + incidents.first.substr(0, incidents.first.find('\n')) + '\n';
+         + std::to_string(incidents.first_seed) + ": "
+         + incidents.first.substr(0, incidents.first.find('\n')) + '\n';
 }
 
 /// Adds the passing seeds to `total`, and returns the first failing run.
@@ -235,9 +236,10 @@ std::string to_string(const simulation_result& outcome) {
   if (outcome.failure)
     return to_string(*outcome.failure);
   return "Seeds passed: " + std::to_string(outcome.fingerprints.size())
-         + ". Virtual time: " + std::to_string(outcome.virtual_time / 1s)
-         + " s. Faults: " + std::to_string(outcome.faults)
-         + ". Unrequested exits: " + std::to_string(outcome.exits) + ".\n" + summary_line("Dead letters", outcome.dead_letters) + summary_line("Handler exceptions", outcome.handler_exceptions);
+         + ". Virtual time: " + std::to_string(outcome.virtual_time / 1s) + " s. Faults: "
+         + std::to_string(outcome.faults) + ". Unrequested exits: " + std::to_string(outcome.exits)
+         + ".\n" + summary_line("Dead letters", outcome.dead_letters)
+         + summary_line("Handler exceptions", outcome.handler_exceptions);
 }
 
 } // namespace quorate::testing

@@ -5,8 +5,8 @@ quorate_test(NAME durable_api_tests SOURCES backlog_test.cpp changed_types_test.
 quorate_test(NAME typed_jobs_tests SOURCES transport_evolution_test.cpp typed_jobs_test.cpp ACTORS
              LIBRARIES nlohmann_json::nlohmann_json)
 # A program of its own, because `quorate::testing` would hide GoogleTest's namespace from the other tests.
-quorate_test(NAME durable_handler_tests SOURCES database_api_test.cpp database_health_test.cpp handler_actions_test.cpp
-                                                rewrite_api_test.cpp ../../examples/saga/saga_test.cpp ACTORS)
+quorate_test(NAME durable_handler_tests SOURCES database_api_test.cpp database_health_test.cpp durable_set_test.cpp
+                                                handler_actions_test.cpp rewrite_api_test.cpp ../../examples/saga/saga_test.cpp ACTORS)
 quorate_add_test(NAME durable.an_unlisted_message_is_one_compile_error
                  COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/unlisted_message_test" "${CMAKE_CXX_COMPILER}")
 

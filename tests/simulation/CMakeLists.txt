@@ -19,7 +19,10 @@ quorate_test(NAME simulated_cluster_tests PLAIN TIMEOUT 600 LABEL ci LIBRARIES q
              SOURCES failover_test.cpp jobs_test.cpp reports_test.cpp shutdown_test.cpp stack_test.cpp)
 target_sources(simulated_cluster_tests PRIVATE faulty_handlers_test.cpp)
 target_sources(simulated_cluster_tests PRIVATE leader_tasks_test.cpp membership_test.cpp schedules_test.cpp tls_test.cpp)
-foreach(program simulation_tests simulated_cluster_tests)
+quorate_test(NAME durable_differential_tests PLAIN TIMEOUT 600 LABEL ci LIBRARIES quorate::simulation
+             SOURCES differential_test.cpp handler_programs.cpp)
+quorate_many_seeds(durable_differential_tests durable_differential 300)
+foreach(program simulation_tests simulated_cluster_tests durable_differential_tests)
   target_include_directories(${program} PRIVATE "${PROJECT_SOURCE_DIR}")
 endforeach()
 foreach(suite failover features jobs reports shutdown stack)

@@ -105,7 +105,9 @@ TEST(faulty_handlers, dead_letters_and_exceptions_are_in_the_summary_of_passing_
   const auto summary = to_string(simulate({2, 7, {"n1"}}, throw_until_dead_lettered));
   EXPECT_THAT(summary, HasSubstr("Seeds passed: 2."));
   EXPECT_THAT(summary, HasSubstr("\nDead letters: 4. The first, in seed 7: mails/welcome: "));
-  EXPECT_THAT(summary, HasSubstr("\nHandler exceptions: 10. The first, in seed 7: mails/welcome: no address\n"));
+  EXPECT_THAT(
+    summary,
+    HasSubstr("\nHandler exceptions: 10. The first, in seed 7: mails/welcome: no address\n"));
 }
 
 TEST(faulty_handlers, a_scenario_can_forbid_dead_letters_and_finds_them_in_the_timeline) {
@@ -114,7 +116,8 @@ TEST(faulty_handlers, a_scenario_can_forbid_dead_letters_and_finds_them_in_the_t
     EXPECT_EQ(world.handler_exceptions(), 5U);
     world.require(world.dead_letters() == 0, "A handler failed.");
   };
-  const auto failure = expect_failure(failure_kind::check, "A handler failed.", scenario, {1, 1, {"n1"}});
+  const auto failure = expect_failure(failure_kind::check, "A handler failed.", scenario,
+                                      {1, 1, {"n1"}});
   EXPECT_EQ(count_lines(failure, "n1: exception in the handler of visits/ada: closed"), 3);
   EXPECT_EQ(count_lines(failure, "n1: dead letter of visits/ada"), 1);
 }

@@ -17,6 +17,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -46,22 +47,39 @@ public:
 
   /// Returns the stored items of the entity `key`, or of all entities.
   std::vector<durable_item> items(durable_item_kind kind, const std::string& key = {}) const;
-  /// Returns all jobs that handlers have added, each with its value as the message.
+  /// Returns all jobs that handlers have added, in order, each with its value as the message.
   const std::vector<sent_message<std::string>>& jobs() const noexcept;
-  /// Returns what `durable_options::on_problem` would have received.
+  /// Returns what `durable_options::on_problem` would have received, invalid options, and the
+  /// failures of `reply`.
   const std::vector<error>& problems() const noexcept;
+
+  /// @cond
+  struct message_type {
+    const quorate::detail::type_description& message;
+    const quorate::detail::type_description& reply;
+  };
+  /// @endcond
 
 protected:
   /// Aborts the process with the error for which `durable_entities::join` would refuse the types.
   durable_set_base(const std::string& name, quorate::detail::durable_program program,
                    const durable_options& options);
 
-  result<std::string> run_request(const std::string& key, const result<std::string>& message,
+  template <class Message>
+  static message_type type_of() {
+    return {quorate::detail::description_of<Message>(),
+            quorate::detail::description_of<reply_to<Message>>()};
+  }
+
+  result<void> check_set(std::string_view set) const;
+  result<std::string> run_request(const std::string& key, const message_type& type,
+                                  const result<std::string>& message,
                                   const std::string& idempotency_key);
-  result<std::string> run_question(const std::string& key, const result<std::string>& message,
-                                   const std::string& sender);
-  void run_reply(const std::string& key, const quorate::detail::type_description& question,
-                 const result<std::string>& reply, const std::string& sender);
+  result<std::string> run_question(const std::string& key, const message_type& type,
+                                   const result<std::string>& message, const std::string& sender,
+                                   const std::string& sender_set);
+  bool run_reply(const std::string& key, const message_type& type, const result<std::string>& reply,
+                 const std::string& sender);
   std::string stored_state(const std::string& key) const;
   const std::vector<sent_message<std::string>>& messages() const noexcept;
 
@@ -93,29 +111,44 @@ public:
   template <class Message>
   result<reply_to<Message>> request(const std::string& key, const Message& message,
                                     const std::string& idempotency_key = {}) {
-    return quorate::detail::read_reply<reply_to<Message>>(
-      run_request(key, quorate::detail::write_message(message), idempotency_key));
+    return quorate::detail::read_reply<reply_to<Message>>(run_request(
+      key, type_of<Message>(), quorate::detail::write_message(message), idempotency_key));
+  }
+  /// Handles a request to an entity of an `entity_set`, which must be this set.
+  template <class Message, class... Listed>
+  result<reply_to<Message>> request(const entity_ref<Listed...>& receiver, const Message& message,
+                                    const std::string& idempotency_key = {}) {
+    quorate::detail::require_listed<Message, Listed...>();
+    if (const auto valid = check_set(receiver.set); !valid)
+      return valid.error();
+    return request(receiver.key, message, idempotency_key);
   }
 
   /// Delivers a message from the entity `sender` of another set, and returns the reply that `ask`
   /// would get. Fails with `deadline_exceeded` if the message still waits for another attempt.
   template <class Message>
   result<reply_to<Message>> deliver(const std::string& key, const Message& message,
-                                    const std::string& sender) {
-    return quorate::detail::read_reply<reply_to<Message>>(
-      run_question(key, quorate::detail::write_message(message), sender));
+                                    const std::string& sender,
+                                    const std::string& sender_set = "_test") {
+    return quorate::detail::read_reply<reply_to<Message>>(run_question(
+      key, type_of<Message>(), quorate::detail::write_message(message), sender, sender_set));
   }
 
-  /// Delivers the outcome of an `ask` to the handler from `on_reply<Message>`.
+  /// Answers the oldest unanswered `ask` with a `Message` that the entity `key` has sent to another
+  /// set or a queue. `sender` selects the asked entity's key, or a name from `jobs`. Without such a
+  /// question, delivers nothing, adds to `problems`, and returns false.
+  ///
+  /// A job's result passes through JSON. Its error arrives as `job_rejected`, as after the last
+  /// attempt, unless it is `refused`, `key_absent` or `response_lost`.
   template <class Message>
-  void reply(const std::string& key, const result<reply_to<Message>>& outcome,
+  bool reply(const std::string& key, const result<reply_to<Message>>& outcome,
              const std::string& sender = {}) {
     result<std::string> bytes = std::string{};
     if (!outcome)
       bytes = outcome.error();
     else if constexpr (!std::is_void_v<reply_to<Message>>)
       bytes = fields::write_tagged(*outcome);
-    run_reply(key, quorate::detail::description_of<Message>(), bytes, sender);
+    return run_reply(key, type_of<Message>(), bytes, sender);
   }
 
   /// Returns the entity's stored state, if it has one.

@@ -224,8 +224,8 @@ struct [[nodiscard]] simulation_result {
   /// Totals over the passing seeds, without replays.
   std::chrono::milliseconds virtual_time{};
   std::chrono::milliseconds cpu_time{};
-  std::uint64_t faults = 0; ///< Random and hand-placed.
-  std::uint64_t exits = 0;  ///< The exits and allowed crashes that nothing requested.
+  std::uint64_t faults = 0;        ///< Random and hand-placed.
+  std::uint64_t exits = 0;         ///< The exits and allowed crashes that nothing requested.
   incident_summary dead_letters{}; ///< See `simulation::dead_letters`.
   incident_summary handler_exceptions{};
 };

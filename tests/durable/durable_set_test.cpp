@@ -1,0 +1,117 @@
+// How `testing::durable_set` stands in for callers, other sets and workers.
+// tests/simulation/differential_test.cpp compares it with a cluster.
+#include "quorate/testing/durable_set.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <unordered_set>
+
+namespace durable_set_test {
+namespace {
+
+using namespace std::chrono_literals;
+using quorate::errc;
+
+struct last_reply {
+  std::string text;
+  QUORATE_SCHEMA("last_reply", 1, text)
+};
+struct quote {
+  using reply = std::string;
+  int number = 0;
+  QUORATE_SCHEMA("quote", 1, number)
+};
+struct inquire {
+  int entities = 0;
+  int jobs = 0;
+  std::unordered_set<int> tags{};
+  QUORATE_SCHEMA("inquire", 1, entities, jobs, tags)
+};
+struct conflicting_inquire {
+  std::string entities{};
+  QUORATE_SCHEMA("inquire", 1, entities)
+};
+
+constexpr quorate::entity_set<last_reply, inquire> buyers{"buyers"};
+constexpr quorate::entity_set<last_reply, inquire, quote> sellers{"sellers"};
+constexpr quorate::job_queue<quote> quotes{"quotes"};
+
+quorate::durable_behavior<last_reply> buyer_behavior() {
+  return quorate::durable_behavior<last_reply>{}
+    .on<inquire>([](auto& self, const inquire& wanted) {
+      for (int number = 0; number < wanted.entities; ++number)
+        self.ask(sellers[std::to_string(number)], quote{number});
+      for (int number = 0; number < wanted.jobs; ++number)
+        self.ask(quotes, quote{number});
+    })
+    .on_reply<quote>([](auto& self, const quorate::result<std::string>& price) {
+      self->text = self.sender_set() + ' ' + self.sender() + ' '
+                   + (price ? *price : std::string{to_string(price.error().code)});
+    });
+}
+
+class durable_set : public ::testing::Test {
+protected:
+  std::string reply(const quorate::result<std::string>& price, const std::string& sender = {}) {
+    return subject.reply<quote>("a", price, sender) ? subject.state("a")->text : "undelivered";
+  }
+
+  quorate::testing::durable_set<last_reply> subject{buyers, buyer_behavior()};
+};
+
+TEST_F(durable_set, answers_each_question_once_and_the_oldest_first) {
+  ASSERT_TRUE(subject.request("b", inquire{1, 1}));
+  EXPECT_EQ(reply("x"), "undelivered");
+  EXPECT_THAT(subject.problems().at(0).message, ::testing::HasSubstr("no unanswered question"));
+  ASSERT_TRUE(subject.request("a", inquire{5}));
+  EXPECT_EQ(reply("x", "2"), "sellers 2 x");
+  EXPECT_EQ(reply("x", "2"), "undelivered");
+  for (const std::string seller : {"0", "1", "3", "4"})
+    EXPECT_EQ(reply("x"), "sellers " + seller + " x");
+  EXPECT_EQ(reply("x"), "undelivered");
+}
+
+TEST_F(durable_set, lists_jobs_in_order_and_replies_like_their_queue) {
+  ASSERT_TRUE(subject.request("a", inquire{0, 5}));
+  const auto jobs = subject.sent<quote>();
+  for (int number = 0; number < 5; ++number)
+    EXPECT_EQ(jobs.at(number).message.number, number);
+  EXPECT_EQ(reply("x", "an invented name"), "quotes " + jobs[0].key + " x");
+  EXPECT_EQ(reply("x", jobs[0].key), "undelivered");
+  EXPECT_EQ(reply(quorate::make_error(errc::unreachable)),
+            "quotes " + jobs[1].key + " job_rejected");
+  EXPECT_EQ(reply(quorate::make_error(errc::key_absent)), "quotes " + jobs[2].key + " key_absent");
+}
+
+TEST_F(durable_set, compares_a_repeated_request_by_value) {
+  ASSERT_TRUE(subject.request("a", inquire{0, 1, {1, 2, 3}}, "id"));
+  EXPECT_TRUE(subject.request("a", inquire{0, 1, {3, 2, 1}}, "id"));
+  EXPECT_EQ(subject.jobs().size(), 1U);
+}
+
+TEST_F(durable_set, expires_all_idempotency_keys_in_one_advance) {
+  for (const auto* id : {"1", "2", "3"}) {
+    ASSERT_TRUE(subject.request("a", inquire{}, id));
+    subject.advance(2min);
+  }
+  subject.advance(1h);
+  EXPECT_TRUE(subject.request("a", inquire{1}, "3"));
+}
+
+TEST_F(durable_set, refuses_what_a_host_refuses) {
+  EXPECT_EQ(subject.request(sellers["a"], inquire{}).error().code, errc::invalid_argument);
+  EXPECT_EQ(subject.deliver("", inquire{}, "b").error().code, errc::invalid_argument);
+  EXPECT_EQ(subject.request("a", conflicting_inquire{}).error().code, errc::malformed);
+  EXPECT_EQ(subject.deliver("a", conflicting_inquire{}, "b").error().code, errc::malformed);
+}
+
+TEST_F(durable_set, reports_options_that_a_host_refuses) {
+  quorate::durable_options options;
+  options.idempotency_retention = 10ms;
+  subject = {buyers, buyer_behavior(), options};
+  EXPECT_THAT(subject.problems().at(0).message, ::testing::HasSubstr("idempotency_retention"));
+}
+
+} // namespace
+} // namespace durable_set_test

@@ -1,0 +1,97 @@
+// Random programs for two durable entities, and the handlers that interpret them.
+//
+// A program has one result on a cluster, whatever its latencies. Time is divided into rounds of
+// slots, and each step and timer has a slot of its own. Retries and repetitions take whole rounds,
+// so they stay in their slot. Within a slot, each entity gets messages only from the other.
+#pragma once
+
+#include <quorate/durable.hpp>
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+namespace handler_programs {
+
+inline constexpr std::chrono::milliseconds slot_length{200};
+inline constexpr int slots_per_round = 200;
+
+struct journal {
+  std::string text;
+  QUORATE_SCHEMA("journal", 1, text)
+};
+struct echo {
+  std::string text{};
+  double number = 0;
+  QUORATE_SCHEMA("echo", 1, text, number)
+};
+/// Runs the routine with that index.
+struct invoke {
+  using reply = echo;
+  int routine = 0;
+  QUORATE_SCHEMA("invoke", 1, routine)
+};
+
+/// Has no effect.
+struct touch {
+  QUORATE_SCHEMA("touch", 1)
+};
+
+inline constexpr quorate::entity_set<journal, invoke> subjects{"subjects"};
+inline constexpr quorate::entity_set<journal, invoke> peers{"peers"};
+inline constexpr quorate::job_queue<invoke> chores{"chores"};
+
+using entity = quorate::durable_entity<journal>;
+
+enum class ending : std::uint8_t {
+  reply,
+  binary_reply,
+  infinite_reply,
+  refusal,
+  error,
+  exception,
+  foreign_exception
+};
+
+struct routine {
+  std::vector<std::function<void(entity&)>> actions{};
+  ending end = ending::reply;
+  int recovery_slot = 0; ///< From then on, an entity of `subjects` replies instead of failing.
+
+  /// Returns or throws what `end` specifies.
+  quorate::result<echo> finish() const;
+};
+
+struct step {
+  /// `answer` lets the peer or worker reply that was asked with the routine, if any.
+  enum class kind : std::uint8_t { request, deliver, answer };
+  kind action = kind::request;
+  int slot = 0;
+  std::string key{};
+  int routine = 0;
+  std::string idempotency_key{};
+};
+
+struct program {
+  std::vector<routine> routines;
+  std::vector<step> steps; ///< In the order of their slots.
+  quorate::durable_options options;
+
+  /// The program must outlive the behavior.
+  quorate::durable_behavior<journal> behavior() const;
+};
+
+/// `below(n)` returns a random number in [0, n).
+program generate(const std::function<int(int)>& below);
+
+/// Both `durable_set` and the simulation start at slot zero.
+std::chrono::system_clock::time_point start_of(int slot);
+int slot_at(std::chrono::system_clock::time_point time);
+
+std::string describe(const quorate::result<echo>& outcome);
+/// Removes the generated part of each job name and message id.
+std::string without_ids(std::string text);
+
+} // namespace handler_programs
