@@ -24,13 +24,13 @@ quorate_runtime_sources(
   engine_control.cpp
   engine_database.cpp
   engine_handlers.cpp
-  engine_reads.cpp
   engine_reminders.cpp
-  engine_wakeups.cpp
+  entity_reader.cpp
   group_commit.cpp
   invariants.cpp
   keys.cpp
   message_types.cpp
   read_fence.cpp
   rewriter.cpp
-  shard_scanner.cpp)
+  shard_scanner.cpp
+  wakeup_scheduler.cpp)

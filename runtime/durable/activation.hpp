@@ -1,4 +1,4 @@
-// The in-memory state of an active durable entity. Private to `durable::engine`.
+// The in-memory state of an active durable entity. Private to `durable::engine` and its parts.
 #pragma once
 
 #include "runtime/base/shard_of.hpp"
@@ -84,7 +84,8 @@ struct activation {
   activation_id id{};
   address location;
   revision token{};
-  revision written_by{}; ///< No decided write of the entity, by any owner, is newer.
+  std::uint64_t acquired_ms = 0; ///< The steady time at which the shard was acquired.
+  revision written_by{};         ///< No decided write of the entity, by any owner, is newer.
 
   request_id load{}; ///< Set while the entity is being loaded.
   bool is_loaded = false;
@@ -111,6 +112,13 @@ struct activation {
   std::uint64_t idle_since_ms = 0;
   std::size_t cached_bytes = 0;
 };
+
+using activation_map = std::map<activation_id, activation>;
+
+inline activation* find_activation(activation_map& activations, activation_id id) {
+  const auto found = activations.find(id);
+  return found != activations.end() ? &found->second : nullptr;
+}
 
 /// Estimates the memory of a request, without its reply.
 inline std::size_t request_size(const activation& entity, const task& request) {

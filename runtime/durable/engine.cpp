@@ -38,7 +38,9 @@ engine::engine(engine_options options, base::random rng)
     scanner_(keys_, options_.shard_count, clock_, agenda_, effects_),
     writer_(options_.set, options_.reply_retention_ms, rng),
     fence_(options_.set, effects_),
-    guard_(keys_, options_.crashes_max) {
+    guard_(keys_, options_.crashes_max),
+    reader_(keys_, activations_, effects_, last_request_, reader_callbacks()),
+    wakeups_(clock_, agenda_, guard_, reader_) {
   if (options_.database)
     database_.emplace(*this, rng.fork(1));
 }
@@ -97,7 +99,7 @@ void engine::release(std::uint32_t shard) {
       complete(entity, entity.mailbox, shard_not_owned());
     if (entity.is_delivering)
       guard_.on_abandoned(entity.location, entity.id);
-    wakeups_.erase(entity.id);
+    wakeups_.remove(entity);
     passivate(entity);
   }
   release_guard({shard, owned.mapped().token});
@@ -138,7 +140,7 @@ bool engine::request(call_id call, std::string key, incoming_request content,
   request_bytes_ += size;
   if (!added.idempotency_key.empty())
     if (auto& lookup = entity.lookups[added.idempotency_key]; lookup.tasks++ == 0)
-      lookup.read = probe(entity, added.idempotency_key);
+      lookup.read = reader_.probe(entity, added.idempotency_key);
   const auto waiting = entity.mailbox.size();
   advance(entity);
   return waiting < mailbox_window && waiting * size < mailbox_window_bytes;
@@ -167,8 +169,7 @@ void engine::complete(activation& entity, std::list<task>& tasks, result<shared_
 // -- activation and passivation -------------------------------------------------------------------
 
 activation* engine::find(activation_id id) {
-  const auto found = activations_.find(id);
-  return found != activations_.end() ? &found->second : nullptr;
+  return find_activation(activations_, id);
 }
 
 activation& engine::activate(address location) {
@@ -178,6 +179,7 @@ activation& engine::activate(address location) {
     entity = &activations_[id];
     entity->id = id;
     entity->token = shards_.at(location.first).token;
+    entity->acquired_ms = shards_.at(location.first).acquired_ms;
     entity->written_by = writer_.last_revision();
     entity->location = std::move(location);
   }
@@ -188,13 +190,15 @@ activation& engine::activate(address location) {
 /// Takes the entity's next step after any event. May destroy the activation.
 void engine::advance(activation& entity) {
   if (entity.wakeup)
-    collect_reminders(entity);
-  const bool can_start = is_ready(entity) && (has_delivery(entity) || has_request(entity));
+    wakeups_.collect_reminders(entity);
+  const bool can_start = is_ready(entity)
+                         && (wakeups_.has_delivery(entity, control_.is_paused)
+                             || has_request(entity));
   if (entity.wakeup)
-    end_wakeup_if_done(entity);
+    wakeups_.end_if_done(entity);
   const bool needs_state = !entity.mailbox.empty() || (entity.wakeup && entity.wakeup->awaits_load);
   if (needs_state && !entity.is_loaded && !entity.load)
-    entity.load = read({entity.id, folder::state});
+    reader_.load(entity);
   if (can_start && !std::exchange(entity.is_scheduled, true))
     runnable_.push_back(entity.id);
   if (needs_state || entity.wakeup || entity.load || entity.is_running || !entity.staged.empty()
@@ -227,6 +231,55 @@ void engine::passivate(activation& entity) {
   activations_.erase(activations_.find(entity.id));
 }
 
+// -- loads and wake-ups -----------------------------------------------------------------------------
+
+entity_reader::callbacks engine::reader_callbacks() {
+  entity_reader::callbacks out{
+    [this](activation& entity, const auto& outcome) { end_load(entity, outcome); },
+    [this](activation& entity, const auto& page) { on_inbox(entity, page); },
+    [this](activation& entity) { advance(entity); }};
+  if (options_.database)
+    out.on_state_absent = [this](activation& entity, export_marks marks, revision store_revision) {
+      load_evicted_state(entity, std::move(marks), store_revision);
+    };
+  return out;
+}
+
+void engine::end_load(activation& entity, const result<void>& outcome) {
+  entity.load = {};
+  entity.is_loaded = static_cast<bool>(outcome);
+  if (outcome)
+    return agenda_.set_reminder(entity.location, clock_.due_ms(entity.reminders));
+  if (!sharding::is_transient(outcome.error().code))
+    report(entity, "The entity can't be loaded", outcome.error());
+  while (!entity.mailbox.empty())
+    complete(entity, entity.mailbox, outcome.error());
+  if (entity.wakeup)
+    wakeups_.abort(entity, now().steady_ms + options_.store_retry_ms);
+}
+
+void engine::on_inbox(activation& entity, const result<kv::range_reply>& page) {
+  entity.wakeup->inbox_read = {};
+  if (page)
+    return wakeups_.on_inbox(entity, *page);
+  if (!sharding::is_transient(page.error().code))
+    report(entity, "The inbox can't be read", page.error());
+  wakeups_.block_inbox(entity, options_.store_retry_ms);
+}
+
+bool engine::can_wake() const noexcept {
+  return wakeups_.has_capacity() && control_.modified && !control_.is_paused
+         && !control_.is_pending;
+}
+
+void engine::start_wakeups() {
+  while (can_wake() && agenda_.due_in_ms(now()) == 0) {
+    const auto due = agenda_.pop(now());
+    if (auto& entity = activate(due.entity); wakeups_.start(entity, due))
+      advance(entity);
+  }
+}
+
 // -- effects --------------------------------------------------------------------------------------
 
 void engine::on_reply(request_id id, store_response reply) {
@@ -236,10 +289,8 @@ void engine::on_reply(request_id id, store_response reply) {
     on_records(scanner_.on_reply(reply));
   else if (id == fence_request_)
     fence_.on_reply(reply);
-  else if (id == probe_request_)
-    on_probes(reply);
   else if (!database_ || !database_->context.on_reply(id, reply))
-    on_read(id, std::move(reply));
+    reader_.on_reply(id, std::move(reply));
 }
 
 void engine::report(std::string key, errc code, std::string message) {
@@ -273,8 +324,7 @@ effects engine::take_effects() {
   if (auto confirmation = fence_.next_request())
     effects_.requests.emplace_back(fence_request_ = request_id{++last_request_},
                                    std::move(*confirmation));
-  send_reads();
-  send_probes();
+  reader_.send();
   counts_.problems_total += effects_.problems.size();
   check_invariants();
   return std::exchange(effects_, {});
@@ -297,7 +347,7 @@ engine_counts engine::counts() const {
   out.staged_bytes = writer_.staged_bytes();
   out.scheduled = agenda_.size();
   auto since_ms = agenda_.waiting_since_ms(now());
-  for (const auto id : wakeups_)
+  for (const auto id : wakeups_.active())
     since_ms = std::min(since_ms, activations_.at(id).wakeup->waiting_since_ms);
   out.overdue_ms = now().steady_ms - since_ms;
   return out;

@@ -22,6 +22,7 @@
 #include "runtime/durable/group_commit.hpp"
 #include "runtime/durable/read_fence.hpp"
 #include "runtime/durable/shard_scanner.hpp"
+#include "runtime/durable/wakeup_scheduler.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -113,13 +114,6 @@ public:
   std::optional<database_counts> counts_of_database() const;
 
 private:
-  struct pending_read {
-    activation_id activation{};
-    folder kind{};
-    /// An idempotency key, the first key of a page of dead letters, or the name of another set.
-    std::string argument{};
-    revision revision_min{}; ///< For a probe: an older replica may lack the stored reply.
-  };
   struct owned_shard {
     revision token{};
     std::uint64_t acquired_ms = 0; ///< Steady time.
@@ -157,25 +151,17 @@ private:
   void passivate(activation& entity);
   void complete(activation& entity, std::list<task>& tasks, result<shared_bytes> reply);
   void report(const activation& entity, const std::string& context, const error& reason);
-
-  // -- engine_reads.cpp
-  request_id read(pending_read query);
-  kv::store_request to_request(const pending_read& query, const std::string& key) const;
-  void send_reads();
-  void on_read(request_id id, store_response reply);
-  request_id probe(const activation& entity, std::string idempotency_key);
-  void send_probes();
-  void on_probes(const store_response& reply);
-  void on_entity(activation& entity, const store_response& reply);
-  void load_dead_reminders(activation& entity);
-  void on_dead_reminders(activation& entity, const result<kv::range_result>& page);
+  entity_reader::callbacks reader_callbacks();
   void end_load(activation& entity, const result<void>& outcome);
-  void check_receiver(const std::string& set);
+  void on_inbox(activation& entity, const result<kv::range_reply>& page);
+  bool can_wake() const noexcept;
+  void start_wakeups();
 
   // -- engine_handlers.cpp: from the mailbox to the commit
   static bool is_ready(const activation& entity);
   static bool has_request(const activation& entity);
   bool prepare_request(activation& entity);
+  bool prepare_delivery(activation& entity);
   void finish_request(activation& entity, const handler_result& outcome,
                       result<change_set> changes);
   void finish_delivery(activation& entity, const handler_result& outcome,
@@ -193,19 +179,6 @@ private:
   void on_commit_failed(activation& entity, const error& reason);
   void roll_back(activation& entity);
 
-  // -- engine_wakeups.cpp
-  bool can_wake() const noexcept;
-  void start_wakeups();
-  bool is_inherited(const activation& entity, const delivery& reminder) const;
-  void collect_reminders(activation& entity);
-  void end_wakeup_if_done(activation& entity);
-  void on_inbox(activation& entity, const result<kv::range_result>& page);
-  void block_inbox(activation& entity, std::uint64_t delay_ms);
-  void postpone(activation& entity, const task& delayed, std::uint64_t delay_ms);
-  void abort_wakeup(activation& entity, std::uint64_t retry_ms);
-  bool has_delivery(activation& entity);
-  bool prepare_delivery(activation& entity);
-
   // -- engine_reminders.cpp
   void repeat_periodic_reminder(const task& handled, handler_result& outcome) const;
   result<void> change_reminders(activation& entity, const handler_result& outcome,
@@ -219,7 +192,6 @@ private:
   void on_control(const kv::record& stored);
   void apply_control();
   void on_owner_record(std::uint32_t shard, std::string_view stored);
-  crash_guard::verdict admit(activation& entity);
   bool readmit();
   void take_guard_effects();
   void release_guard(const ownership& shard);
@@ -247,7 +219,7 @@ private:
   control_state control_;
 
   std::map<std::uint32_t, owned_shard> shards_;
-  std::map<activation_id, activation> activations_;
+  activation_map activations_;
   std::map<address, activation*> by_address_;
   std::deque<activation_id> runnable_;
   std::map<activation_id, std::uint64_t> handler_deadlines_;
@@ -255,20 +227,13 @@ private:
   std::list<activation*> idle_; ///< The least recently used entity first.
   std::size_t cached_bytes_ = 0;
   std::size_t request_bytes_ = 0;
-  std::set<activation_id> wakeups_;
-  std::set<activation_id> awaiting_guard_;
-  std::set<std::string> checked_receivers_;
-  std::uint64_t receivers_expire_ms_ = 0;
 
   std::uint64_t last_request_ = 0;
   request_id commit_request_{};
   request_id scan_request_{};
   request_id fence_request_{};
-  std::map<request_id, pending_read> queued_reads_;
-  std::map<request_id, pending_read> sent_reads_;
-  request_id probe_request_{};
-  std::deque<std::pair<request_id, pending_read>> queued_probes_;
-  std::vector<std::pair<request_id, pending_read>> sent_probes_;
+  entity_reader reader_;
+  wakeup_scheduler wakeups_;
   std::optional<database_parts> database_;
 };
 

@@ -93,7 +93,7 @@ void engine::on_commit_failed(activation& entity, const error& reason) {
       failed.refusal = reason;
       return;
     }
-    postpone(entity, failed, options_.store_retry_ms);
+    wakeups_.postpone(entity, failed, options_.store_retry_ms);
   }
   complete(entity, entity.staged, reason);
 }
@@ -112,10 +112,10 @@ void engine::roll_back(activation& entity) {
   }
   entity.is_cautious = true;
   entity.is_loaded = false;
-  entity.load = read({entity.id, folder::state});
+  reader_.load(entity);
   for (auto& [key, lookup] : entity.lookups)
     if (lookup.reply && !lookup.reply->empty())
-      lookup.read = read({entity.id, folder::reply, key});
+      lookup.read = reader_.read_reply(entity, key);
   // A cancelled reminder may be back. The load replaces this estimate, unless it fails.
   agenda_.hint_reminder(entity.location, now().wall_ms + options_.store_retry_ms);
 }

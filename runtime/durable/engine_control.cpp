@@ -50,7 +50,7 @@ void engine::on_control(const kv::record& stored) {
 /// Loads the edited entities again. No change set is in flight, so none of their staged changes has
 /// been committed.
 void engine::apply_control() {
-  auto affected = control_.is_paused ? wakeups_ : std::set<activation_id>{};
+  auto affected = control_.is_paused ? wakeups_.active() : std::set<activation_id>{};
   if (control_.has_edited_all)
     for (const auto& [id, entity] : activations_)
       affected.insert(id);
@@ -72,9 +72,10 @@ void engine::apply_control() {
     }
     roll_back(entity);
     if (entity.wakeup)
-      abort_wakeup(entity, now().steady_ms);
+      wakeups_.abort(entity, now().steady_ms);
   }
-  for (const auto id : std::set<activation_id>{wakeups_}) // A short pause may have stopped these.
+  for (const auto id : std::set<activation_id>{wakeups_.active()}) // A short pause may have stopped
+                                                                   // these.
     advance(activations_.at(id));
 }
 
@@ -89,18 +90,11 @@ void engine::on_owner_record(std::uint32_t shard, std::string_view stored) {
       guard_.end_wakeup({shard, std::move(key)}, true);
 }
 
-crash_guard::verdict engine::admit(activation& entity) {
-  const auto verdict = guard_.admit(entity.location, entity.wakeup->deliveries.front());
-  if (verdict == crash_guard::verdict::wait)
-    awaiting_guard_.insert(entity.id);
-  return verdict;
-}
-
 /// Asks again for the deliveries that wait. Returns false if nothing has changed for them.
 bool engine::readmit() {
   if (!guard_.take_progress())
     return false;
-  for (const auto id : std::exchange(awaiting_guard_, {}))
+  for (const auto id : wakeups_.take_awaiting_guard())
     if (auto* entity = find(id))
       advance(*entity);
   return true;

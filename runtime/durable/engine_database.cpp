@@ -26,6 +26,8 @@ std::optional<std::uint64_t> engine::last_use_ms(const address& location) const 
 }
 
 void engine::load_evicted_state(activation& entity, export_marks marks, revision store_revision) {
+  if (database_->loads.is_new(marks))
+    return reader_.load_rest(entity);
   entity.load = request_id{++last_request_};
   const auto added = database_->loads.add(
     {entity.id, entity.load, entity.location.second, std::move(marks), store_revision});
@@ -39,7 +41,7 @@ void engine::on_evicted_state(const state_load& load, result<shared_bytes> state
     return;
   if (state) {
     entity->state = std::move(*state);
-    load_dead_reminders(*entity);
+    reader_.load_rest(*entity);
   } else {
     end_load(*entity, state.error());
   }

@@ -50,7 +50,7 @@ std::optional<invocation> engine::next_invocation() {
     entity->is_scheduled = false;
     const bool takes_delivery = is_ready(*entity)
                                 && !(entity->prefers_request && has_request(*entity))
-                                && has_delivery(*entity);
+                                && wakeups_.has_delivery(*entity, control_.is_paused);
     entity->prefers_request = takes_delivery;
     if (takes_delivery ? prepare_delivery(*entity)
                        : is_ready(*entity) && has_request(*entity) && prepare_request(*entity)) {
@@ -100,6 +100,24 @@ bool engine::prepare_request(activation& entity) {
   next.reply = *earlier;
   stage(entity, {});
   return false;
+}
+
+/// Moves the next delivery to the mailbox, and returns true if it needs its handler.
+bool engine::prepare_delivery(activation& entity) {
+  auto& waiting = entity.wakeup->deliveries;
+  const auto refusal = std::exchange(waiting.front().refusal, std::nullopt);
+  const bool is_poison = !refusal && wakeups_.admit(entity) == crash_guard::verdict::dead_letter;
+  entity.mailbox.splice(entity.mailbox.begin(), waiting, waiting.begin());
+  if (refusal)
+    stage_failed_attempt(entity, *refusal, false);
+  else if (is_poison)
+    stage_failed_attempt(
+      entity,
+      make_error(errc::handler_failed,
+                 "Its process has crashed too often while the handler was running; crashes_max is "
+                   + std::to_string(options_.crashes_max) + '.'),
+      true);
+  return !refusal && !is_poison;
 }
 
 void engine::report_stuck_handlers() {
@@ -182,7 +200,7 @@ void engine::finish_delivery(activation& entity, const handler_result& outcome,
   const auto& waiting = entity.mailbox.front();
   report(entity, describe_delivery(waiting, "waits for a process that can handle it"),
          changes.error());
-  postpone(entity, waiting, options_.unknown_type_retry_ms);
+  wakeups_.postpone(entity, waiting, options_.unknown_type_retry_ms);
   complete(entity, entity.mailbox, shared_bytes{});
 }
 
@@ -233,7 +251,8 @@ result<change_set> engine::apply(activation& entity, handler_result& outcome) {
     entity.has_dead_letters = false;
   }
   for (const auto& each : outcome.messages)
-    check_receiver(each.set);
+    if (each.set != options_.set)
+      reader_.check_receiver(each.set, now().steady_ms);
   if (const auto& handled = entity.mailbox.front(); handled.origin == task::source::inbox)
     changes.writes.push_back({handled.inbox_key, {}});
   const bool is_forced = outcome.forces_export && control_.database.uses_database();

@@ -141,7 +141,7 @@ void engine::stage_failed_attempt(activation& entity, error reason, bool is_fina
     changes.writes.push_back({failed.inbox_key, {}});
   } else {
     changes.writes.push_back({failed.inbox_key, write_record(retry)});
-    block_inbox(entity, delay_ms);
+    wakeups_.block_inbox(entity, delay_ms);
   }
   failed.failure = std::move(reason);
   stage(entity, std::move(changes));

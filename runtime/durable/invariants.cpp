@@ -63,7 +63,7 @@ void engine::check_invariants() const {
     // No cached state outlasts the ownership under which it was loaded.
     const auto owned = shards_.find(shard);
     QUORATE_CHECK(owned != shards_.end() && owned->second.token == entity.token, "key", key);
-    QUORATE_CHECK(entity.wakeup.has_value() == (wakeups_.count(id) != 0), "key", key);
+    QUORATE_CHECK(entity.wakeup.has_value() == (wakeups_.active().count(id) != 0), "key", key);
     check_flags(entity);
     request_bytes += check_tasks(entity);
     cached_bytes += entity.idle_position ? entity.cached_bytes : 0;
@@ -73,7 +73,7 @@ void engine::check_invariants() const {
   QUORATE_CHECK(request_bytes == request_bytes_, request_bytes, "counted", request_bytes_);
   QUORATE_CHECK(cached_bytes == cached_bytes_, cached_bytes, "counted", cached_bytes_);
   QUORATE_CHECK(idle == idle_.size(), idle, "of", idle_.size());
-  QUORATE_CHECK(waking == wakeups_.size(), waking, "of", wakeups_.size());
+  QUORATE_CHECK(waking == wakeups_.active().size(), waking, "of", wakeups_.active().size());
 }
 
 void group_commit::check_invariants() const {

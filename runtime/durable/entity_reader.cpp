@@ -1,7 +1,6 @@
-// The part of `engine` that reads entities, stored replies and inboxes from the store.
+#include "runtime/durable/entity_reader.hpp"
+
 #include "runtime/base/limits.hpp"
-#include "runtime/durable/database/marks.hpp"
-#include "runtime/durable/engine.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
 
@@ -18,13 +17,13 @@ shared_bytes first_value(const kv::range_result& range) {
                                : shared_bytes::copy_of(range.records.front().value.view());
 }
 
-result<kv::range_result> range_in(store_response reply) {
+result<kv::range_reply> range_in(store_response reply) {
   if (!reply)
     return reply.error();
   auto* range = std::get_if<kv::range_reply>(&*reply);
   if (range == nullptr)
     return make_error(errc::malformed);
-  return std::move(range->range);
+  return std::move(*range);
 }
 
 kv::store_request page_request(kv::key_range keys) {
@@ -49,13 +48,14 @@ result<void> load_from(const std::vector<kv::txn_step_result>& steps, activation
 
 } // namespace
 
-request_id engine::read(pending_read query) {
+request_id entity_reader::read(pending_read query) {
   const request_id id{++last_request_};
   queued_reads_.emplace_hint(queued_reads_.end(), id, std::move(query));
   return id;
 }
 
-kv::store_request engine::to_request(const pending_read& query, const std::string& key) const {
+kv::store_request entity_reader::to_request(const pending_read& query,
+                                            const std::string& key) const {
   if (query.kind == folder::reply)
     return page_request(kv::single_key(keys_.key(folder::reply, key, query.argument)));
   if (query.kind == folder::inbox)
@@ -69,15 +69,15 @@ kv::store_request engine::to_request(const pending_read& query, const std::strin
   for (const auto kind : {folder::state, folder::reminders})
     all.then.emplace_back(txns::key_value_query(kv::single_key(keys_.key(kind, key))));
   all.then.emplace_back(txns::first_key_query(kv::prefix_range(keys_.key(folder::dead, key, {}))));
-  if (database_)
+  if (host_.on_state_absent)
     all.then.emplace_back(txns::key_value_query(mark_range(keys_, partition_of(key))));
   return kv::txn_read_request{txns::single_block_txn(std::move(all))};
 }
 
-void engine::send_reads() {
+void entity_reader::send_reads() {
   while (!queued_reads_.empty() && sent_reads_.size() < reads_in_flight_max) {
     auto next = queued_reads_.extract(queued_reads_.begin());
-    const auto* entity = find(next.mapped().activation);
+    const auto* entity = find_activation(activations_, next.mapped().activation);
     if (entity == nullptr && next.mapped().kind != folder::layout)
       continue;
     effects_.requests.emplace_back(
@@ -87,20 +87,23 @@ void engine::send_reads() {
   }
 }
 
-void engine::on_read(request_id id, store_response reply) {
+void entity_reader::on_reply(request_id id, store_response reply) {
+  if (id == probe_request_)
+    return on_probes(reply);
   const auto sent = sent_reads_.extract(id);
   if (!sent)
     return;
   const auto& query = sent.mapped();
   if (query.kind == folder::layout) {
-    if (const auto found = range_in(std::move(reply)); found && found->records.empty())
-      report(
-        {}, errc::key_absent,
-        "Messages are sent to the set '" + query.argument
-          + "', which no process has ever hosted. They wait until a host joins, or until 'quorate entity rm' removes them.");
+    if (const auto found = range_in(std::move(reply)); found && found->range.records.empty())
+      effects_.problems.push_back(
+        {{},
+         {errc::key_absent,
+          "Messages are sent to the set '" + query.argument
+            + "', which no process has ever hosted. They wait until a host joins, or until 'quorate entity rm' removes them."}});
     return;
   }
-  auto* entity = find(query.activation);
+  auto* entity = find_activation(activations_, query.activation);
   if (entity == nullptr)
     return;
   const auto lookup = entity->lookups.find(query.argument);
@@ -109,25 +112,25 @@ void engine::on_read(request_id id, store_response reply) {
   } else if (id == entity->load) {
     on_entity(*entity, reply);
   } else if (entity->wakeup && id == entity->wakeup->inbox_read) {
-    on_inbox(*entity, range_in(std::move(reply)));
+    host_.on_inbox(*entity, range_in(std::move(reply)));
   } else if (lookup != entity->lookups.end() && lookup->second.read == id) {
     const auto found = range_in(std::move(reply));
     lookup->second.read = {};
-    lookup->second.reply = found ? result<shared_bytes>{first_value(*found)} : found.error();
+    lookup->second.reply = found ? result<shared_bytes>{first_value(found->range)} : found.error();
   }
-  advance(*entity);
+  host_.on_progress(*entity);
 }
 
-/// Finds out whether an idempotency key is unused, as most keys are. Many probes share one read of
-/// any replica. Only the entity's owner stores replies, so the read needs no quorum.
-request_id engine::probe(const activation& entity, std::string idempotency_key) {
+/// Many probes share one read of any replica. Only the entity's owner stores replies, so the read
+/// needs no quorum.
+request_id entity_reader::probe(const activation& entity, std::string idempotency_key) {
   const request_id id{++last_request_};
   queued_probes_.emplace_back(
     id, pending_read{entity.id, folder::reply, std::move(idempotency_key), entity.written_by});
   return id;
 }
 
-void engine::send_probes() {
+void entity_reader::send_probes() {
   constexpr std::size_t key_bytes_target = std::size_t{256} << 10;
   if (!sent_probes_.empty())
     return;
@@ -135,7 +138,8 @@ void engine::send_probes() {
   for (std::size_t bytes = 0; !queued_probes_.empty() && all.then.size() < limits::txn_steps_max
                               && bytes < key_bytes_target;
        queued_probes_.pop_front())
-    if (const auto* entity = find(queued_probes_.front().second.activation)) {
+    if (const auto* entity = find_activation(activations_,
+                                             queued_probes_.front().second.activation)) {
       const auto key = keys_.key(folder::reply, entity->location.second,
                                  queued_probes_.front().second.argument);
       bytes += key.size();
@@ -149,12 +153,12 @@ void engine::send_probes() {
         kv::txn_read_request{txns::single_block_txn(std::move(all)), kv::consistency::local}}});
 }
 
-void engine::on_probes(const store_response& reply) {
+void entity_reader::on_probes(const store_response& reply) {
   const auto* found = reply ? std::get_if<kv::txn_read_reply>(&*reply) : nullptr;
   auto probes = std::exchange(sent_probes_, {});
   for (std::size_t index = 0; index < probes.size(); ++index) {
     auto& [id, query] = probes[index];
-    auto* entity = find(query.activation);
+    auto* entity = find_activation(activations_, query.activation);
     if (entity == nullptr)
       continue;
     const auto lookup = entity->lookups.find(query.argument);
@@ -165,66 +169,52 @@ void engine::on_probes(const store_response& reply) {
                                 found->results.blocks.at(0).steps.at(index))
                                 .records.empty();
     lookup->second.read = is_unused ? request_id{} : read(std::move(query));
-    advance(*entity);
+    host_.on_progress(*entity);
   }
 }
 
-void engine::on_entity(activation& entity, const store_response& reply) {
+void entity_reader::on_entity(activation& entity, const store_response& reply) {
   const auto* found = reply ? std::get_if<kv::txn_read_reply>(&*reply) : nullptr;
   if (found == nullptr)
-    return end_load(entity, reply ? make_error(errc::malformed) : reply.error());
+    return host_.on_loaded(entity, reply ? make_error(errc::malformed) : reply.error());
   const auto& steps = found->results.blocks.at(0).steps;
   if (const auto loaded = load_from(steps, entity); !loaded)
-    return end_load(entity, loaded);
-  if (database_ && std::get<kv::range_result>(steps.front()).records.empty())
-    if (auto marks = read_marks(keys_, std::get<kv::range_result>(steps.back()).records);
-        !database_->loads.is_new(marks))
-      return load_evicted_state(entity, std::move(marks), found->store_revision);
-  load_dead_reminders(entity);
+    return host_.on_loaded(entity, loaded);
+  if (host_.on_state_absent && std::get<kv::range_result>(steps.front()).records.empty())
+    return host_.on_state_absent(
+      entity, read_marks(keys_, std::get<kv::range_result>(steps.back()).records),
+      found->store_revision);
+  load_rest(entity);
 }
 
-void engine::load_dead_reminders(activation& entity) {
+void entity_reader::load_rest(activation& entity) {
   if (entity.has_dead_letters)
     entity.load = read(
       {entity.id, folder::dead, keys_.dead_reminders(entity.location.second).from});
   else
-    end_load(entity, {});
+    host_.on_loaded(entity, {});
 }
 
-void engine::on_dead_reminders(activation& entity, const result<kv::range_result>& page) {
+void entity_reader::on_dead_reminders(activation& entity, const result<kv::range_reply>& page) {
   if (!page)
-    return end_load(entity, page.error());
-  for (const auto& record : page->records)
+    return host_.on_loaded(entity, page.error());
+  for (const auto& record : page->range.records)
     if (const auto letter = read_record<delivery>(record.value.view());
         letter && !letter->reminder.empty())
       entity.dead_reminders.emplace(letter->reminder, record.key);
-  if (page->has_more && !page->records.empty())
-    entity.load = read({entity.id, folder::dead, page->records.back().key + '\0'});
+  if (page->range.has_more && !page->range.records.empty())
+    entity.load = read({entity.id, folder::dead, page->range.records.back().key + '\0'});
   else
-    end_load(entity, {});
+    host_.on_loaded(entity, {});
 }
 
-void engine::end_load(activation& entity, const result<void>& outcome) {
-  entity.load = {};
-  entity.is_loaded = static_cast<bool>(outcome);
-  if (outcome)
-    return agenda_.set_reminder(entity.location, clock_.due_ms(entity.reminders));
-  if (!sharding::is_transient(outcome.error().code))
-    report(entity, "The entity can't be loaded", outcome.error());
-  while (!entity.mailbox.empty())
-    complete(entity, entity.mailbox, outcome.error());
-  if (entity.wakeup)
-    abort_wakeup(entity, now().steady_ms + options_.store_retry_ms);
-}
-
-/// Reports, at most once a minute, a set that receives messages although it doesn't exist.
-void engine::check_receiver(const std::string& set) {
+void entity_reader::check_receiver(const std::string& set, std::uint64_t now_ms) {
   constexpr std::uint64_t interval_ms = 60'000;
-  if (now().steady_ms >= receivers_expire_ms_) {
+  if (now_ms >= receivers_expire_ms_) {
     checked_receivers_.clear();
-    receivers_expire_ms_ = now().steady_ms + interval_ms;
+    receivers_expire_ms_ = now_ms + interval_ms;
   }
-  if (set != options_.set && checked_receivers_.insert(set).second)
+  if (checked_receivers_.insert(set).second)
     read({{}, folder::layout, set});
 }
 

@@ -1,0 +1,97 @@
+// Reads entities, stored replies and inboxes from the store into their activations. A reply is
+// ignored if its activation has ended, or has started another such read.
+//
+// Thread safety: not thread-safe. Complexity: O(log reads) per read.
+#pragma once
+
+#include "runtime/durable/activation.hpp"
+#include "runtime/durable/database/marks.hpp"
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace quorate::durable {
+
+class entity_reader {
+public:
+  struct callbacks {
+    std::function<void(activation&, const result<void>&)> on_loaded;
+    std::function<void(activation&, const result<kv::range_reply>&)> on_inbox;
+    /// Follows each reply that concerns the entity, and may destroy the activation.
+    std::function<void(activation&)> on_progress;
+    /// Set if the host has a database. Called if the store has no state, and takes over the load.
+    std::function<void(activation&, export_marks, revision)> on_state_absent{};
+  };
+
+  /// All references must outlive the reader.
+  entity_reader(const set_keys& keys, activation_map& activations, effects& output,
+                std::uint64_t& last_request, callbacks host)
+    : keys_(keys),
+      activations_(activations),
+      effects_(output),
+      last_request_(last_request),
+      host_(std::move(host)) {
+    // nop
+  }
+
+  void load(activation& entity) {
+    entity.load = read({entity.id, folder::state});
+  }
+  /// Continues a load whose state is known.
+  void load_rest(activation& entity);
+  void read_inbox(activation& entity) {
+    entity.wakeup->inbox_read = read({entity.id, folder::inbox});
+  }
+  request_id read_reply(const activation& entity, std::string idempotency_key) {
+    return read({entity.id, folder::reply, std::move(idempotency_key)});
+  }
+  /// Like `read_reply`, but cheaper if the key is unused, as most keys are.
+  request_id probe(const activation& entity, std::string idempotency_key);
+  /// Reports, at most once a minute, a set that receives messages although it doesn't exist.
+  void check_receiver(const std::string& set, std::uint64_t now_ms);
+
+  /// Adds the queued reads to the effects.
+  void send() {
+    send_reads();
+    send_probes();
+  }
+  void on_reply(request_id id, store_response reply);
+
+private:
+  struct pending_read {
+    activation_id activation{};
+    folder kind{};
+    /// An idempotency key, the first key of a page, or the name of another set.
+    std::string argument{};
+    revision revision_min{}; ///< For a probe: an older replica may lack the stored reply.
+  };
+
+  request_id read(pending_read query);
+  kv::store_request to_request(const pending_read& query, const std::string& key) const;
+  void send_reads();
+  void send_probes();
+  void on_probes(const store_response& reply);
+  void on_entity(activation& entity, const store_response& reply);
+  void on_dead_reminders(activation& entity, const result<kv::range_reply>& page);
+
+  const set_keys& keys_;
+  activation_map& activations_;
+  effects& effects_;
+  std::uint64_t& last_request_;
+  const callbacks host_;
+  std::map<request_id, pending_read> queued_reads_;
+  std::map<request_id, pending_read> sent_reads_;
+  request_id probe_request_{};
+  std::deque<std::pair<request_id, pending_read>> queued_probes_;
+  std::vector<std::pair<request_id, pending_read>> sent_probes_;
+  std::set<std::string> checked_receivers_;
+  std::uint64_t receivers_expire_ms_ = 0;
+};
+
+} // namespace quorate::durable
