@@ -29,7 +29,10 @@ struct task {
   std::uint64_t request_hash = 0;
   std::optional<std::size_t> type_index; ///< See `incoming_request`.
   std::string inbox_key;
-  bool is_inherited = false; ///< The shard's previous owner may have run this delivery.
+  std::uint64_t sent_ms = 0; ///< The wall time at which a message was sent; zero if it is unknown.
+  revision stored_at{};      ///< The revision at which a message was stored.
+  bool follows_next_page = false; ///< The inbox's next page may have to precede this reminder.
+  bool is_inherited = false;      ///< The shard's previous owner may have run this delivery.
   /// The store has refused the handler's changes, which counts as a failed attempt.
   std::optional<error> refusal;
 
@@ -67,13 +70,18 @@ struct reply_lookup {
 /// wake-up starts only when these deliveries are durable, so it never reads a handled message.
 struct wakeup_state {
   std::uint64_t waiting_since_ms = 0; ///< Steady time, like the other times here.
-  bool awaits_load = true;
-  request_id inbox_read{}; ///< Set while the inbox is being read.
+  std::uint64_t started_wall_ms = 0;  ///< Reminders that are due later belong to the next wake-up.
+  bool is_for_request = false;        ///< A request waits for the entity's overdue expiry.
+  bool awaits_load = true;            ///< The reminders aren't among the `deliveries` yet.
+  request_id inbox_read{};            ///< Set while the inbox is being read.
+  revision partial_page{}; ///< The revision of that read, if the inbox has more messages.
   /// False if a delivery that an earlier owner may have run hasn't been attempted.
-  bool is_complete = false;
+  bool is_complete = true;
   std::list<task> deliveries{};        ///< The tasks that haven't started.
   std::size_t tasks = 0;               ///< The tasks that aren't durable yet.
   bool is_inbox_blocked = false;       ///< A message has failed, and later messages must wait.
+  bool holds_reminders = false;        ///< Later reminders must wait, too.
+  bool is_stalled = false;             ///< A delivery can't be attempted now.
   bool has_backlog = false;            ///< The oldest waiting delivery remains after this wake-up.
   std::uint64_t next_inbox_ms = never; ///< When the inbox has to be read again.
   std::set<std::string> postponed_reminders{};
@@ -98,6 +106,9 @@ struct activation {
   std::list<task> mailbox; ///< The running task, and the waiting requests.
   std::list<task> staged;  ///< Handled tasks that wait for their own or an earlier commit.
   std::optional<wakeup_state> wakeup;
+  /// For the due time of each reminder behind a backlog, a revision from which on messages are
+  /// late.
+  std::map<std::uint64_t, revision> late_revisions;
   bool is_scheduled = false;
   bool is_running = false;
   bool is_delivering = false;   ///< The running handler has a reminder or a message.

@@ -27,7 +27,9 @@ result<reminder_list> read_stored_list(const kv::record& list) {
 bool insert_due_reminder(reminder_list& list, const delivery& letter) {
   const auto later = std::find_if(list.begin(), list.end(),
                                   [](const delivery& x) { return x.due_ms != 0; });
-  const auto added = list.insert(later, delivery{letter.reminder, 0, 0, letter.message});
+  const auto added = list.insert(
+    later, delivery{letter.reminder, 0, 0, letter.message,
+                    make_notes({}, letter.has_phase() ? letter.annotation() : "")});
   if (list.size() <= limits::durable_reminders_max
       && write_record(list).size() <= limits::durable_reminder_bytes_max)
     return true;

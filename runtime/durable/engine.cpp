@@ -194,8 +194,7 @@ void engine::advance(activation& entity) {
   const bool can_start = is_ready(entity)
                          && (wakeups_.has_delivery(entity, control_.is_paused)
                              || has_request(entity));
-  if (entity.wakeup)
-    wakeups_.end_if_done(entity);
+  settle_expiry(entity, entity.wakeup && wakeups_.end_if_done(entity));
   const bool needs_state = !entity.mailbox.empty() || (entity.wakeup && entity.wakeup->awaits_load);
   if (needs_state && !entity.is_loaded && !entity.load)
     reader_.load(entity);
@@ -204,7 +203,7 @@ void engine::advance(activation& entity) {
   if (needs_state || entity.wakeup || entity.load || entity.is_running || !entity.staged.empty()
       || entity.idle_position)
     return;
-  if (entity.passivates || !entity.is_loaded)
+  if ((entity.passivates && entity.late_revisions.empty()) || !entity.is_loaded)
     return passivate(entity);
   entity.idle_position = idle_.insert(idle_.end(), &entity);
   entity.idle_since_ms = now().steady_ms;
@@ -264,6 +263,7 @@ void engine::on_inbox(activation& entity, const result<kv::range_reply>& page) {
     return wakeups_.on_inbox(entity, *page);
   if (!sharding::is_transient(page.error().code))
     report(entity, "The inbox can't be read", page.error());
+  entity.wakeup->holds_reminders = true;
   wakeups_.block_inbox(entity, options_.store_retry_ms);
 }
 
@@ -278,6 +278,24 @@ void engine::start_wakeups() {
     if (auto& entity = activate(due.entity); wakeups_.start(entity, due))
       advance(entity);
   }
+}
+
+/// Starts a wake-up, even in a pause, if requests wait for an overdue expiry. Fails them if the
+/// last such wake-up `is_stalled`, because an undelivered message may renew the entity.
+void engine::settle_expiry(activation& entity, bool is_stalled) {
+  if (entity.wakeup || entity.is_running || entity.mailbox.empty() || !wakeups_.is_expired(entity))
+    return;
+  if (!is_stalled) {
+    wakeups_.start(entity, {entity.location, true, now().steady_ms});
+    entity.wakeup->is_for_request = true;
+    return;
+  }
+  for (; !entity.mailbox.empty(); ++counts_.refused_total)
+    complete(
+      entity, entity.mailbox,
+      make_error(
+        errc::overloaded,
+        "The entity's expiry is overdue, but waits for the store, or for an earlier delivery that is paused or failing. See 'quorate entity show'."));
 }
 
 // -- effects --------------------------------------------------------------------------------------

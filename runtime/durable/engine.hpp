@@ -156,10 +156,11 @@ private:
   void on_inbox(activation& entity, const result<kv::range_reply>& page);
   bool can_wake() const noexcept;
   void start_wakeups();
+  void settle_expiry(activation& entity, bool is_stalled);
 
   // -- engine_handlers.cpp: from the mailbox to the commit
   static bool is_ready(const activation& entity);
-  static bool has_request(const activation& entity);
+  bool has_request(const activation& entity) const;
   bool prepare_request(activation& entity);
   bool prepare_delivery(activation& entity);
   void finish_request(activation& entity, const handler_result& outcome,

@@ -89,10 +89,12 @@ void engine::on_commit_failed(activation& entity, const error& reason) {
     const bool is_store_at_fault = reason.code == errc::outcome_unknown
                                    || reason.code == errc::memory_full
                                    || reason.code == errc::storage_full;
-    if (!is_store_at_fault && !failed.failure) {
+    if (!is_store_at_fault && !failed.failure && !failed.content.is_expiry()) {
       failed.refusal = reason;
       return;
     }
+    // In a full store, a reminder may free the memory that the message needs.
+    entity.wakeup->holds_reminders |= reason.code == errc::outcome_unknown;
     wakeups_.postpone(entity, failed, options_.store_retry_ms);
   }
   complete(entity, entity.staged, reason);

@@ -34,8 +34,8 @@ bool engine::is_ready(const activation& entity) {
          && entity.staged.size() < (entity.is_cautious ? 1 : staged_per_entity_max);
 }
 
-bool engine::has_request(const activation& entity) {
-  if (entity.mailbox.empty())
+bool engine::has_request(const activation& entity) const {
+  if (entity.mailbox.empty() || wakeups_.is_expired(entity))
     return false;
   const auto lookup = entity.lookups.find(entity.mailbox.front().idempotency_key);
   return lookup == entity.lookups.end() || !lookup->second.read;
@@ -219,6 +219,7 @@ void engine::add_reply(const activation& entity, const result<shared_bytes>& rep
 
 key_write engine::inbox_write(const std::string& set, const std::string& key,
                               kv::envelope message) {
+  message.period_ms = now().wall_ms;
   return {set_keys{set}.key(folder::inbox, key, writer_.next_message_id()),
           write_record(seal(std::move(message)))};
 }

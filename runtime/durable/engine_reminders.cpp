@@ -2,6 +2,7 @@
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/durable/engine.hpp"
+#include "runtime/queues/transitions.hpp"
 
 #include <algorithm>
 
@@ -30,6 +31,20 @@ shared_bytes encode_reminders(const reminder_list& reminders) {
   return reminders.empty() ? std::string{} : write_record(reminders);
 }
 
+/// Returns the notes of a delivery's next attempt.
+std::string retry_notes(const delivery& failed, const error& reason,
+                        const reminder_list& reminders) {
+  constexpr std::size_t cause_bytes_max = 512;
+  const bool is_reminder = !failed.reminder.empty();
+  const bool is_periodic = is_reminder && failed.open().period_ms != 0;
+  const bool has_space = !is_reminder
+                         || encode_reminders(reminders).size()
+                              < limits::durable_reminder_bytes_max / 4;
+  return make_notes(queues::truncate_utf8(to_string(reason), has_space ? cause_bytes_max : 0),
+                    is_periodic && !failed.has_phase() ? phase_mark + std::to_string(failed.due_ms)
+                                                       : std::string{failed.annotation()});
+}
+
 } // namespace
 
 /// Sets the next occurrence before the handler's own changes, which may cancel or replace it.
@@ -40,8 +55,10 @@ void engine::repeat_periodic_reminder(const task& handled, handler_result& outco
   const auto period_ms = std::min(fired.open().period_ms, limits::job_duration_ms_max);
   if (period_ms == 0)
     return;
-  const auto late_ms = fired.due_ms != 0 ? now().wall_ms - std::min(now().wall_ms, fired.due_ms)
-                                         : 0;
+  const auto due_ms = fired.has_phase()
+                        ? sharding::parse_decimal(fired.annotation().substr(1)).value_or(0)
+                        : fired.due_ms;
+  const auto late_ms = due_ms != 0 ? now().wall_ms - std::min(now().wall_ms, due_ms) : 0;
   outcome.reminders.insert(outcome.reminders.begin(),
                            {fired.reminder, now().wall_ms + period_ms - late_ms % period_ms, 0,
                             fired.message, make_notes({}, std::to_string(period_ms))});
@@ -108,6 +125,7 @@ void engine::stage_failed_attempt(activation& entity, error reason, bool is_fina
   const auto& key = entity.location.second;
   change_set changes;
   auto retry = failed.content;
+  retry.notes = retry_notes(retry, reason, entity.reminders);
   failed.is_dead = ++retry.attempts >= options_.attempts_max || is_final;
   const auto delay_ms = options_.retry_backoff.delay_after_failures(retry.attempts);
   retry.due_ms = now().wall_ms + delay_ms;

@@ -19,6 +19,13 @@
 namespace quorate::durable {
 
 inline constexpr std::string_view annotation_mark{"\0@", 2};
+/// After a periodic reminder has failed, its annotation is this mark and its original due time.
+inline constexpr char phase_mark = '=';
+
+/// The name of the reminder that erases its entity.
+inline constexpr std::string_view expiry_reminder = "_quorate/expiry";
+/// Followed by a question's id, the name of the reminder that times it out.
+inline constexpr std::string_view timeout_reminder_prefix = "_quorate/question/";
 
 /// A reminder, a message in an inbox, or a dead letter.
 struct delivery {
@@ -26,7 +33,7 @@ struct delivery {
   std::uint64_t due_ms = 0;   ///< The earliest next attempt; for a dead letter, the last attempt.
   std::uint32_t attempts = 0; ///< The number of failed attempts.
   shared_bytes message;
-  /// The error of a dead letter's last attempt, and an annotation. Release 0.4.0 reads no further
+  /// The error of the last attempt, and an annotation. Release 0.4.0 reads no further
   /// field, but keeps this field intact.
   std::string notes{};
 
@@ -39,6 +46,15 @@ struct delivery {
     const auto mark = notes.find(annotation_mark);
     return mark != notes.npos ? std::string_view{notes}.substr(mark + annotation_mark.size())
                               : std::string_view{};
+  }
+  bool has_phase() const noexcept {
+    return !annotation().empty() && annotation().front() == phase_mark;
+  }
+  bool is_expiry() const noexcept {
+    return reminder == expiry_reminder;
+  }
+  bool is_timeout() const noexcept {
+    return reminder.rfind(timeout_reminder_prefix, 0) == 0;
   }
   /// Returns the message with its sender and purpose. Only a plain message or reminder is stored
   /// outside of its envelope, so that release 0.4.0 can deliver it.

@@ -1,6 +1,9 @@
 #include "runtime/durable/wakeup_scheduler.hpp"
 
+#include "runtime/base/mutants.hpp"
+
 #include <algorithm>
+#include <vector>
 
 namespace quorate::durable {
 
@@ -9,9 +12,12 @@ namespace {
 /// Enough to fill a commit, and few enough that a backlog of reminders doesn't starve requests.
 constexpr std::size_t wakeups_max = 256;
 
-task& add_delivery(wakeup_state& wakeup, task::source origin, delivery content) {
+using task_position = std::list<task>::iterator;
+
+task& add_delivery(wakeup_state& wakeup, task_position before, task::source origin,
+                   delivery content) {
   ++wakeup.tasks;
-  auto& added = wakeup.deliveries.emplace_back();
+  auto& added = *wakeup.deliveries.emplace(before);
   added.origin = origin;
   added.content = std::move(content);
   return added;
@@ -19,6 +25,36 @@ task& add_delivery(wakeup_state& wakeup, task::source origin, delivery content) 
 
 void read_inbox_by(wakeup_state& wakeup, std::uint64_t steady_ms) {
   wakeup.next_inbox_ms = std::min(wakeup.next_inbox_ms, steady_ms);
+}
+
+void skip_reminder(wakeup_state& wakeup, const delivery& reminder) {
+  wakeup.is_complete = false;
+  wakeup.has_backlog = true;
+  wakeup.postponed_reminders.insert(reminder.reminder);
+  if (reminder.is_expiry()) // Nothing that is due later may see the expired state.
+    wakeup.is_inbox_blocked = wakeup.holds_reminders = true;
+}
+
+/// Returns the position after the last message that was sent by `due_ms`.
+task_position after_timely(const std::vector<task_position>& messages, std::uint64_t due_ms,
+                           task_position end) {
+  for (auto next = messages.rbegin(); next != messages.rend(); end = *next++)
+    if ((*next)->sent_ms <= due_ms && !mutated(mutant::durable_timer_overtakes))
+      break;
+  return end;
+}
+
+/// Returns a revision before which the messages of the time until `due_ms` were stored. Their ids
+/// are lower than that revision. A `known` bound keeps a steady flood from delaying a reminder
+/// forever.
+revision late_revision(const std::vector<task_position>& messages, std::uint64_t due_ms,
+                       revision page, const std::map<std::uint64_t, revision>& known) {
+  const auto bound = known.lower_bound(due_ms);
+  auto out = bound != known.end() ? bound->second : page;
+  for (const auto& message : messages)
+    if (message->sent_ms > due_ms)
+      out = std::min(out, message->stored_at);
+  return out;
 }
 
 } // namespace
@@ -37,11 +73,23 @@ bool wakeup_scheduler::start(activation& entity, const agenda::wakeup& due) {
   }
   active_.insert(entity.id);
   entity.wakeup.emplace().waiting_since_ms = std::min(due.waiting_since_ms, now().steady_ms);
-  // Only a wake-up that reads the inbox can clear a suspect.
-  entity.wakeup->is_complete = due.reads_inbox || guard_.is_suspect(entity.location);
-  if (entity.wakeup->is_complete)
-    reader_.read_inbox(entity);
+  entity.wakeup->started_wall_ms = now().wall_ms;
+  reader_.read_inbox(entity);
   return true;
+}
+
+bool wakeup_scheduler::is_expired(const activation& entity) const {
+  if (!entity.is_loaded || mutated(mutant::durable_expired_state_served))
+    return false;
+  for (const auto& reminder : entity.reminders)
+    if (reminder.is_expiry() || reminder.due_ms > now().wall_ms)
+      return reminder.due_ms <= now().wall_ms;
+  return false;
+}
+
+std::uint64_t wakeup_scheduler::due_ms(const wakeup_state& wakeup, const delivery& reminder) const {
+  return reminder.due_ms == 0 ? std::min(wakeup.started_wall_ms, now().wall_ms)
+                              : clock_.due_ms(reminder);
 }
 
 /// Returns whether the reminder may have been due for the shard's previous owner. That is unknown
@@ -54,21 +102,47 @@ bool wakeup_scheduler::is_inherited(const activation& entity, const delivery& re
 
 void wakeup_scheduler::collect_reminders(activation& entity) {
   auto& wakeup = *entity.wakeup;
-  if (!entity.is_loaded || !std::exchange(wakeup.awaits_load, false))
+  if (!entity.is_loaded || wakeup.inbox_read || !std::exchange(wakeup.awaits_load, false))
     return;
-  for (const auto& reminder : entity.reminders)
-    if (clock_.due_ms(reminder) <= now().wall_ms)
-      add_delivery(wakeup, task::source::reminder, reminder).is_inherited = is_inherited(entity,
-                                                                                         reminder);
-    else if (is_inherited(entity, reminder))
-      wakeup.is_complete = false;
+  const auto known = std::exchange(entity.late_revisions, {});
+  const auto end = wakeup.deliveries.end();
+  std::vector<task_position> messages;
+  for (auto next = wakeup.deliveries.begin(); next != end; ++next)
+    messages.push_back(next);
+  auto next_due_ms = never;
+  for (const auto& reminder : entity.reminders) {
+    const auto due = due_ms(wakeup, reminder);
+    if (due > wakeup.started_wall_ms) {
+      wakeup.is_complete &= !is_inherited(entity, reminder);
+      next_due_ms = std::min(next_due_ms, due);
+      continue;
+    }
+    bool follows_next_page = false;
+    if (wakeup.partial_page && reminder.due_ms != 0) {
+      const auto late = entity.late_revisions[due] = late_revision(messages, due,
+                                                                   wakeup.partial_page, known);
+      follows_next_page = id_in(messages.back()->inbox_key) < message_id(late, 0, 0);
+    }
+    auto& added = add_delivery(wakeup, follows_next_page ? end : after_timely(messages, due, end),
+                               task::source::reminder, reminder);
+    added.is_inherited = is_inherited(entity, reminder);
+    added.follows_next_page = follows_next_page;
+  }
+  // The reminder that has become due during the reads precedes the later messages.
+  if (const auto late = after_timely(messages, next_due_ms, end);
+      next_due_ms < now().wall_ms && late != end) {
+    wakeup.deliveries.erase(late, end);
+    wakeup.tasks = wakeup.deliveries.size();
+    wakeup.is_complete = false;
+    read_inbox_by(wakeup, now().steady_ms);
+  }
 }
 
-void wakeup_scheduler::end_if_done(activation& entity) {
+bool wakeup_scheduler::end_if_done(activation& entity) {
   auto& wakeup = *entity.wakeup;
   if (wakeup.awaits_load || wakeup.inbox_read || wakeup.tasks > 0 || entity.load
       || entity.is_delivering)
-    return;
+    return false;
   auto reminder_ms = never;
   for (const auto& reminder : entity.reminders)
     if (entity.is_loaded && wakeup.postponed_reminders.count(reminder.reminder) == 0)
@@ -80,23 +154,25 @@ void wakeup_scheduler::end_if_done(activation& entity) {
                             wakeup.has_backlog ? wakeup.waiting_since_ms : now().steady_ms);
   guard_.end_wakeup(entity.location, wakeup.is_complete);
   active_.erase(entity.id);
+  const bool has_failed = wakeup.is_for_request && wakeup.is_stalled;
   entity.wakeup.reset();
+  return has_failed;
 }
 
 void wakeup_scheduler::on_inbox(activation& entity, const kv::range_reply& page) {
   auto& wakeup = *entity.wakeup;
   for (const auto& record : page.range.records) {
-    auto message = read_delivery(record.value);
-    if (const auto due_ms = clock_.due_ms(message); due_ms > now().wall_ms) {
-      wakeup.has_backlog = true;
-      wakeup.is_complete = false;
-      return read_inbox_by(wakeup, now().steady_ms + (due_ms - now().wall_ms));
-    }
-    auto& added = add_delivery(wakeup, task::source::inbox, std::move(message));
+    auto& added = add_delivery(wakeup, wakeup.deliveries.end(), task::source::inbox,
+                               read_delivery(record.value));
+    // A time in the future comes from a wrong clock.
+    if (const auto sent_ms = added.content.open().period_ms; sent_ms <= now().wall_ms)
+      added.sent_ms = sent_ms;
+    added.stored_at = record.create_revision;
     added.inbox_key = record.key;
     added.is_inherited = record.create_revision < entity.token;
   }
-  if (page.range.has_more) {
+  if (page.range.has_more && !wakeup.deliveries.empty()) {
+    wakeup.partial_page = page.store_revision;
     wakeup.has_backlog = true;
     read_inbox_by(wakeup, now().steady_ms);
   }
@@ -105,18 +181,17 @@ void wakeup_scheduler::on_inbox(activation& entity, const kv::range_reply& page)
 // -- delays ---------------------------------------------------------------------------------------
 
 void wakeup_scheduler::block_inbox(activation& entity, std::uint64_t delay_ms) {
-  entity.wakeup->is_inbox_blocked = entity.wakeup->has_backlog = true;
+  entity.wakeup->is_inbox_blocked = entity.wakeup->has_backlog = entity.wakeup->is_stalled = true;
   entity.wakeup->is_complete = false;
   entity.wakeup->next_inbox_ms = now().steady_ms + delay_ms;
 }
 
 void wakeup_scheduler::postpone(activation& entity, const task& delayed, std::uint64_t delay_ms) {
   auto& wakeup = *entity.wakeup;
-  wakeup.is_complete = false;
   if (delayed.origin == task::source::inbox)
     return block_inbox(entity, delay_ms);
-  wakeup.has_backlog = true;
-  wakeup.postponed_reminders.insert(delayed.content.reminder);
+  wakeup.is_stalled = true;
+  skip_reminder(wakeup, delayed.content);
   wakeup.retry_ms = std::min(wakeup.retry_ms, now().steady_ms + delay_ms);
 }
 
@@ -131,26 +206,52 @@ void wakeup_scheduler::abort(activation& entity, std::uint64_t retry_ms) {
 
 // -- deliveries -----------------------------------------------------------------------------------
 
+bool wakeup_scheduler::may_run_reminder(activation& entity, task& next) {
+  auto& wakeup = *entity.wakeup;
+  // An earlier handler may have changed the reminder.
+  const auto current = find_reminder(entity.reminders, next.content.reminder);
+  if (current == entity.reminders.end())
+    return false;
+  if (current->due_ms != next.content.due_ms || clock_.due_ms(*current) > now().wall_ms) {
+    wakeup.is_complete &= !is_inherited(entity, *current);
+    return false;
+  }
+  next.content = *current;
+  const bool waits = wakeup.is_inbox_blocked
+                       ? wakeup.holds_reminders || current->is_expiry() || current->is_timeout()
+                       : next.follows_next_page;
+  if (!waits || next.refusal)
+    return true;
+  skip_reminder(wakeup, *current);
+  return false;
+}
+
+bool wakeup_scheduler::may_run_message(activation& entity, const task& next) {
+  if (next.refusal)
+    return true;
+  if (const auto due = clock_.due_ms(next.content);
+      due > now().wall_ms && !entity.wakeup->is_inbox_blocked) {
+    const auto hinted_ms = entity.wakeup->partial_page ? never : entity.wakeup->next_inbox_ms;
+    block_inbox(entity, due - now().wall_ms);
+    read_inbox_by(*entity.wakeup, hinted_ms); // A new message may precede this one.
+  }
+  return !entity.wakeup->is_inbox_blocked;
+}
+
 bool wakeup_scheduler::has_delivery(activation& entity, bool is_paused) {
-  if (!entity.wakeup || is_paused)
+  if (!entity.wakeup || entity.wakeup->awaits_load || (is_paused && !entity.wakeup->is_for_request))
     return false;
   for (auto& waiting = entity.wakeup->deliveries; !waiting.empty();
        waiting.pop_front(), --entity.wakeup->tasks) {
     auto& next = waiting.front();
-    if (next.origin == task::source::reminder) { // An earlier handler may have changed the
-                                                 // reminder.
-      const auto current = find_reminder(entity.reminders, next.content.reminder);
-      if (current == entity.reminders.end())
-        continue;
-      if (clock_.due_ms(*current) > now().wall_ms) {
-        entity.wakeup->is_complete &= !is_inherited(entity, *current);
-        continue;
-      }
-      next.content = *current;
-    } else if (entity.wakeup->is_inbox_blocked && !next.refusal) {
-      continue;
+    if (is_paused && !next.content.is_expiry()) {
+      entity.wakeup->is_stalled = true;
+      abort(entity, now().steady_ms);
+      break;
     }
-    return next.refusal || admit(entity) != crash_guard::verdict::wait;
+    if (next.origin == task::source::reminder ? may_run_reminder(entity, next)
+                                              : may_run_message(entity, next))
+      return next.refusal || admit(entity) != crash_guard::verdict::wait;
   }
   return false;
 }

@@ -1,6 +1,9 @@
 // Runs the wake-ups of entities: finds an entity's due reminders and messages, offers them in
 // order, and puts the entity back on the agenda.
 //
+// A reminder runs after the messages that were sent by its due time, and before the others. If such
+// a message blocks the inbox, expiries and timeouts wait for it, but other reminders don't.
+//
 // Thread safety: not thread-safe.
 #pragma once
 
@@ -35,6 +38,8 @@ public:
 
   /// Returns false if the entity already has a wake-up, whose end then schedules the next.
   bool start(activation& entity, const agenda::wakeup& due);
+  /// Returns whether the entity is loaded, and its expiry is overdue.
+  bool is_expired(const activation& entity) const;
   /// Drops the wake-up of an entity whose shard is released.
   void remove(const activation& entity) {
     active_.erase(entity.id);
@@ -49,6 +54,7 @@ public:
   // -- These methods require a wake-up.
 
   void on_inbox(activation& entity, const kv::range_reply& page);
+  /// Merges the due reminders with the messages, when both have been read.
   void collect_reminders(activation& entity);
   /// Asks the crash guard about the next delivery.
   crash_guard::verdict admit(activation& entity);
@@ -57,13 +63,17 @@ public:
   void postpone(activation& entity, const task& delayed, std::uint64_t delay_ms);
   /// Drops the deliveries that haven't started, and wakes the entity again at `retry_ms`.
   void abort(activation& entity, std::uint64_t retry_ms);
-  void end_if_done(activation& entity);
+  /// Returns true if a wake-up for a request has ended, and another wouldn't get further now.
+  bool end_if_done(activation& entity);
 
 private:
   const instant& now() const noexcept {
     return clock_.now();
   }
   bool is_inherited(const activation& entity, const delivery& reminder) const;
+  std::uint64_t due_ms(const wakeup_state& wakeup, const delivery& reminder) const;
+  bool may_run_reminder(activation& entity, task& next);
+  bool may_run_message(activation& entity, const task& next);
 
   const delivery_clock& clock_;
   agenda& agenda_;

@@ -38,6 +38,7 @@ struct envelope {
   /// For a reply, the tag of its question. For a `json_request`, the message's name.
   std::string subject{};
   std::uint16_t code = 0; ///< A reply's `errc`. Unless it is zero, the content is the error's text.
+  /// A reminder's period. For a message or reply, the Unix time of sending; zero if it is unknown.
   std::uint64_t period_ms = 0;
 };
 

@@ -14,6 +14,7 @@ namespace {
 
 constexpr std::string_view inbox_folder = "/inbox/";
 constexpr std::string_view dead_letter_folder = "/dead/";
+constexpr std::string_view reply_folder = "/reply/";
 
 /// Returns the escaped name of the key's set, or nullopt if the key isn't in a set's `folder`.
 std::optional<std::string_view> entity_set_of(std::string_view key,
@@ -30,10 +31,10 @@ std::int64_t message_memory_bytes(std::string_view key, std::size_t value_bytes)
 }
 
 /// Returns only the sampled messages if the budget doesn't suffice to count all.
-backlog estimate_backlog(const kv::store& store, std::string_view set, base::work_budget& budget) {
+backlog estimate_backlog(const kv::store& store, std::string_view set, std::string_view folder,
+                         base::work_budget& budget) {
   constexpr std::size_t sample_budget_divisor = 256;
-  const auto inboxes = kv::prefix_range(
-    std::string{kv::entity_keys}.append(set).append(inbox_folder));
+  const auto inboxes = kv::prefix_range(std::string{kv::entity_keys}.append(set).append(folder));
   backlog out{kv::unescape_name(set).value_or(std::string{set})};
   auto sample = budget.slice(sample_budget_divisor);
   auto [message, end] = store.live_entries_in(inboxes);
@@ -55,6 +56,20 @@ backlog estimate_backlog(const kv::store& store, std::string_view set, base::wor
 
 bool is_inbox_key(std::string_view key) noexcept {
   return entity_set_of(key, inbox_folder).has_value();
+}
+
+bool is_stored_reply_key(std::string_view key) noexcept {
+  return entity_set_of(key, reply_folder).has_value();
+}
+
+std::optional<backlog> find_stored_replies(const kv::store& store,
+                                           const std::vector<const kv::txn_step*>& steps,
+                                           base::work_budget& budget) {
+  for (const auto* step : steps)
+    if (const auto* put = std::get_if<kv::put_step>(step))
+      if (const auto set = entity_set_of(put->key, reply_folder))
+        return estimate_backlog(store, *set, reply_folder, budget);
+  return std::nullopt;
 }
 
 inbox_changes::inbox_changes(const kv::store& store,
@@ -90,7 +105,7 @@ inbox_changes::inbox_changes(const kv::store& store,
 std::optional<backlog> inbox_changes::find_backlog(const kv::store& store, std::uint64_t bytes_min,
                                                    base::work_budget& budget) const {
   for (const auto set : receiving_sets_)
-    if (auto found = estimate_backlog(store, set, budget);
+    if (auto found = estimate_backlog(store, set, inbox_folder, budget);
         found.messages != 0 && found.memory_bytes >= bytes_min)
       return found;
   return std::nullopt;

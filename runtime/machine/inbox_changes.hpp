@@ -15,13 +15,19 @@
 namespace quorate::machine {
 
 bool is_inbox_key(std::string_view key) noexcept;
+bool is_stored_reply_key(std::string_view key) noexcept;
 
-/// The messages in all inboxes of one set.
+/// The messages in all inboxes of one set, or its stored replies.
 struct backlog {
   std::string set;
   std::uint64_t messages = 0;
   std::uint64_t memory_bytes = 0; ///< Extrapolated from the first messages.
 };
+
+/// Returns the stored replies of the set to which the steps add a reply.
+std::optional<backlog> find_stored_replies(const kv::store& store,
+                                           const std::vector<const kv::txn_step*>& steps,
+                                           base::work_budget& budget);
 
 /// Ignores range deletions, which entity hosts don't use.
 ///

@@ -126,8 +126,15 @@ std::string describe_backlog(const backlog& found) {
          + " bytes, which its hosts must handle first; ";
 }
 
+std::string describe_stored_replies(const backlog& found) {
+  return "the entity set '" + found.set + "' stores " + std::to_string(found.messages)
+         + " replies for idempotency keys, about " + std::to_string(found.memory_bytes)
+         + " bytes; wait until they expire, shorten idempotency_retention, or run 'quorate entity rm SET --replies'; ";
+}
+
 /// Near the memory limit, a set accepts no messages while its inboxes use 1/16 of the limit, and a
-/// queue accepts no jobs while the names of its completed jobs do.
+/// queue accepts no jobs while the names of its completed jobs do. Stored replies have the same
+/// share.
 constexpr std::uint64_t backlog_memory_divisor = 16;
 
 /// Returns the escaped name of the queue if `key` is a waiting job (runtime/queues/keys.hpp).
@@ -176,10 +183,12 @@ result<memory_reserve> write_admission::check(const machine& state, const shared
   const bool is_full = used_bytes >= limit;
   const auto share_bytes = limit / backlog_memory_divisor;
   const bool is_nearly_full = used_bytes >= limit - share_bytes;
+  const bool limits_replies = used_bytes >= job_results_memory_limit(limit);
   auto content = kv::read_command(command);
   const auto writes = content ? writes_as_transaction(std::move(*content)) : std::nullopt;
   const auto needs_check = [&](const kv::put_step& x) {
-    return (is_full || is_inbox_key(x.key) || (is_nearly_full && queue_of_waiting_job(x.key)))
+    return (is_full || is_inbox_key(x.key) || (limits_replies && is_stored_reply_key(x.key))
+            || (is_nearly_full && queue_of_waiting_job(x.key)))
            && memory_delta_of_put(store, x) > 0;
   };
   if (!writes || !any_put_matches(*writes, needs_check))
@@ -198,6 +207,10 @@ result<memory_reserve> write_admission::check(const machine& state, const shared
   if (steps && used_bytes < limit + limits::memory_overshoot_bytes_max
       && !increases_memory(store, *steps))
     return memory_reserve::none;
+  if (steps && limits_replies)
+    if (const auto found = find_stored_replies(store, *steps, budget);
+        found && found->memory_bytes >= share_bytes)
+      return make_memory_full_error(used_bytes, limit, describe_stored_replies(*found));
   // Refusing deliveries would deadlock sets that send to each other.
   if (inboxes.adds_messages() && !inboxes.is_delivery())
     if (const auto found = inboxes.find_backlog(store, share_bytes, budget))

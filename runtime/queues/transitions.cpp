@@ -241,6 +241,7 @@ void add_reply_steps(kv::txn_block& block, const job_write_context& context, con
   const auto writer = context.rng.next();
   auto key = inboxes_beside(asker.key).append(reply->content.view())
              + kv::message_id(context.store_revision, writer, context.rng.next());
+  reply->period_ms = context.wall_ms;
   reply->code = static_cast<std::uint16_t>(outcome ? errc::none : outcome.error().code);
   reply->content = shared_bytes::copy_of(outcome ? outcome->substr(0, limits::job_bytes_max)
                                                  : outcome.error().message);
