@@ -30,7 +30,9 @@ quorate_runtime_sources(
   invariants.cpp
   keys.cpp
   message_types.cpp
+  questions.cpp
   read_fence.cpp
+  records.cpp
   rewriter.cpp
   shard_scanner.cpp
   wakeup_scheduler.cpp)

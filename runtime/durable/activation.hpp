@@ -6,6 +6,7 @@
 #include "runtime/durable/effects.hpp"
 #include "runtime/durable/handler.hpp"
 #include "runtime/durable/keys.hpp"
+#include "runtime/durable/questions.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -99,6 +100,8 @@ struct activation {
   bool is_loaded = false;
   shared_bytes state;      ///< Includes the staged changes.
   reminder_list reminders; ///< Includes the staged changes.
+  question_table questions;
+  bool has_questions = false; ///< During a load: their pages have to be read.
   bool has_dead_letters = false;
   std::multimap<std::string, std::string> dead_reminders; ///< Store keys, by the reminder's name.
   std::map<std::string, reply_lookup> lookups;
@@ -123,6 +126,13 @@ struct activation {
   std::uint64_t idle_since_ms = 0;
   std::size_t cached_bytes = 0;
 };
+
+/// Returns the questions as the handler of the first task sees them.
+inline question_view view_questions(const activation& entity) {
+  const auto& next = entity.mailbox.front();
+  return entity.questions.view(next.origin != task::source::request ? next.content : delivery{},
+                               !entity.state.empty() || !entity.reminders.empty());
+}
 
 using activation_map = std::map<activation_id, activation>;
 

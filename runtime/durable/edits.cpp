@@ -1,6 +1,7 @@
 #include "runtime/durable/edits.hpp"
 
 #include "runtime/base/limits.hpp"
+#include "runtime/base/shard_of.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
 
@@ -60,11 +61,28 @@ kv::key_range range_of(const set_keys& keys, folder kind, const std::string& ent
 
 std::vector<kv::key_range> entity_ranges(const set_keys& keys, const std::string& entity) {
   return {range_of(keys, folder::state, entity), range_of(keys, folder::reminders, entity),
-          range_of(keys, folder::inbox, entity), range_of(keys, folder::dead, entity)};
+          range_of(keys, folder::inbox, entity), range_of(keys, folder::dead, entity),
+          kv::single_key(keys.asker(entity))};
 }
 
 std::string reminder_of(const kv::record& letter) {
   return read_record<delivery>(letter.value.view()).value_or(delivery{}).reminder;
+}
+
+bool is_answered(const kv::record& letter) {
+  const auto content = read_delivery(letter.value).open();
+  return content.was_dead_lettered && !content.is_reply();
+}
+
+bool needs_settling(const kv::record& stored) {
+  const auto message = read_delivery(stored.value);
+  const auto content = message.open();
+  return content.kind == kv::envelope_kind::question
+         || (content.is_reply() && !content.question_id.empty() && !message.is_timeout());
+}
+
+kv::comparison has_no_new_key(kv::key_range range, revision seen) {
+  return {std::move(range), kv::compare_target::created, kv::relation::less, seen.value + 1, {}};
 }
 
 void letter_index::add(const kv::record& letter) {
@@ -147,11 +165,7 @@ kv::txn_block set_editor::write_control(control_record control) const {
 /// Requires that each shard has the owner that was read, or none. One comparison covers all shards,
 /// and also a new shard count, because that changes only while no shard has an owner.
 kv::comparison set_editor::no_new_owner() const {
-  return {kv::prefix_range(shard_keys_.ownership_prefix()),
-          kv::compare_target::created,
-          kv::relation::less,
-          newest_token_.value + 1,
-          {}};
+  return has_no_new_key(kv::prefix_range(shard_keys_.ownership_prefix()), newest_token_);
 }
 
 /// An empty name in `entities` stands for all entities.
@@ -206,6 +220,38 @@ edit set_editor::erase(const std::string& entity, const std::vector<kv::key_rang
   for (const auto& range : ranges)
     changes.then.emplace_back(kv::erase_step{range});
   return make_edit({entity}, changes, legacy_token_of(entity));
+}
+
+edit set_editor::settle(folder kind, const std::vector<kv::record>& records,
+                        bool are_deleted) const {
+  kv::txn_block changes;
+  std::vector<kv::txn_block> blocks;
+  std::set<std::string> entities;
+  revision legacy_token{};
+  for (const auto& stored : records) {
+    const auto entity = keys_.entity_of(kind, stored.key).value_or("");
+    entities.insert(entity);
+    legacy_token = std::max(legacy_token, legacy_token_of(entity));
+    auto& block = blocks.emplace_back();
+    changes.then.emplace_back(kv::block_step{static_cast<std::uint32_t>(blocks.size())});
+    if (!are_deleted)
+      block = {{txns::create_revision_equals(stored.key, stored.create_revision)},
+               {txns::erase(stored.key)},
+               {}};
+    const auto content = read_delivery(stored.value).open();
+    if (content.is_reply()) {
+      block.then.push_back(txns::erase(keys_.key(folder::open, entity, content.question_id)));
+      continue;
+    }
+    // Without a text, the reply is smaller than its question, so a full store accepts it.
+    const auto id = message_id(stored.create_revision, sharding::fnv1a(stored.key), 0);
+    block.then.push_back(txns::put(
+      set_keys{content.sender_set}.key(folder::inbox, content.sender, id),
+      write_record(seal(reply_envelope(content, set_, entity, error{errc::key_absent, {}})))));
+  }
+  auto out = make_edit(entities, changes, legacy_token);
+  out.transaction.blocks.insert(out.transaction.blocks.end(), blocks.begin(), blocks.end());
+  return out;
 }
 
 result<edit> set_editor::remove_reminder(const std::string& entity, const std::string& name,

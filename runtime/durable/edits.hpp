@@ -26,14 +26,25 @@ namespace quorate::durable {
 kv::key_range range_of(const set_keys& keys, folder kind, const std::string& entity);
 
 /// Returns the ranges that the removal of an entity deletes. Stored replies aren't among them, so
-/// that a repeated request isn't applied again.
+/// that a repeated request isn't applied again. Neither are the questions, which their late replies
+/// need.
 std::vector<kv::key_range> entity_ranges(const set_keys& keys, const std::string& entity);
 
 /// Returns the reminder's name in a dead letter; empty for a message or an unreadable record.
 std::string reminder_of(const kv::record& letter);
 
+/// Returns whether a dead letter is a question whose asker has been told of the failure.
+bool is_answered(const kv::record& letter);
+
+/// Returns whether a message or dead letter is a question or a reply, which only
+/// `set_editor::settle` may delete.
+bool needs_settling(const kv::record& stored);
+
+/// Returns a condition that no key in the range was created after `seen`.
+kv::comparison has_no_new_key(kv::key_range range, revision seen);
+
 struct edit {
-  /// One block, whose first step writes the control record. No block: there is nothing to change.
+  /// Its first step writes the control record. No block: there is nothing to change.
   kv::txn transaction;
   /// Writes only the control record, and is useful after `transaction` has failed. It may use a
   /// full store's reserve, after which `transaction` adds no data. It also delays the commits of a
@@ -53,10 +64,12 @@ struct retry_edit : edit {
 /// Summarizes all dead letters of a retry, which may need several transactions.
 class letter_index {
 public:
+  bool includes_answered = false;
+
   void add(const kv::record& letter);
-  /// Returns false for a letter that was written after all added letters.
-  bool covers(const kv::record& letter) const noexcept {
-    return letter.mod_revision <= newest_revision_;
+  /// Returns false for a letter that was written after all added letters, or that is skipped.
+  bool covers(const kv::record& letter) const {
+    return letter.mod_revision <= newest_revision_ && (includes_answered || !is_answered(letter));
   }
   /// Returns whether the entity has a newer letter of the reminder `name`.
   bool has_newer(const kv::record& letter, const std::string& name) const;
@@ -99,6 +112,10 @@ public:
   /// Deletes keys of `entity`, or of any entities if `entity` is empty. The store refuses more than
   /// `limits::keys_per_change_max` keys.
   edit erase(const std::string& entity, const std::vector<kv::key_range>& ranges) const;
+  /// Deletes up to `letters_max` records for which `needs_settling` holds, unless they are gone.
+  /// Answers each question with `key_absent`, and deletes the record of each reply's question.
+  /// `are_deleted`: the caller has already deleted them.
+  edit settle(folder kind, const std::vector<kv::record>& records, bool are_deleted = false) const;
   /// Removes a reminder from `list`, which is an empty record if the entity has no reminders. Also
   /// deletes the reminder's dead letters, of which `letter_keys` may name up to `letters_max`. They
   /// must be read after `list`. Errors: `malformed` for an unreadable list.
@@ -111,7 +128,7 @@ public:
                    const std::map<std::string, kv::record>& lists, const letter_index& index) const;
 
 private:
-  explicit set_editor(const std::string& set) : keys_(set), shard_keys_(set) {
+  explicit set_editor(const std::string& set) : set_(set), keys_(set), shard_keys_(set) {
     // nop
   }
 
@@ -121,6 +138,7 @@ private:
   edit make_edit(const std::set<std::string>& entities, const kv::txn_block& changes,
                  revision legacy_token) const;
 
+  std::string set_;
   set_keys keys_;
   sharding::shard_keys shard_keys_;
   bool is_paused_ = false;

@@ -209,7 +209,7 @@ void engine::advance(activation& entity) {
   entity.idle_since_ms = now().steady_ms;
   constexpr std::size_t index_bytes = 200; // The activation's nodes in the maps and the list.
   entity.cached_bytes = sizeof(activation) + index_bytes + 2 * entity.location.second.size()
-                        + entity.state.size();
+                        + entity.state.size() + entity.questions.bytes();
   for (const auto& each : entity.reminders)
     entity.cached_bytes += sizeof(delivery) + each.reminder.size() + each.message.size();
   for (const auto& [name, letter] : entity.dead_reminders)

@@ -13,8 +13,10 @@ namespace {
 constexpr std::size_t staged_per_entity_max = 1'024;
 
 result<void> check_outputs(const handler_result& outcome) {
-  if (outcome.messages.size() + outcome.jobs.size() > limits::durable_outputs_max)
-    return make_error(errc::too_many_keys, "A handler call is limited to 128 messages and jobs.");
+  if (outcome.output_count() > limits::durable_outputs_max)
+    return make_error(
+      errc::too_many_keys,
+      "A handler call is limited to 128 messages and jobs, including cancelled questions.");
   for (const auto& each : outcome.messages) {
     if (each.set.empty() || each.set.size() > limits::name_bytes_max)
       return make_error(errc::invalid_argument,
@@ -65,7 +67,7 @@ std::optional<invocation> engine::next_invocation() {
       return invocation{
         entity->id,         entity->location.second,  entity->token, entity->state,
         std::move(message), next.idempotency_key,     now().wall_ms, std::move(envelope),
-        next.type_index,    writer_.next_unique_id(), next.call};
+        next.type_index,    writer_.next_unique_id(), next.call,     view_questions(*entity)};
     }
     advance(*entity);
   }
@@ -207,14 +209,11 @@ void engine::finish_delivery(activation& entity, const handler_result& outcome,
 /// Adds the outcome of the first task to the inbox of its sender, if the task is a question.
 void engine::add_reply(const activation& entity, const result<shared_bytes>& reply,
                        const std::string& layout, change_set& changes) {
-  const auto question = kv::read_envelope(entity.mailbox.front().content.message.view());
-  if (!question || question->kind != kv::envelope_kind::question)
-    return;
-  changes.writes.push_back(
-    inbox_write(question->sender_set, question->sender,
-                {kv::envelope_kind::entity_reply, options_.set, entity.location.second,
-                 reply ? layout : "", reply ? *reply : reply.error().message, question->subject,
-                 static_cast<std::uint16_t>(reply ? errc::none : reply.error().code)}));
+  if (const auto question = entity.mailbox.front().content.open();
+      question.kind == kv::envelope_kind::question)
+    changes.writes.push_back(
+      inbox_write(question.sender_set, question.sender,
+                  reply_envelope(question, options_.set, entity.location.second, reply, layout)));
 }
 
 key_write engine::inbox_write(const std::string& set, const std::string& key,
@@ -231,20 +230,25 @@ result<change_set> engine::apply(activation& entity, handler_result& outcome) {
   if (const auto valid = check_outputs(outcome); !valid)
     return valid.error();
   change_set changes;
-  changes.jobs = std::move(outcome.jobs);
+  changes.jobs = outcome.jobs;
   for (const auto& each : outcome.messages)
     changes.writes.push_back(inbox_write(
       each.set, each.key,
       {each.question_tag.empty() ? kv::envelope_kind::message : kv::envelope_kind::question,
-       options_.set, entity.location.second, each.layout, each.message, each.question_tag}));
+       options_.set, entity.location.second, each.layout, each.message, each.question_tag, 0, 0,
+       each.question_id, each.is_strict}));
   if (changes.bytes() > limits::durable_output_bytes_max)
     return make_error(errc::value_too_large,
                       "The messages and jobs of a handler call are limited to 4 MiB together.");
+  const auto questions = view_questions(entity);
+  if (const auto valid = entity.questions.prepare(questions, now().wall_ms, outcome); !valid)
+    return valid.error();
   repeat_periodic_reminder(entity.mailbox.front(), outcome);
   if (const auto cancelled = cancel_dead_letters(entity, outcome, changes); !cancelled)
     return cancelled.error();
   if (const auto changed = change_reminders(entity, outcome, changes); !changed)
     return changed.error();
+  entity.questions.apply(keys_.asker(entity.location.second), questions, outcome, changes);
   for (const auto& change : outcome.reminders)
     entity.dead_reminders.erase(change.reminder);
   if (outcome.erases) {

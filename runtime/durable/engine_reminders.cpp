@@ -45,6 +45,22 @@ std::string retry_notes(const delivery& failed, const error& reason,
                                                        : std::string{failed.annotation()});
 }
 
+void mark_dead_letter(delivery& letter, const question_view& questions) {
+  auto content = letter.open();
+  if (content.kind == kv::envelope_kind::question) {
+    content.kind = kv::envelope_kind::message; // A retry must not send a second reply.
+    content.subject.clear();
+    content.is_strict = false;
+  } else if (!questions.answered || questions.is_timeout) {
+    return;
+  }
+  content.question_id = questions.id;
+  content.was_dead_lettered = true;
+  auto sealed = seal(std::move(content));
+  letter.message = std::move(sealed.message);
+  letter.notes = std::move(sealed.notes);
+}
+
 } // namespace
 
 /// Sets the next occurrence before the handler's own changes, which may cancel or replace it.
@@ -109,7 +125,7 @@ result<void> engine::cancel_dead_letters(const activation& entity, const handler
   for (const auto& change : outcome.reminders)
     for (auto [next, end] = entity.dead_reminders.equal_range(change.reminder); next != end; ++next)
       letters.insert(next->second);
-  if (letters.size() + outcome.messages.size() + outcome.jobs.size() > cancelled_letters_max)
+  if (letters.size() + outcome.output_count() > cancelled_letters_max)
     return make_error(
       errc::too_many_keys,
       "A handler call is limited to 128 messages, jobs and changes of dead-lettered reminders.");
@@ -131,13 +147,9 @@ void engine::stage_failed_attempt(activation& entity, error reason, bool is_fina
   retry.due_ms = now().wall_ms + delay_ms;
   if (failed.is_dead) {
     add_reply(entity, reason, {}, changes);
-    if (auto question = retry.open(); question.kind == kv::envelope_kind::question) {
-      question.kind = kv::envelope_kind::message; // A retry must not send a second reply.
-      question.subject.clear();
-      auto plain = seal(std::move(question));
-      retry.message = std::move(plain.message);
-      retry.notes = std::move(plain.notes);
-    }
+    const auto questions = view_questions(entity);
+    entity.questions.on_dead_letter(keys_.asker(key), questions, changes);
+    mark_dead_letter(retry, questions);
     // The letter of a reminder that release 0.4.0 has retried through the inbox is a reminder's,
     // too.
     const auto letter = keys_.key(folder::dead, key,

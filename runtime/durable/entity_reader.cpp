@@ -43,6 +43,8 @@ result<void> load_from(const std::vector<kv::txn_step_result>& steps, activation
   entity.reminders = std::move(*reminders);
   entity.has_dead_letters = !std::get<kv::range_result>(steps.at(2)).records.empty();
   entity.dead_reminders.clear();
+  entity.has_questions = !std::get<kv::range_result>(steps.at(3)).records.empty();
+  entity.questions = {};
   return {};
 }
 
@@ -62,13 +64,16 @@ kv::store_request entity_reader::to_request(const pending_read& query,
     return page_request(kv::prefix_range(keys_.key(folder::inbox, key, {})));
   if (query.kind == folder::dead)
     return page_request({query.argument, keys_.dead_reminders(key).to});
+  if (query.kind == folder::open)
+    return page_request({query.argument, kv::prefix_range(keys_.asker(key)).to});
   if (query.kind == folder::layout)
     return kv::range_request{
       txns::first_key_query(kv::prefix_range(set_keys{query.argument}.prefix(folder::layout)))};
   kv::txn_block all;
   for (const auto kind : {folder::state, folder::reminders})
     all.then.emplace_back(txns::key_value_query(kv::single_key(keys_.key(kind, key))));
-  all.then.emplace_back(txns::first_key_query(kv::prefix_range(keys_.key(folder::dead, key, {}))));
+  for (const auto kind : {folder::dead, folder::open})
+    all.then.emplace_back(txns::first_key_query(kv::prefix_range(keys_.key(kind, key, {}))));
   if (host_.on_state_absent)
     all.then.emplace_back(txns::key_value_query(mark_range(keys_, partition_of(key))));
   return kv::txn_read_request{txns::single_block_txn(std::move(all))};
@@ -109,6 +114,8 @@ void entity_reader::on_reply(request_id id, store_response reply) {
   const auto lookup = entity->lookups.find(query.argument);
   if (id == entity->load && query.kind == folder::dead) {
     on_dead_reminders(*entity, range_in(std::move(reply)));
+  } else if (id == entity->load && query.kind == folder::open) {
+    on_questions(*entity, range_in(std::move(reply)));
   } else if (id == entity->load) {
     on_entity(*entity, reply);
   } else if (entity->wakeup && id == entity->wakeup->inbox_read) {
@@ -188,11 +195,25 @@ void entity_reader::on_entity(activation& entity, const store_response& reply) {
 }
 
 void entity_reader::load_rest(activation& entity) {
-  if (entity.has_dead_letters)
+  if (std::exchange(entity.has_questions, false))
+    entity.load = read({entity.id, folder::open, keys_.asker(entity.location.second)});
+  else if (entity.has_dead_letters)
     entity.load = read(
       {entity.id, folder::dead, keys_.dead_reminders(entity.location.second).from});
   else
     host_.on_loaded(entity, {});
+}
+
+void entity_reader::on_questions(activation& entity, const result<kv::range_reply>& page) {
+  const auto loaded = page ? entity.questions.load(keys_.asker(entity.location.second),
+                                                   page->range.records)
+                           : page.error();
+  if (!loaded)
+    host_.on_loaded(entity, loaded);
+  else if (page->range.has_more && !page->range.records.empty())
+    entity.load = read({entity.id, folder::open, page->range.records.back().key + '\0'});
+  else
+    load_rest(entity);
 }
 
 void entity_reader::on_dead_reminders(activation& entity, const result<kv::range_reply>& page) {

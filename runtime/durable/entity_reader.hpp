@@ -78,6 +78,7 @@ private:
   void send_probes();
   void on_probes(const store_response& reply);
   void on_entity(activation& entity, const store_response& reply);
+  void on_questions(activation& entity, const result<kv::range_reply>& page);
   void on_dead_reminders(activation& entity, const result<kv::range_reply>& page);
 
   const set_keys& keys_;

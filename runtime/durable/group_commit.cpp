@@ -20,8 +20,8 @@ namespace {
 constexpr std::size_t batch_shards_max = 94;
 constexpr std::size_t block_steps_max = 28;
 constexpr std::size_t batch_steps_max = 790;
-constexpr std::size_t steps_per_job = 6;
-static_assert(limits::durable_outputs_max * steps_per_job + 6 <= batch_steps_max);
+constexpr std::size_t steps_per_job = 6; // Including the record of a job's question.
+static_assert(limits::durable_outputs_max * steps_per_job + 14 <= batch_steps_max);
 
 /// A batch is closed at this size, so that it doesn't delay other clients for long.
 constexpr std::size_t batch_bytes_target = std::size_t{1} << 20;
@@ -37,6 +37,14 @@ const std::string& key_of_job(const kv::txn_block& job) {
   return std::get<kv::put_step>(job.then.front()).key;
 }
 
+std::size_t job_steps_of(const change_set& changes) {
+  std::size_t out = 0;
+  for (const auto* jobs : {&changes.jobs, &changes.withdrawn_jobs})
+    for (const auto& job : *jobs)
+      out += 1 + job.conditions.size() + job.then.size();
+  return out;
+}
+
 /// Merges change sets, which must outlive this object. The last write of a key wins, and the first
 /// job of a name.
 class merged_changes {
@@ -47,9 +55,12 @@ public:
       for (const auto& write : changes.writes)
         if (write.key.compare(0, prefix.size(), prefix) == 0)
           return false;
+    for (const auto& job : changes.withdrawn_jobs)
+      if (jobs_.count(job.conditions.front().keys.from) != 0)
+        return false;
     return bytes_ < batch_bytes_target
-           && writes_.size() + erased_prefixes_.size() + changes.writes.size() + 1
-                  + steps_per_job * (jobs_.size() + changes.jobs.size())
+           && writes_.size() + erased_prefixes_.size() + changes.writes.size() + 1 + job_steps_
+                  + job_steps_of(changes)
                 <= batch_steps_max;
   }
 
@@ -67,6 +78,9 @@ public:
     }
     for (const auto& job : changes.jobs)
       jobs_.emplace(key_of_job(job), &job);
+    for (const auto& job : changes.withdrawn_jobs)
+      withdrawn_jobs_.push_back(&job);
+    job_steps_ += job_steps_of(changes);
   }
 
   std::size_t expiring_keys() const noexcept {
@@ -100,6 +114,8 @@ public:
     }
     for (const auto& [key, job] : jobs_)
       job_blocks.emplace(key, nest(open_block(), *job));
+    for (const auto* job : withdrawn_jobs_)
+      nest(open_block(), *job);
     return out;
   }
 
@@ -107,6 +123,8 @@ private:
   std::map<std::string_view, const key_write*> writes_;
   std::map<std::string_view, const kv::txn_block*> jobs_;
   std::set<std::string_view> erased_prefixes_;
+  std::vector<const kv::txn_block*> withdrawn_jobs_;
+  std::size_t job_steps_ = 0;
   std::size_t bytes_ = 0;
   std::size_t expiring_keys_ = 0;
 };

@@ -49,6 +49,7 @@ struct change_set {
   /// The changes remove a message from its inbox, or record its failed attempt. A store that is
   /// full accepts such changes if they are alone in their transaction.
   bool is_inbox_delivery = false;
+  std::vector<kv::txn_block> withdrawn_jobs{}; ///< The first condition of each has the job's key.
 
   /// Estimates the memory that the changes occupy.
   std::size_t bytes() const noexcept;

@@ -8,6 +8,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -28,6 +30,21 @@ struct incoming_request {
   std::optional<std::size_t> type_index{}; ///< In `message_types`, unless the type is unknown.
 };
 
+/// The ids of an entity's open questions, by their names.
+using question_names = std::map<std::string, std::string>;
+
+/// An entity's questions at the start of a handler call.
+struct question_view {
+  std::size_t open_count = 0; ///< Without the question whose outcome is being handled.
+  std::shared_ptr<const question_names> names{}; ///< May be null.
+
+  // For a reply:
+  std::string id{};
+  std::optional<question_record> answered{}; ///< Unset if the question has no record.
+  bool is_timeout = false;
+  bool is_late = false; ///< The question was closed before.
+};
+
 struct invocation {
   activation_id activation{};
   std::string key;
@@ -41,6 +58,7 @@ struct invocation {
   /// The pair is unique among all handler calls.
   std::pair<std::uint64_t, std::uint64_t> unique_id{};
   call_id call{}; ///< Zero for a reminder or message.
+  question_view questions{};
 };
 
 struct outgoing_message {
@@ -49,6 +67,15 @@ struct outgoing_message {
   shared_bytes message;
   std::string layout{};       ///< Set for a message to another set.
   std::string question_tag{}; ///< The message's tag, if the sender expects a reply.
+  std::string question_id{};
+  bool is_strict = false;
+};
+
+/// Accompanies a message or a job whose sender expects a reply.
+struct outgoing_question {
+  std::string id;
+  question_record record;
+  bool precedes_erasure = false; ///< The same call has erased the entity afterwards.
 };
 
 enum class failure_kind : std::uint8_t {
@@ -75,6 +102,12 @@ struct handler_result {
   std::string reply_layout{};    ///< For a question, whose `reply` is a local value.
   /// In a set with a database, `state` is written even if it is unchanged, to renew its JSON.
   bool forces_export = false;
+  std::vector<outgoing_question> questions{};     ///< In call order.
+  std::vector<std::string> cancelled_questions{}; ///< The ids of questions from earlier calls.
+
+  std::size_t output_count() const noexcept {
+    return messages.size() + jobs.size() + cancelled_questions.size();
+  }
 };
 
 } // namespace quorate::durable

@@ -26,7 +26,8 @@ set_keys::set_keys(std::string_view set)
 }
 
 std::string set_keys::prefix(folder kind) const {
-  constexpr const char* names[]{"state/", "reminders/", "inbox/", "dead/", "reply/", "layout/"};
+  constexpr const char* names[]{"state/", "reminders/", "inbox/", "dead/",
+                                "reply/", "layout/",    "open/"};
   return prefix_ + names[static_cast<std::size_t>(kind)];
 }
 

@@ -16,7 +16,7 @@ namespace quorate::durable {
 
 /// Keys in `reminders` and `inbox` start with the entity's hash position. So each shard is one key
 /// range, and no key depends on the shard count.
-enum class folder : std::uint8_t { state, reminders, inbox, dead, reply, layout };
+enum class folder : std::uint8_t { state, reminders, inbox, dead, reply, layout, open };
 
 class set_keys {
 public:
@@ -31,6 +31,10 @@ public:
   /// Returns the key of one of an entity's messages, dead letters or replies. With an empty `id`,
   /// returns the prefix of all those keys.
   std::string key(folder kind, std::string_view entity, std::string_view id) const;
+  /// Returns the key of an entity's `asker_record`, which is also the prefix of its questions.
+  std::string asker(std::string_view entity) const {
+    return key(folder::open, entity, {});
+  }
   /// Returns the key of the layout that release 0.4.0 compares.
   std::string layout(std::string_view type, std::uint64_t version) const;
   /// Returns the part of `reminders` or `inbox` that belongs to one of `count` shards.

@@ -58,13 +58,7 @@ struct delivery {
   }
   /// Returns the message with its sender and purpose. Only a plain message or reminder is stored
   /// outside of its envelope, so that release 0.4.0 can deliver it.
-  kv::envelope open() const {
-    if (auto wrapped = kv::read_envelope(message.view()))
-      return std::move(*wrapped);
-    auto out = kv::read_envelope(annotation()).value_or(kv::envelope{});
-    out.content = message;
-    return out;
-  }
+  kv::envelope open() const;
 };
 
 /// Returns the `delivery::notes` with these parts.
@@ -77,12 +71,38 @@ inline std::string make_notes(std::string_view cause, std::string_view annotatio
 }
 
 /// Returns the delivery that `delivery::open` turns into `message`.
-inline delivery seal(kv::envelope message) {
-  if (message.kind != kv::envelope_kind::message)
-    return {{}, 0, 0, kv::write_envelope(message)};
-  auto content = std::exchange(message.content, {});
-  return {{}, 0, 0, std::move(content), make_notes({}, kv::write_envelope(message))};
-}
+delivery seal(kv::envelope message);
+
+/// Returns the reply of the entity `key` in `set` to a question.
+kv::envelope reply_envelope(const kv::envelope& question, const std::string& set,
+                            const std::string& key, const result<shared_bytes>& outcome,
+                            const std::string& layout = {}, std::uint64_t wall_ms = 0);
+
+/// A question, as its asker stores it until it has handled the reply.
+struct question_record {
+  std::string receiver_set{}; ///< For a job, the queue.
+  std::string receiver{};
+  std::string tag{};
+  bool is_job = false;
+  bool is_strict = false; ///< See `kv::envelope`. Required for a name or a timeout.
+  std::string name{};
+  std::uint64_t timeout_ms = 0; ///< When the question times out; zero: never.
+  std::string layout{};
+  shared_bytes message{};       ///< Empty for a large message that no handler needs.
+  std::uint64_t number = 0;     ///< Orders the questions of a key.
+  bool is_closed = false;       ///< It has timed out, or was cancelled.
+  bool has_dead_letter = false; ///< Its reply was dead-lettered.
+};
+
+/// Exists while an entity has open questions. An erasure closes them all by deleting this record.
+struct asker_record {
+  std::uint64_t first_number = 0; ///< Earlier entities of the key have asked the lower numbers.
+  bool inherits = false;          ///< A reply to an earlier entity has created this entity.
+
+  bool awaits(const question_record& x) const noexcept {
+    return !x.is_closed && (x.number >= first_number || (inherits && !x.is_strict));
+  }
+};
 
 /// All reminders of one entity, the earliest first.
 using reminder_list = std::vector<delivery>;
@@ -208,6 +228,22 @@ template <class Inspector>
 inspected<Inspector, reply_record> inspect(Inspector& f, reply_record& x) {
   return f.object(x).fields(f.field("request_hash", x.request_hash), f.field("code", x.code),
                             f.field("content", x.content));
+}
+
+template <class Inspector>
+inspected<Inspector, question_record> inspect(Inspector& f, question_record& x) {
+  return f.object(x).fields(
+    f.field("receiver_set", x.receiver_set), f.field("receiver", x.receiver), f.field("tag", x.tag),
+    f.field("is_job", x.is_job), f.field("is_strict", x.is_strict), f.field("name", x.name),
+    f.field("timeout_ms", x.timeout_ms), f.field("layout", x.layout), f.field("message", x.message),
+    f.field("number", x.number), f.field("is_closed", x.is_closed),
+    f.field("has_dead_letter", x.has_dead_letter));
+}
+
+template <class Inspector>
+inspected<Inspector, asker_record> inspect(Inspector& f, asker_record& x) {
+  return f.object(x).fields(f.field("first_number", x.first_number),
+                            f.field("inherits", x.inherits));
 }
 
 /// The first byte of each record. A later format needs another byte.

@@ -40,6 +40,19 @@ struct envelope {
   std::uint16_t code = 0; ///< A reply's `errc`. Unless it is zero, the content is the error's text.
   /// A reminder's period. For a message or reply, the Unix time of sending; zero if it is unknown.
   std::uint64_t period_ms = 0;
+
+  // Release 0.5.0 accepts no further field, so these members are stored in the `subject` of a
+  // strict question and its reply, and otherwise by `durable::seal`.
+  std::string question_id{}; ///< For a job, its name.
+  /// Every release returns the id, and no asker's host of 0.5.0 consumes the reply.
+  bool is_strict = false;
+  /// Set for a question whose asker has been told of that failure, and for a reply to a recorded
+  /// question.
+  bool was_dead_lettered = false;
+
+  bool is_reply() const noexcept {
+    return kind == envelope_kind::entity_reply || kind == envelope_kind::job_reply;
+  }
 };
 
 template <class Inspector>
@@ -64,8 +77,11 @@ struct enum_bounds<kv::envelope_kind>
 namespace quorate::kv {
 
 inline constexpr std::string_view envelope_tag{"\0\1", 2};
+inline constexpr std::string_view question_id_mark{"\0#", 2};
 
-inline std::string write_envelope(const envelope& x) {
+inline std::string write_envelope(envelope x) {
+  if (x.is_strict)
+    x.subject.append(question_id_mark).append(x.question_id);
   return std::string{envelope_tag} + base::encode(x);
 }
 
@@ -74,7 +90,17 @@ inline std::optional<envelope> read_envelope(std::string_view bytes) {
   if (bytes.substr(0, envelope_tag.size()) != envelope_tag)
     return std::nullopt;
   auto out = base::decode<envelope>(bytes.substr(envelope_tag.size()));
-  return out ? std::optional{std::move(*out)} : std::nullopt;
+  if (!out)
+    return std::nullopt;
+  if (const auto mark = out->subject.rfind(question_id_mark);
+      mark != std::string::npos && out->kind != envelope_kind::json_request) {
+    out->question_id = out->subject.substr(mark + question_id_mark.size());
+    out->subject.resize(mark);
+    out->is_strict = true;
+  } else if (out->kind == envelope_kind::job_reply) {
+    out->question_id = out->sender;
+  }
+  return std::move(*out);
 }
 
 } // namespace quorate::kv

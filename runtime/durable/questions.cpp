@@ -1,0 +1,235 @@
+#include "runtime/durable/questions.hpp"
+
+#include "runtime/base/limits.hpp"
+#include "runtime/base/mutants.hpp"
+#include "runtime/kv/txn_builder.hpp"
+#include "runtime/queues/keys.hpp"
+
+namespace quorate::durable {
+
+namespace {
+
+constexpr std::size_t named_questions_max = 4'096;
+/// Applies only to strict questions, because release 0.5.0 has no limit.
+constexpr std::size_t question_bytes_max = std::size_t{64} << 20;
+
+std::string timeout_name(const std::string& id) {
+  return std::string{timeout_reminder_prefix} + id;
+}
+
+delivery timeout_of(const outgoing_question& question, std::uint64_t wall_ms) {
+  const auto& record = question.record;
+  const auto delay = std::to_string(record.timeout_ms - std::min(record.timeout_ms, wall_ms));
+  kv::envelope asked{kv::envelope_kind::question, {}, {}, {}, {}, record.tag};
+  asked.question_id = question.id;
+  asked.is_strict = true;
+  const error reason{errc::deadline_exceeded, "No reply within " + delay + " ms."};
+  return {timeout_name(question.id), record.timeout_ms, 0,
+          kv::write_envelope(reply_envelope(asked, record.receiver_set, record.receiver, reason)),
+          make_notes({}, delay)};
+}
+
+/// A running job keeps its claim, because its result would be lost otherwise.
+kv::txn_block withdraw_job(const question_record& question) {
+  const queues::queue_keys keys{question.receiver_set};
+  const auto waiting = keys.waiting_key(question.receiver);
+  return {{txns::key_exists(waiting), txns::key_absent(keys.claim_key(question.receiver))},
+          {txns::erase(waiting), txns::erase(keys.details_key(question.receiver))},
+          {}};
+}
+
+} // namespace
+
+result<void> question_table::load(const std::string& prefix,
+                                  const std::vector<kv::record>& records) {
+  for (const auto& stored : records)
+    if (stored.key == prefix) {
+      const auto asker = read_record<asker_record>(stored.value.view());
+      if (!asker)
+        return asker.error();
+      set_asker(*asker);
+      last_number_ = asker->first_number;
+    } else if (auto question = read_record<question_record>(stored.value.view())) {
+      replace(kv::unescape_name(id_in(stored.key)).value_or(""), std::move(*question));
+    } else {
+      return question.error();
+    }
+  return {};
+}
+
+/// A host of 0.5.0 drops the id of a plain question, but replies in the order of the questions.
+question_table::record_map::const_iterator question_table::find(const kv::envelope& reply) const {
+  if (!reply.question_id.empty())
+    return records_.find(reply.question_id);
+  auto oldest = records_.end();
+  for (auto next = records_.begin(); next != records_.end(); ++next)
+    if (const auto& x = next->second;
+        !x.is_strict && !x.has_dead_letter && x.receiver == reply.sender
+        && x.receiver_set == reply.sender_set && x.tag == reply.subject
+        && (oldest == records_.end() || x.number < oldest->second.number))
+      oldest = next;
+  return oldest;
+}
+
+question_view question_table::view(const delivery& handled, bool has_entity) const {
+  question_view out{open_count_, names_};
+  const auto reply = kv::read_envelope(handled.message.view()) ? handled.open() : kv::envelope{};
+  if (!reply.is_reply())
+    return out;
+  out.is_timeout = handled.is_timeout();
+  const auto found = find(reply);
+  if (found == records_.end()) { // Release 0.5.0 has asked, or the record was deleted.
+    out.is_late = reply.is_strict || reply.was_dead_lettered;
+    return out;
+  }
+  out.id = found->first;
+  out.answered = found->second;
+  if (is_open(found->second))
+    --out.open_count;
+  else if (found->second.is_strict || has_entity || open_count_ != 0)
+    out.is_late = true;
+  return out;
+}
+
+result<void> question_table::prepare(const question_view& before, std::uint64_t wall_ms,
+                                     handler_result& outcome) const {
+  const auto cancel_timeout = [&](const std::string& id) {
+    if (const auto found = records_.find(id);
+        found != records_.end() && found->second.timeout_ms != 0)
+      outcome.reminders.push_back({timeout_name(id), 0, 0, {}});
+  };
+  cancel_timeout(before.id);
+  for (const auto& id : outcome.cancelled_questions)
+    cancel_timeout(id);
+  std::size_t copied_bytes = 0;
+  auto named_count = names_ != nullptr && !outcome.erases ? names_->size() : 0;
+  for (const auto& each : outcome.questions) {
+    if (each.record.name.size() > limits::name_bytes_max)
+      return make_error(errc::invalid_argument, "A question's name is limited to 255 bytes.");
+    if (!each.record.name.empty()
+        && ++named_count > named_questions_max + outcome.cancelled_questions.size())
+      return make_error(errc::too_many_keys, "An entity is limited to 4,096 named questions.");
+    copied_bytes += each.record.message.size();
+    if (copied_bytes > limits::durable_output_bytes_max)
+      return make_error(errc::value_too_large,
+                        "The questions of a handler call are limited to 4 MiB together.");
+    if (each.record.is_strict && bytes_ > question_bytes_max)
+      return make_error(errc::value_too_large,
+                        "An entity's unanswered questions are limited to 64 MiB together.");
+    if (each.record.timeout_ms != 0 && !each.precedes_erasure)
+      outcome.reminders.push_back(timeout_of(each, wall_ms));
+  }
+  return {};
+}
+
+void question_table::apply(const std::string& prefix, const question_view& before,
+                           handler_result& outcome, change_set& changes) {
+  if (!before.answered && !outcome.erases && outcome.questions.empty()
+      && outcome.cancelled_questions.empty())
+    return;
+  const auto encode_asker = [this] { return asker_ ? write_record(*asker_) : std::string{}; };
+  const auto previous = encode_asker();
+  // An entity that a reply recreates continues the asker, and gets its other replies.
+  const bool recreates = (outcome.state && !outcome.state->empty()) || !outcome.questions.empty()
+                         || !outcome.reminders.empty();
+  if (before.answered && !before.is_late && !is_open(*before.answered) && recreates)
+    set_asker(asker_record{last_number_ + 1, true});
+  if (before.is_timeout)
+    close(prefix, before.id, changes);
+  else if (before.answered)
+    write(prefix, before.id, std::nullopt, changes);
+  for (const auto& id : outcome.cancelled_questions)
+    close(prefix, id, changes);
+  if (outcome.erases && !mutated(mutant::durable_reply_reaches_successor)) {
+    set_asker(std::nullopt);
+    erase_dead_lettered(prefix, limits::durable_outputs_max - outcome.output_count(), changes);
+  }
+  for (auto& each : outcome.questions) {
+    each.record.number = last_number_ + 1;
+    if (!asker_ && !each.precedes_erasure)
+      asker_ = asker_record{each.record.number};
+    write(prefix, each.id, std::move(each.record), changes);
+  }
+  if (open_count_ == 0)
+    asker_.reset();
+  if (auto current = encode_asker(); current != previous)
+    changes.writes.push_back({prefix, std::move(current)});
+}
+
+void question_table::on_dead_letter(const std::string& prefix, const question_view& before,
+                                    change_set& changes) {
+  if (auto question = before.answered; question && !before.is_timeout) {
+    question->has_dead_letter = true;
+    write(prefix, before.id, std::move(question), changes);
+  }
+}
+
+void question_table::close(const std::string& prefix, const std::string& id, change_set& changes) {
+  const auto found = records_.find(id);
+  if (found == records_.end() || !is_open(found->second))
+    return;
+  auto closed = found->second;
+  closed.is_closed = true;
+  if (closed.is_job)
+    changes.withdrawn_jobs.push_back(withdraw_job(closed));
+  write(prefix, id, std::move(closed), changes);
+}
+
+/// The remaining records wait for the next erasure or removal.
+void question_table::erase_dead_lettered(const std::string& prefix, std::size_t count_max,
+                                         change_set& changes) {
+  std::vector<std::string> ids;
+  for (const auto& [id, question] : records_)
+    if (question.has_dead_letter && ids.size() < count_max)
+      ids.push_back(id);
+  for (const auto& id : ids)
+    write(prefix, id, std::nullopt, changes);
+}
+
+// -- records and their counts ---------------------------------------------------------------------
+
+void question_table::write(const std::string& prefix, const std::string& id,
+                           std::optional<question_record> next, change_set& changes) {
+  changes.writes.push_back(
+    {prefix + kv::escape_name(id), next ? write_record(*next) : std::string{}});
+  replace(id, std::move(next));
+}
+
+void question_table::replace(const std::string& id, std::optional<question_record> next) {
+  if (const auto previous = records_.find(id); previous != records_.end()) {
+    count(*previous, false);
+    records_.erase(previous);
+  }
+  if (next) {
+    last_number_ = std::max(last_number_, next->number);
+    count(*records_.emplace(id, std::move(*next)).first, true);
+  }
+}
+
+void question_table::set_asker(std::optional<asker_record> next) {
+  asker_ = next;
+  names_.reset();
+  open_count_ = bytes_ = 0;
+  for (const auto& entry : records_)
+    count(entry, true);
+}
+
+void question_table::count(const record_map::value_type& entry, bool is_added) {
+  const auto& [id, question] = entry;
+  const auto size = sizeof(entry) + id.size() + question.name.size() + question.receiver.size()
+                    + question.layout.size() + question.message.size();
+  bytes_ = is_added ? bytes_ + size : bytes_ - size;
+  if (!is_open(question))
+    return;
+  open_count_ = is_added ? open_count_ + 1 : open_count_ - 1;
+  if (question.name.empty())
+    return;
+  if (names_ == nullptr)
+    names_ = std::make_shared<question_names>();
+  if (is_added)
+    (*names_)[question.name] = id;
+  else
+    names_->erase(question.name);
+}
+
+} // namespace quorate::durable

@@ -1,0 +1,67 @@
+#include "runtime/durable/records.hpp"
+
+namespace quorate::durable {
+
+namespace {
+
+/// The content of the envelope in an annotation is a list of these strings, which release 0.5.0
+/// ignores. Readers accept any length, so further attributes, such as a trace context, can be
+/// appended.
+enum envelope_attribute : std::size_t {
+  question_id_attribute,
+  dead_lettered_attribute,
+  attribute_count
+};
+
+} // namespace
+
+kv::envelope delivery::open() const {
+  auto out = kv::read_envelope(annotation()).value_or(kv::envelope{});
+  const auto encoded = std::exchange(out.content, message);
+  if (auto wrapped = kv::read_envelope(message.view()))
+    out = std::move(*wrapped);
+  if (encoded.empty())
+    return out;
+  if (auto attributes = base::decode<std::vector<std::string>>(encoded.view())) {
+    attributes->resize(attribute_count);
+    out.question_id = std::move(attributes->at(question_id_attribute));
+    out.was_dead_lettered = !attributes->at(dead_lettered_attribute).empty();
+  }
+  return out;
+}
+
+delivery seal(kv::envelope message) {
+  shared_bytes attributes;
+  if ((!message.question_id.empty() && !message.is_strict) || message.was_dead_lettered)
+    attributes = base::encode(
+      std::vector<std::string>{message.question_id, message.was_dead_lettered ? "1" : ""});
+  if (message.kind == kv::envelope_kind::message) {
+    auto content = std::exchange(message.content, attributes);
+    return {{}, 0, 0, std::move(content), make_notes({}, kv::write_envelope(std::move(message)))};
+  }
+  return {
+    {},
+    0,
+    0,
+    kv::write_envelope(std::move(message)),
+    make_notes({}, attributes.empty()
+                     ? ""
+                     : kv::write_envelope({kv::envelope_kind::message, {}, {}, {}, attributes}))};
+}
+
+kv::envelope reply_envelope(const kv::envelope& question, const std::string& set,
+                            const std::string& key, const result<shared_bytes>& outcome,
+                            const std::string& layout, std::uint64_t wall_ms) {
+  return {kv::envelope_kind::entity_reply,
+          set,
+          key,
+          outcome ? layout : "",
+          outcome ? *outcome : outcome.error().message,
+          question.subject,
+          static_cast<std::uint16_t>(outcome ? errc::none : outcome.error().code),
+          wall_ms,
+          question.question_id,
+          question.is_strict};
+}
+
+} // namespace quorate::durable
