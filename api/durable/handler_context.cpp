@@ -2,15 +2,8 @@
 
 #include "api/queues/queue_requests.hpp"
 #include "runtime/durable/keys.hpp"
-#include "runtime/queues/transitions.hpp"
 
 namespace quorate {
-
-namespace {
-
-constexpr const char* expiry_reminder = "_quorate/expiry";
-
-} // namespace
 
 const std::string& durable_context::key() const noexcept {
   return call_.input.key;
@@ -48,12 +41,12 @@ void durable_context::add_reminder(std::string name, std::chrono::milliseconds d
 }
 
 void durable_context::erase_after(std::chrono::milliseconds delay) {
-  call_.set_reminder(expiry_reminder, api::clamp_job_duration_ms(delay),
+  call_.set_reminder(std::string{durable::expiry_reminder}, api::clamp_job_duration_ms(delay),
                      kv::write_envelope({kv::envelope_kind::expiry}));
 }
 
 void durable_context::cancel_erase() {
-  cancel_reminder(expiry_reminder);
+  cancel_reminder(std::string{durable::expiry_reminder});
 }
 
 void durable_context::cancel_reminder(std::string name) {
@@ -63,6 +56,8 @@ void durable_context::cancel_reminder(std::string name) {
 void durable_context::cancel_all_reminders() noexcept {
   call_.output.reminders.clear();
   call_.output.erases = true;
+  for (auto& question : call_.output.questions)
+    question.precedes_erasure = true;
 }
 
 void durable_context::add_message(std::optional<std::string> set, std::string receiver,
@@ -114,15 +109,8 @@ std::string durable_context::add_job(std::string_view queue_name, bool expects_r
   enqueue(queue, name, *value, options);
   if (!expects_reply || output.failure.code != errc::none || !call_.may_ask(type))
     return name;
-  if (!call_.accept(call_.handlers.require_job_replies())) {
+  if (!call_.accept(call_.handlers.require_job_replies()))
     output.kind = durable::failure_kind::unknown_type; // The cluster may yet be upgraded.
-    return name;
-  }
-  const durable::set_keys keys{call_.handlers.set()};
-  const auto inbox = keys.key(durable::folder::inbox, key(), {})
-                       .substr(keys.prefix(durable::folder::inbox).size());
-  queues::add_asker(output.jobs.back(), queues::asked_key(keys.prefix(), queue, name),
-                    {kv::envelope_kind::job_reply, queue, name, {}, inbox, type.tag});
   return name;
 }
 

@@ -3,6 +3,7 @@
 
 #include "api/durable/handler_table.hpp"
 
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -46,9 +47,14 @@ public:
                                    + ", but has no on_reply for that message."));
   }
 
+  /// Removes the messages and jobs that `cancel_question` has emptied.
+  void drop_cancelled_outputs();
+
   const api::handler_table& handlers;
   const durable::invocation& input;
   durable::handler_result output{};
+  /// For the id of each new question, the position of its message or job in `output`.
+  std::map<std::string, std::size_t> asked_outputs{};
 };
 
 } // namespace quorate

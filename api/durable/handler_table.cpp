@@ -39,18 +39,14 @@ void fail_handler_call(durable::handler_result& output, error reason, failure_ki
   output.kind = kind;
 }
 
-bool is_reply(kv::envelope_kind kind) {
-  return kind == kv::envelope_kind::entity_reply || kind == kv::envelope_kind::job_reply;
-}
-
 bool is_rewrite(const durable::invocation& input) {
   const auto& tag = detail::description_of<durable::rewrite_request>().tag;
   return input.call && input.message.view().substr(0, tag.size()) == tag;
 }
 
 std::string subject_of(const durable::invocation& input) {
-  return is_reply(input.envelope.kind) ? "the reply to " + describe_tag(input.envelope.subject)
-                                       : describe_tag(input.message.view());
+  return input.envelope.is_reply() ? "the reply to " + describe_tag(input.envelope.subject)
+                                   : describe_tag(input.message.view());
 }
 
 result<void> check_unique(const std::vector<const detail::type_description*>& types) {
@@ -100,9 +96,14 @@ bool is_in_handler_of(const std::string& set, const std::string& key) {
 // -- types ----------------------------------------------------------------------------------------
 
 result<void> handler_table::check_program() const {
-  for (const auto* types : {&program_.states, &program_.messages, &program_.questions})
+  for (const auto* types : {&program_.states, &program_.messages})
     if (auto unique = check_unique(*types); !unique)
       return unique;
+  for (std::size_t index = 0; index < program_.questions.size(); ++index)
+    if (const auto& tag = program_.questions[index]->tag;
+        find_reply_handler(tag, program_.reply_kinds[index]) != index)
+      return make_error(errc::invalid_argument,
+                        "The behavior registers " + describe_tag(tag) + " twice.");
   for (const auto* listed : program_.required)
     if (std::none_of(program_.messages.begin(), program_.messages.end(),
                      [listed](const auto* handled) { return handled->tag == listed->tag; }))
@@ -154,6 +155,8 @@ result<std::vector<error>> handler_table::finish_types() {
       return exposed.error();
   for (const auto& each : program_.answers)
     answers_.emplace_back(*each.description);
+  for (const auto* type : program_.questions)
+    questions_.emplace_back(*type);
   std::vector<error> problems;
   for (const auto* types : {&program_.states, &program_.messages, &program_.replies})
     for (const auto* type : *types)
@@ -189,11 +192,17 @@ std::string handler_table::layout_of(std::string_view stored) const {
   return {};
 }
 
-std::optional<std::size_t> handler_table::find_question(std::string_view tag) const {
+std::optional<std::size_t> handler_table::find_reply_handler(
+  std::string_view tag, detail::reply_handler_kind kind) const {
   for (std::size_t index = 0; index < program_.questions.size(); ++index)
-    if (program_.questions[index]->tag == tag)
+    if (program_.questions[index]->tag == tag && program_.reply_kinds[index] == kind)
       return index;
   return std::nullopt;
+}
+
+std::optional<std::size_t> handler_table::find_question(std::string_view tag) const {
+  const auto index = find_reply_handler(tag, detail::reply_handler_kind::with_question);
+  return index ? index : find_reply_handler(tag, detail::reply_handler_kind::plain);
 }
 
 result<void> handler_table::require_job_replies() const {
@@ -309,7 +318,8 @@ durable::handler_result handler_table::run(const durable::invocation& input) con
   try {
     const call_scope scope{current};
     const base::handler_scope in_handler;
-    is_reply(kind) ? run_reply_handler(current) : run_message_handler(current);
+    input.envelope.is_reply() ? run_reply_handler(current) : run_message_handler(current);
+    current.drop_cancelled_outputs();
   } catch (const std::exception& thrown) {
     report_incident(simulation_hooks::incident::handler_exception, set_, input.key, thrown.what());
     current.output.failure = make_error(errc::handler_failed, "The handler of " + subject_of(input)
@@ -370,17 +380,57 @@ void handler_table::run_message_handler(durable_context::call& current) const {
   take_output(current, *state, std::move(returned));
 }
 
+/// Returns nothing if the call has failed, or if no handler needs the reply.
+std::optional<std::size_t> handler_table::select_reply_handler(
+  durable_context::call& current) const {
+  using kind = detail::reply_handler_kind;
+  const auto& reply = current.input.envelope;
+  const auto& questions = current.input.questions;
+  const bool has_question = questions.answered && !questions.answered->message.empty();
+  const auto fail = [&](errc code, const char* cause, const char* remedy, failure_kind severity) {
+    fail_handler_call(current.output, make_error(code, cause + subject_of(current.input) + remedy),
+                      severity);
+    return std::nullopt;
+  };
+  const auto late = find_reply_handler(reply.subject, kind::late);
+  if (questions.is_late && late && has_question)
+    return late;
+  const auto timely = find_question(reply.subject);
+  if (!timely)
+    return fail(errc::malformed, "The entity's owner has no handler for ", ".",
+                failure_kind::unknown_type);
+  if (questions.is_late && reply.code != 0 && static_cast<errc>(reply.code) != errc::response_lost)
+    return std::nullopt;
+  if (questions.is_late)
+    return fail(
+      errc::precondition_failed, "The receiver has succeeded, but ",
+      " is late: the question had timed out or was cancelled, or its asker was erased. Undo the effect, or add on_late_reply.",
+      failure_kind::permanent);
+  if (const auto index = has_question ? timely : find_reply_handler(reply.subject, kind::plain))
+    return index;
+  return fail(errc::precondition_failed, "No question is recorded for ",
+              ". Add an on_reply that doesn't take the question.", failure_kind::permanent);
+}
+
 void handler_table::run_reply_handler(durable_context::call& current) const {
   const auto& reply = current.input.envelope;
   auto& output = current.output;
-  const auto index = find_question(reply.subject);
-  const auto state = index ? read_state(current.input.state)
-                           : make_error(errc::malformed, "The entity's owner has no handler for "
-                                                           + subject_of(current.input) + '.');
+  const auto index = select_reply_handler(current);
+  if (!index)
+    return;
+  result<local_value> question = local_value{};
+  if (program_.reply_kinds[*index] != detail::reply_handler_kind::plain) {
+    const auto& asked = *current.input.questions.answered;
+    const auto stored = questions_[*index].from_sender(asked.message, asked.layout);
+    question = stored ? to_local(questions_[*index], *index, *stored) : stored.error();
+  }
+  const auto state = question ? read_state(current.input.state) : question.error();
   if (!state)
     return fail_handler_call(output, state.error(), failure_kind::unknown_type);
   result<std::string> answer = std::string{};
-  if (reply.code != 0) {
+  if (static_cast<errc>(reply.code) == errc::key_absent && reply.content.empty()) {
+    answer = make_error(errc::key_absent, "An operator has removed the message or its receiver.");
+  } else if (reply.code != 0) {
     answer = error{static_cast<errc>(reply.code), std::string{reply.content.view()}};
   } else if (reply.kind == kv::envelope_kind::job_reply) {
     const auto record = jobs_.find(reply.sender_set, reply.sender, *program_.questions[*index],
@@ -398,16 +448,20 @@ void handler_table::run_reply_handler(durable_context::call& current) const {
                           ? type.from_sender(reply.content, reply.layout)
                           : make_error(errc::malformed, "The asker expects another type for "
                                                           + subject_of(current.input) + '.');
-    if (!stored)
-      return fail_handler_call(output, stored.error(), failure_kind::permanent);
-    const auto local = to_local(type, *index, *stored);
+    const auto local = stored ? to_local(type, *index, *stored) : local_value{};
     if (!local)
       return fail_handler_call(output, local.error(), failure_kind::unknown_type);
-    answer = std::string{local->bytes.view()};
+    if (stored)
+      answer = std::string{local->bytes.view()};
+    else
+      answer = output.problems.emplace_back(
+        make_error(errc::response_lost, "The entity '" + reply.sender
+                                          + "' has handled the message, but its reply is invalid: "
+                                          + stored.error().message));
   }
-  take_output(
-    current, *state,
-    program_.run_reply(current, {state->type_index, state->bytes.view()}, *index, answer));
+  take_output(current, *state,
+              program_.run_reply(current, {state->type_index, state->bytes.view()}, *index,
+                                 {std::move(answer), question->bytes.view()}));
 }
 
 /// Takes the handler's error, or the state that the handler has left.

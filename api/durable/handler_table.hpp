@@ -68,7 +68,9 @@ public:
   std::vector<exposed_message> exposed_messages() const {
     return json_.describe();
   }
-  /// Returns the index of the handler for the reply to a message.
+  std::optional<std::size_t> find_reply_handler(std::string_view tag,
+                                                detail::reply_handler_kind kind) const;
+  /// Returns the index of a handler for the timely reply to a message.
   std::optional<std::size_t> find_question(std::string_view tag) const;
   /// Fails unless every leader sends the replies of jobs. Blocks, until it has succeeded once.
   result<void> require_job_replies() const;
@@ -104,6 +106,7 @@ private:
   result<std::string> convert_state(const shared_bytes& stored) const;
   void run_rewrite(durable_context::call& current) const;
   void run_message_handler(durable_context::call& current) const;
+  std::optional<std::size_t> select_reply_handler(durable_context::call& current) const;
   void run_reply_handler(durable_context::call& current) const;
   void take_output(durable_context::call& current, const local_value& state,
                    detail::durable_program::output returned) const;
@@ -114,6 +117,7 @@ private:
   recorded_defaults defaults_;
   durable::message_types messages_;
   std::vector<durable::stored_type> answers_;
+  std::vector<durable::stored_type> questions_;
   json_messages json_;
   std::optional<client> store_;
   mutable std::atomic<bool> has_job_replies_{false};

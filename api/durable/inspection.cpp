@@ -35,7 +35,8 @@ result<durable_set_info> count_durable_keys(client& store, const std::string& se
   options.count_only = true;
   for (const auto& [kind, count] :
        {std::pair{folder::state, &out.entities}, std::pair{folder::reminders, &out.with_reminders},
-        std::pair{folder::inbox, &out.messages}, std::pair{folder::dead, &out.dead_letters}}) {
+        std::pair{folder::inbox, &out.messages}, std::pair{folder::dead, &out.dead_letters},
+        std::pair{folder::reply, &out.stored_replies}}) {
     const auto found = store.range(prefix(durable::set_keys{set}.prefix(kind)), options);
     if (!found)
       return found.error();
@@ -89,12 +90,21 @@ result<durable_page> list_durable_items(client store, const std::string& set,
   range.from = std::max(range.from, cursor);
   const auto page = read_durable_page(store, std::move(range),
                                       std::clamp<std::size_t>(limit, 1, durable_page_keys_max));
-  const auto types = page ? api::type_registry::read(std::move(store), set) : page.error();
+  const auto types = page ? api::type_registry::read(store, set) : page.error();
   if (!types)
     return types.error();
   const auto& records = page->range.records;
+  auto converted = records;
+  // A page that starts within an entity's questions needs the record that precedes them.
+  if (const auto entity = keys.entity_of(listed, cursor);
+      entity && listed == durable::folder::open) {
+    const auto asker = read_durable_page(store, kv::single_key(keys.asker(*entity)), 1);
+    if (!asker)
+      return asker.error();
+    converted.insert(converted.begin(), asker->range.records.begin(), asker->range.records.end());
+  }
   return durable_page{
-    api::items_in(records, keys, listed, [&](std::string_view x) { return types->layout_of(x); }),
+    api::items_in(converted, keys, listed, [&](std::string_view x) { return types->layout_of(x); }),
     page->range.has_more && !records.empty() ? records.back().key + '\0' : ""};
 }
 

@@ -4,6 +4,8 @@
 #include "runtime/schema/layout_json.hpp"
 #include "runtime/schema/stored_type.hpp"
 
+#include <map>
+
 namespace quorate::api {
 
 namespace {
@@ -36,6 +38,48 @@ std::string note_of(const kv::envelope& x) {
   }
 }
 
+std::vector<durable_item> questions_in(const std::vector<kv::record>& records,
+                                       const durable::set_keys& keys) {
+  std::vector<durable_item> out;
+  std::map<std::string, durable::asker_record> askers;
+  for (const auto& record : records) {
+    const auto entity = keys.entity_of(durable::folder::open, record.key).value_or("");
+    const auto id = kv::unescape_name(durable::id_in(record.key)).value_or("");
+    if (id.empty()) {
+      askers[entity] = durable::read_record<durable::asker_record>(record.value.view())
+                         .value_or(durable::asker_record{});
+      continue;
+    }
+    const auto x = durable::read_record<durable::question_record>(record.value.view())
+                     .value_or(durable::question_record{});
+    const bool is_open = askers.count(entity) != 0 && askers[entity].awaits(x);
+    const auto type = durable::split_tag(x.tag);
+    const auto json = [&x](durable::json_form form) {
+      return durable::value_as_json(x.layout, x.message.view(), form).value_or("");
+    };
+    const auto note = (x.name.empty() ? "" : "named " + x.name + ", ")
+                      + (is_open       ? "open, "
+                         : x.is_closed ? "closed, "
+                                       : "asker erased, ")
+                      + (x.is_job ? "awaits the job " : "awaits ") + x.receiver_set
+                      + (x.is_job ? ' ' : '/') + x.receiver;
+    out.push_back({entity,
+                   type.type,
+                   type.version,
+                   std::string{durable::split_tag(x.message.view()).fields},
+                   json(durable::json_form::inspection),
+                   {},
+                   is_open ? x.timeout_ms : 0,
+                   0,
+                   {},
+                   id,
+                   note,
+                   json(durable::json_form::api),
+                   json(durable::json_form::display)});
+  }
+  return out;
+}
+
 } // namespace
 
 durable::folder folder_of(durable_item_kind kind) noexcept {
@@ -43,12 +87,15 @@ durable::folder folder_of(durable_item_kind kind) noexcept {
   return kind == durable_item_kind::state      ? folder::state
          : kind == durable_item_kind::reminder ? folder::reminders
          : kind == durable_item_kind::message  ? folder::inbox
+         : kind == durable_item_kind::question ? folder::open
                                                : folder::dead;
 }
 
 std::vector<durable_item> items_in(const std::vector<kv::record>& records,
                                    const durable::set_keys& keys, durable::folder listed,
                                    const std::function<std::string(std::string_view)>& layout_of) {
+  if (listed == durable::folder::open)
+    return questions_in(records, keys);
   std::vector<durable_item> out;
   for (const auto& record : records) {
     const auto entity_key = keys.entity_of(listed, record.key);
@@ -71,7 +118,8 @@ std::vector<durable_item> items_in(const std::vector<kv::record>& records,
                      json(durable::json_form::inspection), each.reminder, each.due_ms,
                      each.attempts, std::string{each.cause()},
                      std::string{has_id ? durable::id_in(record.key) : ""}, note_of(opened),
-                     json(durable::json_form::api)});
+                     json(durable::json_form::api), json(durable::json_form::display),
+                     opened.was_dead_lettered && !opened.is_reply()});
     }
   }
   return out;

@@ -64,7 +64,7 @@ public:
       waited = 0ms;
       const auto written = api::write_and_wait(store_, std::move(edit->transaction));
       if (written && written->blocks.at(0).succeeded)
-        return std::optional{erased_keys(written->blocks.front())};
+        return std::optional{take_results(*written)};
       // Another operator may shrink the control record again after its announcement.
       if (!written && (written.error().code != errc::memory_full || ++refusals > 5))
         return written.error();
@@ -84,6 +84,62 @@ public:
     return reply ? result<kv::range_result>{std::move(reply->range)} : reply.error();
   }
 
+  /// Settles the questions and replies in a range of messages or dead letters. Returns their
+  /// number.
+  result<std::uint64_t> settle(durable::folder kind, kv::key_range rest) {
+    std::uint64_t erased = 0;
+    for (scanned_ = {}; !kv::is_empty(rest);) {
+      auto query = txns::key_value_query(rest);
+      query.limit = 1'000;
+      const auto page = api::request_and_wait<kv::range_reply>(
+        store_, kv::store_request{kv::range_request{std::move(query)}});
+      const auto settled = page ? settle_records(kind, page->range.records, false) : page.error();
+      if (!settled)
+        return settled.error();
+      erased += *settled;
+      scanned_ = scanned_ ? scanned_ : page->store_revision;
+      rest.from = page->range.has_more ? page->range.records.back().key + '\0' : rest.to;
+    }
+    return erased;
+  }
+
+  /// Like `apply`, for an edit that deletes a range of `messages`, which is settled first. If
+  /// messages keep arriving, the edit returns the latest arrivals, and they are settled afterwards.
+  result<std::optional<std::uint64_t>> erase_messages(const kv::key_range& messages,
+                                                      const std::vector<kv::range_query>& queries,
+                                                      const planner& plan) {
+    constexpr int guarded_attempts_max = 3;
+    const auto backlog = settle(durable::folder::inbox, messages);
+    if (!backlog)
+      return backlog.error();
+    auto settled = *backlog;
+    int attempts = 0;
+    const auto erased = apply(
+      queries, [&](const durable::set_editor& editor, const auto& found) -> result<durable::edit> {
+        const bool is_guarded = ++attempts <= guarded_attempts_max;
+        const auto count = is_guarded && attempts > 1 ? settle(durable::folder::inbox, messages)
+                                                      : std::uint64_t{0};
+        auto edit = count ? plan(editor, found) : count.error();
+        settled += count.value_or(0);
+        if (!edit || edit->transaction.blocks.empty())
+          return edit;
+        auto& block = edit->transaction.blocks.front();
+        auto arrivals = txns::key_value_query(messages);
+        arrivals.min_create_revision = revision{scanned_.value + 1};
+        if (is_guarded)
+          block.conditions.push_back(durable::has_no_new_key(messages, scanned_));
+        else
+          block.then.insert(block.then.begin() + 1, std::move(arrivals));
+        return edit;
+      });
+    const auto rest = erased ? settle_records(durable::folder::inbox,
+                                              std::exchange(read_by_edit_, {}), true)
+                             : erased.error();
+    if (!rest)
+      return rest.error();
+    return settled == 0 ? *erased : std::optional{settled + erased->value_or(0)};
+  }
+
   result<void> for_each(kv::key_range rest,
                         const std::function<void(const kv::record&)>& visit) const {
     for (;;) {
@@ -98,12 +154,37 @@ public:
   }
 
 private:
-  static std::uint64_t erased_keys(const kv::block_result& block) {
+  /// Returns the number of deleted keys. A nested block settles one key.
+  std::uint64_t take_results(const kv::txn_result& written) {
     std::uint64_t out = 0;
-    for (const auto& step : block.steps)
+    for (const auto& step : written.blocks.front().steps)
       if (const auto* erased = std::get_if<kv::erase_done>(&step))
         out += erased->count;
+      else if (const auto* range = std::get_if<kv::range_result>(&step))
+        read_by_edit_ = range->records;
+    for (std::size_t index = 1; index < written.blocks.size(); ++index)
+      out += written.blocks[index].succeeded ? 1 : 0;
     return out;
+  }
+
+  result<std::uint64_t> settle_records(durable::folder kind, const std::vector<kv::record>& records,
+                                       bool are_deleted) {
+    std::uint64_t erased = 0;
+    for (auto next = records.begin(); next != records.end();) {
+      std::vector<kv::record> batch;
+      for (; next != records.end() && batch.size() < durable::set_editor::letters_max; ++next)
+        if (durable::needs_settling(*next))
+          batch.push_back(*next);
+      if (batch.empty())
+        break;
+      const auto count = apply({}, [&](const durable::set_editor& editor, const auto&) {
+        return editor.settle(kind, batch, are_deleted);
+      });
+      if (!count)
+        return count.error();
+      erased += count->value_or(0);
+    }
+    return erased;
   }
 
   /// Reads in the transaction of the announcement, if there is one, to be ahead of the hosts.
@@ -141,7 +222,9 @@ private:
 
   const client& store_;
   const std::string& set_;
+  std::vector<kv::record> read_by_edit_; ///< What the last written edit has read.
   bool accepts_legacy_owners_ = false;
+  revision scanned_{};        ///< The last `settle` has seen all keys up to this revision.
   revision accepted_token_{}; ///< Owners up to this token have had time to write their records.
 };
 
@@ -158,8 +241,8 @@ result<bool> set_durable_pause(const client& store, const std::string& set, bool
   return changed ? result<bool>{changed->has_value()} : changed.error();
 }
 
-/// Writes the edit of `plan` for one entity. `plan` gets the first key of each of the `ranges`.
-/// Fails with the message `absent` if there is nothing to change.
+/// Writes the edit of `plan` for one entity. `plan` gets the first key of each of the `ranges`, one
+/// of which has messages. Fails with the message `absent` if there is nothing to change.
 result<void> edit_entity(const client& store, const std::string& set, const std::string& key,
                          const std::vector<kv::key_range>& ranges,
                          const set_operation::planner& plan, const char* absent) {
@@ -168,15 +251,27 @@ result<void> edit_entity(const client& store, const std::string& set, const std:
   std::vector<kv::range_query> queries(ranges.size());
   std::transform(ranges.begin(), ranges.end(), queries.begin(), txns::first_key_query);
   bool has_database = false;
-  const auto erased = set_operation{store, set}.apply(
-    queries, [&](const durable::set_editor& editor, const auto& found) {
+  set_operation operation{store, set};
+  const auto in = [&](durable::folder kind) {
+    const auto all = durable::range_of(durable::set_keys{set}, kind, key);
+    return std::find_if(ranges.begin(), ranges.end(),
+                        [&all](const auto& x) { return kv::in_range(all, x.from); });
+  };
+  const auto dead = in(durable::folder::dead);
+  const auto letters = dead != ranges.end() ? operation.settle(durable::folder::dead, *dead)
+                                            : std::uint64_t{0};
+  if (!letters)
+    return letters.error();
+  const auto erased = operation.erase_messages(
+    *in(durable::folder::inbox), queries,
+    [&](const durable::set_editor& editor, const auto& found) {
       has_database = editor.database().uses_database();
       return plan(editor, found);
     });
   if (!erased)
     return erased.error();
   // A tombstone deletes no key.
-  return erased->value_or(0) != 0 || (erased->has_value() && has_database)
+  return *letters + erased->value_or(0) != 0 || (erased->has_value() && has_database)
            ? result<void>{}
            : make_error(errc::key_absent, absent);
 }
@@ -201,6 +296,35 @@ result<std::map<std::string, kv::record>> read_reminder_lists(
       break;
   }
   return out;
+}
+
+result<std::uint64_t> clear_folder(const client& store, const std::string& set,
+                                   durable::folder kind, const std::string& key) {
+  set_operation operation{store, set};
+  std::uint64_t removed = 0;
+  for (auto rest = durable::range_of(durable::set_keys{set}, kind, key); !kv::is_empty(rest);) {
+    // The rest of a batch's capacity is for messages that arrive in its range meanwhile.
+    const auto page = operation.read(txns::keys_only_query(rest), limits::keys_per_change_max / 10);
+    if (!page)
+      return page.error();
+    if (page->records.empty())
+      break;
+    const kv::key_range batch{rest.from,
+                              page->has_more ? page->records.back().key + '\0' : rest.to};
+    const auto plan = [&](const durable::set_editor& editor, const auto&) {
+      return editor.erase(key, {batch});
+    };
+    const auto erased = kind == durable::folder::inbox ? operation.erase_messages(batch, {}, plan)
+                                                       : operation.apply({}, plan);
+    if (!erased)
+      return erased.error();
+    const auto askers = std::count_if(page->records.begin(), page->records.end(),
+                                      [](const auto& x) { return durable::id_in(x.key).empty(); });
+    removed += erased->value_or(0)
+               - std::min(erased->value_or(0), static_cast<std::uint64_t>(askers));
+    rest.from = batch.to;
+  }
+  return removed;
 }
 
 } // namespace
@@ -291,40 +415,41 @@ result<void> remove_durable_message(const client& store, const std::string& set,
 
 result<std::uint64_t> remove_durable_messages(const client& store, const std::string& set,
                                               const std::string& key) {
-  set_operation operation{store, set};
-  std::uint64_t removed = 0;
-  for (auto rest = durable::range_of(durable::set_keys{set}, durable::folder::inbox, key);
-       !kv::is_empty(rest);) {
-    // The rest of a batch's capacity is for messages that arrive in its range meanwhile.
-    const auto page = operation.read(txns::keys_only_query(rest), limits::keys_per_change_max / 10);
-    if (!page)
-      return page.error();
-    if (page->records.empty())
-      break;
-    const kv::key_range batch{rest.from,
-                              page->has_more ? page->records.back().key + '\0' : rest.to};
-    const auto erased = operation.apply({}, [&](const durable::set_editor& editor, const auto&) {
-      return editor.erase(key, {batch});
-    });
-    if (!erased)
-      return erased.error();
-    removed += erased->value_or(0);
-    rest.from = batch.to;
-  }
-  return removed;
+  return clear_folder(store, set, durable::folder::inbox, key);
+}
+
+result<std::uint64_t> remove_durable_replies(const client& store, const std::string& set,
+                                             const std::string& key) {
+  return clear_folder(store, set, durable::folder::reply, key);
+}
+
+result<std::uint64_t> remove_durable_questions(const client& store, const std::string& set,
+                                               const std::string& key) {
+  return clear_folder(store, set, durable::folder::open, key);
 }
 
 // -- dead letters ---------------------------------------------------------------------------------
 
 result<std::uint64_t> retry_dead_letters(const client& store, const std::string& set,
                                          const std::string& key) {
+  const auto counts = redeliver_dead_letters(store, set, key, false);
+  return counts ? result<std::uint64_t>{counts->retried} : counts.error();
+}
+
+result<dead_letter_counts> redeliver_dead_letters(const client& store, const std::string& set,
+                                                  const std::string& key, bool includes_answered) {
   const durable::set_keys keys{set};
   set_operation operation{store, set};
   operation.accept_legacy_owners();
   auto rest = durable::range_of(keys, durable::folder::dead, key);
   durable::letter_index index; // It also keeps a letter that fails again from being retried twice.
-  if (const auto scanned = operation.for_each(rest, [&](const kv::record& x) { index.add(x); });
-      !scanned)
+  index.includes_answered = includes_answered;
+  std::uint64_t skipped = 0;
+  const auto add = [&](const kv::record& letter) {
+    index.add(letter);
+    skipped += index.covers(letter) ? 0 : 1;
+  };
+  if (const auto scanned = operation.for_each(rest, add); !scanned)
     return scanned.error();
   std::uint64_t retried = 0;
   std::uint64_t kept = 0;
@@ -353,14 +478,18 @@ result<std::uint64_t> retry_dead_letters(const client& store, const std::string&
                       "Some dead letters stay, because their entities' reminders are at their "
                       "limit or unreadable: "
                         + std::to_string(kept) + " kept, " + std::to_string(retried) + " retried.");
-  return retried;
+  return dead_letter_counts{retried, skipped};
 }
 
 result<std::uint64_t> discard_dead_letters(client store, const std::string& set,
                                            const std::string& key) {
   const auto range = durable::range_of(durable::set_keys{set}, durable::folder::dead, key);
-  const auto erased = store.erase(erase_request{{range.from, range.to}});
-  return erased ? result<std::uint64_t>{erased->count} : erased.error();
+  set_operation operation{store, set};
+  operation.accept_legacy_owners();
+  const auto settled = operation.settle(durable::folder::dead, range);
+  const auto erased = settled ? store.erase(erase_request{{range.from, range.to}})
+                              : settled.error();
+  return erased ? result<std::uint64_t>{*settled + erased->count} : erased.error();
 }
 
 } // namespace quorate

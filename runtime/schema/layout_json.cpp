@@ -31,7 +31,8 @@ class json_printer {
 public:
   json_printer(std::string_view encoded, json_form form)
     : in_(encoded),
-      is_for_api_(form != json_form::inspection),
+      is_for_api_(form == json_form::api || form == json_form::job),
+      names_enumerators_(form != json_form::inspection),
       is_for_job_(form == json_form::job) {
     // nop
   }
@@ -156,7 +157,7 @@ private:
     Integer value{};
     if (!fields::visit(in_, value))
       return false;
-    for (std::size_t i = 0; is_for_api_ && i < type->members.size(); ++i)
+    for (std::size_t i = 0; names_enumerators_ && i < type->members.size(); ++i)
       if (static_cast<Integer>(type->members[i].number) == value
           && !(is_for_job_ && type->members[i].is_absent))
         return append_quoted(json_name_of(type, i));
@@ -204,6 +205,7 @@ private:
 
   fields::reader in_;
   const bool is_for_api_;
+  const bool names_enumerators_;
   const bool is_for_job_;
   std::string out_;
   const char* problem_ = "has a type that JSON can't express.";

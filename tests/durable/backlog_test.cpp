@@ -27,6 +27,32 @@ struct get_tally {
   QUORATE_SCHEMA("get_tally", 1)
 };
 
+struct get_report {
+  using reply = std::string;
+  QUORATE_SCHEMA("get_report", 1)
+};
+
+TEST(stored_replies, leave_memory_for_live_data_and_can_be_removed) {
+  local_cluster_options settings;
+  settings.nodes = 1;
+  settings.deadline = std::chrono::seconds{30};
+  settings.memory_limit_bytes = 2 << 20;
+  auto cluster = local_cluster::start(settings).value();
+  auto store = cluster.client();
+  durable_behavior<get_report> behavior;
+  behavior.on<get_report>([](auto&, const auto&) { return std::string(8'000, 'x'); });
+  const auto host = durable_entities::join(store, "reports", behavior).value();
+  std::uint64_t count = 0;
+  while (count < 1'000 && host.request("k", get_report{}, {std::to_string(count)}))
+    ++count;
+  EXPECT_EQ(host.request("k", get_report{}, {"new"}).error().code, errc::memory_full);
+  EXPECT_TRUE(host.request("k", get_report{}, {"0"}));
+  EXPECT_TRUE(store.put("live", "1"));
+  EXPECT_EQ(list_durable_sets(store)->at(0).stored_replies, count);
+  EXPECT_EQ(remove_durable_replies(store, "reports", "").value(), count);
+  EXPECT_TRUE(host.request("k", get_report{}, {"new"}));
+}
+
 TEST(a_backlog, slows_its_senders_and_drains_from_an_overfilled_store) {
   using namespace std::chrono_literals;
   constexpr int readings_per_request = 100;

@@ -29,11 +29,12 @@ struct item_category {
   const char* name;
 };
 
-constexpr std::array<item_category, 4> item_categories{{
+constexpr std::array<item_category, 5> item_categories{{
   {durable_item_kind::state, "states", "state"},
   {durable_item_kind::reminder, "reminders", "reminder"},
   {durable_item_kind::message, "messages", "message"},
   {durable_item_kind::dead_letter, "dead", "dead_letter"},
+  {durable_item_kind::question, "questions", "question"},
 }};
 
 json_object fields_of(const durable_item& item) {
@@ -57,21 +58,27 @@ json_object object_of_item(const item_category& category, const durable_item& it
     set_bytes_field(out, "id", item.id);
   if (!item.note.empty())
     set_bytes_field(out, "note", item.note);
+  if (item.is_answered)
+    out["answered"] = true;
   return out;
 }
 
 /// The fields are printed as ASCII, so they can't contain a terminal's control characters.
 std::string text_of_item(const item_category& category, const durable_item& item) {
   auto out = quote_token(item.type) + '/' + std::to_string(item.version) + ' '
-             + (item.json.empty() ? quote_token(item.bytes) : fields_of(item).dump(-1, ' ', true));
+             + (item.json.empty() ? quote_token(item.bytes)
+                                  : json_object::parse(item.display_json).dump(-1, ' ', true));
   if (category.kind == durable_item_kind::message)
     out += ", id " + quote_token(item.id);
   if (!item.reminder.empty())
     out += ", named " + quote_token(item.reminder);
   if (!item.note.empty())
     out += ", " + printable(item.note);
+  if (item.is_answered)
+    out += ", answered as failed";
   if (item.time_ms != 0)
-    out += (item.cause.empty() ? ", due " : ", failed ") + time_text(item.time_ms);
+    out += (category.kind != durable_item_kind::dead_letter ? ", due " : ", failed ")
+           + time_text(item.time_ms);
   if (item.attempts != 0)
     out += ", attempts " + std::to_string(item.attempts);
   return out + (item.cause.empty() ? "" : ": " + quote_last_field(item.cause)) + '\n';
@@ -177,6 +184,7 @@ int print_entity_sets(call& context) {
       object[name] = count;
       rows.back().push_back(std::to_string(count));
     }
+    object["stored_replies"] = set.stored_replies;
     object["paused"] = set.paused;
     object["has_database"] = set.has_database;
     if (set.has_database)
@@ -195,7 +203,7 @@ int list_entities(call& context) {
   for (const auto& category : item_categories)
     if (operands.size() == 1 || operands[1] == category.argument)
       return print_items(context, {category}, {});
-  return context.misuse("expected states, reminders, messages or dead, not '"
+  return context.misuse("expected states, reminders, messages, dead or questions, not '"
                         + printable(operands[1]) + "'.");
 }
 
@@ -282,17 +290,30 @@ int pause_or_resume_set(call& context) {
     context, false, '\'' + printable(set) + (Pauses ? "' is already paused." : "' isn't paused."));
 }
 
-int remove_pending_messages(call& context, const client& store, const std::string& key) {
+struct bulk_removal {
+  const char* plural; ///< Also the name of the option.
+  const char* singular;
+  decltype(&remove_durable_messages) run;
+};
+
+const std::array<bulk_removal, 3> bulk_removals{{
+  {"messages", "message", remove_durable_messages},
+  {"replies", "reply", remove_durable_replies},
+  {"questions", "question", remove_durable_questions},
+}};
+
+int remove_all_items(call& context, const client& store, const std::string& key,
+                     const bulk_removal& removal) {
   const auto& set = context.given().operands[0];
-  const auto count = remove_durable_messages(store, set, key);
+  const auto count = removal.run(store, set, key);
   if (!count)
     return fail_entity_change(context, count.error(), " messages");
   json_object body;
   set_bytes_field(body, "set", set);
   body["count"] = *count;
   return context.answer("cli-entity-cleared", std::move(body),
-                        std::to_string(*count)
-                          + (*count == 1 ? " message removed.\n" : " messages removed.\n"));
+                        std::to_string(*count) + ' '
+                          + (*count == 1 ? removal.singular : removal.plural) + " removed.\n");
 }
 
 int remove_entity_items(call& context) {
@@ -301,19 +322,23 @@ int remove_entity_items(call& context) {
   const auto key = given.operands.size() > 1 ? given.operands[1] : std::string{};
   const auto reminder = given.value("reminder");
   const auto message = given.value("message");
-  if (int{reminder.has_value()} + int{message.has_value()} + int{given.has("messages")} > 1)
-    return context.misuse("--reminder, --message and --messages are mutually exclusive.");
+  const auto bulk_count = std::count_if(bulk_removals.begin(), bulk_removals.end(),
+                                        [&](const auto& x) { return given.has(x.plural); });
+  if (int{reminder.has_value()} + int{message.has_value()} + bulk_count > 1)
+    return context.misuse(
+      "--replies, --questions, --reminder, --message and --messages are mutually exclusive.");
   if (given.operands.size() > 1 && key.empty())
     return context.misuse("an entity's key can't be empty.");
-  if (key.empty() && !given.has("messages"))
+  if (key.empty() && bulk_count == 0)
     return context.misuse("give the key of an entity, or --messages.");
   auto cluster = context.cluster();
   if (!cluster)
     return context.fail(cluster.error());
   disable_default_timeout(context);
   const auto store = (*cluster)->client();
-  if (given.has("messages"))
-    return remove_pending_messages(context, store, key);
+  for (const auto& removal : bulk_removals)
+    if (given.has(removal.plural))
+      return remove_all_items(context, store, key, removal);
   const auto removed = reminder  ? remove_durable_reminder(store, set, key, *reminder)
                        : message ? remove_durable_message(store, set, key, *message)
                                  : remove_durable_entity(store, set, key);
@@ -336,11 +361,22 @@ int resolve_dead_letters(call& context) {
     return context.fail(cluster.error());
   disable_default_timeout(context);
   const auto store = (*cluster)->client();
-  const auto count = Retries ? retry_dead_letters(store, operands[0], key)
-                             : discard_dead_letters(store, operands[0], key);
+  const auto retry = Retries ? redeliver_dead_letters(store, operands[0], key,
+                                                      context.given().has("include-answered"))
+                             : dead_letter_counts{};
+  if (!retry)
+    return fail_entity_change(context, retry.error(), " dead");
+  const auto count = Retries ? retry->retried : discard_dead_letters(store, operands[0], key);
   if (!count)
     return fail_entity_change(context, count.error(), " dead");
-  return context.answer("cli-entity-dead-letters", {{"count", *count}},
+  json_object body{{"count", *count}};
+  if (retry->skipped != 0)
+    body["skipped"] = retry->skipped;
+  if (retry->skipped != 0 && !context.json())
+    context.around().err
+      << retry->skipped
+      << " skipped, because their askers were told of the failure; --include-answered retries them.\n";
+  return context.answer("cli-entity-dead-letters", std::move(body),
                         std::to_string(*count) + (*count == 1 ? " dead letter " : " dead letters ")
                           + (Retries ? "retried.\n" : "discarded.\n"));
 }
@@ -387,6 +423,7 @@ void add_entity_control_verbs(verb_table& table) {
      2,
      "remove an entity, a reminder or messages",
      "Without an option, deletes the entity's state, reminders, pending messages and dead letters. "
+     "Its own questions are closed, and removed questions are answered with key_absent. "
      "Its stored replies stay, so that a repeated request isn't applied again. Exits with code 1 "
      "if the entity, reminder or message doesn't exist.\n"
      "Hosts may keep running, but the command fails while a host of 0.4.0 owns an affected shard.",
@@ -396,7 +433,10 @@ void add_entity_control_verbs(verb_table& table) {
      with_connection(
        {with_value("reminder", "NAME", "only this reminder, and its dead letters"),
         with_value("message", "ID", "only this pending message; 'entity show' prints the ids"),
-        with_value("messages", "", "only the pending messages; without KEY, of all entities")}),
+        with_value("messages", "", "only the pending messages; without KEY, of all entities"),
+        with_value("replies", "",
+                   "likewise the stored replies; a repeated request then runs again"),
+        with_value("questions", "", "likewise the records of questions that will get no reply")}),
      remove_entity_items});
 }
 
@@ -408,12 +448,12 @@ void add_entity_verbs(verb_table& table) {
   const auto all = with_value("all", "", "the dead letters of all entities in the set");
   table.push_back(
     {"entity ls",
-     "[SET [states|reminders|messages|dead]]",
+     "[SET [states|reminders|messages|dead|questions]]",
      0,
      2,
      "list durable entities or their reminders",
      "Without SET, prints the counts of each set of durable entities (docs/durable.md). With SET, "
-     "prints each entity's key and state, or the reminders, undelivered messages or dead letters. "
+     "prints each entity's key and state, or the reminders, undelivered messages, dead letters or unanswered questions. "
      "States that are evicted to a database are neither counted nor listed.",
      {{"entity ls", "all sets"},
       {"entity ls accounts dead", "failed deliveries, with their errors"}},
@@ -425,7 +465,7 @@ void add_entity_verbs(verb_table& table) {
      2,
      2,
      "show a durable entity",
-     "Prints the entity's committed state, reminders, undelivered messages and dead letters, "
+     "Prints the entity's committed state, reminders, undelivered messages, dead letters and unanswered questions, "
      "without activating it. Exits with code 1 if nothing is stored for the key. An evicted "
      "state needs --postgres.",
      {{"entity show accounts ada", "inspect one account"}},
@@ -440,9 +480,11 @@ void add_entity_verbs(verb_table& table) {
      "Gives dead letters all attempts again. A message goes in front of the messages that wait in "
      "its inbox. A reminder is due immediately, and can be cancelled again; while a host of 0.4.0 "
      "owns its entity, it goes to the inbox instead. If the entity has a reminder or a newer dead "
-     "letter of the same name, a reminder's letter is deleted, and isn't counted.",
+     "letter of the same name, a reminder's letter is deleted, and isn't counted. "
+     "Questions whose askers have been told of the failure are skipped.",
      {{"entity retry accounts --all", "after fixing a handler"}},
-     with_connection({all}),
+     with_connection({all, with_value("include-answered", "",
+                                      "also those questions; they send no second reply")}),
      resolve_dead_letters<true>});
   table.push_back({"entity discard",
                    "SET [KEY]",

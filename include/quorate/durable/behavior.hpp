@@ -3,6 +3,7 @@
 
 #include <quorate/durable/description.hpp>
 #include <quorate/durable/names.hpp>
+#include <quorate/durable/question.hpp>
 #include <quorate/durable/schema.hpp>
 #include <quorate/export.hpp>
 #include <quorate/queue.hpp>
@@ -92,12 +93,16 @@ public:
   }
 
   /// Like `send`, but the outcome comes back exactly once to the handler from `on_reply<Message>`:
-  /// the reply, a refusal, or the error with which the message was dead-lettered.
+  /// the reply, a refusal, the error with which the message was dead-lettered, or `key_absent` if
+  /// an operator has removed it.
   template <class Message, class... Listed>
-  void ask(const entity_ref<Listed...>& receiver, const Message& message) {
+  void ask(const entity_ref<Listed...>& receiver, const Message& message,
+           const question_options& question = unnamed()) {
     detail::require_listed<Message, Listed...>();
+    const auto bytes = detail::write_message(message);
     add_message(std::string{receiver.set}, receiver.key, true, detail::description_of<Message>(),
-                detail::write_message(message));
+                bytes);
+    add_question({}, {}, detail::description_of<Message>(), bytes, question);
   }
   /// Adds a typed job, and returns its name. The outcome comes back exactly once to the handler
   /// from `on_reply<Message>`: the result; `job_rejected` with the last error, if the job is
@@ -106,10 +111,26 @@ public:
   template <class Message, class... Listed>
   std::string ask(const job_queue<Listed...>& jobs, const Message& message,
                   const job_options& options = {}) {
-    detail::require_listed<Message, Listed...>();
-    return add_job(jobs.name, true, detail::description_of<Message>(),
-                   detail::write_message(message), options);
+    return ask(jobs, message, unnamed(), options);
   }
+  /// Asks a queue, with a name or a timeout.
+  template <class Message, class... Listed>
+  std::string ask(const job_queue<Listed...>& jobs, const Message& message,
+                  const question_options& question, const job_options& options = {}) {
+    detail::require_listed<Message, Listed...>();
+    const auto bytes = detail::write_message(message);
+    auto job_name = add_job(jobs.name, true, detail::description_of<Message>(), bytes, options);
+    add_question(jobs.name, job_name, detail::description_of<Message>(), bytes, question);
+    return job_name;
+  }
+  /// Closes the open question of that name, and returns whether there was one. Its job is deleted
+  /// unless it is running; its message is still delivered. The outcome goes to `on_late_reply`. A
+  /// question of the same handler call is never sent.
+  bool cancel_question(const std::string& name);
+  /// Returns the number of questions whose outcomes `on_reply` has yet to get.
+  std::size_t open_questions() const noexcept;
+  /// Returns the name of the question whose outcome is being handled, or an empty string.
+  std::string question_name() const;
 
   /// Adds a job like `queue::add`. Use jobs for side effects and for slow work. If the queue
   /// already has a job of that name, the new job is dropped, and `durable_options::on_problem` is
@@ -140,6 +161,9 @@ private:
   std::string add_job(std::string_view queue_name, bool expects_reply,
                       const detail::type_description& type, const result<std::string>& message,
                       const job_options& options);
+  void add_question(std::string_view queue_name, const std::string& job_name,
+                    const detail::type_description& type, const result<std::string>& message,
+                    const question_options& options);
 
   call& call_;
 };
@@ -173,7 +197,8 @@ public:
   void save() noexcept {
     is_saved_ = true;
   }
-  /// Deletes the state, the reminders and the dead letters. The next message finds a new entity.
+  /// Deletes the state, the reminders and the dead letters, and closes the open questions. The next
+  /// message finds a new entity.
   void erase() {
     state_ = State{};
     unchanged_ = fields::write_tagged(state_).value_or("");
@@ -195,12 +220,18 @@ private:
 
 namespace detail {
 
+enum class reply_handler_kind { plain, with_question, late };
+
 /// A `durable_behavior` without its types.
 struct durable_program {
   /// A tagged value, and the index of its type in `states` or `messages`.
   struct value {
     std::size_t type_index = 0;
     std::string_view bytes{};
+  };
+  struct reply_input {
+    result<std::string> answer;
+    std::string_view question{};
   };
   struct output {
     std::optional<result<std::string>> reply{}; ///< Unset: an input couldn't be decoded.
@@ -221,8 +252,9 @@ struct durable_program {
   std::vector<const type_description*> questions; ///< The messages with a handler for their reply.
   std::vector<json_type> answers;                 ///< The reply to each question.
   std::function<output(durable_context::call&, value state, std::size_t question_index,
-                       const result<std::string>& answer)>
+                       const reply_input& reply)>
     run_reply;
+  std::vector<reply_handler_kind> reply_kinds; ///< One for each entry of `questions`.
   std::vector<json_type> exposed;
   std::vector<const type_description*> required; ///< The messages that the set's name lists.
   /// Returns a state in the type that is written, or nothing if it is unreadable.
@@ -279,19 +311,27 @@ public:
   }
 
   /// Adds the handler for the outcome of `ask` with a `Message`.
-  /// `handler(durable_entity<State>&, const result<reply_to<Message>>&)` returns `void` or a
-  /// `result<void>`. It also runs if the entity has been erased since it asked.
+  /// `handler(durable_entity<State>&, const Message& asked, const result<reply_to<Message>>&)`
+  /// returns `void` or a `result<void>`, and may omit `asked`. If both forms are added, the shorter
+  /// form gets the replies whose questions weren't recorded, such as those of release 0.5.0.
+  ///
+  /// If the shorter form is the only handler, and the question has no name and no timeout, it also
+  /// runs after the entity has been erased, unless a new entity has taken the key.
   template <class Message, class Handler>
   durable_behavior& on_reply(Handler handler) {
-    program_.questions.push_back(program::type_of<Message>());
-    program_.answers.push_back(detail::json_type_of<reply_to<Message>>());
-    reply_handlers_.emplace_back([function = std::move(handler)](durable_entity<State>& self,
-                                                                 const result<std::string>& bytes) {
-      const auto outcome = detail::read_reply<reply_to<Message>>(bytes);
-      return outcome || !bytes ? encoded_reply{invoke<void>(function, self, outcome)}
-                               : encoded_reply{};
-    });
-    return *this;
+    constexpr bool omits_question = std::is_invocable_v<const Handler&, durable_entity<State>&,
+                                                        const result<reply_to<Message>>&>;
+    using kind = detail::reply_handler_kind;
+    return add_reply_handler<Message, (omits_question ? kind::plain : kind::with_question)>(
+      std::move(handler));
+  }
+  /// Adds the handler for an outcome that arrives after its question's timeout or cancellation, or
+  /// after the asker's erasure. It takes all three arguments of `on_reply`; **the entity may be a
+  /// new one**. Without this handler, a late success becomes a dead letter, and a late error is
+  /// dropped.
+  template <class Message, class Handler>
+  durable_behavior& on_late_reply(Handler handler) {
+    return add_reply_handler<Message, detail::reply_handler_kind::late>(std::move(handler));
   }
 
   /// Lets callers send these messages as JSON: by HTTP, `quorate entity call` and
@@ -328,7 +368,7 @@ public:
       return self->run(current, state, self->handlers_[message.type_index], message.bytes);
     };
     out.run_reply = [self](durable_context::call& current, program::value state, std::size_t index,
-                           const result<std::string>& answer) {
+                           const program::reply_input& answer) {
       return self->run(current, state, self->reply_handlers_[index], answer);
     };
     out.convert = [readers = readers_](program::value stored) {
@@ -344,20 +384,42 @@ private:
   using program = detail::durable_program;
   using encoded_reply = std::optional<result<std::string>>;
 
+  template <class Message, detail::reply_handler_kind Kind, class Handler>
+  durable_behavior& add_reply_handler(Handler handler) {
+    program_.questions.push_back(program::type_of<Message>());
+    program_.answers.push_back(detail::json_type_of<reply_to<Message>>());
+    program_.reply_kinds.push_back(Kind);
+    reply_handlers_.emplace_back([function = std::move(handler)](
+                                   durable_entity<State>& self, const program::reply_input& input) {
+      const auto outcome = detail::read_reply<reply_to<Message>>(input.answer);
+      if (!outcome && input.answer)
+        return encoded_reply{};
+      if constexpr (Kind == detail::reply_handler_kind::plain) {
+        return encoded_reply{invoke<void>(function, self, outcome)};
+      } else {
+        Message asked{};
+        return fields::read_tagged(input.question, asked)
+                 ? encoded_reply{invoke<void>(function, self, asked, outcome)}
+                 : encoded_reply{};
+      }
+    });
+    return *this;
+  }
+
   /// Calls a handler that returns the reply to `Request`, or nothing if `Request` is `void`.
-  template <class Request, class Handler, class Message>
+  template <class Request, class Handler, class... Inputs>
   static result<std::string> invoke(const Handler& handler, durable_entity<State>& self,
-                                    const Message& message) {
+                                    const Inputs&... inputs) {
     using reply = reply_to<Request>;
-    using returned = decltype(handler(self, message));
+    using returned = decltype(handler(self, inputs...));
     if constexpr (std::is_void_v<returned> && std::is_void_v<reply>) {
-      handler(self, message);
+      handler(self, inputs...);
       return std::string{};
     } else {
       static_assert(
         std::is_convertible_v<returned, result<reply>>,
         "quorate: a handler must return the type that its message declares with `using reply = ...`.");
-      const result<reply> outcome = handler(self, message);
+      const result<reply> outcome = handler(self, inputs...);
       if (!outcome)
         return outcome.error();
       if constexpr (std::is_void_v<reply>)
@@ -396,7 +458,7 @@ private:
   program program_;
   std::vector<std::function<bool(std::string_view, State&)>> readers_;
   std::vector<std::function<encoded_reply(durable_entity<State>&, std::string_view)>> handlers_;
-  std::vector<std::function<encoded_reply(durable_entity<State>&, const result<std::string>&)>>
+  std::vector<std::function<encoded_reply(durable_entity<State>&, const program::reply_input&)>>
     reply_handlers_;
 };
 

@@ -24,15 +24,17 @@ struct durable_set_info {
   bool paused = false; ///< See `pause_durable_set`.
   /// A database is attached. Counts and listings of states then omit the evicted states.
   bool has_database = false;
+  std::uint64_t stored_replies = 0; ///< Replies that are stored under idempotency keys.
 };
 
 /// Returns all sets. The leader counts their keys, in O(keys).
 QUORATE_EXPORT result<std::vector<durable_set_info>> list_durable_sets(client store);
 
 /// The kinds of `durable_item`.
-enum class durable_item_kind : std::uint8_t { state, reminder, message, dead_letter };
+enum class durable_item_kind : std::uint8_t { state, reminder, message, dead_letter, question };
 
-/// An entity's state, or one of its reminders, pending messages or dead letters.
+/// An entity's state, or one of its reminders, pending messages, dead letters or unanswered
+/// questions.
 struct durable_item {
   std::string key{};  ///< The entity's key.
   std::string type{}; ///< The name in the value's `QUORATE_SCHEMA`; empty if it is unreadable.
@@ -41,16 +43,20 @@ struct durable_item {
   /// The fields as JSON. Empty for a recursive type, or a field type without `QUORATE_SCHEMA`.
   std::string json{};
   std::string reminder{}; ///< The name of a reminder, also after it was dead-lettered.
-  /// The Unix time of the next attempt, or of a dead letter's last attempt. Zero: immediately.
+  /// The Unix time of the next attempt, or of a dead letter's last attempt. Zero: immediately. For
+  /// a question, that of its timeout, or zero.
   std::uint64_t time_ms = 0;
   std::uint32_t attempts = 0; ///< The number of failed attempts.
-  std::string cause{};        ///< A dead letter's last error.
-  std::string id{};           ///< Identifies a message or a dead letter within its entity.
+  std::string cause{};        ///< The error of the last attempt.
+  std::string id{}; ///< Identifies a message, a dead letter or a question within its entity.
   /// Where a message comes from, or when a reminder repeats, such as `question from orders/17`. The
   /// `type` of a reply is that of its question.
   std::string note{};
   /// Like `json`, in the form of the HTTP API, with the names of enumerators.
   std::string api_json{};
+  std::string display_json{}; ///< Like `json`, but with the names of enumerators.
+  bool is_answered = false;   ///< The message was a question, and its asker has been told of a
+                              ///< failure.
 };
 
 /// A part of a listing.
@@ -79,8 +85,23 @@ QUORATE_EXPORT result<durable_page> list_durable_items(client store, const std::
 /// If the entity has a reminder or a newer dead letter of the same name, a reminder's letter is
 /// deleted, and isn't counted. If the entity's reminders are at their limit or unreadable, the
 /// letter stays, and the function fails with `too_many_keys` after it has retried the others.
+///
+/// Skips the questions whose askers have been told of the failure, and may have compensated for it.
 QUORATE_EXPORT result<std::uint64_t> retry_dead_letters(const client& store, const std::string& set,
                                                         const std::string& key);
+
+/// What a retry has done.
+struct dead_letter_counts {
+  std::uint64_t retried = 0;
+  std::uint64_t skipped = 0; ///< Questions that were answered as failed.
+};
+
+/// Like `retry_dead_letters`. With `includes_answered`, also retries the answered questions, which
+/// send no second reply.
+QUORATE_EXPORT result<dead_letter_counts> redeliver_dead_letters(const client& store,
+                                                                 const std::string& set,
+                                                                 const std::string& key,
+                                                                 bool includes_answered);
 /// Deletes the dead letters of the entity `key`, or of all entities if `key` is empty. Returns
 /// their number.
 QUORATE_EXPORT result<std::uint64_t> discard_dead_letters(client store, const std::string& set,
@@ -91,6 +112,9 @@ QUORATE_EXPORT result<std::uint64_t> discard_dead_letters(client store, const st
 // Hosts may keep running. A host of 0.4.0 would ignore a pause and undo a removal, so these fail
 // after three seconds with `feature_level_too_low` if such a host owns an affected shard. They fail
 // with `precondition_failed` if concurrent writes have prevented the change for ten seconds.
+//
+// A pending question that is removed is first answered with `key_absent`, which needs permission
+// for its asker's set.
 
 /// Stops the delivery of the set's reminders and messages. Requests are still served. Returns false
 /// if the set was already paused. Errors: `key_absent` if the set doesn't exist.
@@ -100,9 +124,10 @@ QUORATE_EXPORT result<bool> resume_durable_set(const client& store, const std::s
 /// Returns whether the set is paused.
 QUORATE_EXPORT result<bool> is_durable_set_paused(client store, const std::string& set);
 
-/// Deletes an entity's state, reminders, pending messages and dead letters. Its stored replies
-/// stay, so that a repeated request isn't applied again. The removal is atomic up to 100,000 keys.
-/// Errors: `key_absent` if there is nothing to delete, and the set has no database.
+/// Deletes an entity's state, reminders, pending messages and dead letters, and closes its
+/// questions. Its stored replies stay, so that a repeated request isn't applied again. The removal
+/// is atomic up to 100,000 keys. Errors: `key_absent` if there is nothing to delete, and the set
+/// has no database.
 QUORATE_EXPORT result<void> remove_durable_entity(const client& store, const std::string& set,
                                                   const std::string& key);
 /// Deletes a reminder and its dead letters. Errors: `key_absent` if the entity has neither.
@@ -117,5 +142,14 @@ QUORATE_EXPORT result<void> remove_durable_message(const client& store, const st
 QUORATE_EXPORT result<std::uint64_t> remove_durable_messages(const client& store,
                                                              const std::string& set,
                                                              const std::string& key);
+/// Likewise deletes stored replies. A request that is repeated afterwards takes effect again.
+QUORATE_EXPORT result<std::uint64_t> remove_durable_replies(const client& store,
+                                                            const std::string& set,
+                                                            const std::string& key);
+/// Likewise deletes the records of questions, such as those whose replies a host of 0.5.0 has
+/// handled.
+QUORATE_EXPORT result<std::uint64_t> remove_durable_questions(const client& store,
+                                                              const std::string& set,
+                                                              const std::string& key);
 
 } // namespace quorate
