@@ -192,6 +192,7 @@ enum class mutant : std::uint8_t {
   durable_timer_overtakes,
   durable_expired_state_served,
   durable_reply_reaches_successor,
+  durable_retention_restarts,
   database_older_export_wins,
   database_changed_state_evicted,
   database_error_means_absent,

@@ -195,6 +195,7 @@ constexpr planted_bug mutant_table[] = {
   PLANTED(durable_timer_overtakes, "A reminder runs before a message that was sent in time."),
   PLANTED(durable_expired_state_served, "A request overtakes an overdue expiry."),
   PLANTED(durable_reply_reaches_successor, "An erased entity's questions stay open for the next entity."),
+  PLANTED(durable_retention_restarts, "Each leader restarts the retention of stored replies."),
   PLANTED(database_older_export_wins, "A late export replaces a newer row."),
   PLANTED(database_changed_state_evicted, "An eviction deletes a state that has changed since its export."),
   PLANTED(database_error_means_absent, "An entity starts empty if its load from the database fails."),

@@ -28,7 +28,7 @@ void delivery_checks::on_record(durable::folder kind, const std::string& key,
 
 void delivery_checks::add_copy(durable::folder kind, const std::string& key,
                                const durable::delivery& copy) {
-  const auto command = command_in(copy.message);
+  const auto command = command_in(copy.open());
   commands_by_key_[key].push_back(command);
   changed_.insert(command);
   auto& stored = stored_[command];
@@ -56,15 +56,43 @@ void delivery_checks::on_call(const durable_call& call) {
   const auto& command = history_.commands[call.command];
   if (command.is_delivery())
     deliver(call.command);
+  else if (const auto expiry = last_expiries_[command.entity]; waiting_.count(expiry) != 0)
+    require(call.wall_ms < history_.commands[expiry].due_ms, "an expired state is never served",
+            call.command);
+  for (const auto message : call.timely_messages)
+    if (waiting_.count(message) != 0)
+      timely_.insert(message);
   if (call.effect == action::erase)
     erased_entities_.insert(command.entity);
   if (call.effect == action::erase || !call.reminder.empty())
     cancel(command.entity, call.reminder);
-  if (call.effect == action::send || call.effect == action::remind) {
-    waiting_.insert(call.created);
-    changed_.insert(call.created);
-    stored_[call.created].last_event = "created";
-  }
+  for (const auto question : {command.question, call.cancelled_question})
+    if (question != 0 && !(question == command.question && call.is_late))
+      cancel(command.entity, timeout_reminder_of(question));
+  if (call.effect != action::send && call.effect != action::remind)
+    return;
+  expect(call.created);
+  if (call.reminder == durable::expiry_reminder)
+    last_expiries_[command.entity] = call.created;
+  if (history_.commands[call.created].is_question)
+    unanswered_.insert(call.created);
+  if (history_.commands[call.created].has_timeout)
+    expect(call.created + 2);
+}
+
+void delivery_checks::expect(std::size_t command) {
+  waiting_.insert(command);
+  changed_.insert(command);
+  stored_[command].last_event = "created";
+}
+
+/// A question gets its reply when it first leaves its inbox, for whatever reason.
+void delivery_checks::expect_replies() {
+  for (const auto command : changed_)
+    if (stored_[command].queued == 0 && unanswered_.erase(command) == 1) {
+      require(stored_[command + 1].queued == 1, "every question gets an outcome", command);
+      expect(command + 1);
+    }
 }
 
 void delivery_checks::deliver(std::size_t command) {
@@ -73,16 +101,21 @@ void delivery_checks::deliver(std::size_t command) {
   stored_[command].last_event = "delivered";
   require(overtaken_.count(command) == 0, "messages between two entities keep their order",
           command);
+  require(timely_.count(command) == 0, "no timer overtakes a timely message", command);
   changed_.insert(command);
-  delivered_.insert(command);
+  if (history_.commands[command].reminder == durable::expiry_reminder)
+    situations_.hit(situation::durable_entity_expired); // A request may cause that in a pause.
+  else
+    delivered_.insert(command);
   if (stored_[command].was_dead_lettered)
     situations_.hit(situation::durable_retry_delivered);
   const auto& message = history_.commands[command];
   if (message.kind != durable_command::action::receive)
     return;
   for (auto next = waiting_.begin(); next != waiting_.end() && *next < command; ++next)
-    if (const auto& earlier = history_.commands[*next];
-        earlier.sender == message.sender && earlier.entity == message.entity)
+    if (const auto& earlier = history_.commands[*next]; earlier.kind == message.kind
+                                                        && earlier.sender == message.sender
+                                                        && earlier.entity == message.entity)
       overtaken_.insert(*next);
 }
 
@@ -118,10 +151,13 @@ void delivery_checks::follow_edit(std::size_t command) {
 }
 
 std::vector<delivery_checks::dead_letter> delivery_checks::end_revision(bool is_edit,
-                                                                        bool is_paused) {
+                                                                        bool is_paused,
+                                                                        std::uint64_t now_ms) {
+  expect_replies();
   std::vector<dead_letter> out;
   for (const auto command : std::exchange(changed_, {})) {
     auto& stored = stored_[command];
+    stored.stored_by_ms = std::min(stored.stored_by_ms, now_ms);
     if (is_edit) {
       follow_edit(command);
       stored.last_event = "edited";
@@ -145,6 +181,8 @@ std::vector<delivery_checks::dead_letter> delivery_checks::end_revision(bool is_
   for (const auto command : overtaken_)
     require(waiting_.count(command) == 0, "messages between two entities keep their order",
             command);
+  for (const auto command : std::exchange(timely_, {}))
+    require(waiting_.count(command) == 0, "no timer overtakes a timely message", command);
   require(!is_paused || (delivered_.empty() && out.empty()), "a paused set delivers nothing");
   overtaken_.clear();
   delivered_.clear();
@@ -154,10 +192,20 @@ std::vector<delivery_checks::dead_letter> delivery_checks::end_revision(bool is_
 
 // -- state ----------------------------------------------------------------------------------------
 
+std::vector<std::size_t> delivery_checks::messages_stored_before(const std::string& entity,
+                                                                 std::uint64_t time_ms) const {
+  std::vector<std::size_t> out;
+  for (const auto index : waiting_)
+    if (const auto& command = history_.commands[index];
+        command.entity == entity && command.reminder.empty()
+        && stored_.at(index).stored_by_ms < time_ms && !was_dead_lettered(index))
+      out.push_back(index);
+  return out;
+}
+
 bool delivery_checks::has_waiting_messages() const {
-  return std::any_of(waiting_.begin(), waiting_.end(), [this](std::size_t x) {
-    return history_.commands[x].kind == durable_command::action::receive;
-  });
+  return std::any_of(waiting_.begin(), waiting_.end(),
+                     [this](std::size_t x) { return history_.commands[x].reminder.empty(); });
 }
 
 bool delivery_checks::was_dead_lettered(std::size_t command) const {

@@ -38,7 +38,7 @@ public:
   void on_record(durable::folder kind, const std::string& key, std::string_view value);
   void on_call(const durable_call& call);
   /// `is_edit`: an operator has written the revision, and not a host.
-  std::vector<dead_letter> end_revision(bool is_edit, bool is_paused);
+  std::vector<dead_letter> end_revision(bool is_edit, bool is_paused, std::uint64_t now_ms);
 
   // -- state --------------------------------------------------------------------------------------
 
@@ -46,6 +46,9 @@ public:
   const std::set<std::size_t>& waiting() const noexcept {
     return waiting_;
   }
+  /// Returns the waiting messages of an entity that were stored before that simulated time.
+  std::vector<std::size_t> messages_stored_before(const std::string& entity,
+                                                  std::uint64_t time_ms) const;
   bool has_waiting_messages() const;
   bool has_dead_letters() const noexcept {
     return !dead_.empty();
@@ -60,11 +63,14 @@ private:
     int letters = 0; ///< The copies in dead letters.
     std::uint64_t hash = 0;
     const char* last_event = "uncommitted"; ///< Explains a violation.
+    std::uint64_t stored_by_ms = UINT64_MAX;
     bool was_dead_lettered = false;
     bool is_blamed_for_crashes = false;
   };
 
   void add_copy(durable::folder kind, const std::string& key, const durable::delivery& copy);
+  void expect(std::size_t command);
+  void expect_replies();
   void deliver(std::size_t command);
   void cancel(const std::string& entity, const std::string& reminder);
   void follow_edit(std::size_t command);
@@ -73,6 +79,8 @@ private:
   coverage& situations_;
   std::set<std::size_t> waiting_;
   std::set<std::size_t> dead_;
+  std::set<std::size_t> unanswered_;
+  std::map<std::string, std::size_t> last_expiries_; ///< By entity.
   std::map<std::size_t, stored_delivery> stored_;
   std::map<std::string, std::vector<std::size_t>> commands_by_key_;
 
@@ -80,6 +88,7 @@ private:
   std::set<std::size_t> changed_;
   std::set<std::size_t> delivered_;
   std::set<std::size_t> overtaken_; ///< Messages that were waiting when a successor arrived.
+  std::set<std::size_t> timely_;    ///< Messages that must have preceded a timeout or an expiry.
   std::set<std::string> erased_entities_;
 };
 

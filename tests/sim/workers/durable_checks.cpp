@@ -45,11 +45,18 @@ void durable_checks::on_revision(const changed_keys& changes, revision written) 
     for (const auto kind : {folder::inbox, folder::reminders, folder::dead})
       if (keys_.entity_of(kind, key))
         deliveries.on_record(kind, key, value.view());
-    if (!value.empty() && keys_.entity_of(folder::reply, key))
+    if (value.empty()) {
+      reply_keys_.erase(key);
+    } else if (keys_.entity_of(folder::reply, key)) {
+      reply_keys_.insert(key);
       stored_replies_.emplace(key, value.view());
+    }
+    if (const auto asker = keys_.entity_of(folder::open, key); asker && is_edit)
+      replies_.on_reply_removed(*asker, sharding::parse_decimal(durable::id_in(key)).value_or(0));
     const auto entity = keys_.entity_of(folder::state, key);
     if (entity && is_edit && (value.empty() || value.view() == durable::tombstone)) {
       situations_.hit(situation::durable_entity_removed);
+      replies_.on_erased(*entity);
       removed_journals_[*entity].push_back(std::exchange(journals_[*entity], {}));
     } else if (entity && value.empty()) { // The handlers never delete a state.
       const auto row = database.states.rows.find(*entity);
@@ -60,7 +67,7 @@ void durable_checks::on_revision(const changed_keys& changes, revision written) 
       on_state(*entity, value.view(), written);
     }
   }
-  for (const auto& letter : deliveries.end_revision(is_edit, is_paused_))
+  for (const auto& letter : deliveries.end_revision(is_edit, is_paused_, time_.now() / 1'000))
     crashes.on_dead_letter(letter);
   for (const auto& [key, value] : changes)
     on_owner_key(key, value.view());
@@ -107,6 +114,10 @@ void durable_checks::on_call(const durable_call& call, revision written) {
     require(!previous, "a request or delivery takes effect once", call.command);
   }
   deliveries.on_call(call);
+  replies_.on_call(call);
+  if (command.kind == durable_command::action::reply)
+    require(!store.find(keys_.asker(command.entity) + std::to_string(command.question), written),
+            "an answered question leaves no record", command.question);
 }
 
 void durable_checks::on_request(std::size_t request) {

@@ -7,9 +7,11 @@
 #include "runtime/durable/database/memory_tables.hpp"
 #include "runtime/durable/engine.hpp"
 #include "runtime/sharding/keys.hpp"
+#include "tests/sim/cluster/events.hpp"
 #include "tests/sim/models/ledger.hpp"
 #include "tests/sim/workers/crash_checks.hpp"
 #include "tests/sim/workers/delivery_checks.hpp"
+#include "tests/sim/workers/reply_checks.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -23,10 +25,13 @@ namespace quorate::sim {
 
 class durable_checks {
 public:
-  durable_checks(const ledger& log, coverage& situations, const durable::engine_options& options)
+  durable_checks(const ledger& log, const events& time, coverage& situations,
+                 const durable::engine_options& options)
     : deliveries(history, situations),
       crashes(history, deliveries, situations, options.crashes_max),
+      replies_(history, situations),
       log_(log),
+      time_(time),
       situations_(situations),
       keys_(options.set),
       shard_keys_(options.set),
@@ -44,6 +49,9 @@ public:
   /// Checks a reply. A handler replies with the journal that it leaves behind.
   void on_reply(std::size_t request, const result<shared_bytes>& reply);
   bool is_owner(std::uint32_t shard, revision token) const;
+  bool has_stored_replies() const noexcept {
+    return !reply_keys_.empty();
+  }
   bool is_paused() const noexcept {
     return is_paused_;
   }
@@ -63,12 +71,15 @@ private:
   void on_call(const durable_call& call, revision written);
   std::string reply_key(std::size_t request) const;
 
+  reply_checks replies_;
   const ledger& log_;
+  const events& time_;
   coverage& situations_;
   const durable::set_keys keys_;
   const sharding::shard_keys shard_keys_;
   const sharding::shard_layout layout_;
   std::size_t checked_events_ = 0;
+  std::set<std::string> reply_keys_;
   bool is_paused_ = false;
   std::map<std::string, std::string> journals_;
   /// For each request in flight, its entity's number of removals and journal size at its start.

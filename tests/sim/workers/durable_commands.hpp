@@ -25,6 +25,7 @@ struct durable_command {
     erase,
     receive,
     fire,
+    reply,
   };
 
   action kind = action::read;
@@ -36,6 +37,12 @@ struct durable_command {
   bool is_idempotent = false;
   bool needs_new_release = false;
   bool is_poison = false; ///< The handler crashes its process.
+  /// For `receive`. The next command is its reply, and the one after that its timeout, if it has
+  /// one.
+  bool is_question = false;
+  bool is_strict = false;
+  bool has_timeout = false;
+  std::size_t question = 0; ///< For a reply or a timeout.
 
   std::uint32_t runs = 0; ///< The handler calls by releases that know the types.
   revision applied_at{};
@@ -55,6 +62,13 @@ struct durable_call {
   std::size_t created = 0;        ///< The command that `send` or `remind` has created.
   std::string reminder{};         ///< For `remind` and `cancel_reminder`.
   bool needs_new_release = false; ///< The old release can't read the state that the call leaves.
+  std::uint64_t wall_ms = 0;
+  bool had_state = false;
+  bool is_late = false;
+  std::size_t open_questions = 0;
+  std::size_t cancelled_question = 0;
+  std::vector<std::size_t> timely_messages{}; ///< For a timeout or an expiry: these must precede
+                                              ///< it.
 };
 
 struct durable_history {
@@ -66,6 +80,22 @@ struct durable_history {
 inline std::size_t command_in(const shared_bytes& message) {
   const auto text = message.view();
   return sharding::parse_decimal(text.substr(0, text.find(' '))).value();
+}
+
+/// Likewise for a delivery. A question's tag is its index.
+inline std::size_t command_in(const kv::envelope& x) {
+  if (!x.is_reply())
+    return command_in(x.content);
+  return sharding::parse_decimal(x.subject).value()
+         + (static_cast<errc>(x.code) == errc::deadline_exceeded ? 2 : 1);
+}
+
+inline std::size_t command_in(const durable::invocation& x) {
+  return x.call ? command_in(x.message) : command_in(x.envelope);
+}
+
+inline std::string timeout_reminder_of(std::size_t question) {
+  return std::string{durable::timeout_reminder_prefix} + std::to_string(question);
 }
 
 } // namespace quorate::sim

@@ -9,7 +9,7 @@ namespace quorate::sim {
 std::optional<durable::handler_result> durable_handler::handle(const durable::invocation& input) {
   using action = durable_command::action;
   auto& history = checks_.history;
-  const auto index = command_in(input.message);
+  const auto index = command_in(input);
   const auto command = history.commands.at(index);
   require(command.entity == input.key, "a message reaches its own entity", index);
   if (command.kind == action::fire)
@@ -27,23 +27,44 @@ std::optional<durable::handler_result> durable_handler::handle(const durable::in
   out.passivates = rng_.chance(5);
   if (command.kind == action::read)
     return out;
-  durable_call call{index, input.token, command.kind};
+  auto call = start_call(input, index);
+  perform(input, call, out);
+  const std::string journal{input.state.view()};
+  out.state = out.reply = journal + std::to_string(history.calls.size()) + ' ';
   if (command.is_delivery())
+    out.reply = {};
+  history.calls.push_back(std::move(call));
+  if (command.kind == action::fail
+      || (command.is_delivery() && command.reminder != durable::expiry_reminder
+          && rng_.chance(workload_.fail_percent)))
+    out.failure = {errc::precondition_failed, journal};
+  if (command.is_delivery() && out.failure.code != errc::none && rng_.chance(20))
+    out.kind = durable::failure_kind::permanent;
+  return out;
+}
+
+durable_call durable_handler::start_call(const durable::invocation& input, std::size_t index) {
+  using action = durable_command::action;
+  const auto& command = checks_.history.commands[index];
+  const bool is_expiry = command.reminder == durable::expiry_reminder;
+  durable_call call{index, input.token, command.kind};
+  if (is_expiry)
+    call.effect = action::erase;
+  else if (command.is_delivery())
     call.effect = is_quiescing_ || rng_.chance(80)
                     ? action::write
                     : static_cast<action>(rng_.between(static_cast<std::uint64_t>(action::send),
                                                        static_cast<std::uint64_t>(action::erase)));
   call.needs_new_release = draws_new_type();
-  perform(input, call, out);
-  const std::string journal{input.state.view()};
-  out.state = out.reply = journal + std::to_string(history.calls.size()) + ' ';
-  history.calls.push_back(std::move(call));
-  if (command.kind == action::fail
-      || (command.is_delivery() && rng_.chance(workload_.fail_percent)))
-    out.failure = {errc::precondition_failed, journal};
-  if (command.is_delivery() && out.failure.code != errc::none && rng_.chance(20))
-    out.kind = durable::failure_kind::permanent;
-  return out;
+  call.wall_ms = input.wall_ms;
+  call.had_state = !input.state.empty();
+  call.is_late = input.questions.is_late;
+  call.open_questions = input.questions.open_count;
+  if ((is_expiry || input.questions.is_timeout) && workload_.clock_step_pause_ms_max == 0
+      && !checks_.deliveries.was_dead_lettered(index))
+    call.timely_messages = checks_.deliveries.messages_stored_before(
+      input.key, command.delay_ends_ms - std::min(command.delay_ends_ms, wall_skew_ms_max));
+  return call;
 }
 
 bool durable_handler::knows_types(const durable::invocation& input,
@@ -81,11 +102,20 @@ void durable_handler::perform(const durable::invocation& input, durable_call& ca
     const auto receiver = std::to_string(rng_.below(workload_.entities));
     out.messages.push_back(
       {workload_.engine.set, receiver, create({action::receive, receiver, input.key})});
+    if (workload_.question_percent > 0 && rng_.chance(workload_.question_percent))
+      ask(input, call, out);
+  } else if (const auto& names = input.questions.names; call.effect == action::cancel_reminder
+                                                        && names != nullptr && !names->empty()
+                                                        && rng_.chance(50)) {
+    out.cancelled_questions.push_back(names->rbegin()->second);
+    call.cancelled_question = sharding::parse_decimal(names->rbegin()->second).value();
   } else if (call.effect == action::cancel_reminder) {
     call.reminder = "r" + std::to_string(rng_.below(3));
     out.reminders.push_back({call.reminder, 0, 0, {}});
   } else if (call.effect == action::remind) {
     call.reminder = "r" + std::to_string(rng_.chance(70) ? rng_.below(3) : call.created);
+    if (workload_.expiry_percent > 0 && rng_.chance(workload_.expiry_percent))
+      call.reminder = durable::expiry_reminder;
     const auto delay_ms = rng_.below(rng_.chance(50) ? 50 : workload_.reminder_delay_ms_max);
     const auto due_ms = input.wall_ms + delay_ms;
     out.reminders.push_back(
@@ -96,11 +126,39 @@ void durable_handler::perform(const durable::invocation& input, durable_call& ca
   }
 }
 
+/// Turns the call's message into a question.
+void durable_handler::ask(const durable::invocation& input, const durable_call& call,
+                          durable::handler_result& out) {
+  using action = durable_command::action;
+  auto& commands = checks_.history.commands;
+  auto& sent = out.messages.back();
+  const auto id = std::to_string(call.created);
+  sent.question_tag = sent.question_id = id;
+  sent.is_strict = commands.back().is_strict = rng_.chance(70);
+  commands.back().is_question = true;
+  const bool has_timeout = commands.back().has_timeout = sent.is_strict && rng_.chance(70);
+  out.questions.push_back(
+    {id, {sent.set, sent.key, id, false, sent.is_strict, sent.is_strict ? id : ""}});
+  commands.push_back({action::reply, input.key, sent.key});
+  commands.back().question = call.created;
+  if (!has_timeout)
+    return;
+  const auto delay_ms = rng_.below(rng_.chance(50) ? 50 : 3'000);
+  const auto due_ms = out.questions.back().record.timeout_ms = input.wall_ms + delay_ms;
+  commands.push_back({action::fire,
+                      input.key,
+                      {},
+                      timeout_reminder_of(call.created),
+                      due_ms,
+                      world_.now() / 1'000 + delay_ms});
+  commands.back().question = call.created;
+}
+
 /// Adds a reminder or message to the history, and returns its bytes.
 std::string durable_handler::create(durable_command delivery) {
   auto& commands = checks_.history.commands;
   delivery.needs_new_release = draws_new_type();
-  delivery.is_poison = draws_poison();
+  delivery.is_poison = draws_poison() && delivery.reminder != durable::expiry_reminder;
   // A full store refuses a reminder's dead letter, so a poison reminder must not keep it full.
   const bool is_padded = !delivery.is_poison || delivery.reminder.empty();
   commands.push_back(std::move(delivery));

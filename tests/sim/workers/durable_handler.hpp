@@ -1,5 +1,5 @@
 // The handler of the simulated durable entities in one process. It appends each call to the
-// entity's journal, and sends, reminds, cancels and fails at random.
+// entity's journal, and sends, asks, reminds, cancels and fails at random.
 //
 // Thread safety: not thread-safe.
 #pragma once
@@ -41,6 +41,9 @@ private:
   bool knows_types(const durable::invocation& input, const durable_command& command) const;
   void check_due(const durable::invocation& input, std::size_t index);
   void perform(const durable::invocation& input, durable_call& call, durable::handler_result& out);
+  void ask(const durable::invocation& input, const durable_call& call,
+           durable::handler_result& out);
+  durable_call start_call(const durable::invocation& input, std::size_t index);
   std::string create(durable_command delivery);
   bool draws_new_type();
   bool draws_poison();

@@ -30,9 +30,8 @@ bool durable_operator::has_final_work() const {
 void durable_operator::read() {
   using durable::folder;
   kv::txn_block all{{}, durable::set_editor::queries(workload_.engine.set), {}};
-  for (const auto kind : {folder::reminders, folder::dead})
+  for (const auto kind : {folder::reminders, folder::dead, folder::inbox})
     all.then.emplace_back(txns::key_value_query(durable::range_of(keys_, kind, {})));
-  all.then.emplace_back(txns::keys_only_query(durable::range_of(keys_, folder::inbox, {})));
   const auto on_reply = [this](const durable::store_response& reply) {
     const auto* found = reply ? std::get_if<kv::txn_read_reply>(&*reply) : nullptr;
     if (found == nullptr)
@@ -80,17 +79,50 @@ durable::edit durable_operator::choose_edit(const record_list& records) {
     const auto inbox = select(records, folder::inbox, entity);
     return inbox.empty()
              ? durable::edit{}
-             : editor.erase(entity, {kv::single_key(inbox[rng_.below(inbox.size())].key)});
+             : settle_before(
+               editor.erase(entity, {kv::single_key(inbox[rng_.below(inbox.size())].key)}), editor,
+               records);
   }
-  return roll < 98 || editor.database().uses_database()
-           ? editor.remove_entity(entity)
-           : editor.erase({}, durable::entity_ranges(keys_, {}));
+  return settle_before(roll < 98 || editor.database().uses_database()
+                           || workload_.question_percent > 0
+                         ? editor.remove_entity(entity)
+                         : editor.erase({}, durable::entity_ranges(keys_, {})),
+                       editor, records);
+}
+
+/// Returns the removal, or else the edit that has to precede it.
+durable::edit durable_operator::settle_before(durable::edit removal,
+                                              const durable::set_editor& editor,
+                                              const record_list& records) const {
+  if (workload_.question_percent == 0)
+    return removal;
+  auto& block = removal.transaction.blocks.front();
+  for (const auto& step : block.then)
+    for (const auto kind : {durable::folder::inbox, durable::folder::dead}) {
+      const auto* erasure = std::get_if<kv::erase_step>(&step);
+      if (erasure == nullptr || !keys_.entity_of(kind, erasure->keys.from))
+        continue;
+      record_list unsettled;
+      revision seen{};
+      for (const auto& record : records)
+        if (kv::in_range(erasure->keys, record.key)) {
+          seen = std::max(seen, record.create_revision);
+          if (durable::needs_settling(record)
+              && unsettled.size() < durable::set_editor::letters_max)
+            unsettled.push_back(record);
+        }
+      if (!unsettled.empty())
+        return editor.settle(kind, unsettled);
+      block.conditions.push_back(durable::has_no_new_key(erasure->keys, seen));
+    }
+  return removal;
 }
 
 durable::edit durable_operator::retry(const durable::set_editor& editor, const record_list& records,
-                                      const std::string& entity) const {
+                                      const std::string& entity) {
   const auto letters = select(records, durable::folder::dead, entity);
   durable::letter_index index;
+  index.includes_answered = rng_.chance(50);
   std::map<std::string, kv::record> lists;
   for (const auto& letter : letters) {
     index.add(letter);

@@ -50,8 +50,10 @@ private:
   void read();
   void write(const durable::edit& change);
   durable::edit choose_edit(const record_list& records);
+  durable::edit settle_before(durable::edit removal, const durable::set_editor& editor,
+                              const record_list& records) const;
   durable::edit retry(const durable::set_editor& editor, const record_list& records,
-                      const std::string& entity) const;
+                      const std::string& entity);
   durable::edit remove_reminder(const durable::set_editor& editor, const record_list& records,
                                 const std::string& entity);
   record_list select(const record_list& records, durable::folder kind,

@@ -44,6 +44,12 @@ void add_durable_faults(base::random rng, bool has_memory_limit, durable_workloa
     if (rng.chance(15)) // The run lasts until the engines follow a step forward.
       workload.reminder_delay_ms_max = 2 * durable::delivery_clock::forward_step_hold_ms;
   }
+  if (rng.chance(60))
+    workload.question_percent = rng.between(10, 70);
+  if (rng.chance(50))
+    workload.expiry_percent = rng.between(5, 40);
+  if (rng.chance(25))
+    workload.deployment_pause_ms_max = workload.engine.reply_retention_ms;
   if (has_memory_limit)
     workload.padding_bytes_max = rng.between(4'000, 16'000);
   if (!rng.chance(50))

@@ -27,14 +27,19 @@ struct durable_workload {
   std::uint64_t clock_step_pause_ms_max = 0;
   std::uint64_t padding_bytes_max = 0; ///< Enlarges reminders and messages, to fill the store.
   std::uint64_t reminder_delay_ms_max = 6'000;
+  std::uint64_t question_percent = 0; ///< Messages that expect a reply.
+  std::uint64_t expiry_percent = 0;   ///< Reminders that erase their entity, whose key is then
+                                      ///< reused.
+  std::uint64_t deployment_pause_ms_max = 0;  ///< Between restarts of hosts, with a change of
+                                              ///< leader.
   std::uint64_t database_failure_percent = 0; ///< With `engine.database`.
 };
 
 durable_workload random_durable_workload(base::random rng, const std::string& set,
                                          std::uint32_t shard_count);
 
-/// Adds a random subset of: two releases, crashing handlers, operators, clock steps and a
-/// database.
+/// Adds a random subset of: two releases, crashing handlers, operators, clock steps, questions,
+/// expiries, deployments and a database.
 void add_durable_faults(base::random rng, bool has_memory_limit, durable_workload& workload);
 
 } // namespace quorate::sim

@@ -146,7 +146,7 @@ void worker_durable::make_request(const std::string& entity) {
 
 void worker_durable::run_handler(const durable::invocation& input) {
   require(input.wall_ms <= wall_ms(), "an engine's time is never ahead of its wall clock");
-  const auto index = command_in(input.message);
+  const auto index = command_in(input);
   const auto shard = checks_.shard_of(input.key);
   const auto duration_ms = rng_.below(
     rng_.chance(workload_.slow_handler_percent) ? 400 : workload_.handler_ms_max + 1);

@@ -157,7 +157,7 @@ workers::workers(world& sim_world, base::random rng, const swarm& plan)
                  {environment_.shard_checker, sim_world.situations()},
                  {sim_world, rng_.fork(5)},
                  {sim_world.log(), sim_world.situations()},
-                 {sim_world.log(), sim_world.situations(),
+                 {sim_world.log(), sim_world.time(), sim_world.situations(),
                   options_.durable ? options_.durable->engine : durable::engine_options{}}} {
   for (std::size_t i = 0; i < plan.workers; ++i) {
     worker_slots_.push_back({options_, nullptr, 0, false});
@@ -175,6 +175,8 @@ void workers::begin() {
   for (auto& x : worker_slots_)
     start_worker_later(x, seconds(1));
   schedule_fault();
+  if (options_.durable && options_.durable->deployment_pause_ms_max > 0)
+    schedule_deployment(0);
 }
 
 void workers::start_worker(worker_slot& slot) {
@@ -210,6 +212,27 @@ void workers::schedule_fault() {
       inject_fault(x);
     schedule_fault();
   });
+}
+
+void workers::schedule_deployment(std::size_t slot_index) {
+  world_.time().after(
+    ms(rng_.between(500, options_.durable->deployment_pause_ms_max)), [this, slot_index] {
+      if (faults_stopped_)
+        return;
+      auto& slot = worker_slots_[slot_index % worker_slots_.size()];
+      if (slot.current_incarnation != nullptr && slot.current_incarnation->is_alive()) {
+        slot.current_incarnation->shut_down_gracefully();
+        start_worker_later(slot, seconds(1));
+      }
+      change_leader();
+      schedule_deployment(slot_index + 1);
+    });
+}
+
+void workers::change_leader() {
+  if (const auto leader = world_.leader())
+    world_.ask(*leader, ops::transfer_request{world_.at(*leader).core()->current_status().leader},
+               [](const auto&) {});
 }
 
 void workers::inject_fault(worker_slot& slot) {
@@ -346,6 +369,22 @@ void workers::require_durable_convergence() {
                   "durable entities get all reminders and messages, and reply to all requests",
                   "waiting", waiting.size(), "first", waiting.empty() ? 0 : *waiting.begin());
   require_exit_of_all();
+  if (options_.durable->deployment_pause_ms_max > 0)
+    require_retention_ends();
+}
+
+/// No host is left to revoke a lease, and no leader lasts for a whole retention.
+void workers::require_retention_ends() {
+  constexpr int leaders_max = 30;
+  if (world_.log().state().nodes().feature_level() < kv::lease_checkpoint_feature_level)
+    return;
+  const auto has_ended = [this] { return !environment_.durable.has_stored_replies(); };
+  for (int leaders = 0; leaders < leaders_max && !has_ended(); ++leaders) {
+    world_.situations().hit(situation::durable_retention_outlasts_leader);
+    change_leader();
+    run_until(has_ended, ms(options_.durable->engine.reply_retention_ms / 2));
+  }
+  require_in_time(has_ended(), "the retention of replies ends under frequent deployments");
 }
 
 void workers::require_convergence() {

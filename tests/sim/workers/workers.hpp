@@ -40,6 +40,8 @@ private:
   void start_worker(worker_slot& slot);
   void start_worker_later(worker_slot& x, micros about);
   void schedule_fault();
+  void schedule_deployment(std::size_t slot_index);
+  void change_leader();
   void inject_fault(worker_slot& slot);
   void inject_lease_loss(worker_slot& slot);
   bool run_until(const std::function<bool()>& condition, micros timeout);
@@ -47,6 +49,7 @@ private:
   bool is_balanced() const;
   bool are_durable_entities_idle() const;
   void require_durable_convergence();
+  void require_retention_ends();
   void require_exit_of_all();
   void require_stable_placement();
   void require_minimal_moves_on_join();
