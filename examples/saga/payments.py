@@ -1,7 +1,7 @@
 """The saga's payment worker: payments.py DATABASE URL..., with the nodes' --queue-http URLs.
 
 A table in SQLite stands in for the payment provider. A job may run twice, and a refund may overtake its charge, so the
-order's key is the idempotency key of both.
+payment's id is the idempotency key of both.
 """
 
 import json
@@ -24,19 +24,20 @@ def post(path: str, **fields: Any) -> Any:
 
 def run(provider: sqlite3.Connection, job: dict[str, Any]) -> None:
     order, cents = job["value"]["order"], job["value"].get("cents", 0)
+    payment = job["value"].get("payment") or order  # The jobs of release 0.5.0 have no payment id.
     if job["name"].startswith("refund/"):
-        provider.execute("REPLACE INTO charges VALUES (?, 0)", [order])
+        provider.execute("REPLACE INTO charges VALUES (?, 0)", [payment])
     elif cents > CARD_LIMIT_CENTS:
-        post("fail", claim=job["claim"], error="The card was declined.", permanent=True)
+        post("refuse", claim=job["claim"], reason="The card was declined.")
         return
     else:
-        provider.execute("INSERT OR IGNORE INTO charges VALUES (?, ?)", [order, cents])
+        provider.execute("INSERT OR IGNORE INTO charges VALUES (?, ?)", [payment, cents])
     post("complete", claim=job["claim"], result=f"receipt for {order}")
 
 
 def main() -> None:
     provider = sqlite3.connect(sys.argv[1], timeout=60, isolation_level=None)
-    provider.execute("CREATE TABLE IF NOT EXISTS charges (order_key TEXT PRIMARY KEY, cents INTEGER)")
+    provider.execute("CREATE TABLE IF NOT EXISTS charges (payment TEXT PRIMARY KEY, cents INTEGER)")
     while True:
         try:
             if job := post("claim", queue="payments", wait_ms=5_000, ttl_ms=5_000, parse_json=True)["job"]:

@@ -1,90 +1,261 @@
 // An order saga: reserve the stock, charge the card, and undo both if anything fails or times out.
+//
+//   unknown --place--> reserving --all reserved--> paying --receipt--> confirmed
+//
+// Each handler call is one transaction, so a step and the change of the phase happen together. An
+// order that ends in any other phase compensates for the steps that it has started; see `finish`.
 #pragma once
 
 #include <quorate/durable.hpp>
 
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
 #include <map>
+#include <string>
 
 namespace saga {
 
-using items = std::map<std::string, std::uint16_t>;
-enum class phase { unknown, reserving, paying, confirmed, declined, sold_out, cancelled, expired };
+// -- states ---------------------------------------------------------------------------------------
 
-// clang-format off
-struct order { phase status{}; items wanted{}; int cents = 0, unreserved = 0; std::string receipt{}; QUORATE_SCHEMA("order", 1, status, wanted, cents, unreserved, receipt) };
-struct stock { int available = 0, sold = 0; items held{}; QUORATE_SCHEMA("stock", 1, available, sold, held) };
-struct place { items wanted{}; int cents = 0, timeout_ms = 60'000; QUORATE_SCHEMA("place", 1, wanted, cents, timeout_ms) };
-struct show { using reply = order; QUORATE_SCHEMA("show", 1) };
-struct cancel { using reply = phase; QUORATE_SCHEMA("cancel", 1) };
-struct expire { QUORATE_SCHEMA("expire", 1) };
-struct restock { using reply = stock; std::uint16_t count = 0; QUORATE_SCHEMA("restock", 1, count) };
-struct reserve { std::uint16_t count = 0; QUORATE_SCHEMA("reserve", 1, count) };
-struct settle { bool is_sold = false; QUORATE_SCHEMA("settle", 1, is_sold) };
-struct charge { using reply = std::string; std::string order{}; int cents = 0; QUORATE_SCHEMA("charge", 1, order, cents) };
-struct refund { std::string order{}; QUORATE_SCHEMA("refund", 1, order) };
-// clang-format on
+using items = std::map<std::string, std::uint16_t>;
+
+enum class phase {
+  unknown,   ///< No order has this key.
+  reserving, ///< Waits for a reply from the stock of each article.
+  paying,    ///< Holds all articles, and waits for the payment worker.
+  confirmed, ///< Paid; the articles are sold. This phase and the following phases are final.
+  declined,  ///< The card was refused, or the charge has failed.
+  sold_out,  ///< An article wasn't available.
+  cancelled, ///< The customer has cancelled before the confirmation.
+  expired,   ///< The order's timeout has passed before the confirmation.
+  failed,    ///< A reservation has failed for a technical reason.
+};
+
+struct order {
+  phase status{};
+  items wanted{}; ///< Counts, by article.
+  int cents = 0;
+  int unreserved = 0; ///< The articles whose reservations are outstanding.
+  std::string receipt{};
+  /// The idempotency key at the payment provider. It is unique even if the order's key is reused.
+  std::string payment{};
+  QUORATE_SCHEMA("order", 1, status, wanted, cents, unreserved, receipt, payment)
+};
+
+struct stock {
+  int available = 0;
+  int sold = 0;
+  items held{}; ///< Reserved counts, by order.
+  QUORATE_SCHEMA("stock", 1, available, sold, held)
+};
+
+// -- messages and jobs ----------------------------------------------------------------------------
+
+struct place {
+  items wanted{};
+  int cents = 0;
+  int timeout_ms = 60'000;
+  QUORATE_SCHEMA("place", 1, wanted, cents, timeout_ms)
+};
+struct show {
+  using reply = order;
+  QUORATE_SCHEMA("show", 1)
+};
+struct cancel {
+  using reply = phase;
+  QUORATE_SCHEMA("cancel", 1)
+};
+struct expire {
+  QUORATE_SCHEMA("expire", 1)
+};
+
+struct restock {
+  using reply = stock;
+  std::uint16_t count = 0;
+  QUORATE_SCHEMA("restock", 1, count)
+};
+struct reserve {
+  std::uint16_t count = 0;
+  QUORATE_SCHEMA("reserve", 1, count)
+};
+/// Sells or releases what the sender has reserved.
+struct settle {
+  bool is_sold = false;
+  QUORATE_SCHEMA("settle", 1, is_sold)
+};
+
+struct charge {
+  using reply = std::string; ///< The receipt.
+  std::string order{};
+  int cents = 0;
+  std::string payment{};
+  QUORATE_SCHEMA("charge", 1, order, cents, payment)
+};
+/// Undoes a charge, or prevents it if it comes later.
+struct refund {
+  std::string order{};
+  std::string payment{};
+  QUORATE_SCHEMA("refund", 1, order, payment)
+};
 
 inline constexpr quorate::entity_set<order, place, show, cancel> orders{"orders"};
 inline constexpr quorate::entity_set<stock, restock, reserve, settle> stocks{"stock"};
 inline constexpr quorate::job_queue<charge, refund> payments{"payments"};
 
-inline phase finish(quorate::durable_entity<order>& self, phase status) {
-  if (self->status != phase::reserving && self->status != phase::paying)
-    return self->status;
-  if (self->status == phase::paying && status != phase::confirmed)
-    self.enqueue(payments, refund{self.key()}); // Even a failed attempt may have charged the card.
-  for (const auto& [sku, count] : self->wanted)
-    self.send(stocks[sku], settle{status == phase::confirmed});
+// -- orders ---------------------------------------------------------------------------------------
+
+using order_entity = quorate::durable_entity<order>;
+
+inline bool is_final(phase status) {
+  return status >= phase::confirmed;
+}
+
+/// A refusal has had no effect. After any other error, a step may have had its effect.
+template <class T>
+bool is_refusal(const quorate::result<T>& outcome) {
+  return !outcome && outcome.error().code == quorate::errc::refused;
+}
+
+/// Enters a final phase, and sells or releases the articles. Messages between two entities keep
+/// their order, so `settle` also undoes a reservation whose reply is outstanding.
+inline void finish(order_entity& self, phase status) {
+  self->status = status;
+  for (const auto& [article, count] : self->wanted)
+    self.send(stocks[article], settle{status == phase::confirmed});
   self.cancel_reminder("timeout");
   self.erase_after(std::chrono::hours{30 * 24});
-  return self->status = status;
+}
+
+/// Gives up an unfinished order. A charge that has started may have succeeded, so it is refunded.
+inline void abandon(order_entity& self, phase status) {
+  if (is_final(self->status))
+    return;
+  if (self->status == phase::paying) {
+    self.cancel_question("charge");
+    self.enqueue(payments, refund{self.key(), self->payment});
+  }
+  finish(self, status);
+}
+
+inline bool is_valid(const place& request) {
+  const auto& wanted = request.wanted;
+  const auto is_item = [](const auto& item) { return !item.first.empty() && item.second > 0; };
+  return request.cents > 0 && !wanted.empty() && wanted.size() <= 100
+         && std::all_of(wanted.begin(), wanted.end(), is_item);
+}
+
+/// Step 1: reserves all articles concurrently. One reminder limits the time of all steps.
+inline quorate::result<void> on_place(order_entity& self, const place& request) {
+  if (self.exists())
+    return quorate::refuse(self->wanted.empty() ? "cancelled" : "already_placed");
+  if (!is_valid(request))
+    return quorate::refuse("invalid_order");
+  self->status = phase::reserving;
+  self->wanted = request.wanted;
+  self->cents = request.cents;
+  self->unreserved = static_cast<int>(request.wanted.size());
+  for (const auto& [article, count] : request.wanted)
+    self.ask(stocks[article], reserve{count});
+  self.set_reminder("timeout", std::chrono::milliseconds{request.timeout_ms}, expire{});
+  return {};
+}
+
+/// Step 2: charges the card after the last reservation.
+inline void on_reserved(order_entity& self, const quorate::result<void>& held) {
+  if (self->status != phase::reserving)
+    return;
+  if (!held)
+    return abandon(self, is_refusal(held) ? phase::sold_out : phase::failed);
+  if (--self->unreserved > 0)
+    return;
+  self->status = phase::paying;
+  self->payment = self.key() + '@' + std::to_string(self.now().time_since_epoch().count());
+  self.ask(payments, charge{self.key(), self->cents, self->payment}, quorate::named("charge"));
+}
+
+/// Step 3: confirms the order, or declines it.
+inline void on_charged(order_entity& self, const quorate::result<std::string>& receipt) {
+  if (self->status != phase::paying) { // An earlier release has left the question open.
+    self.enqueue(payments, refund{self.key(), self->payment});
+  } else if (receipt) {
+    self->receipt = *receipt;
+    finish(self, phase::confirmed);
+  } else if (is_refusal(receipt)) {
+    finish(self, phase::declined);
+  } else {
+    abandon(self, phase::declined);
+  }
+}
+
+/// Refunds the charge of an order that an operator has removed; its key may belong to a new order
+/// by now. An abandoned order has refunded its own payment.
+inline void on_late_charge(order_entity& self, const charge& asked,
+                           const quorate::result<std::string>& receipt) {
+  if (asked.payment != self->payment && !is_refusal(receipt))
+    self.enqueue(payments, refund{asked.order, asked.payment});
+}
+
+/// Also stores the cancellation of an unknown order, because it may have overtaken `place`.
+inline phase on_cancel(order_entity& self, const cancel&) {
+  abandon(self, phase::cancelled);
+  return self->status;
+}
+
+inline void on_expire(order_entity& self, const expire&) {
+  abandon(self, phase::expired);
+}
+
+inline order on_show(order_entity& self, const show&) {
+  return self.state();
 }
 
 inline quorate::durable_behavior<order> order_behavior() {
   return quorate::durable_behavior<order>{}
-    .on<place>([](auto& self, const place& x) -> quorate::result<void> {
-      if (self.exists() || x.wanted.empty() || x.wanted.size() > 100 || x.cents <= 0)
-        return quorate::refuse(self.exists() ? "already_placed" : "invalid_order");
-      self.state() = {phase::reserving, x.wanted, x.cents, static_cast<int>(x.wanted.size())};
-      for (const auto& [sku, count] : x.wanted)
-        self.ask(stocks[sku], reserve{count});
-      self.set_reminder("timeout", std::chrono::milliseconds{x.timeout_ms}, expire{});
-      return {};
-    })
-    .on_reply<reserve>([](auto& self, const quorate::result<void>& held) {
-      if (!held) {
-        finish(self, phase::sold_out);
-      } else if (self->status == phase::reserving && --self->unreserved == 0) {
-        self->status = phase::paying;
-        self.ask(payments, charge{self.key(), self->cents});
-      }
-    })
-    .on_reply<charge>([](auto& self, const quorate::result<std::string>& receipt) {
-      if (finish(self, receipt ? phase::confirmed : phase::declined) == phase::confirmed && receipt)
-        self->receipt = *receipt;
-    })
-    .on<show>([](auto& self, const show&) { return self.state(); })
-    .on<cancel>([](auto& self, const cancel&) { return finish(self, phase::cancelled); })
-    .on<expire>([](auto& self, const expire&) { finish(self, phase::expired); })
+    .on<place>(on_place)
+    .on_reply<reserve>(on_reserved)
+    .on_reply<charge>(on_charged)
+    .on_late_reply<charge>(on_late_charge)
+    .on<show>(on_show)
+    .on<cancel>(on_cancel)
+    .on<expire>(on_expire)
     .expose<place, show, cancel>();
+}
+
+// -- stock ----------------------------------------------------------------------------------------
+
+using stock_entity = quorate::durable_entity<stock>;
+
+inline stock on_restock(stock_entity& self, const restock& delivery) {
+  self->available += delivery.count;
+  return self.state();
+}
+
+inline quorate::result<void> on_reserve(stock_entity& self, const reserve& request) {
+  auto& held = self->held[self.sender()];
+  self->available += held; // A removed order of the same key may have left a reservation.
+  if (request.count > self->available)
+    return quorate::refuse("sold_out"); // A refusal discards the changes above.
+  held = request.count;
+  self->available -= request.count;
+  return {};
+}
+
+inline void on_settle(stock_entity& self, const settle& request) {
+  const auto hold = self->held.extract(self.sender());
+  if (!hold) // The reservation was refused.
+    return;
+  if (request.is_sold)
+    self->sold += hold.mapped();
+  else
+    self->available += hold.mapped();
 }
 
 inline quorate::durable_behavior<stock> stock_behavior() {
   return quorate::durable_behavior<stock>{}
-    .on<restock>([](auto& self, const restock& x) {
-      self->available += x.count;
-      return self.state();
-    })
-    .on<reserve>([](auto& self, const reserve& x) -> quorate::result<void> {
-      if (x.count > self->available)
-        return quorate::refuse("sold_out");
-      self->available -= self->held[self.sender()] = x.count;
-      return {};
-    })
-    .on<settle>([](auto& self, const settle& x) {
-      if (const auto hold = self->held.extract(self.sender()))
-        (x.is_sold ? self->sold : self->available) += hold.mapped();
-    })
+    .on<restock>(on_restock)
+    .on<reserve>(on_reserve)
+    .on<settle>(on_settle)
     .expose<restock>();
 }
 

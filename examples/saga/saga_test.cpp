@@ -32,6 +32,35 @@ TEST(saga, forgets_a_confirmed_order_after_30_days) {
   EXPECT_FALSE(subject.state("o1"));
 }
 
+TEST(saga, pays_a_reused_key_separately) {
+  quorate::testing::durable_set subject{orders, order_behavior()};
+  for (int round = 0; round < 2; ++round) {
+    ASSERT_TRUE(subject.request("o1", place{{{"tea", 2}}, 100}));
+    subject.reply<reserve>("o1", {});
+    subject.reply<charge>("o1", "receipt");
+    subject.advance(std::chrono::hours{30 * 24});
+  }
+  EXPECT_NE(subject.sent<charge>().at(0).message.payment,
+            subject.sent<charge>().at(1).message.payment);
+}
+
+TEST(saga, releases_the_stock_without_a_refund_if_the_card_is_refused) {
+  quorate::testing::durable_set subject{orders, order_behavior()};
+  ASSERT_TRUE(subject.request("o1", place{{{"tea", 2}}, 100}));
+  subject.reply<reserve>("o1", {});
+  subject.reply<charge>("o1", quorate::refuse("declined"));
+  EXPECT_EQ(subject.state("o1")->status, phase::declined);
+  EXPECT_FALSE(subject.sent<settle>().at(0).message.is_sold);
+  EXPECT_TRUE(subject.sent<refund>().empty());
+}
+
+TEST(saga, refuses_zero_pieces_and_an_order_that_was_cancelled_in_advance) {
+  quorate::testing::durable_set subject{orders, order_behavior()};
+  EXPECT_EQ(subject.request("o1", place{{{"tea", 0}}, 100}).error().message, "invalid_order");
+  EXPECT_EQ(subject.request("o1", cancel{}).value(), phase::cancelled);
+  EXPECT_EQ(subject.request("o1", place{{{"tea", 2}}, 100}).error().message, "cancelled");
+}
+
 TEST(saga, refuses_a_reservation_beyond_the_stock) {
   quorate::testing::durable_set subject{stocks, stock_behavior()};
   ASSERT_TRUE(subject.request("tea", restock{3}));

@@ -89,10 +89,10 @@ class Shop:
             require(stock == expected and stock["available"] >= 0, f"the stock of {sku} is {stock}, not {expected}")
         with closing(sqlite3.connect(self.database)) as provider:
             charges = dict(provider.execute("SELECT * FROM charges WHERE cents != 0"))
-        owed = {key: self.placed[key]["cents"] for key, order in orders.items() if order["status"] == "confirmed"}
+        owed = {x["payment"]: self.placed[key]["cents"] for key, x in orders.items() if x["status"] == "confirmed"}
         require(charges == owed, f"these payments are wrong: {list(charges.items() ^ owed.items())[:10]}")
         done = self.cluster.command("queue", "ls", "payments", "done")["jobs"]
-        receipts = Counter(job["result"] for job in done if job["name"].startswith("charge/"))
+        receipts = Counter(job["result"] for job in done if job["result"].startswith("receipt for"))
         require(len(receipts) >= len(owed) > 0 and max(receipts.values()) == 1, "an order has no or two charge jobs")
         return f"{len(orders)} orders, {dict(Counter(x['status'] for x in orders.values()))}, are right"
 
