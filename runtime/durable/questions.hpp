@@ -1,4 +1,4 @@
-// The questions that an entity has asked, and whose replies it hasn't handled (ADR 50).
+// The questions that an entity has asked, and whose replies it hasn't handled (ADR 49).
 //
 // The asking transaction writes a record, and the transaction that handles the reply deletes it. In
 // between, a timeout, a cancellation or an erasure may close the question, which makes its reply
