@@ -22,7 +22,7 @@ public:
     problems = handlers_.use_local_types().value();
     if (const auto valid = api::check_durable_options(options); !valid)
       problems.push_back(valid.error());
-    store.set_time(now_.steady_ms);
+    store.set_time(now_.wall_ms);
     engine_.set_time(now_);
     engine_.acquire(
       0, store.write({{}, {txns::put(sharding::shard_keys{name}.ownership_key(0), "test")}, {}}));
@@ -84,7 +84,7 @@ public:
           if (each.time_ms > now_.wall_ms)
             next_ms = std::min(next_ms, each.time_ms);
       engine_.set_time(now_ = {now_.steady_ms + (next_ms - now_.wall_ms), next_ms});
-      store.set_time(now_.steady_ms);
+      store.set_time(now_.wall_ms);
     }
   }
 

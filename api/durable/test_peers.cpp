@@ -4,6 +4,7 @@
 #include "runtime/client/queues/queue_worker.hpp"
 #include "runtime/durable/records.hpp"
 #include "runtime/kv/internal_keys.hpp"
+#include "runtime/queues/outcome_marks.hpp"
 #include "runtime/queues/transitions.hpp"
 #include "runtime/schema/stored_type.hpp"
 
@@ -82,35 +83,60 @@ void test_peers::receive_jobs(const std::vector<kv::record>& created) {
   }
 }
 
-void test_peers::send(const std::string& key, const kv::envelope& message) {
+void test_peers::send(const std::string& key, kv::envelope message) {
+  message.period_ms = store_.wall_ms();
   const auto id = durable::message_id(store_.content().current_revision(), UINT64_MAX, 0);
-  store_.write(
-    {{}, {txns::put(keys_.key(durable::folder::inbox, key, id), kv::write_envelope(message))}, {}});
+  const auto sealed = durable::write_record(durable::seal(std::move(message)));
+  store_.write({{}, {txns::put(keys_.key(durable::folder::inbox, key, id), sealed)}, {}});
 }
 
-result<void> test_peers::reply(const std::string& key,
-                               const testing::durable_set_base::message_type& type,
-                               const result<std::string>& outcome, const std::string& sender) {
+bool test_peers::is_open(const question& asked) const {
+  const auto prefix = keys_.key(durable::folder::open, asked.asker, {});
+  const auto* asker = store_.content().find_content(prefix);
+  const auto* stored = store_.content().find_content(prefix
+                                                     + kv::escape_name(asked.reply.question_id));
+  if (asker == nullptr || stored == nullptr)
+    return false;
+  const auto record = durable::read_record<durable::question_record>(stored->value.view());
+  return record
+         && durable::read_record<durable::asker_record>(asker->value.view())->awaits(*record);
+}
+
+std::vector<test_peers::question>::iterator test_peers::find_question(const std::string& key,
+                                                                      const std::string& tag,
+                                                                      const std::string& sender) {
   // Job names are generated, so a test may have invented one.
   const auto is_sender = [&](const auto& x) { return x.key == sender; };
   const bool is_known = !sender.empty()
                         && (std::any_of(jobs.begin(), jobs.end(), is_sender)
                             || std::any_of(messages.begin(), messages.end(), is_sender));
-  const auto found = std::find_if(unanswered_.begin(), unanswered_.end(), [&](const question& x) {
+  const auto matches = [&](const question& x) {
     const bool takes_any = x.reply.kind == kv::envelope_kind::job_reply ? !is_known
                                                                         : sender.empty();
-    return x.asker == key && x.reply.subject == type.message.tag
-           && (takes_any || x.reply.sender == sender);
-  });
+    return x.asker == key && x.reply.subject == tag && (takes_any || x.reply.sender == sender);
+  };
+  const auto oldest = std::find_if(unanswered_.begin(), unanswered_.end(), matches);
+  const auto open = std::find_if(oldest, unanswered_.end(),
+                                 [&](const question& x) { return matches(x) && is_open(x); });
+  return is_known || open == unanswered_.end() ? oldest : open;
+}
+
+result<void> test_peers::reply(const std::string& key,
+                               const testing::durable_set_base::message_type& type,
+                               const result<std::string>& outcome, const std::string& sender) {
+  const auto found = find_question(key, type.message.tag, sender);
   if (found == unanswered_.end())
     return make_error(errc::invalid_argument,
                       "The test's reply wasn't delivered, because the entity '" + key
                         + "' has no unanswered question " + durable::describe_tag(type.message.tag)
                         + (sender.empty() ? "" : " to '" + sender + "'")
                         + ". Let a handler ask first.");
+  const bool is_job = found->reply.kind == kv::envelope_kind::job_reply;
+  if (is_job && queues::is_postponement(queues::to_attempt_result({}, outcome)))
+    return {};
   auto asked = std::move(*found);
   unanswered_.erase(found);
-  if (asked.reply.kind == kv::envelope_kind::job_reply) {
+  if (is_job) {
     end_job(asked, final_job_outcome(
                      type.reply.tag.empty() ? outcome : detail::to_job_text(type.reply, outcome)));
     return {};
@@ -129,7 +155,8 @@ void test_peers::end_job(const question& asked, const result<std::string>& outco
   const queues::queue_keys queue{asked.reply.sender_set};
   kv::txn_block block{{}, {txns::erase(queue.waiting_key(asked.reply.sender))}, {}};
   if (const auto* stored = store_.content().find_content(asked.store_key))
-    queues::add_reply_steps(block, {queue, rng_, 0, 0, store_.content().current_revision()},
+    queues::add_reply_steps(block,
+                            {queue, rng_, store_.wall_ms(), 0, store_.content().current_revision()},
                             {asked.store_key, stored->value.view(), stored->mod_revision},
                             outcome ? result<std::string_view>{*outcome} : outcome.error());
   store_.write(std::move(block));

@@ -25,7 +25,7 @@ public:
   /// Records the messages and jobs among the keys that a transaction has created.
   void receive(const std::vector<kv::record>& created);
   /// Adds a message to the inbox of the entity `key`.
-  void send(const std::string& key, const kv::envelope& message);
+  void send(const std::string& key, kv::envelope message);
   /// Implements `durable_set::reply`. A successful `outcome` is a tagged value.
   result<void> reply(const std::string& key, const testing::durable_set_base::message_type& type,
                      const result<std::string>& outcome, const std::string& sender);
@@ -43,6 +43,9 @@ private:
 
   void receive_jobs(const std::vector<kv::record>& created);
   void receive_messages(const std::vector<kv::record>& created);
+  bool is_open(const question& asked) const;
+  std::vector<question>::iterator find_question(const std::string& key, const std::string& tag,
+                                                const std::string& sender);
   void end_job(const question& asked, const result<std::string>& outcome);
 
   const std::string set_;

@@ -34,8 +34,8 @@ revision test_store::write(kv::txn_block block) {
   return execute(txns::single_block_txn(std::move(block))).at_revision;
 }
 
-void test_store::set_time(std::uint64_t steady_ms) {
-  now_ms_ = steady_ms;
+void test_store::set_time(std::uint64_t wall_ms) {
+  now_ms_ = wall_ms;
   while (!lease_expiries_.empty() && lease_expiries_.begin()->first <= now_ms_)
     execute(kv::lease_revocation{lease_expiries_.extract(lease_expiries_.begin()).mapped()});
   execute(kv::compaction{store_.current_revision()});

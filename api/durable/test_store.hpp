@@ -23,8 +23,11 @@ public:
   std::vector<kv::record> read(kv::key_range keys) const;
   kv::store_reply serve(const sharding::request& request);
   revision write(kv::txn_block block);
-  /// Revokes the leases that have expired by `steady_ms`.
-  void set_time(std::uint64_t steady_ms);
+  /// Revokes the leases that have expired by `wall_ms`.
+  void set_time(std::uint64_t wall_ms);
+  std::uint64_t wall_ms() const noexcept {
+    return now_ms_;
+  }
   /// Returns the keys that were created since the last call.
   std::vector<kv::record> take_created() {
     return std::exchange(created_, {});

@@ -84,6 +84,31 @@ TEST_F(durable_set, lists_jobs_in_order_and_replies_like_their_queue) {
   EXPECT_EQ(reply(quorate::make_error(errc::key_absent)), "quotes " + jobs[2].key + " key_absent");
 }
 
+TEST_F(durable_set, answers_an_open_question_first_and_a_closed_question_late) {
+  const auto recorder = [](const std::string& label) {
+    return [label](auto& self, const quote& asked, const quorate::result<std::string>& price) {
+      self->text = label + std::to_string(asked.number) + ' '
+                   + (price ? *price : std::string{to_string(price.error().code)});
+    };
+  };
+  subject = {buyers, quorate::durable_behavior<last_reply>{}
+                       .on<inquire>([](auto& self, const inquire& wanted) {
+                         self.ask(quotes, quote{wanted.jobs},
+                                  quorate::named("quote").timeout(1min));
+                       })
+                       .on_reply<quote>(recorder(""))
+                       .on_late_reply<quote>(recorder("late "))};
+  ASSERT_TRUE(subject.request("a", inquire{0, 1}));
+  subject.advance(1min);
+  EXPECT_EQ(reply(quorate::postpone("busy")), "1 deadline_exceeded");
+  ASSERT_TRUE(subject.request("a", inquire{0, 2}));
+  ASSERT_TRUE(subject.request("a", inquire{0, 3})); // Cancels the second question.
+  EXPECT_EQ(reply("x"), "3 x");
+  EXPECT_EQ(reply("x"), "late 1 x");
+  EXPECT_EQ(reply(quorate::make_error(errc::key_absent)), "late 2 key_absent");
+  EXPECT_TRUE(subject.items(quorate::durable_item_kind::question).empty());
+}
+
 TEST_F(durable_set, compares_a_repeated_request_by_value) {
   ASSERT_TRUE(subject.request("a", inquire{0, 1, {1, 2, 3}}, "id"));
   EXPECT_TRUE(subject.request("a", inquire{0, 1, {3, 2, 1}}, "id"));

@@ -168,7 +168,8 @@ private:
 
   void compare() {
     using kind = durable_item_kind;
-    for (const auto listed : {kind::state, kind::reminder, kind::message, kind::dead_letter})
+    for (const auto listed :
+         {kind::state, kind::reminder, kind::message, kind::dead_letter, kind::question})
       EXPECT_EQ(describe_items(model_.items(listed), listed),
                 describe_items(
                   list_durable_items(world_.client(), "subjects", listed).value().items, listed));

@@ -23,10 +23,22 @@ std::string other_than(const std::string& key) {
   return key == "a" ? "b" : "a";
 }
 
+/// The cancellation of a new job would race with its claim.
+bool may_cancel(entity& self) {
+  return self->job_slot != slot_at(self.now());
+}
+
 void record(entity& self, const std::string& event) {
   self->text += std::to_string(slot_at(self.now())) + ": " + event + " from " + self.sender_set()
-                + '/' + self.sender() + ' ' + self.idempotency_key()
+                + '/' + self.sender() + ' ' + self.idempotency_key() + self.question_name()
+                + " open " + std::to_string(self.open_questions())
                 + (self.exists() ? "\n" : " (new)\n");
+}
+
+auto reply_recorder(const std::string& label) {
+  return [label](entity& self, const invoke& asked, const quorate::result<echo>& outcome) {
+    record(self, label + std::to_string(asked.routine) + ' ' + describe(outcome));
+  };
 }
 
 class generator {
@@ -40,6 +52,8 @@ public:
     out_.options.first_backoff = round_length;
     out_.options.idempotency_retention = retention_slots * slot_length;
     out_.options.shards.count = 1 + below_(4);
+    out_.reads_questions = below_(2) == 0;
+    out_.takes_late_replies = below_(2) == 0;
     while (used_slots_.count() < slots_per_round * 2 / 3) {
       now_ = take_slot(now_ + (below_(30) == 0 ? 2 * retention_slots : below_(5)));
       out_.steps.push_back(next_step());
@@ -106,7 +120,7 @@ private:
 
   action next_action(const std::string& key, int depth) {
     const auto name = 'r' + std::to_string(below_(3));
-    switch (below_(18)) {
+    switch (below_(22)) {
     case 0:
     case 1:
       return [sent = invoke{add_routine(other_than(key), depth)}](entity& self) {
@@ -130,6 +144,12 @@ private:
       return [name](entity& self) { self.enqueue("unserved", name, ""); };
     case 9:
       return [sent = add_outside_routine(key)](entity& self) { self.enqueue(chores, sent); };
+    case 10:
+    case 11:
+      return [name](entity& self) {
+        if (may_cancel(self) && self.cancel_question(name))
+          record(self, "cancelled " + name);
+      };
     default:
       return next_question(key, depth);
     }
@@ -144,13 +164,17 @@ private:
     const int receiver = below_(3);
     const auto asked = receiver == 0 ? invoke{add_routine(other_than(key), depth)}
                                      : add_outside_routine(key);
-    return [receiver, asked](entity& self) {
+    const auto name = below_(2) == 0 ? "" : 'r' + std::to_string(below_(3));
+    return [receiver, asked, name, timeout_slot = below_(3) == 0 ? timer_slot() : 0](entity& self) {
+      auto options = quorate::named(may_cancel(self) ? name : "");
+      if (timeout_slot != 0)
+        options = options.timeout(delay_until(self, timeout_slot));
       if (receiver == 0)
-        self.ask(subjects[other_than(self.key())], asked);
-      else if (receiver == 1)
-        self.ask(peers[std::to_string(asked.routine)], asked);
-      else
-        self.ask(chores, asked);
+        return self.ask(subjects[other_than(self.key())], asked, options);
+      if (receiver == 1)
+        return self.ask(peers[std::to_string(asked.routine)], asked, options);
+      self.ask(chores, asked, options);
+      self->job_slot = slot_at(self.now());
     };
   }
 
@@ -184,7 +208,8 @@ quorate::result<echo> routine::finish() const {
 }
 
 quorate::durable_behavior<journal> program::behavior() const {
-  return quorate::durable_behavior<journal>{}
+  quorate::durable_behavior<journal> out;
+  out
     .on<invoke>([this](entity& self, const invoke& message) {
       const auto& invoked = routines.at(message.routine);
       record(self, "routine " + std::to_string(message.routine));
@@ -192,9 +217,15 @@ quorate::durable_behavior<journal> program::behavior() const {
         action(self);
       return slot_at(self.now()) < invoked.recovery_slot ? invoked.finish() : routine{}.finish();
     })
-    .on<touch>([](entity&, const touch&) {})
-    .on_reply<invoke>(
-      [](entity& self, const quorate::result<echo>& outcome) { record(self, describe(outcome)); });
+    .on<touch>([](entity&, const touch&) {});
+  if (reads_questions)
+    out.on_reply<invoke>(reply_recorder("reply to "));
+  else
+    out.on_reply<invoke>(
+      [](entity& self, const quorate::result<echo>& x) { record(self, describe(x)); });
+  if (takes_late_replies)
+    out.on_late_reply<invoke>(reply_recorder("late reply to "));
+  return out;
 }
 
 program generate(const std::function<int(int)>& below) {
@@ -215,7 +246,7 @@ std::string describe(const quorate::result<echo>& outcome) {
 }
 
 std::string without_ids(std::string text) {
-  for (const std::string_view lead : {"invoke/", "message 0"}) {
+  for (const std::string_view lead : {"invoke/", "message 0", "question/", "reply within "}) {
     for (auto start = text.find(lead); start != std::string::npos; start = text.find(lead, start)) {
       start += lead.size();
       text.erase(start, text.find_first_of(" '\n", start) - start);

@@ -20,7 +20,8 @@ inline constexpr int slots_per_round = 200;
 
 struct journal {
   std::string text;
-  QUORATE_SCHEMA("journal", 1, text)
+  int job_slot = 0; ///< When the entity last asked a queue.
+  QUORATE_SCHEMA("journal", 1, text, job_slot)
 };
 struct echo {
   std::string text{};
@@ -78,6 +79,8 @@ struct program {
   std::vector<routine> routines;
   std::vector<step> steps; ///< In the order of their slots.
   quorate::durable_options options;
+  bool reads_questions = false; ///< Selects the form of `on_reply`.
+  bool takes_late_replies = false;
 
   /// The program must outlive the behavior.
   quorate::durable_behavior<journal> behavior() const;
@@ -91,7 +94,8 @@ std::chrono::system_clock::time_point start_of(int slot);
 int slot_at(std::chrono::system_clock::time_point time);
 
 std::string describe(const quorate::result<echo>& outcome);
-/// Removes the generated part of each job name and message id.
+/// Removes the generated part of each job name, message id and question id, and the exact delay of
+/// each timeout.
 std::string without_ids(std::string text);
 
 } // namespace handler_programs

@@ -134,12 +134,14 @@ public:
       key, type_of<Message>(), quorate::detail::write_message(message), sender, sender_set));
   }
 
-  /// Answers the oldest unanswered `ask` with a `Message` that the entity `key` has sent to another
-  /// set or a queue. `sender` selects the asked entity's key, or a name from `jobs`. Without such a
-  /// question, delivers nothing, adds to `problems`, and returns false.
+  /// Answers an `ask` with a `Message` that the entity `key` has sent to another set or a queue:
+  /// the oldest to `sender`, which is the asked entity's key or a name from `jobs`. Without a
+  /// `sender`, open questions precede closed ones. If no question is unanswered, delivers nothing,
+  /// adds to `problems`, and returns false.
   ///
   /// A job's result passes through JSON. Its error arrives as `job_rejected`, as after the last
-  /// attempt, unless it is `refused`, `key_absent` or `response_lost`.
+  /// attempt, unless it is `refused`, `key_absent` or `response_lost`. A job counts as running
+  /// until it is answered, also after `postpone`, a timeout or a cancellation.
   template <class Message>
   bool reply(const std::string& key, const result<reply_to<Message>>& outcome,
              const std::string& sender = {}) {
