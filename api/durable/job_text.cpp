@@ -52,10 +52,14 @@ result<std::string> api::run_typed_job(const detail::job_handler& handler, const
   if (!message) // No release can read a value that isn't JSON, so that job doesn't wait.
     return message.error().code == errc::malformed ? postpone(message.error().message)
                                                    : message.error();
-  auto reply = handler.run(claimed, *message);
+  return write_job_result(*result_form, handler.run(claimed, *message));
+}
+
+result<std::string> api::write_job_result(const durable::layout& form,
+                                          const result<std::string>& reply) {
   if (!reply)
     return reply;
-  auto text = write_job_text(*result_form, reply);
+  auto text = write_job_text(form, reply);
   if (!text) // Another attempt would repeat the job's effects, and fail again.
     return make_error(errc::job_rejected,
                       "The job has run, but its result can't be sent: " + text.error().message);

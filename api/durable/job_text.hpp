@@ -5,6 +5,7 @@
 #pragma once
 
 #include "quorate/durable/names.hpp"
+#include "runtime/schema/layout.hpp"
 
 #include <string>
 #include <string_view>
@@ -15,6 +16,9 @@ namespace quorate::api {
 /// if the types conflict or the value is unreadable.
 result<std::string> run_typed_job(const detail::job_handler& handler, const job& claimed,
                                   std::string_view record);
+
+/// Converts a handler's tagged reply to the job's outcome.
+result<std::string> write_job_result(const durable::layout& form, const result<std::string>& reply);
 
 /// Converts a job's result to a tagged value.
 result<std::string> read_job_result(const detail::json_type& reply, std::string_view text,

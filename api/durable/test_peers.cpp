@@ -1,5 +1,6 @@
 #include "api/durable/test_peers.hpp"
 
+#include "api/durable/job_text.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/client/queues/queue_worker.hpp"
 #include "runtime/durable/records.hpp"
@@ -137,8 +138,8 @@ result<void> test_peers::reply(const std::string& key,
   auto asked = std::move(*found);
   unanswered_.erase(found);
   if (is_job) {
-    end_job(asked, final_job_outcome(
-                     type.reply.tag.empty() ? outcome : detail::to_job_text(type.reply, outcome)));
+    end_job(asked,
+            final_job_outcome(write_job_result(durable::parse_layout(type.reply.layout), outcome)));
     return {};
   }
   asked.reply.layout = outcome ? type.reply.layout : "";

@@ -138,9 +138,12 @@ private:
   void update_senders(int unique_number) {
     const auto id = std::to_string(unique_number);
     peers_.request("any", touch{}, {id}).value();
-    for (const auto* key : {"a", "b"}) {
-      subjects_.request(key, touch{}, {id}).value();
-      model_.request(key, touch{}, id).value();
+    model_.request("any", touch{}, id).value();
+    for (const std::string key : {"a", "b"}) {
+      auto neighbor = key + '+';
+      while (subjects_.sharding().shard_of(neighbor) != subjects_.sharding().shard_of(key))
+        neighbor += '+';
+      subjects_.request(neighbor, touch{}, {id}).value();
     }
   }
 
