@@ -60,6 +60,36 @@ TEST(entity_verbs, inspect_entities_and_resolve_dead_letters_without_a_host) {
   EXPECT_EQ(counts()["dead_letters"], 0);
 }
 
+TEST(entity_verbs, show_open_questions_and_skip_answered_dead_letters) {
+  command_cluster quorate{1};
+  durable_options options;
+  options.attempts_max = 1;
+  options.on_problem = [](const std::string&, const error&) {};
+  durable_behavior<label_text> behavior;
+  behavior.on_reply<label_text>([](auto&, const auto&) {})
+    .on<label_text>([](auto& self, const label_text& x) -> result<void> {
+      if (x.text == "poison")
+        return make_error(errc::precondition_failed);
+      self.ask(job_queue<label_text>{"printer"}, x);
+      self.ask(entity_ref<label_text>{"s", "bob"}, label_text{"poison"});
+      return {};
+    });
+  const auto labels = durable_entities::join(quorate.nodes().client(), "s", behavior, options);
+  ASSERT_TRUE(labels && labels->request("ada", label_text{"a"}, {"id"}));
+  const auto items = [&](const char* kind) {
+    return quorate.run({"entity", "ls", "s", kind, "--json"}).object()["items"];
+  };
+  ASSERT_TRUE(wait_until([&] { return items("questions").size() == 1; }));
+  EXPECT_THAT(quorate.run({"entity", "show", "s", "ada"}).out,
+              HasSubstr(R"(question label/3 {"text":"a"}, open, awaits the job printer)"));
+  EXPECT_EQ(items("dead")[0]["answered"], true);
+  EXPECT_EQ(quorate.run({"entity", "retry", "s", "--all", "--json"}).object()["skipped"], 1);
+  EXPECT_EQ(quorate.run({"entity", "retry", "s", "bob", "--include-answered"}).out,
+            "1 dead letter retried.\n");
+  EXPECT_EQ(quorate.run({"entity", "rm", "s", "--replies"}).out, "1 reply removed.\n");
+  EXPECT_EQ(quorate.run({"entity", "rm", "s", "--questions"}).out, "1 question removed.\n");
+}
+
 TEST(entity_verbs, say_that_states_are_evicted_and_detach_the_set) {
   command_cluster quorate{1};
   durable_options options;

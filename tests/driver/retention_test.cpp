@@ -59,8 +59,9 @@ public:
 private:
   void change(kv::change content) {
     ++sequence_;
-    const auto reply = ask<kv::store_reply>(leader(), kv::store_request{kv::make_change_request(
-                                                  {session_, sequence_, 1, std::move(content)})});
+    const auto reply = ask<kv::store_reply>(
+      leader(),
+      kv::store_request{kv::make_change_request({session_, sequence_, 1, std::move(content)})});
     EXPECT_TRUE(reply);
   }
 
