@@ -19,7 +19,7 @@ exporter::exporter(database_context& context, base::random rng, use_lookup last_
   : context_(context),
     rng_(rng),
     last_use_ms_(std::move(last_use_ms)),
-    batch_keys_max_(context.options.batch_keys_max) {
+    batch_limit_(context.options.batch_keys_max) {
   // nop
 }
 

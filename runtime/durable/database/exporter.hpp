@@ -15,6 +15,7 @@
 #pragma once
 
 #include "runtime/base/random.hpp"
+#include "runtime/durable/database/batch_limit.hpp"
 #include "runtime/durable/database/context.hpp"
 #include "runtime/durable/database/resident_table.hpp"
 #include "runtime/durable/records.hpp"
@@ -132,8 +133,7 @@ private:
   std::set<address> refused_rows_; ///< Includes the rows that are being retried.
   std::map<std::uint32_t, mark_upgrade> mark_upgrades_; ///< By partition.
   std::optional<round> round_;
-  /// Halves after a failure, and grows while the exports are fast enough.
-  std::size_t batch_keys_max_;
+  batch_limit batch_limit_;
   std::uint64_t next_check_ms_ = 0;
   sharding::retry_backoff backoff_;
 

@@ -85,7 +85,7 @@ void exporter::take_idle_states() {
   };
   auto& exported = residents_[resident_stage::exported];
   std::size_t bytes = 0;
-  for (auto left = std::min(exported.size(), 2 * batch_keys_max_);
+  for (auto left = std::min(exported.size(), 2 * batch_limit_.keys());
        left > 0 && bytes < verified_bytes_target && is_idle(exported.front().since_ms); --left) {
     auto& entity = exported.front();
     if (const auto used_ms = last_use_ms_(*entity.location);

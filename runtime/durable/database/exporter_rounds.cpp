@@ -27,14 +27,6 @@ std::map<std::string, std::string> layouts_in(const set_keys& keys,
   return out;
 }
 
-/// Returns the next batch limit after a batch has succeeded. The limit at most doubles, and only as
-/// far as the next batch should take half of the database's timeout.
-std::size_t grown_batch_limit(std::size_t limit, std::size_t batch, std::uint64_t elapsed_ms) {
-  constexpr std::uint64_t duration_ms_target = 5'000;
-  return std::clamp<std::size_t>((batch * duration_ms_target + elapsed_ms) / (elapsed_ms + 1),
-                                 limit, 2 * limit);
-}
-
 } // namespace
 
 void exporter::start_round() {
@@ -81,7 +73,8 @@ std::vector<kv::txn_step> exporter::take_changes() {
   // A round that has another reason leaves recent changes alone, or busy entities would be exported
   // as often as rounds run.
   const bool takes_changed = !changed.empty() && changed.front().since_ms <= changes_due_since_ms();
-  for (std::size_t bytes = 0; out.size() < batch_keys_max_ && bytes < export_key_bytes_target;) {
+  for (std::size_t bytes = 0;
+       out.size() < batch_limit_.keys() && bytes < export_key_bytes_target;) {
     const bool has_changed = takes_changed && !changed.empty();
     if (!has_changed && inherited.empty())
       break;
@@ -204,9 +197,7 @@ void exporter::on_exported(const result<database_reply>& reply) {
     context_.report("The database must allow writing and deleting rows without a state",
                     make_error(errc::invalid_argument, refusal->second.message));
   backoff_.record_success();
-  batch_keys_max_ = std::min(
-    grown_batch_limit(batch_keys_max_, batch_size(), context_.now_ms() - round_->started_ms),
-    context_.options.batch_keys_max);
+  batch_limit_.on_success(batch_size(), context_.now_ms() - round_->started_ms);
   while (has_recovered && !residents_[resident_stage::refused].empty())
     residents_.move_to_back(residents_[resident_stage::refused].front(), resident_stage::inherited);
   const auto refused_before = refused_rows_.size();
@@ -267,7 +258,7 @@ std::size_t exporter::batch_size() const noexcept {
 void exporter::fail_round(const error& reason) {
   const auto taken = batch_size();
   if (reason.code != errc::none)
-    batch_keys_max_ = std::max<std::size_t>((taken != 0 ? taken : batch_keys_max_) / 2, 1);
+    batch_limit_.on_failure(taken);
   const bool needs_smaller_batch = taken > 1 && reason.code == errc::answer_too_long;
   if (reason.code != errc::none && !needs_smaller_batch) {
     backoff_.record_failure(context_.now_ms());

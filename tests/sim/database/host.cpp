@@ -133,20 +133,24 @@ void database_host::perform(const durable::effects& effects) {
 void database_host::submit(durable::request_id id, const durable::database_request& request) {
   const auto failure = make_error(errc::database_unavailable);
   const auto reply = std::make_shared<result<durable::database_reply>>(failure);
-  stores_.submit(
-    [this, reply, request, epoch = stores_.connection_epoch] {
-      if (epoch != stores_.connection_epoch)
-        return;
-      // An attachment to the wrong database would make that database the right one.
-      if (!wrong_database || std::holds_alternative<durable::bind_request>(request))
-        *reply = stores_.execute(request);
-      else
-        *reply = wrong_database->execute(request, 0);
-    },
-    [this, reply, failure, id](bool has_failed) {
-      update([&] { engine_.on_database_reply(id, has_failed ? failure : *reply); });
-    },
-    rates_.database_percent);
+  const auto run = [this, request, failure,
+                    epoch = stores_.connection_epoch]() -> result<durable::database_reply> {
+    if (epoch != stores_.connection_epoch)
+      return failure;
+    // An attachment to the wrong database would make that database the right one.
+    if (!wrong_database || std::holds_alternative<durable::bind_request>(request))
+      return stores_.execute(request);
+    return wrong_database->execute(request, 0);
+  };
+  // The pool repeats a request after a lost connection, whose server may still run the first copy.
+  if (rates_.has_faults && std::holds_alternative<durable::export_request>(request)
+      && rng_.chance(10))
+    stores_.time.after(ms(rng_.below(4'000)), [run] { static_cast<void>(run()); });
+  stores_.submit([reply, run] { *reply = run(); },
+                 [this, reply, failure, id](bool has_failed) {
+                   update([&] { engine_.on_database_reply(id, has_failed ? failure : *reply); });
+                 },
+                 rates_.database_percent);
 }
 
 } // namespace quorate::sim

@@ -2,6 +2,7 @@
 #include "tests/sim/database/simulation.hpp"
 
 #include "runtime/base/mutants.hpp"
+#include "runtime/durable/database/batch_limit.hpp"
 #include "tests/base/seeds.hpp"
 
 #include <gtest/gtest.h>
@@ -64,6 +65,24 @@ TEST(simulated_database, never_yields_an_empty_or_older_state) {
                            "adopted by a new store",
                            "adopted by a restored store"})
     EXPECT_TRUE(count < 200 || situations[each] > 0) << each;
+}
+
+TEST(batch_limit, settles_below_the_timeout_of_a_slow_server_and_recovers) {
+  durable::batch_limit limit{1'000};
+  const auto count_timeouts = [&](std::uint64_t ms_per_row) {
+    int out = 0;
+    for (int round = 0; round < 20; ++round)
+      if (const auto elapsed_ms = limit.keys() * ms_per_row; elapsed_ms < 10'000) {
+        limit.on_success(limit.keys(), elapsed_ms);
+      } else {
+        limit.on_failure(limit.keys());
+        ++out;
+      }
+    return out;
+  };
+  EXPECT_EQ(count_timeouts(30), 2);
+  EXPECT_EQ(count_timeouts(1), 0);
+  EXPECT_EQ(limit.keys(), 1'000U);
 }
 
 class database_mutants : public testing::TestWithParam<int> {};
