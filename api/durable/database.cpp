@@ -4,6 +4,7 @@
 #include "api/durable/items.hpp"
 #include "api/durable/type_registry.hpp"
 #include "api/queues/queue_requests.hpp"
+#include "api/real_clock.hpp"
 #include "runtime/durable/database/administration.hpp"
 #include "runtime/durable/engine.hpp"
 #include "runtime/kv/internal_keys.hpp"
@@ -32,7 +33,7 @@ result<durable::database_administrator> administrator_of(const client& store,
   const auto execute = [set, &database](const durable::database_request& request) {
     return database.execute(set, request);
   };
-  return durable::database_administrator{set, {submit, execute, *cluster}};
+  return durable::database_administrator{set, {submit, execute, *cluster, api::real_clock()}};
 }
 
 /// Returns the first record of a range, as any replica has it.

@@ -13,8 +13,8 @@ void durable_context::add_question(std::string_view queue_name, const std::strin
                                    const detail::type_description& type,
                                    const result<std::string>& message,
                                    const question_options& options) {
-  constexpr std::size_t shown_bytes_max = 1'024; // Operators see a small message, even if no
-                                                 // handler does.
+  // Operators see a small message, even if no handler does.
+  constexpr std::size_t shown_bytes_max = 1'024;
   auto& output = call_.output;
   if (output.failure.code != errc::none)
     return;
@@ -70,8 +70,8 @@ bool durable_context::cancel_question(const std::string& name) {
     output.questions.begin(), output.questions.end(), [&name](const auto& x) {
       return !name.empty() && x.record.name == name && !x.precedes_erasure;
     });
-  if (fresh != output.questions.end()) { // The positions of outputs are part of ids, so they stay
-                                         // for now.
+  if (fresh != output.questions.end()) {
+    // The positions of outputs are part of ids, so they stay for now.
     const auto position = call_.asked_outputs.at(fresh->id);
     if (fresh->record.is_job)
       output.jobs[position] = {};

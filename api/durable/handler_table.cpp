@@ -4,6 +4,7 @@
 #include "api/durable/job_text.hpp"
 #include "api/durable/type_registry.hpp"
 #include "api/queues/queue_requests.hpp"
+#include "api/real_clock.hpp"
 #include "api/simulation_hooks.hpp"
 #include "runtime/base/handler_scope.hpp"
 #include "runtime/durable/rewriter.hpp"
@@ -130,18 +131,16 @@ result<std::vector<error>> handler_table::register_types(const client& store) {
     return valid.error();
   store_ = store;
   jobs_.use_store(store);
-  constexpr int attempts_max = 20; // Hosts that start together write the same records.
-  for (int attempt = 1;; ++attempt) {
-    auto registry = type_registry::read(store, set_);
-    const auto added = registry ? add_types(*registry) : registry.error();
-    const auto written = added ? registry->write() : added.error();
-    if (!written)
-      return written.error();
-    if (*written)
-      break;
-    if (attempt == attempts_max)
-      return make_error(errc::overloaded, "Other hosts keep changing the set's recorded layouts.");
-  }
+  // Hosts that start together write the same records.
+  const auto registered = client_side::retry_conflicts(
+    real_clock(),
+    make_error(errc::overloaded, "Other hosts keep changing the set's recorded layouts."), [&] {
+      auto registry = type_registry::read(store, set_);
+      const auto added = registry ? add_types(*registry) : registry.error();
+      return added ? registry->write() : added.error();
+    });
+  if (!registered)
+    return registered.error();
   if (const auto recorded = defaults_.record(store, set_, states_); !recorded)
     return recorded.error();
   if (!program_.questions.empty()) // Usually spares a handler this request.
@@ -336,7 +335,7 @@ void handler_table::run_rewrite(durable_context::call& current) const {
     if (!current.accept(converted))
       return;
     const auto tag = durable::split_tag(*converted);
-    type = kv::escape_name(tag.type) + '/' + std::to_string(tag.version);
+    type = durable::type_path(tag.type, tag.version);
     output.state = std::move(*converted);
     output.forces_export = true;
   }

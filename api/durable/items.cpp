@@ -99,8 +99,7 @@ std::vector<durable_item> items_in(const std::vector<kv::record>& records,
   std::vector<durable_item> out;
   for (const auto& record : records) {
     const auto entity_key = keys.entity_of(listed, record.key);
-    if (!entity_key
-        || (listed == durable::folder::state && record.value.view() == durable::tombstone))
+    if (!entity_key || (listed == durable::folder::state && durable::is_tombstone(record.value)))
       continue;
     const bool has_id = listed == durable::folder::inbox || listed == durable::folder::dead;
     for (const auto& each : deliveries_in(listed, record.value)) {

@@ -2,6 +2,7 @@
 #include "quorate/durable/inspection.hpp"
 #include "api/durable/database.hpp"
 #include "api/queues/queue_requests.hpp"
+#include "api/real_clock.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/durable/edits.hpp"
 #include "runtime/durable/engine.hpp"
@@ -9,9 +10,7 @@
 #include "runtime/kv/txn_builder.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <functional>
-#include <thread>
 
 namespace quorate {
 
@@ -37,43 +36,27 @@ public:
   /// deleted keys, or nothing if there was nothing to change.
   result<std::optional<std::uint64_t>> apply(const std::vector<kv::range_query>& queries,
                                              const planner& plan) {
-    using namespace std::chrono_literals;
-    const auto started = std::chrono::steady_clock::now();
+    const auto on_timeout = make_error(
+      errc::precondition_failed,
+      "Concurrent writes have kept changing the affected entities or shards. Pause the set, and try again.");
     kv::txn_block announcement;
-    auto waited = 0ms;
-    for (int refusals = 0;;) {
-      std::vector<kv::record> found;
-      const auto editor = read_editor(std::exchange(announcement, {}), queries, found);
-      auto edit = editor ? plan(*editor, found) : editor.error();
-      if (!edit)
-        return edit.error();
-      if (edit->transaction.blocks.empty())
-        return std::optional<std::uint64_t>{};
-      if (edit->legacy_token > accepted_token_) {
-        if (waited < 3s) {
-          std::this_thread::sleep_for(50ms);
-          waited += 50ms;
-          continue;
-        }
-        if (!accepts_legacy_owners_)
-          return make_error(errc::feature_level_too_low,
-                            "A host of release 0.4.0 owns an affected shard, and would ignore "
-                            "this change. Upgrade or stop the set's hosts of 0.4.0.");
-        accepted_token_ = editor->newest_token();
-      }
-      waited = 0ms;
-      const auto written = api::write_and_wait(store_, std::move(edit->transaction));
-      if (written && written->blocks.at(0).succeeded)
-        return std::optional{take_results(*written)};
-      // Another operator may shrink the control record again after its announcement.
-      if (!written && (written.error().code != errc::memory_full || ++refusals > 5))
-        return written.error();
-      if (written && std::chrono::steady_clock::now() - started > 10s)
-        return make_error(errc::precondition_failed,
-                          "Concurrent writes have kept changing the affected entities or shards. "
-                          "Pause the set, and try again.");
-      announcement = std::move(edit->announcement);
-    }
+    std::optional<std::uint64_t> erased;
+    int refusals = 0;
+    const auto done = client_side::retry_conflicts(
+      api::real_clock(), on_timeout, [&]() -> result<bool> {
+        auto edit = plan_for_owners(std::exchange(announcement, {}), queries, plan);
+        if (!edit || edit->transaction.blocks.empty())
+          return edit ? result<bool>{true} : edit.error();
+        announcement = std::move(edit->announcement);
+        const auto written = api::write_and_wait(store_, std::move(edit->transaction));
+        // Another operator may shrink the control record again after its announcement.
+        if (!written && (written.error().code != errc::memory_full || ++refusals > 5))
+          return written.error();
+        if (written && written->blocks.at(0).succeeded)
+          erased = take_results(*written);
+        return erased.has_value();
+      });
+    return done ? result<std::optional<std::uint64_t>>{erased} : done.error();
   }
 
   /// Reads one response, which the store limits to about 1 MiB.
@@ -154,6 +137,33 @@ public:
   }
 
 private:
+  /// Builds the edit. Waits until the affected owners have shown that they will notice it.
+  result<durable::edit> plan_for_owners(kv::txn_block announcement,
+                                        const std::vector<kv::range_query>& queries,
+                                        const planner& plan) {
+    constexpr std::uint64_t owner_timeout_ms = 3'000;
+    revision newest_token{};
+    const auto read_and_plan = [&] {
+      std::vector<kv::record> found;
+      const auto editor = read_editor(std::exchange(announcement, {}), queries, found);
+      newest_token = editor ? editor->newest_token() : revision{};
+      return editor ? plan(*editor, found) : editor.error();
+    };
+    const auto has_legacy_owner = [this](const result<durable::edit>& x) {
+      return x && !x->transaction.blocks.empty() && x->legacy_token > accepted_token_;
+    };
+    auto edit = client_side::retry_for(api::real_clock(), owner_timeout_ms, {50, 50}, read_and_plan,
+                                       has_legacy_owner);
+    if (!has_legacy_owner(edit))
+      return edit;
+    if (!accepts_legacy_owners_)
+      return make_error(errc::feature_level_too_low,
+                        "A host of release 0.4.0 owns an affected shard, and would ignore "
+                        "this change. Upgrade or stop the set's hosts of 0.4.0.");
+    accepted_token_ = newest_token;
+    return edit;
+  }
+
   /// Returns the number of deleted keys. A nested block settles one key.
   std::uint64_t take_results(const kv::txn_result& written) {
     std::uint64_t out = 0;

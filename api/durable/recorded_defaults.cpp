@@ -1,7 +1,7 @@
 #include "api/durable/recorded_defaults.hpp"
 
+#include "api/real_clock.hpp"
 #include "runtime/durable/keys.hpp"
-#include "runtime/kv/key_names.hpp"
 
 #include <utility>
 
@@ -17,27 +17,25 @@ durable::field_defaults defaults_in(const std::optional<versioned_value>& stored
 
 result<void> merge_into_record(client store, const std::string& key,
                                const durable::field_defaults& local) {
-  constexpr int attempts_max = 20;
-  for (int attempt = 0; attempt < attempts_max; ++attempt) {
+  const auto on_timeout = make_error(errc::overloaded,
+                                     "Other hosts keep changing the set's recorded defaults.");
+  int attempt = 0;
+  return client_side::retry_conflicts(real_clock(), on_timeout, [&]() -> result<bool> {
     const auto stored = store.get(key);
     if (!stored)
       return stored.error();
     const auto recorded = defaults_in(*stored);
     // A host that has lost a race only adds fields, so hosts that start together soon agree.
-    const auto merged = attempt == 0 ? durable::merge_defaults(local, recorded)
-                                     : durable::merge_defaults(recorded, local);
+    const auto merged = attempt++ == 0 ? durable::merge_defaults(local, recorded)
+                                       : durable::merge_defaults(recorded, local);
     std::string value;
     if (merged == recorded || !fields::write(merged, value, fields::durable_bytes_max))
-      return {};
+      return true;
     const auto modified = *stored ? (*stored)->revision : revision{};
     const auto written = store.run(
       txn{{is_unchanged(key, modified)}, {put_request{key, value}}, {}});
-    if (!written)
-      return written.error();
-    if (written->succeeded)
-      return {};
-  }
-  return make_error(errc::overloaded, "Other hosts keep changing the set's recorded defaults.");
+    return written ? result<bool>{written->succeeded} : written.error();
+  });
 }
 
 } // namespace
@@ -83,7 +81,7 @@ result<std::string> recorded_defaults::write_state(const durable::stored_type& t
 
 std::string recorded_defaults::key_of(const durable::stored_type& type) const {
   const auto tag = durable::split_tag(type.description().tag);
-  return prefix_ + kv::escape_name(tag.type) + '/' + std::to_string(tag.version);
+  return prefix_ + durable::type_path(tag.type, tag.version);
 }
 
 std::shared_ptr<const durable::field_defaults> recorded_defaults::cached(

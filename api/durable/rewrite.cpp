@@ -2,15 +2,14 @@
 #include "quorate/durable/rewrite.hpp"
 
 #include "quorate/durable.hpp"
-#include "actors/lease_signals.hpp"
 #include "api/durable/database.hpp"
 #include "api/queues/queue_requests.hpp"
+#include "api/real_clock.hpp"
 #include "runtime/durable/database/entity_database.hpp"
 #include "runtime/durable/rewriter.hpp"
 
 #include <atomic>
 #include <optional>
-#include <thread>
 
 namespace quorate {
 
@@ -72,8 +71,7 @@ result<rewrite_outcome> run_rewriter(const client& store, const std::string& set
     auto replies = send_rewrite_requests(*joined, keys);
     return replies ? std::move(*replies) : rewriter::replies(keys.size(), replies.error());
   };
-  io.now_ms = actors::boottime_ms;
-  io.wait = [](std::uint64_t ms) { std::this_thread::sleep_for(std::chrono::milliseconds{ms}); };
+  io.clock = api::real_clock();
   io.progress = options.progress;
   return rewriter{set, std::move(io), api::clamp_job_duration_ms(options.retry_timeout)}.run();
 }

@@ -3,6 +3,7 @@
 #include "actors/lease_signals.hpp"
 #include "api/queues/queue_requests.hpp"
 #include "api/queues/zones.hpp"
+#include "api/real_clock.hpp"
 #include "runtime/queues/records.hpp"
 #include "runtime/queues/schedule_rule.hpp"
 
@@ -21,8 +22,10 @@ result<void> queue::schedule(const std::string& name, const std::string& rule, s
     return parsed.error();
   const auto key = queues::queue_keys{name_}.schedule_key(name);
   // Retry the compare-and-swap below, which fails if the schedule fires or is changed concurrently.
-  constexpr int races_max = 100;
-  for (int race = 0; race < races_max; ++race) {
+  const auto on_timeout = make_error(
+    errc::precondition_failed,
+    "The schedule keeps changing, perhaps because it is catching up. Try again.");
+  return client_side::retry_conflicts(api::real_clock(), on_timeout, [&]() -> result<bool> {
     const auto found = client_.get(key);
     if (!found)
       return found.error();
@@ -40,17 +43,12 @@ result<void> queue::schedule(const std::string& name, const std::string& rule, s
       job_value};
     auto text = to_text(declared);
     if (keeps_rule && text == (*found)->value)
-      return {};
+      return true;
     const auto written = client_.run(
       txn{{*found ? is_unchanged(key, (*found)->revision) : is_absent(key)},
           {put_request{key, std::move(text)}}});
-    if (!written)
-      return written.error();
-    if (written->succeeded)
-      return {};
-  }
-  return make_error(errc::precondition_failed,
-                    "The schedule keeps changing, perhaps because it is catching up. Try again.");
+    return written ? result<bool>{written->succeeded} : written.error();
+  });
 }
 
 result<bool> queue::unschedule(const std::string& name) {

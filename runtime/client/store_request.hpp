@@ -9,12 +9,14 @@
 #include "messages/store.hpp"
 #include "runtime/base/backoff.hpp"
 #include "runtime/base/tables/error_table.hpp"
+#include "runtime/kv/txn_builder.hpp"
 
 #include <cstdint>
 #include <limits>
 #include <optional>
 #include <utility>
 #include <variant>
+#include <vector>
 
 namespace quorate::sharding {
 
@@ -30,15 +32,48 @@ struct request {
 
 using store_response = result<kv::store_reply>;
 
+/// Returns a linearizable read of up to 1,010 ranges at one revision.
+inline request grouped_read(const std::vector<kv::txn_step>& queries) {
+  return {kv::store_request{kv::txn_read_request{txns::grouped_steps(queries)}}};
+}
+
+/// Returns the reply in `response`, or null after an error. `failure_of` then returns that error.
+template <class Reply, class Response>
+auto* reply_in(Response& response) {
+  return response ? std::get_if<Reply>(&*response) : nullptr;
+}
+
+inline error failure_of(const store_response& response) {
+  return response ? make_error(errc::malformed, "The response has an unexpected type.")
+                  : response.error();
+}
+
 /// Returns the result of a successful write, or its error.
 inline result<kv::change_result> to_change_result(store_response&& from) {
-  if (!from)
-    return from.error();
-  auto* done = std::get_if<kv::change_result>(&*from);
+  auto* done = reply_in<kv::change_result>(from);
   if (done == nullptr)
-    return make_error(errc::malformed, "The response has an unexpected type.");
+    return failure_of(from);
   return done->outcome == errc::none ? result<kv::change_result>{std::move(*done)}
                                      : make_error(done->outcome);
+}
+
+/// Returns whether the root conditions of a transaction have held.
+inline result<bool> has_succeeded(store_response response) {
+  const auto changed = to_change_result(std::move(response));
+  return changed ? result<bool>{changed->results.blocks.at(0).succeeded} : changed.error();
+}
+
+/// Returns all records that a read-only transaction has found.
+inline result<std::vector<kv::record>> records_in(const store_response& response) {
+  const auto* found = reply_in<kv::txn_read_reply>(response);
+  if (found == nullptr)
+    return failure_of(response);
+  std::vector<kv::record> out;
+  for (const auto& block : found->results.blocks)
+    for (const auto& step : block.steps)
+      if (const auto* range = std::get_if<kv::range_result>(&step))
+        out.insert(out.end(), range->records.begin(), range->records.end());
+  return out;
 }
 
 /// Returns the first record that a step has read, or null.
@@ -50,8 +85,8 @@ inline const kv::record* first_record_of(const kv::txn_step_result& step) {
 /// Returns whether the same request may succeed later. The client already retries internally, so
 /// any other refusal is permanent.
 inline bool is_transient(errc refusal) noexcept {
-  return refusal == errc::deadline_exceeded || refusal == errc::outcome_unknown
-         || refusal == errc::lease_unknown || base::has_trait(refusal, base::retryable);
+  return refusal == errc::lease_unknown
+         || base::has_trait(refusal, base::retryable | base::unanswered);
 }
 
 /// Tracks when the next request may be sent.

@@ -16,7 +16,6 @@ quorate_runtime_sources(
   database/marks.cpp
   database/memory_tables.cpp
   database/row_json.cpp
-  database/transactions.cpp
   delivery_clock.cpp
   edits.cpp
   engine.cpp

@@ -207,12 +207,14 @@ kv::txn set_editor::set_database(attachment next, const kv::txn_block& changes) 
 }
 
 edit set_editor::remove_entity(const std::string& entity) const {
-  auto out = erase(entity, entity_ranges(keys_, entity));
-  // The first step writes the control record, and the second step deletes the state.
-  if (database_.uses_database())
-    out.transaction.blocks.front().then.at(1) = txns::put(keys_.key(folder::state, entity),
-                                                          std::string{tombstone});
-  return out;
+  const auto state_key = keys_.key(folder::state, entity);
+  kv::txn_block changes;
+  for (const auto& range : entity_ranges(keys_, entity))
+    if (range.from == state_key && database_.uses_database())
+      changes.then.push_back(txns::put(state_key, std::string{tombstone}));
+    else
+      changes.then.emplace_back(kv::erase_step{range});
+  return make_edit({entity}, changes, legacy_token_of(entity));
 }
 
 edit set_editor::erase(const std::string& entity, const std::vector<kv::key_range>& ranges) const {

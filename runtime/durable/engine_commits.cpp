@@ -87,8 +87,7 @@ void engine::on_commit_failed(activation& entity, const error& reason) {
   auto& failed = entity.staged.front();
   if (failed.origin != task::source::request) {
     const bool is_store_at_fault = reason.code == errc::outcome_unknown
-                                   || reason.code == errc::memory_full
-                                   || reason.code == errc::storage_full;
+                                   || base::has_trait(reason.code, base::out_of_space);
     if (!is_store_at_fault && !failed.failure && !failed.content.is_expiry()) {
       failed.refusal = reason;
       return;

@@ -18,12 +18,9 @@ shared_bytes first_value(const kv::range_result& range) {
 }
 
 result<kv::range_reply> range_in(store_response reply) {
-  if (!reply)
-    return reply.error();
-  auto* range = std::get_if<kv::range_reply>(&*reply);
-  if (range == nullptr)
-    return make_error(errc::malformed);
-  return std::move(*range);
+  auto* range = sharding::reply_in<kv::range_reply>(reply);
+  return range != nullptr ? result<kv::range_reply>{std::move(*range)}
+                          : sharding::failure_of(reply);
 }
 
 kv::store_request page_request(kv::key_range keys) {
@@ -37,9 +34,7 @@ result<void> load_from(const std::vector<kv::txn_step_result>& steps, activation
   auto reminders = encoded.empty() ? reminder_list{} : read_record<reminder_list>(encoded.view());
   if (!reminders)
     return reminders.error();
-  entity.state = first_value(std::get<kv::range_result>(steps.at(0)));
-  if (entity.state.view() == tombstone)
-    entity.state = {};
+  entity.state = state_in(first_value(std::get<kv::range_result>(steps.at(0))));
   entity.reminders = std::move(*reminders);
   entity.has_dead_letters = !std::get<kv::range_result>(steps.at(2)).records.empty();
   entity.dead_reminders.clear();
@@ -161,7 +156,7 @@ void entity_reader::send_probes() {
 }
 
 void entity_reader::on_probes(const store_response& reply) {
-  const auto* found = reply ? std::get_if<kv::txn_read_reply>(&*reply) : nullptr;
+  const auto* found = sharding::reply_in<kv::txn_read_reply>(reply);
   auto probes = std::exchange(sent_probes_, {});
   for (std::size_t index = 0; index < probes.size(); ++index) {
     auto& [id, query] = probes[index];
@@ -181,9 +176,9 @@ void entity_reader::on_probes(const store_response& reply) {
 }
 
 void entity_reader::on_entity(activation& entity, const store_response& reply) {
-  const auto* found = reply ? std::get_if<kv::txn_read_reply>(&*reply) : nullptr;
+  const auto* found = sharding::reply_in<kv::txn_read_reply>(reply);
   if (found == nullptr)
-    return host_.on_loaded(entity, reply ? make_error(errc::malformed) : reply.error());
+    return host_.on_loaded(entity, sharding::failure_of(reply));
   const auto& steps = found->results.blocks.at(0).steps;
   if (const auto loaded = load_from(steps, entity); !loaded)
     return host_.on_loaded(entity, loaded);

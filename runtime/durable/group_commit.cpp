@@ -91,14 +91,9 @@ public:
                  std::map<std::string, std::size_t>& job_blocks) const {
     auto out = txns::single_block_txn(std::move(root));
     auto& blocks = out.blocks;
-    const auto nest = [&blocks](std::size_t parent, kv::txn_block block) {
-      blocks[parent].then.emplace_back(kv::block_step{static_cast<std::uint32_t>(blocks.size())});
-      blocks.push_back(std::move(block));
-      return blocks.size() - 1;
-    };
     auto open_block = [&, current = std::size_t{0}]() mutable {
       if (blocks[current].then.size() >= block_steps_max)
-        current = nest(0, {});
+        current = txns::nest_block(out, 0, {});
       return current;
     };
     for (const auto& [key, write] : writes_) {
@@ -113,9 +108,9 @@ public:
       blocks[block].then.emplace_back(kv::erase_step{kv::prefix_range(prefix)});
     }
     for (const auto& [key, job] : jobs_)
-      job_blocks.emplace(key, nest(open_block(), *job));
+      job_blocks.emplace(key, txns::nest_block(out, open_block(), *job));
     for (const auto* job : withdrawn_jobs_)
-      nest(open_block(), *job);
+      txns::nest_block(out, open_block(), *job);
     return out;
   }
 

@@ -48,7 +48,7 @@ std::string set_keys::layout(std::string_view type, std::uint64_t version) const
 }
 
 std::string set_keys::type(std::string_view name, std::uint64_t version) const {
-  return types_prefix() + kv::escape_name(name) + '/' + std::to_string(version);
+  return types_prefix() + type_path(name, version);
 }
 
 kv::key_range set_keys::dead_reminders(std::string_view entity) const {

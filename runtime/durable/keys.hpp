@@ -72,6 +72,11 @@ private:
   std::string markers_;
 };
 
+/// Returns a type's name and version as in keys, such as `account/1`.
+inline std::string type_path(std::string_view name, std::uint64_t version) {
+  return kv::escape_name(name) + '/' + std::to_string(version);
+}
+
 using kv::message_id;
 
 /// Returns the id at the end of the key of a message or a dead letter.

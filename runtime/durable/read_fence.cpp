@@ -45,10 +45,10 @@ std::optional<sharding::request> read_fence::next_request() {
 }
 
 void read_fence::on_reply(const store_response& response) {
-  const auto* found = response ? std::get_if<kv::txn_read_reply>(&*response) : nullptr;
+  const auto* found = sharding::reply_in<kv::txn_read_reply>(response);
   for (auto& reply : in_flight_) {
     if (found == nullptr) {
-      finish(reply, response ? make_error(errc::malformed) : response.error());
+      finish(reply, sharding::failure_of(response));
       continue;
     }
     const auto& [shard, token] = reply.shard;

@@ -135,6 +135,14 @@ struct reply_record {
 /// The value of an erased entity's state key, until the eviction deletes that key.
 inline constexpr std::string_view tombstone{"\0\0erased", 8};
 
+inline bool is_tombstone(const shared_bytes& stored) noexcept {
+  return stored.view() == tombstone;
+}
+/// Returns the state in the value of a state key; empty for a tombstone.
+inline shared_bytes state_in(shared_bytes stored) {
+  return is_tombstone(stored) ? shared_bytes{} : std::move(stored);
+}
+
 enum class attachment_phase : std::uint8_t {
   none,
   attached,

@@ -15,7 +15,7 @@ public:
   /// Returns the delay before the next attempt, or nullopt if the request fails.
   std::optional<std::uint64_t> on_failure(errc code, std::uint64_t remaining_ms) noexcept {
     const bool is_unknown = code == errc::outcome_unknown;
-    if (!is_unknown && code != errc::unreachable && code != errc::deadline_exceeded)
+    if (!base::has_trait(code, base::unanswered))
       return std::nullopt;
     unknown_outcomes_ += is_unknown ? 1 : 0;
     backoff_ms_ = sharding::request_backoff.next_delay_ms(backoff_ms_);

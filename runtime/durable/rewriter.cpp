@@ -24,8 +24,7 @@ constexpr std::uint32_t rewrite_evicted_percent_max = 70;
 constexpr std::uint32_t rewrite_resident_percent_max = 90;
 
 bool is_transient_in_rewrite(errc code) {
-  return sharding::is_transient(code) || code == errc::memory_full
-         || code == errc::database_unavailable;
+  return sharding::is_transient(code) || base::has_trait(code, base::out_of_space);
 }
 
 /// Older hosts name the unknown message, with the same code as for an unreadable state.
@@ -46,14 +45,9 @@ rewriter::rewriter(const std::string& set, endpoints io, std::uint64_t retry_tim
 
 template <class Step>
 auto rewriter::retry(std::uint64_t timeout_ms, Step step) const {
-  const auto deadline_ms = io_.now_ms() + timeout_ms;
-  for (std::uint64_t delay_ms = 0;;) {
-    auto out = step();
-    if (out || !is_transient_in_rewrite(out.error().code) || io_.now_ms() >= deadline_ms)
-      return out;
-    delay_ms = sharding::request_backoff.next_delay_ms(delay_ms);
-    io_.wait(delay_ms);
-  }
+  return client_side::retry_for(
+    io_.clock, timeout_ms, sharding::request_backoff, step,
+    [](const auto& x) { return !x && is_transient_in_rewrite(x.error().code); });
 }
 
 /// The store comes first: a state that its scan misses is evicted, so it has a row from then on. In

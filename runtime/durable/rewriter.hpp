@@ -7,6 +7,7 @@
 #include "quorate/durable/rewrite.hpp"
 #include "quorate/durable/schema.hpp"
 #include "messages/store.hpp"
+#include "runtime/client/blocking_retry.hpp"
 #include "runtime/durable/keys.hpp"
 #include "runtime/durable/records.hpp"
 
@@ -44,8 +45,7 @@ public:
     std::function<result<page>(const std::string& cursor)> list_database;
     /// Sends the requests concurrently, and returns one reply for each key.
     std::function<replies(const std::vector<std::string>& keys)> send;
-    std::function<std::uint64_t()> now_ms;
-    std::function<void(std::uint64_t delay_ms)> wait;
+    client_side::blocking_clock clock;
     std::function<void(const rewrite_outcome&)> progress; ///< Optional.
   };
 

@@ -97,10 +97,10 @@ shard_scanner::found_records shard_scanner::on_reply(const store_response& reply
   auto scanned = std::exchange(current_, std::nullopt);
   if (!scanned)
     return {};
-  const auto* page = reply ? std::get_if<kv::range_reply>(&*reply) : nullptr;
+  const auto* page = sharding::reply_in<kv::range_reply>(reply);
   if (page == nullptr) {
     enqueue(std::move(*scanned));
-    back_off(reply ? make_error(errc::malformed) : reply.error());
+    back_off(sharding::failure_of(reply));
     return {};
   }
   backoff_.record_success();

@@ -93,6 +93,35 @@ kv::txn first_match_txn(std::vector<kv::txn_block> cases) {
   return {std::move(cases)};
 }
 
+std::size_t nest_block(kv::txn& transaction, std::size_t parent, kv::txn_block block) {
+  auto& blocks = transaction.blocks;
+  blocks[parent].then.emplace_back(kv::block_step{static_cast<std::uint32_t>(blocks.size())});
+  blocks.push_back(std::move(block));
+  return blocks.size() - 1;
+}
+
+kv::txn grouped_txn(kv::txn_block root, std::vector<kv::txn_block> blocks) {
+  constexpr std::size_t group_size = 60;
+  auto out = single_block_txn(std::move(root));
+  for (std::size_t index = 0, group = 0; index < blocks.size(); ++index) {
+    if (index % group_size == 0)
+      group = nest_block(out, 0, {});
+    nest_block(out, group, std::move(blocks[index]));
+  }
+  return out;
+}
+
+kv::txn grouped_steps(const std::vector<kv::txn_step>& steps) {
+  constexpr std::size_t group_size = 101;
+  auto out = single_block_txn({});
+  for (std::size_t index = 0; index < steps.size(); ++index) {
+    if (index % group_size == 0)
+      nest_block(out, 0, {});
+    out.blocks.back().then.push_back(steps[index]);
+  }
+  return out;
+}
+
 void txn_builder::add_condition(kv::comparison condition) {
   transaction_.blocks.front().conditions.push_back(std::move(condition));
 }
@@ -117,10 +146,8 @@ bool txn_builder::has_room_for(std::size_t steps) const noexcept {
 }
 
 void txn_builder::append_nested_block(std::size_t parent, kv::txn_block block) {
-  auto& blocks = transaction_.blocks;
   estimated_bytes_ += encoded_bytes_of(block);
-  blocks[parent].then.emplace_back(kv::block_step{static_cast<std::uint32_t>(blocks.size())});
-  blocks.push_back(std::move(block));
+  nest_block(transaction_, parent, std::move(block));
 }
 
 } // namespace quorate::txns

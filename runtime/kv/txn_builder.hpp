@@ -41,6 +41,15 @@ kv::txn single_block_txn(kv::txn_block block);
 /// else the last block's `otherwise` branch.
 kv::txn first_match_txn(std::vector<kv::txn_block> cases);
 
+/// Appends `block` as a step of the block `parent`, and returns its index.
+std::size_t nest_block(kv::txn& transaction, std::size_t parent, kv::txn_block block);
+/// The number of blocks with one condition and one step that fit into `grouped_txn`.
+inline constexpr std::size_t grouped_blocks_max = 300;
+/// Returns a transaction that runs each of `blocks` if the conditions of `root` hold.
+kv::txn grouped_txn(kv::txn_block root, std::vector<kv::txn_block> blocks);
+/// Returns a transaction with up to 1,010 steps, which is more than one block may have.
+kv::txn grouped_steps(const std::vector<kv::txn_step>& steps);
+
 /// Builds a transaction from independent steps and nested blocks, all guarded by the same top-level
 /// conditions.
 class txn_builder {

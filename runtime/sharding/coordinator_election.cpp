@@ -33,7 +33,7 @@ std::optional<request> coordinator_election::next_request(std::uint64_t now_ms) 
 
 void coordinator_election::on_reply(store_response response, std::uint64_t now_ms) {
   const auto asked_for = std::exchange(queried_join_revision_, revision{});
-  const auto* reply = response ? std::get_if<kv::range_reply>(&*response) : nullptr;
+  const auto* reply = reply_in<kv::range_reply>(response);
   if (reply == nullptr)
     return backoff_.record_failure(now_ms);
   backoff_.record_success();

@@ -20,9 +20,8 @@ public:
 
   /// Returns whether an error means that the service, and not the request, is at fault.
   static bool counts(errc code) noexcept {
-    return code == errc::deadline_exceeded || code == errc::outcome_unknown
-           || code == errc::unreachable || code == errc::overloaded || code == errc::memory_full
-           || code == errc::storage_full || code == errc::database_unavailable;
+    return base::has_trait(code, base::unanswered | base::out_of_space) || code == errc::overloaded
+           || code == errc::database_unavailable;
   }
 
   void record(errc code, std::uint64_t now_ms) {

@@ -71,7 +71,7 @@ bool liveness_checks::advance(check& running, store_response reply, std::uint64_
     running.due_ms = now_ms + running.timeout_ms;
     return true;
   }
-  const auto* read = reply ? std::get_if<kv::range_reply>(&*reply) : nullptr;
+  const auto* read = reply_in<kv::range_reply>(reply);
   if (read == nullptr || read->range.records.empty()
       || read->range.records.front().create_revision != running.created)
     return false;

@@ -163,7 +163,7 @@ void process_entry::on_grant(store_response reply, std::uint64_t now_ms) {
 }
 
 void process_entry::on_keep_alive(const store_response& response, std::uint64_t now_ms) {
-  const auto* reply = response ? std::get_if<kv::lease_reply>(&*response) : nullptr;
+  const auto* reply = reply_in<kv::lease_reply>(response);
   if (reply == nullptr || reply->leases.empty())
     return backoff_.record_failure(now_ms);
   backoff_.record_success();
@@ -198,7 +198,7 @@ void process_entry::on_registration(store_response reply, std::uint64_t now_ms) 
 }
 
 void process_entry::on_entry_checked(const store_response& reply, std::uint64_t now_ms) {
-  const auto* found = reply ? std::get_if<kv::range_reply>(&*reply) : nullptr;
+  const auto* found = reply_in<kv::range_reply>(reply);
   if (found == nullptr) // A failed check must not delay the next renewal.
     return is_name_taken_ ? backoff_.record_failure(now_ms) : void();
   backoff_.record_success();

@@ -48,8 +48,8 @@ protected:
       sent += batch.at(0);
       return rewriter::replies{host(batch.at(0))};
     };
-    io.now_ms = [this] { return now_ms; };
-    io.wait = [this](std::uint64_t delay_ms) { now_ms += delay_ms; };
+    io.clock.now_ms = [this] { return now_ms; };
+    io.clock.wait = [this](std::uint64_t delay_ms) { now_ms += delay_ms; };
     sent.clear();
     return rewriter{"s", std::move(io), 60'000}.run();
   }

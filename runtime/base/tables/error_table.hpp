@@ -24,6 +24,8 @@ enum error_trait : std::uint8_t {
   from_leader = 16,      ///< The sender is the leader; no leader search is needed.
   /// The error's `at` field holds a revision from which the client can continue.
   has_revision = 32,
+  unanswered = 64,    ///< The request has timed out, or its connection has failed.
+  out_of_space = 128, ///< A retry may succeed after the store has gained memory or disk space.
 };
 
 struct error_properties {

@@ -27,7 +27,7 @@ std::string marked_cause_of(const error& failure) {
   if (failure.code == errc::refused)
     return std::string{refusal_mark} + failure.message;
   auto cause = failure.message.empty() ? std::string{sentence(failure.code)} : failure.message;
-  if (failure.code == errc::memory_full || failure.code == errc::storage_full)
+  if (base::has_trait(failure.code, base::out_of_space))
     return std::string{postponement_mark} + cause;
   if (has_mark(cause, refusal_mark)
       || (has_mark(cause, postponement_mark) && failure.code != errc::overloaded))

@@ -2,7 +2,6 @@
 
 #include "runtime/durable/database/loader.hpp"
 #include "runtime/durable/database/marks.hpp"
-#include "runtime/durable/database/transactions.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
 #include "runtime/sharding/restriction.hpp"
@@ -12,8 +11,6 @@
 namespace quorate::durable {
 
 namespace {
-
-constexpr int control_attempts_max = 20;
 
 error concurrent_change_error() {
   return make_error(errc::precondition_failed,
@@ -45,8 +42,8 @@ result<database_administrator::snapshot> database_administrator::read() const {
   queries.emplace_back(txns::keys_only_query(kv::single_key(horizon_key(keys_))));
   for (auto& each : sharding::restriction_queries(sharding::shard_keys{set_}))
     queries.push_back(std::move(each));
-  const auto reply = io_.store(grouped_read(queries));
-  auto records = records_in(reply);
+  const auto reply = io_.store(sharding::grouped_read(queries));
+  auto records = sharding::records_in(reply);
   auto editor = records ? set_editor::from(set_, *records) : records.error();
   if (!editor)
     return editor.error();
@@ -54,51 +51,41 @@ result<database_administrator::snapshot> database_administrator::read() const {
                   std::get<kv::txn_read_reply>(*reply).store_revision};
 }
 
+/// Writes the planned transaction, provided that the attachment still has this epoch. The
+/// transaction must require that the control record is unchanged.
+result<void> database_administrator::write_in_epoch(
+  std::uint64_t epoch, const std::function<result<kv::txn>(const snapshot&)>& plan) const {
+  return client_side::retry_conflicts(io_.clock, concurrent_change_error(), [&]() -> result<bool> {
+    const auto before = read();
+    if (before && before->editor.database().epoch != epoch)
+      return concurrent_change_error();
+    auto transaction = before ? plan(*before) : before.error();
+    return transaction ? sharding::has_succeeded(io_.store({kv::change{std::move(*transaction)}}))
+                       : transaction.error();
+  });
+}
+
 /// Replaces the attachment `expected`, and returns the store's state after that change.
 result<database_administrator::snapshot> database_administrator::change(
   const attachment& expected, const transition& apply) const {
-  for (int attempt = 0; attempt < control_attempts_max; ++attempt) {
-    const auto before = read();
-    if (!before)
-      return before.error();
-    auto next = before->editor.database();
-    if (next.epoch != expected.epoch)
-      break;
-    const auto steps = apply(next, *before);
-    if (!steps)
-      return steps.error();
-    const auto succeeded = has_succeeded(
-      io_.store({kv::change{before->editor.set_database(next, *steps)}}));
-    if (!succeeded)
-      return succeeded.error();
-    if (!*succeeded)
-      continue;
-    auto after = read();
-    if (after && after->editor.database().epoch != expected.epoch + 1
-        && next.phase != attachment_phase::none)
-      break;
-    return after;
-  }
-  return concurrent_change_error();
+  attachment next;
+  const auto written = write_in_epoch(expected.epoch, [&](const snapshot& before) {
+    const auto steps = apply(next = before.editor.database(), before);
+    return steps ? result<kv::txn>{before.editor.set_database(next, *steps)} : steps.error();
+  });
+  auto after = written ? read() : written.error();
+  if (after && after->editor.database().epoch != expected.epoch + 1
+      && next.phase != attachment_phase::none)
+    return concurrent_change_error();
+  return after;
 }
 
 /// Runs the blocks in one transaction, provided that the attachment is still that of `current`.
 result<void> database_administrator::write_while_unchanged(
-  snapshot& current, const std::vector<kv::txn_block>& blocks) const {
-  const auto epoch = current.editor.database().epoch;
-  for (int attempt = 0; attempt < control_attempts_max; ++attempt) {
-    const auto succeeded = has_succeeded(
-      io_.store(grouped_txn({{current.editor.is_control_unchanged()}, {}, {}}, blocks)));
-    if (succeeded.value_or(false))
-      return {};
-    auto newer = succeeded ? read() : succeeded.error();
-    if (!newer)
-      return newer.error();
-    if (newer->editor.database().epoch != epoch)
-      break;
-    current = std::move(*newer);
-  }
-  return concurrent_change_error();
+  const snapshot& current, const std::vector<kv::txn_block>& blocks) const {
+  return write_in_epoch(current.editor.database().epoch, [&](const snapshot& before) {
+    return txns::grouped_txn({{before.editor.is_control_unchanged()}, {}, {}}, blocks);
+  });
 }
 
 /// Reads the resident states page by page. `page` has the options of each query.
@@ -106,9 +93,9 @@ result<void> database_administrator::visit_states(kv::range_query page,
                                                   const page_visitor& visit) const {
   for (page.keys = range_of(keys_, folder::state, {});;) {
     const auto reply = io_.store({kv::store_request{kv::range_request{page}}});
-    const auto* found = reply ? std::get_if<kv::range_reply>(&*reply) : nullptr;
+    const auto* found = sharding::reply_in<kv::range_reply>(reply);
     if (found == nullptr)
-      return reply ? make_error(errc::malformed) : reply.error();
+      return sharding::failure_of(reply);
     const auto& records = found->range.records;
     if (records.empty())
       return {};
@@ -191,14 +178,13 @@ result<database_reply> database_administrator::read_page(const std::string& curs
 
 result<shared_bytes> database_administrator::read_state(const std::string& key) const {
   const auto state_key = keys_.key(folder::state, key);
-  const auto records = records_in(
-    io_.store(grouped_read({txns::key_value_query(kv::single_key(state_key)),
+  const auto records = sharding::records_in(io_.store(
+    sharding::grouped_read({txns::key_value_query(kv::single_key(state_key)),
                             txns::key_value_query(mark_range(keys_, partition_of(key)))})));
   if (!records)
     return records.error();
   if (records->empty() || records->front().key == state_key)
-    return records->empty() || records->front().value.view() == tombstone ? shared_bytes{}
-                                                                          : records->front().value;
+    return records->empty() ? shared_bytes{} : state_in(records->front().value);
   // A host may write and export a newer state meanwhile, which is as good.
   const state_load load{{}, {}, key, read_marks(keys_, *records), revision{sharding::never}};
   const auto current = read_if_matching();

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "quorate/durable/database.hpp"
+#include "runtime/client/blocking_retry.hpp"
 #include "runtime/client/store_request.hpp"
 #include "runtime/durable/database/database_fit.hpp"
 #include "runtime/durable/edits.hpp"
@@ -25,6 +26,7 @@ public:
     std::function<sharding::store_response(const sharding::request&)> store;
     std::function<result<database_reply>(const database_request&)> database;
     fingerprint cluster{}; ///< The store's cluster.
+    client_side::blocking_clock clock;
   };
 
   /// A running host uses the database every five seconds.
@@ -79,7 +81,9 @@ private:
   result<comparison> compare() const;
   result<snapshot> read_if_matching() const;
   result<snapshot> change(const attachment& expected, const transition& apply) const;
-  result<void> write_while_unchanged(snapshot& current,
+  result<void> write_in_epoch(std::uint64_t epoch,
+                              const std::function<result<kv::txn>(const snapshot&)>& plan) const;
+  result<void> write_while_unchanged(const snapshot& current,
                                      const std::vector<kv::txn_block>& blocks) const;
   result<void> visit_states(kv::range_query page, const page_visitor& visit) const;
   result<void> bind(const bind_request& request) const;
@@ -97,9 +101,9 @@ private:
   result<kv::txn_block> restrict_if_unattached(const snapshot& current) const;
 
   // -- administration_detach.cpp
-  result<void> copy_into_store(snapshot current) const;
+  result<void> copy_into_store(const snapshot& current) const;
   result<void> check_free_memory() const;
-  result<void> delete_tombstones(snapshot current) const;
+  result<void> delete_tombstones(const snapshot& current) const;
 
   const std::string set_;
   const set_keys keys_;

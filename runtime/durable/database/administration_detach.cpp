@@ -1,7 +1,6 @@
 // The part of `database_administrator` that moves the evicted states back into the store.
 #include "runtime/durable/database/administration.hpp"
 #include "runtime/durable/database/marks.hpp"
-#include "runtime/durable/database/transactions.hpp"
 #include "runtime/kv/txn_builder.hpp"
 #include "runtime/sharding/restriction.hpp"
 
@@ -33,7 +32,7 @@ result<void> database_administrator::detach() const {
     if (current = change(attached, set_phase(attachment_phase::detaching)); !current)
       return current.error();
     attached = current->editor.database();
-    if (auto copied = copy_into_store(std::move(*current)); !copied) {
+    if (auto copied = copy_into_store(*current); !copied) {
       static_cast<void>(change(attached, set_phase(attachment_phase::attached)));
       return copied;
     }
@@ -53,7 +52,7 @@ result<void> database_administrator::detach() const {
 }
 
 /// No state is evicted in this phase, so the row of an absent key is current.
-result<void> database_administrator::copy_into_store(snapshot current) const {
+result<void> database_administrator::copy_into_store(const snapshot& current) const {
   const auto evicted_partitions = partitions_of(current.marks);
   if (evicted_partitions.empty())
     return {};
@@ -74,8 +73,9 @@ result<void> database_administrator::copy_into_store(snapshot current) const {
       return page.error();
     for (auto next = page->rows.begin(); next != page->rows.end();) {
       std::vector<kv::txn_block> blocks;
-      for (std::size_t bytes = 0; next != page->rows.end() && blocks.size() < grouped_blocks_max
-                                  && bytes < write_bytes_target;
+      for (std::size_t bytes = 0;
+           next != page->rows.end() && blocks.size() < txns::grouped_blocks_max
+           && bytes < write_bytes_target;
            ++next) {
         if (next->state.empty() || evicted_partitions.count(partition_of(next->key)) == 0)
           continue;
@@ -94,23 +94,23 @@ result<void> database_administrator::copy_into_store(snapshot current) const {
 
 result<void> database_administrator::check_free_memory() const {
   const auto reply = io_.store({kv::store_request{kv::store_status_request{}}});
-  if (!reply)
-    return reply.error();
-  const auto* status = std::get_if<kv::store_state>(&*reply);
-  if (status != nullptr && status->memory_percent >= detach_memory_percent_max)
+  const auto* status = sharding::reply_in<kv::store_state>(reply);
+  if (status == nullptr)
+    return sharding::failure_of(reply);
+  if (status->memory_percent >= detach_memory_percent_max)
     return make_error(errc::memory_full, "The set's states need more than 90 % of the store's "
                                          "memory limit, so the set stays attached.");
   return {};
 }
 
 /// A host without a database, and any host of release 0.4.0, would never delete a tombstone.
-result<void> database_administrator::delete_tombstones(snapshot current) const {
+result<void> database_administrator::delete_tombstones(const snapshot& current) const {
   kv::range_query page;
-  page.limit = grouped_blocks_max;
+  page.limit = txns::grouped_blocks_max;
   return visit_states(page, [&](const std::vector<kv::record>& records) {
     std::vector<kv::txn_block> blocks;
     for (const auto& record : records)
-      if (record.value.view() == tombstone)
+      if (is_tombstone(record.value))
         blocks.push_back({{txns::mod_revision_equals(record.key, record.mod_revision)},
                           {txns::erase(record.key)},
                           {}});

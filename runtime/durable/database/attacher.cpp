@@ -1,7 +1,6 @@
 #include "runtime/durable/database/attacher.hpp"
 
 #include "runtime/durable/database/marks.hpp"
-#include "runtime/durable/database/transactions.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
 #include "runtime/sharding/restriction.hpp"
@@ -36,12 +35,12 @@ void attacher::on_binding(const result<database_reply>& found) {
     queries.push_back(std::move(each));
   queries.emplace_back(txns::keys_only_query(kv::single_key(horizon_key(context_.keys))));
   queries.emplace_back(txns::first_key_query(range_of(context_.keys, folder::state, {})));
-  context_.send(grouped_read(queries),
+  context_.send(sharding::grouped_read(queries),
                 [this, found](const store_response& reply) { on_records(found, reply); });
 }
 
 void attacher::on_records(const result<database_reply>& found, const store_response& reply) {
-  const auto records = records_in(reply);
+  const auto records = sharding::records_in(reply);
   const auto editor = records ? set_editor::from(context_.set, *records) : records.error();
   if (!editor || editor->database().epoch != epoch_ || context_.attached.epoch != epoch_)
     return end_attempt(editor ? error{} : editor.error());
@@ -107,7 +106,7 @@ void attacher::on_bound(const set_editor& editor, const kv::txn_block& restricti
   next.id = reply->binding->id;
   context_.send(sharding::request{kv::change{editor.set_database(next, restriction)}},
                 [this](const store_response& written) {
-                  const auto succeeded = has_succeeded(written);
+                  const auto succeeded = sharding::has_succeeded(written);
                   end_attempt(succeeded ? error{} : succeeded.error());
                 });
 }

@@ -176,7 +176,7 @@ void exporter::send_scan() {
 
 void exporter::on_scan(const store_response& reply) {
   is_page_in_flight_ = false;
-  const auto* page = reply ? std::get_if<kv::range_reply>(&*reply) : nullptr;
+  const auto* page = sharding::reply_in<kv::range_reply>(reply);
   if (page == nullptr) {
     if (!reply && !sharding::is_transient(reply.error().code))
       context_.report("States can't be scanned", reply.error());

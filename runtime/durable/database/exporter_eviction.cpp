@@ -38,7 +38,7 @@ void exporter::check_memory() {
   context_.send(sharding::request{kv::store_request{kv::store_status_request{}}},
                 [this](const store_response& reply) {
                   next_memory_check_ms_ = context_.now_ms() + context_.options.export_delay_ms;
-                  const auto* status = reply ? std::get_if<kv::store_state>(&*reply) : nullptr;
+                  const auto* status = sharding::reply_in<kv::store_state>(reply);
                   if (status == nullptr || status->memory_percent < pressure_percent)
                     return;
                   on_memory_pressure();

@@ -3,7 +3,6 @@
 #include "runtime/durable/database/database_fit.hpp"
 #include "runtime/durable/database/exporter.hpp"
 #include "runtime/durable/database/marks.hpp"
-#include "runtime/durable/database/transactions.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
 
@@ -42,7 +41,8 @@ void exporter::start_round() {
       queries.emplace_back(txns::key_value_query(kv::prefix_range(prefix)));
   queries.emplace_back(txns::key_value_query(mark_range(context_.keys)));
   queries.emplace_back(txns::keys_only_query(kv::single_key(horizon_key(context_.keys))));
-  context_.send(grouped_read(queries), [this](const store_response& reply) { on_states(reply); });
+  context_.send(sharding::grouped_read(queries),
+                [this](const store_response& reply) { on_states(reply); });
 }
 
 /// A check covers all partitions, deletes expired rows, and retries some refused rows.
@@ -91,7 +91,7 @@ std::vector<kv::txn_step> exporter::take_changes() {
 }
 
 void exporter::on_states(const store_response& reply) {
-  const auto records = records_in(reply);
+  const auto records = sharding::records_in(reply);
   if (!records || round_->session != session_)
     return fail_round(records ? error{} : records.error());
   if (const auto horizon = read_horizon(context_.keys, *records);
@@ -128,13 +128,13 @@ export_request exporter::make_export(const std::vector<kv::record>& records) {
       continue;
     entity->stored = record.mod_revision;
     entity->state_bytes = static_cast<std::uint32_t>(record.value.size());
-    entity->is_tombstone = record.value.view() == tombstone;
+    entity->is_tombstone = is_tombstone(record.value);
     if (entity->stored == entity->exported.modified && refused_rows_.count(*entity->location) == 0)
       continue;
     entity->exported = {};
     out.marked.insert(partition_of(key));
-    out.rows.push_back({std::move(key), entity->is_tombstone ? shared_bytes{} : record.value,
-                        record.mod_revision, record.create_revision});
+    out.rows.push_back(
+      {std::move(key), state_in(record.value), record.mod_revision, record.create_revision});
   }
   for (const auto& entity : residents_[resident_stage::evicting])
     out.keys_to_verify.push_back(entity.location->second);
@@ -157,7 +157,7 @@ void exporter::raise_horizon(export_request request) {
   context_.send(
     sharding::request{kv::change{txns::single_block_txn({{has_fallen}, {}, {txns::put(key, {})}})}},
     [this, sent = std::move(request)](const store_response& reply) mutable {
-      const auto is_older = has_succeeded(reply);
+      const auto is_older = sharding::has_succeeded(reply);
       if (is_older.value_or(true) || round_->session != session_)
         return fail_round(is_older ? error{} : is_older.error());
       send_export(std::move(sent));

@@ -1,6 +1,6 @@
 #include "runtime/durable/database/row_json.hpp"
 
-#include "runtime/kv/key_names.hpp"
+#include "runtime/durable/keys.hpp"
 #include "runtime/schema/layout_json.hpp"
 #include "runtime/schema/stored_type.hpp"
 
@@ -18,7 +18,7 @@ void add_json(export_request& request) {
     if (row.state.empty())
       continue;
     const auto tag = split_tag(row.state.view());
-    row.type = kv::escape_name(tag.type) + '/' + std::to_string(tag.version);
+    row.type = type_path(tag.type, tag.version);
     const auto [converter, is_new] = converters.try_emplace(row.type);
     if (const auto layout = request.layouts.find(row.type);
         is_new && layout != request.layouts.end())

@@ -1,7 +1,5 @@
 #include "tests/sim/database/operator.hpp"
 
-#include "runtime/durable/database/transactions.hpp"
-
 namespace quorate::sim {
 
 using durable::database_fit;
@@ -32,14 +30,17 @@ durable::database_administrator simulated_operator::commands() {
     stores_.run_for(ms(rng_.below(50)));
     return rng_.chance(rates_.database_percent / 2) ? failure : reply;
   };
-  return {simulated_stores::set, {ask_store, ask_database, stores_.cluster}};
+  const client_side::blocking_clock clock{
+    [this] { return stores_.time.now() / 1'000; },
+    [this](std::uint64_t delay_ms) { stores_.run_for(ms(delay_ms)); }};
+  return {simulated_stores::set, {ask_store, ask_database, stores_.cluster, clock}};
 }
 
 void simulated_operator::operate() {
   const auto roll = relies_on_database_ ? 100 : rng_.below(100);
   if (roll < 30) {
-    const auto records = durable::records_in(
-      stores_.execute(durable::grouped_read(durable::set_editor::queries(simulated_stores::set))));
+    const auto records = sharding::records_in(
+      stores_.execute(sharding::grouped_read(durable::set_editor::queries(simulated_stores::set))));
     const auto editor = durable::set_editor::from(simulated_stores::set, *records);
     const auto removal = editor->remove_entity(stores_.random_entity()).transaction;
     stores_.run_for(ms(rng_.below(50)));
