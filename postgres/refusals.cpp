@@ -75,14 +75,14 @@ result<durable::database_reply> export_with_refusals(connection& link, const exp
   const auto& request = steps.request;
   std::map<std::string, durable::row_refusal> refusals;
   tolerant_transaction transaction{link, steps.accept()};
-  if (const auto message = transaction.attempt(steps.prune()))
-    refusals[""] = {false, *message};
   transaction.bisect(
     request.rows, [&](const auto& rows) { return steps.write(rows); },
     [&](durable::state_row row, const std::string& message) {
       const bool had_json = !std::exchange(row.json, {}).empty();
       refusals[row.key] = {had_json && !transaction.attempt(steps.write({row})), message};
     });
+  if (const auto message = transaction.attempt(steps.prune()))
+    refusals[""] = {false, *message};
   transaction.bisect(
     std::vector<std::uint32_t>(request.marked.begin(), request.marked.end()),
     [&](const auto& partitions) { return steps.mark(partitions); },

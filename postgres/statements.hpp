@@ -33,8 +33,9 @@ struct export_steps {
   const durable::export_request& request;
 
   std::vector<statement> accept() const;
-  std::vector<statement> prune() const;
   std::vector<statement> write(const std::vector<durable::state_row>& rows) const;
+  /// Follows `write`, or a late export could purge the tombstone that must stop its own row.
+  std::vector<statement> prune() const;
   std::vector<statement> mark(const std::vector<std::uint32_t>& partitions) const;
   std::vector<statement> verify() const;
 };

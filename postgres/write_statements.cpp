@@ -293,8 +293,8 @@ std::vector<statement> export_steps::verify() const {
 std::vector<statement> statements_of(const std::string& set, const export_request& request) {
   const export_steps steps{set, request};
   auto out = steps.accept();
-  append(out, steps.prune());
   append(out, steps.write(request.rows));
+  append(out, steps.prune());
   append(out, steps.mark({request.marked.begin(), request.marked.end()}));
   append(out, steps.verify());
   return out;

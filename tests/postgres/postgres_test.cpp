@@ -162,11 +162,10 @@ TEST_F(real_postgres, keeps_no_data_of_an_erased_entity_after_the_retention) {
     "+ (SELECT count(*) FROM quorate_superseded))::text";
   EXPECT_EQ(sql("SELECT count(*)::text FROM quorate_entities"), "0");
   EXPECT_EQ(sql(count_secrets), "1");
-  erasure.retention_ms = 0;
-  erasure.rows.clear();
-  execute(erasure);
   auto late = export_of({{"ada", "secret", revision{2}, revision{2}}});
   late.read_at = revision{8};
+  late.retention_ms = 0;
+  execute(late);
   EXPECT_TRUE(execute(late).accepted.empty());
   EXPECT_EQ(sql("SELECT count(key)::text FROM quorate_states"), "0");
   EXPECT_EQ(sql(count_secrets), "0");

@@ -105,13 +105,13 @@ database_reply memory_tables::run(const export_request& request) {
   if (out.accepted.empty())
     return out;
   partitions.used_ms = now_ms_;
-  if (request.retention_ms)
-    prune(out.accepted, *request.retention_ms);
   for (const auto& row : request.rows) {
     binding->newest_revision = std::max(binding->newest_revision, row.modified);
     if (out.accepted.count(partition_of(row.key)) != 0)
       write(row, out);
   }
+  if (request.retention_ms)
+    prune(out.accepted, *request.retention_ms);
   for (const auto partition : out.accepted) {
     if (request.marked.count(partition) == 0)
       continue;
