@@ -38,6 +38,7 @@ void engine::on_control(const kv::record& stored) {
   database_->exports.set_control_revision(stored.mod_revision);
   if (auto& context = database_->context; context.attached.epoch != record.database.epoch) {
     context.attached = record.database;
+    context.attached_at = stored.mod_revision;
     context.access = database_access::unchecked;
     database_->exports.restart();
   }

@@ -26,6 +26,8 @@ std::optional<std::uint64_t> engine::last_use_ms(const address& location) const 
 }
 
 void engine::load_evicted_state(activation& entity, export_marks marks, revision store_revision) {
+  if (store_revision < database_->context.attached_at)
+    return reader_.load(entity);
   if (database_->loads.is_new(marks))
     return reader_.load_rest(entity);
   entity.load = request_id{++last_request_};
@@ -39,7 +41,9 @@ void engine::on_evicted_state(const state_load& load, result<shared_bytes> state
   auto* entity = find(load.activation);
   if (entity == nullptr || entity->load != load.id)
     return;
-  if (state) {
+  if (load.store_revision < database_->context.attached_at) {
+    reader_.load(*entity);
+  } else if (state) {
     entity->state = std::move(*state);
     reader_.load_rest(*entity);
   } else {

@@ -109,13 +109,18 @@ result<bind_request> database_administrator::plan_binding(const comparison& comp
     return out;
   const auto target = common_revision(compared.store);
   const bool has_same_cluster = binding.owner.cluster == io_.cluster;
-  const bool is_repetition = has_same_cluster && binding.newest_revision <= target;
   if (const auto possible = check_rollback(binding, attached, target, allowed.accept_loss);
       !possible)
     return possible.error();
-  if (const auto idle = check_idle(binding); !idle && !is_repetition)
+  out.as_of = target;
+  // An interrupted command has rolled the database back, and may still update the store.
+  if (has_same_cluster && binding.newest_revision <= target && binding.former_revision == target) {
+    out.binding.owner = binding.owner;
+    return out;
+  }
+  if (const auto idle = check_idle(binding); !idle)
     return idle.error();
-  if (!allowed.roll_back && !is_repetition)
+  if (!allowed.roll_back)
     return make_error(
       errc::precondition_failed,
       "The store has been restored or recovered. The database has to be rolled back to revision "
@@ -124,7 +129,7 @@ result<bind_request> database_administrator::plan_binding(const comparison& comp
   if (has_same_cluster)
     out.binding.owner.generation = binding.owner.generation + 1;
   out.binding.former_cluster = attached.cluster;
-  out.as_of = out.binding.former_revision = target;
+  out.binding.former_revision = target;
   out.change = row_change::roll_back;
   return out;
 }

@@ -83,6 +83,9 @@ public:
   database_counts counts;
   /// The attachment in the newest control record that the host knows.
   attachment attached;
+  /// The revision of that record when the attachment changed. An earlier read may lack the marks of
+  /// an adoption.
+  revision attached_at{};
   /// Setting this member to `unchecked` makes the attacher check the database again.
   database_access access = database_access::unchecked;
 
