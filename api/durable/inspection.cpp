@@ -90,9 +90,8 @@ result<durable_page> list_durable_items(client store, const std::string& set,
   range.from = std::max(range.from, cursor);
   const auto page = read_durable_page(store, std::move(range),
                                       std::clamp<std::size_t>(limit, 1, durable_page_keys_max));
-  const auto types = page ? api::type_registry::read(store, set) : page.error();
-  if (!types)
-    return types.error();
+  if (!page)
+    return page.error();
   const auto& records = page->range.records;
   auto converted = records;
   // A page that starts within an entity's questions needs the record that precedes them.
@@ -103,6 +102,9 @@ result<durable_page> list_durable_items(client store, const std::string& set,
       return asker.error();
     converted.insert(converted.begin(), asker->range.records.begin(), asker->range.records.end());
   }
+  const auto types = api::type_registry::read(std::move(store), set);
+  if (!types)
+    return types.error();
   return durable_page{
     api::items_in(converted, keys, listed, [&](std::string_view x) { return types->layout_of(x); }),
     page->range.has_more && !records.empty() ? records.back().key + '\0' : ""};

@@ -20,7 +20,7 @@ struct blocking_clock {
 /// Runs `step` while `needs_retry` holds for its result, and returns the last result.
 template <class Step, class Predicate>
 auto retry_for(const blocking_clock& clock, std::uint64_t timeout_ms, base::backoff backoff,
-               Step step, Predicate needs_retry) {
+               const Step& step, const Predicate& needs_retry) {
   const auto deadline_ms = clock.now_ms() + timeout_ms;
   for (std::uint64_t delay_ms = 0;;) {
     auto out = step();

@@ -219,9 +219,10 @@ def moves_to_a_logical_replica(case: Case) -> None:
         new.start()
         new.sql(subprocess.check_output([case.cluster.quorate, "entity", "ddl"], text=True))
         case.start_with_evicted_accounts(old.url())
-        old.sql("CREATE PUBLICATION move FOR TABLE quorate_states, quorate_superseded, quorate_partitions, quorate_exports")
+        old.sql("CREATE PUBLICATION move FOR TABLE quorate_states, quorate_superseded, quorate_partitions, "
+                "quorate_exports")
         new.sql(f"CREATE SUBSCRIPTION move CONNECTION '{old.url()}' PUBLICATION move")
-        wait_until(lambda: new.sql("SELECT bool_and(srsubstate = 'r') FROM pg_subscription_rel") == "t", "it has copied")
+        wait_until(lambda: new.sql("SELECT bool_and(srsubstate = 'r') FROM pg_subscription_rel") == "t", "it is ready")
         new.sql("ALTER SUBSCRIPTION move DISABLE")
         wait_until(lambda: old.sql("SELECT count(*) FROM pg_stat_replication") == "0", "the subscriber lags")
         case.deposit(2)
