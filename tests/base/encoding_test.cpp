@@ -100,8 +100,8 @@ TEST(encoding, refuses_unknown_enumerators_but_takes_unknown_codes) {
 }
 
 TEST(encoding, refuses_an_unknown_alternative) {
-  EXPECT_EQ(refusal<kv::command>(bytes({1, 9})),
-            "malformed: Doesn't decode at byte 2 of 2, in content: there is no alternative 9.");
+  EXPECT_EQ(refusal<kv::command>(bytes({1, 99})),
+            "malformed: Doesn't decode at byte 2 of 2, in content: there is no alternative 99.");
 }
 
 TEST(encoding, refuses_numbers_that_do_not_fit) {

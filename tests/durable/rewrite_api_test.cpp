@@ -145,7 +145,7 @@ TEST_F(a_rewrite, handles_a_set_that_is_larger_than_the_store) {
   EXPECT_EQ(rewrite().value().rewritten, notes.size());
   EXPECT_EQ(reported, notes.size());
   for (auto& [key, text] : notes)
-    text = R"({"text":")" + text + R"(","stars":3})";
+    text.insert(0, R"({"text":")").append(R"(","stars":3})");
   EXPECT_TRUE(view_becomes(notes));
 }
 
