@@ -157,13 +157,13 @@ private:
             [handler](const job& claimed, std::string_view tagged) {
               Message message{};
               fields::read_tagged(tagged, message);
-              return invoke(*handler, claimed, message);
+              return try_handler(*handler, claimed, message);
             }};
   }
 
   template <class Message, class Handler>
-  static result<std::string> invoke(const Handler& handler, const job& claimed,
-                                    const Message& message) {
+  static result<std::string> try_handler(const Handler& handler, const job& claimed,
+                                         const Message& message) {
     using reply = reply_to<Message>;
     if constexpr (std::is_void_v<reply> && std::is_void_v<decltype(handler(claimed, message))>) {
       handler(claimed, message);
