@@ -71,7 +71,7 @@ bool durable_context::cancel_question(const std::string& name) {
       return !name.empty() && x.record.name == name && !x.precedes_erasure;
     });
   if (fresh != output.questions.end()) {
-    // The positions of outputs are part of ids, so they stay for now.
+    // Ids contain the positions of outputs, so only `drop_cancelled_outputs` removes them.
     const auto position = call_.asked_outputs.at(fresh->id);
     if (fresh->record.is_job)
       output.jobs[position] = {};

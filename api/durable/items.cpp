@@ -118,7 +118,7 @@ std::vector<durable_item> items_in(const std::vector<kv::record>& records,
                      each.attempts, std::string{each.cause()},
                      std::string{has_id ? durable::id_in(record.key) : ""}, note_of(opened),
                      json(durable::json_form::api), json(durable::json_form::display),
-                     opened.was_dead_lettered && !opened.is_reply()});
+                     opened.is_answered()});
     }
   }
   return out;

@@ -69,21 +69,16 @@ public:
 
   /// Settles the questions and replies in a range of messages or dead letters. Returns their
   /// number.
-  result<std::uint64_t> settle(durable::folder kind, kv::key_range rest) {
+  result<std::uint64_t> settle(durable::folder kind, kv::key_range keys) {
     std::uint64_t erased = 0;
-    for (scanned_ = {}; !kv::is_empty(rest);) {
-      auto query = txns::key_value_query(rest);
-      query.limit = 1'000;
-      const auto page = api::request_and_wait<kv::range_reply>(
-        store_, kv::store_request{kv::range_request{std::move(query)}});
-      const auto settled = page ? settle_records(kind, page->range.records, false) : page.error();
-      if (!settled)
-        return settled.error();
-      erased += *settled;
-      scanned_ = scanned_ ? scanned_ : page->store_revision;
-      rest.from = page->range.has_more ? page->range.records.back().key + '\0' : rest.to;
-    }
-    return erased;
+    scanned_ = {};
+    const auto done = for_each_page(std::move(keys), [&](const kv::range_reply& page) {
+      const auto settled = settle_records(kind, page.range.records, false);
+      erased += settled.value_or(0);
+      scanned_ = scanned_ ? scanned_ : page.store_revision;
+      return settled ? result<void>{} : settled.error();
+    });
+    return done ? result<std::uint64_t>{erased} : done.error();
   }
 
   /// Like `apply`, for an edit that deletes a range of `messages`, which is settled first. If
@@ -123,20 +118,21 @@ public:
     return settled == 0 ? *erased : std::optional{settled + erased->value_or(0)};
   }
 
-  result<void> for_each(kv::key_range rest,
+  result<void> for_each(kv::key_range keys,
                         const std::function<void(const kv::record&)>& visit) const {
-    for (;;) {
-      const auto page = read(txns::key_value_query(rest), 1'000);
-      if (!page)
-        return page.error();
-      std::for_each(page->records.begin(), page->records.end(), visit);
-      if (!page->has_more || page->records.empty())
-        return {};
-      rest.from = page->records.back().key + '\0';
-    }
+    return for_each_page(std::move(keys), [&](const kv::range_reply& page) {
+      std::for_each(page.range.records.begin(), page.range.records.end(), visit);
+      return result<void>{};
+    });
   }
 
 private:
+  result<void> for_each_page(kv::key_range keys, const client_side::page_visitor& visit) const {
+    auto query = txns::key_value_query(std::move(keys));
+    query.limit = 1'000;
+    return api::read_pages(store_, std::move(query), visit);
+  }
+
   /// Builds the edit. Waits until the affected owners have shown that they will notice it.
   result<durable::edit> plan_for_owners(kv::txn_block announcement,
                                         const std::vector<kv::range_query>& queries,
@@ -232,7 +228,7 @@ private:
 
   const client& store_;
   const std::string& set_;
-  std::vector<kv::record> read_by_edit_; ///< What the last written edit has read.
+  std::vector<kv::record> read_by_edit_; ///< The records that the last edit has read.
   bool accepts_legacy_owners_ = false;
   revision scanned_{};        ///< The last `settle` has seen all keys up to this revision.
   revision accepted_token_{}; ///< Owners up to this token have had time to write their records.

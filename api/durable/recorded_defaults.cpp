@@ -43,7 +43,7 @@ result<void> merge_into_record(client store, const std::string& key,
 result<void> recorded_defaults::record(const client& store, const std::string& set,
                                        const std::vector<durable::stored_type>& states) {
   store_ = store;
-  prefix_ = durable::set_keys{set}.markers_prefix() + "defaults/";
+  set_ = set;
   for (const auto& type : states) {
     const auto local = type.defaults();
     auto merged = local.empty() ? result<void>{} : merge_into_record(store, key_of(type), local);
@@ -81,7 +81,7 @@ result<std::string> recorded_defaults::write_state(const durable::stored_type& t
 
 std::string recorded_defaults::key_of(const durable::stored_type& type) const {
   const auto tag = durable::split_tag(type.description().tag);
-  return prefix_ + durable::type_path(tag.type, tag.version);
+  return durable::set_keys{set_}.defaults(tag.type, tag.version);
 }
 
 std::shared_ptr<const durable::field_defaults> recorded_defaults::cached(

@@ -31,7 +31,7 @@ private:
   std::shared_ptr<const durable::field_defaults> cached(const std::string& tag) const;
 
   std::optional<client> store_;
-  std::string prefix_;
+  std::string set_;
   mutable std::mutex mutex_;
   mutable std::map<std::string, std::shared_ptr<const durable::field_defaults>> cache_by_tag_;
 };

@@ -4,6 +4,7 @@
 #include "api/queues/queue_requests.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/kv/key_ranges.hpp"
+#include "runtime/kv/txn_builder.hpp"
 #include "runtime/queues/transitions.hpp"
 
 #include <algorithm>
@@ -21,26 +22,18 @@ constexpr std::size_t jobs_per_batch = 100;
 template <class Visit>
 result<std::uint64_t> sum_over_job_pages(const client& store, kv::key_range keys, Visit visit) {
   std::uint64_t sum = 0;
-  kv::range_request page;
-  page.query.keys = std::move(keys);
-  page.query.limit = jobs_per_batch;
-  page.query.keys_only = true;
-  for (;;) {
-    const auto reply = api::request_and_wait<kv::range_reply>(store, kv::store_request{page});
-    if (!reply)
-      return reply.error();
+  auto query = txns::keys_only_query(std::move(keys));
+  query.limit = jobs_per_batch;
+  const auto done = api::read_pages(store, std::move(query), [&](const kv::range_reply& page) {
     std::vector<std::string> names;
-    for (const auto& record : reply->range.records)
+    for (const auto& record : page.range.records)
       if (auto key = queues::parse_key(record.key); key && key->kind != queues::key_kind::schedule)
         names.push_back(std::move(key->name));
     const auto count = names.empty() ? result<std::uint64_t>{0} : visit(names);
-    if (!count)
-      return count.error();
-    sum += *count;
-    if (!reply->range.has_more || reply->range.records.empty())
-      return sum;
-    page.query.keys.from = reply->range.records.back().key + '\0';
-  }
+    sum += count.value_or(0);
+    return count ? result<void>{} : count.error();
+  });
+  return done ? result<std::uint64_t>{sum} : done.error();
 }
 
 result<bool> retry_failed_job(client& store, const queues::queue_keys& keys,

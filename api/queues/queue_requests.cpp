@@ -77,6 +77,14 @@ std::uint32_t long_poll_wait_ms(std::chrono::milliseconds deadline) {
     std::min<std::uint64_t>(limits::poll_wait_ms_max, clamp_job_duration_ms(deadline) / 2));
 }
 
+result<void> read_pages(const client& store, kv::range_query query,
+                        const client_side::page_visitor& visit) {
+  const auto read = [&store](const kv::range_request& page) {
+    return request_and_wait<kv::range_reply>(store, kv::store_request{page});
+  };
+  return client_side::for_each_page(read, std::move(query), visit);
+}
+
 result<std::vector<std::optional<key_value>>> read_keys(client& store,
                                                         const std::vector<std::string>& keys) {
   constexpr std::size_t steps_max = 128;

@@ -5,6 +5,7 @@
 
 #include "quorate/queue.hpp"
 #include "api/replies.hpp"
+#include "runtime/client/blocking_range.hpp"
 #include "runtime/queues/keys.hpp"
 
 #include <chrono>
@@ -54,6 +55,10 @@ result<Reply> request_and_wait(const client& store, client_side::client_request 
       [done](client_side::client_reply answer) { done(extract_reply<Reply>(std::move(answer))); });
   });
 }
+
+/// Runs `client_side::for_each_page` with linearizable reads.
+result<void> read_pages(const client& store, kv::range_query query,
+                        const client_side::page_visitor& visit);
 
 /// Reads keys, each 128 of them at one revision. An absent key yields `nullopt`.
 result<std::vector<std::optional<key_value>>> read_keys(client& store,

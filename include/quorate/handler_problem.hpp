@@ -1,4 +1,4 @@
-// What the hosts of durable entities and the workers of queues log (`node::set_problem_log`).
+// The log records of durable entities' hosts and of queue workers (`node::set_problem_log`).
 #pragma once
 
 #include <quorate/result.hpp>

@@ -57,6 +57,11 @@ inline result<kv::change_result> to_change_result(store_response&& from) {
                                      : make_error(done->outcome);
 }
 
+inline result<kv::range_reply> to_range_reply(store_response&& from) {
+  auto* found = reply_in<kv::range_reply>(from);
+  return found != nullptr ? result<kv::range_reply>{std::move(*found)} : failure_of(from);
+}
+
 /// Returns whether the root conditions of a transaction have held.
 inline result<bool> has_succeeded(store_response response) {
   const auto changed = to_change_result(std::move(response));

@@ -70,8 +70,7 @@ std::string reminder_of(const kv::record& letter) {
 }
 
 bool is_answered(const kv::record& letter) {
-  const auto content = read_delivery(letter.value).open();
-  return content.was_dead_lettered && !content.is_reply();
+  return read_delivery(letter.value).open().is_answered();
 }
 
 bool needs_settling(const kv::record& stored) {
@@ -226,16 +225,14 @@ edit set_editor::erase(const std::string& entity, const std::vector<kv::key_rang
 
 edit set_editor::settle(folder kind, const std::vector<kv::record>& records,
                         bool are_deleted) const {
-  kv::txn_block changes;
-  std::vector<kv::txn_block> blocks;
+  auto changes = txns::single_block_txn({});
   std::set<std::string> entities;
   revision legacy_token{};
   for (const auto& stored : records) {
     const auto entity = keys_.entity_of(kind, stored.key).value_or("");
     entities.insert(entity);
     legacy_token = std::max(legacy_token, legacy_token_of(entity));
-    auto& block = blocks.emplace_back();
-    changes.then.emplace_back(kv::block_step{static_cast<std::uint32_t>(blocks.size())});
+    auto& block = changes.blocks[txns::nest_block(changes, 0, {})];
     if (!are_deleted)
       block = {{txns::create_revision_equals(stored.key, stored.create_revision)},
                {txns::erase(stored.key)},
@@ -251,8 +248,9 @@ edit set_editor::settle(folder kind, const std::vector<kv::record>& records,
       set_keys{content.sender_set}.key(folder::inbox, content.sender, id),
       write_record(seal(reply_envelope(content, set_, entity, error{errc::key_absent, {}})))));
   }
-  auto out = make_edit(entities, changes, legacy_token);
-  out.transaction.blocks.insert(out.transaction.blocks.end(), blocks.begin(), blocks.end());
+  auto out = make_edit(entities, changes.blocks.front(), legacy_token);
+  out.transaction.blocks.insert(out.transaction.blocks.end(), changes.blocks.begin() + 1,
+                                changes.blocks.end());
   return out;
 }
 

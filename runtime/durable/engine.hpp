@@ -124,10 +124,10 @@ private:
     revision modified{}; ///< Zero until the record has been read.
     std::uint64_t version = 0;
     bool is_paused = false;
+    bool uses_database = false;
     bool is_pending = false;
     bool has_edited_all = false;
     std::set<std::string> edited{};
-    attachment database{};
   };
   struct database_parts {
     database_parts(engine& host, base::random rng);

@@ -32,7 +32,7 @@ void engine::on_control(const kv::record& stored) {
   control_.created = stored.create_revision;
   control_.modified = stored.mod_revision;
   control_.version = stored.version;
-  control_.database = record.database;
+  control_.uses_database = record.database.uses_database();
   if (!database_)
     return;
   database_->exports.set_control_revision(stored.mod_revision);
@@ -75,8 +75,8 @@ void engine::apply_control() {
     if (entity.wakeup)
       wakeups_.abort(entity, now().steady_ms);
   }
-  for (const auto id : std::set<activation_id>{wakeups_.active()}) // A short pause may have stopped
-                                                                   // these.
+  // A short pause may have stopped these wake-ups.
+  for (const auto id : std::set<activation_id>{wakeups_.active()})
     advance(activations_.at(id));
 }
 

@@ -260,10 +260,10 @@ result<change_set> engine::apply(activation& entity, handler_result& outcome) {
       reader_.check_receiver(each.set, now().steady_ms);
   if (const auto& handled = entity.mailbox.front(); handled.origin == task::source::inbox)
     changes.writes.push_back({handled.inbox_key, {}});
-  const bool is_forced = outcome.forces_export && control_.database.uses_database();
+  const bool is_forced = outcome.forces_export && control_.uses_database;
   if (outcome.state && (is_forced || *outcome.state != entity.state)) {
     entity.state = std::move(*outcome.state);
-    const bool leaves_tombstone = entity.state.empty() && control_.database.uses_database()
+    const bool leaves_tombstone = entity.state.empty() && control_.uses_database
                                   && !mutated(mutant::database_erase_leaves_no_tombstone);
     changes.writes.push_back({keys_.key(folder::state, entity.location.second),
                               leaves_tombstone ? shared_bytes::copy_of(tombstone) : entity.state});

@@ -17,12 +17,6 @@ shared_bytes first_value(const kv::range_result& range) {
                                : shared_bytes::copy_of(range.records.front().value.view());
 }
 
-result<kv::range_reply> range_in(store_response reply) {
-  auto* range = sharding::reply_in<kv::range_reply>(reply);
-  return range != nullptr ? result<kv::range_reply>{std::move(*range)}
-                          : sharding::failure_of(reply);
-}
-
 kv::store_request page_request(kv::key_range keys) {
   auto page = txns::key_value_query(std::move(keys));
   page.limit = page_keys_max;
@@ -95,7 +89,8 @@ void entity_reader::on_reply(request_id id, store_response reply) {
     return;
   const auto& query = sent.mapped();
   if (query.kind == folder::layout) {
-    if (const auto found = range_in(std::move(reply)); found && found->range.records.empty())
+    if (const auto found = sharding::to_range_reply(std::move(reply));
+        found && found->range.records.empty())
       effects_.problems.push_back(
         {{},
          {errc::key_absent,
@@ -108,15 +103,15 @@ void entity_reader::on_reply(request_id id, store_response reply) {
     return;
   const auto lookup = entity->lookups.find(query.argument);
   if (id == entity->load && query.kind == folder::dead) {
-    on_dead_reminders(*entity, range_in(std::move(reply)));
+    on_dead_reminders(*entity, sharding::to_range_reply(std::move(reply)));
   } else if (id == entity->load && query.kind == folder::open) {
-    on_questions(*entity, range_in(std::move(reply)));
+    on_questions(*entity, sharding::to_range_reply(std::move(reply)));
   } else if (id == entity->load) {
     on_entity(*entity, reply);
   } else if (entity->wakeup && id == entity->wakeup->inbox_read) {
-    host_.on_inbox(*entity, range_in(std::move(reply)));
+    host_.on_inbox(*entity, sharding::to_range_reply(std::move(reply)));
   } else if (lookup != entity->lookups.end() && lookup->second.read == id) {
-    const auto found = range_in(std::move(reply));
+    const auto found = sharding::to_range_reply(std::move(reply));
     lookup->second.read = {};
     lookup->second.reply = found ? result<shared_bytes>{first_value(found->range)} : found.error();
   }

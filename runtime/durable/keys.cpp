@@ -51,6 +51,10 @@ std::string set_keys::type(std::string_view name, std::uint64_t version) const {
   return types_prefix() + type_path(name, version);
 }
 
+std::string set_keys::defaults(std::string_view name, std::uint64_t version) const {
+  return markers_ + "defaults/" + type_path(name, version);
+}
+
 kv::key_range set_keys::dead_reminders(std::string_view entity) const {
   return {key(folder::dead, entity, {}), key(folder::dead, entity, dead_message_id({}))};
 }

@@ -55,6 +55,8 @@ public:
     return markers_ + "type/";
   }
   std::string type(std::string_view name, std::uint64_t version) const;
+  /// Returns the key of the recorded `field_defaults` of a state's type.
+  std::string defaults(std::string_view name, std::uint64_t version) const;
   /// Returns the key of the set's `control_record`.
   std::string control() const {
     return markers_ + "control";

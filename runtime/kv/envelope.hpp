@@ -53,6 +53,10 @@ struct envelope {
   bool is_reply() const noexcept {
     return kind == envelope_kind::entity_reply || kind == envelope_kind::job_reply;
   }
+  /// Returns whether the message was a question, and its asker has been told of a failure.
+  bool is_answered() const noexcept {
+    return was_dead_lettered && !is_reply();
+  }
 };
 
 template <class Inspector>

@@ -176,7 +176,7 @@ struct converter {
 /// A struct in a value, with its unknown fields.
 using struct_instance = std::pair<const layout*, std::string_view>;
 
-/// What a handler has done to the structs of one C++ type. A changed element of a list, optional or
+/// A handler's changes to the structs of one C++ type. A changed element of a list, optional or
 /// variant counts as removed and written, because it may just as well have been replaced.
 struct struct_changes {
   std::set<struct_instance> removed;

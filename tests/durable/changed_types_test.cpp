@@ -1,6 +1,7 @@
 // Releases with different types on one set, through the public interface.
 #include "quorate/quorate.hpp"
 #include "runtime/durable/records.hpp"
+#include "tests/durable/single_node.hpp"
 #include "tests/support/wait_until.hpp"
 
 #include <gmock/gmock.h>
@@ -101,13 +102,6 @@ protected:
     };
   }
 
-  static local_cluster start_cluster() {
-    local_cluster_options settings;
-    settings.nodes = 1;
-    settings.tick = 10ms;
-    settings.deadline = 30s;
-    return local_cluster::start(settings).value();
-  }
   template <class State>
   result<durable_entities> join(const durable_behavior<State>& behavior,
                                 const string& set = "set") {
@@ -161,7 +155,7 @@ protected:
   string problems;
   int sets = 0;
   durable_options options;
-  local_cluster cluster = start_cluster();
+  local_cluster cluster = start_single_node();
 };
 
 // -- added fields ---------------------------------------------------------------------------------

@@ -1,5 +1,6 @@
 // Callers whose shard count differs from that of the hosts. Each client counts as a process.
 #include "quorate/quorate.hpp"
+#include "tests/durable/single_node.hpp"
 #include "tests/support/wait_until.hpp"
 
 #include <gmock/gmock.h>
@@ -19,13 +20,6 @@ struct subtotal {
 
 class callers : public testing::Test {
 protected:
-  static local_cluster start_cluster() {
-    local_cluster_options settings;
-    settings.nodes = 1;
-    settings.tick = std::chrono::milliseconds{10};
-    settings.deadline = std::chrono::seconds{30};
-    return local_cluster::start(settings).value();
-  }
   result<durable_entities> join_as_host(std::uint32_t count) {
     durable_behavior<subtotal> behavior;
     behavior.on<subtotal>(
@@ -43,7 +37,7 @@ protected:
     }
   }
 
-  local_cluster cluster = start_cluster();
+  local_cluster cluster = start_single_node();
 };
 
 TEST_F(callers, adopt_the_count_of_running_hosts) {

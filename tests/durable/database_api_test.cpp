@@ -3,6 +3,7 @@
 #include "quorate/quorate.hpp"
 #include "quorate/testing/memory_database.hpp"
 #include "runtime/durable/database/memory_tables.hpp"
+#include "tests/durable/single_node.hpp"
 #include "tests/support/wait_until.hpp"
 
 #include <gmock/gmock.h>
@@ -54,14 +55,6 @@ protected:
     options.evict_after = 0ms;
   }
 
-  static quorate::local_cluster start_cluster() {
-    quorate::local_cluster_options settings;
-    settings.nodes = 1;
-    settings.tick = 10ms;
-    settings.deadline = 30s;
-    settings.memory_limit_bytes = 16 << 20;
-    return quorate::local_cluster::start(settings).value();
-  }
   quorate::result<quorate::durable_entities> join(bool has_database = true) {
     auto settings = options;
     settings.database = has_database ? options.database : nullptr;
@@ -80,7 +73,7 @@ protected:
     return reply ? *reply : std::string{to_string(reply.error().code)};
   }
 
-  quorate::local_cluster cluster = start_cluster();
+  quorate::local_cluster cluster = quorate::start_single_node(16 << 20);
   quorate::testing::memory_database database;
   quorate::durable_options options;
 };

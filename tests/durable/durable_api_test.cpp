@@ -1,5 +1,6 @@
 // Durable entities through the public interface. Each client counts as a process.
 #include "quorate/quorate.hpp"
+#include "tests/durable/single_node.hpp"
 #include "tests/support/wait_until.hpp"
 
 #include <gmock/gmock.h>
@@ -65,14 +66,6 @@ protected:
       .on<run_script>([this](auto& self, const run_script&) { script(self); });
   }
 
-  static local_cluster start_cluster(std::uint64_t memory_limit_bytes = 0) {
-    local_cluster_options settings;
-    settings.nodes = 1;
-    settings.tick = 10ms;
-    settings.deadline = 30s;
-    settings.memory_limit_bytes = memory_limit_bytes;
-    return checked(local_cluster::start(settings));
-  }
   durable_entities join(const std::string& set = "notes") {
     return checked(durable_entities::join(cluster.client(), set, behavior, options));
   }
@@ -83,7 +76,7 @@ protected:
     return wait_until([&] { return set.request(key, append{}).value_or("") == text; });
   }
 
-  local_cluster cluster = start_cluster();
+  local_cluster cluster = start_single_node();
   durable_options options;
   durable_behavior<note> behavior;
   std::function<void(durable_entity<note>&)> script;
@@ -216,7 +209,7 @@ TEST_F(durable_api, accepts_input_up_to_the_limits) {
 }
 
 TEST_F(durable_api, lets_entities_shrink_and_delete_themselves_in_a_full_store) {
-  cluster = start_cluster(4 << 20);
+  cluster = start_single_node(4 << 20);
   script = [](auto& self) {
     self.key() == "shrinks" ? self.state().text.pop_back() : self.erase();
   };
@@ -287,7 +280,7 @@ TEST_F(durable_api, needs_permissions_for_each_set_that_it_reads_or_writes) {
 TEST_F(durable_api, fails_requests_after_its_cluster_has_stopped) {
   const auto notes = join();
   ASSERT_TRUE(notes.request("k", append{"a"}));
-  cluster = start_cluster();
+  cluster = start_single_node();
   EXPECT_EQ(code_of(notes.request("k", append{"b"}, {"id"})), errc::shutting_down);
 }
 

@@ -5,6 +5,7 @@
 #include "runtime/durable/edits.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
+#include "tests/durable/single_node.hpp"
 #include "tests/support/wait_until.hpp"
 
 #include <gmock/gmock.h>
@@ -21,14 +22,6 @@ using namespace std::chrono_literals;
 
 class durable_operations : public testing::Test {
 protected:
-  static local_cluster start(std::uint64_t memory_limit_bytes = 0) {
-    local_cluster_options settings;
-    settings.nodes = 1;
-    settings.tick = 10ms;
-    settings.deadline = 30s;
-    settings.memory_limit_bytes = memory_limit_bytes;
-    return local_cluster::start(settings).value();
-  }
   template <class T>
   static errc failure_of(const result<T>& outcome) {
     return outcome ? errc::none : outcome.error().code;
@@ -65,7 +58,7 @@ protected:
     return list_durable_sets(store()).value().at(0);
   }
 
-  local_cluster cluster = start();
+  local_cluster cluster = start_single_node();
   const set_keys keys{"s"};
   std::uint64_t added = 0;
 };
@@ -208,7 +201,7 @@ TEST_F(durable_operations, report_the_letters_that_a_retry_keeps) {
 }
 
 TEST_F(durable_operations, work_in_a_full_store) {
-  cluster = start(4 << 20);
+  cluster = start_single_node(4 << 20);
   const std::string first(1'000, 'a');
   const std::string second(2'000, 'b');
   const std::string third(4'000, 'c');

@@ -1,6 +1,7 @@
 // Timeouts, cancellations, erasures and removals of questions, on a cluster in this process.
 #include "quorate/quorate.hpp"
 #include "runtime/durable/edits.hpp"
+#include "tests/durable/single_node.hpp"
 #include "tests/support/wait_until.hpp"
 
 #include <gmock/gmock.h>
@@ -52,13 +53,6 @@ std::string describe(const result<std::string>& outcome) {
 
 class open_questions : public testing::Test {
 protected:
-  static local_cluster start_cluster() {
-    local_cluster_options settings;
-    settings.nodes = 1;
-    settings.tick = 10ms;
-    settings.deadline = 30s;
-    return local_cluster::start(settings).value();
-  }
   durable_entities join(const std::string& set, const durable_behavior<diary>& behavior) {
     durable_options options;
     options.shards.count = 2;
@@ -112,7 +106,7 @@ protected:
     return jobs.claim(options).value().value().handle;
   }
 
-  local_cluster cluster = start_cluster();
+  local_cluster cluster = start_single_node();
   client store = cluster.client();
   std::function<void(asker&)> script;
   durable_entities host = join("askers", asking());

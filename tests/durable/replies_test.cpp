@@ -1,5 +1,6 @@
 // Replies from job queues and from other sets, on a cluster in this process.
 #include "quorate/quorate.hpp"
+#include "tests/durable/single_node.hpp"
 #include "tests/support/wait_until.hpp"
 
 #include <gmock/gmock.h>
@@ -51,13 +52,6 @@ constexpr job_queue<quote> quotes{"quotes"};
 
 class durable_replies : public testing::Test {
 protected:
-  static local_cluster start_cluster() {
-    local_cluster_options settings;
-    settings.nodes = 1;
-    settings.tick = 10ms;
-    settings.deadline = 30s;
-    return local_cluster::start(settings).value();
-  }
   durable_entities join_askers() {
     durable_behavior<outcomes> behavior;
     behavior
@@ -100,7 +94,7 @@ protected:
     return claimed.content.name;
   }
 
-  local_cluster cluster = start_cluster();
+  local_cluster cluster = start_single_node();
   durable_entities host = join_askers();
   queue jobs{cluster.client(), "quotes"};
   std::size_t expected = 0;

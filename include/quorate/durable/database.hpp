@@ -53,7 +53,7 @@ QUORATE_EXPORT result<reconcile_outcome> reconcile_durable_set(
   const client& store, const std::string& set, entity_database& database,
   const reconcile_options& options = {});
 
-/// What `adopt_durable_set` has done.
+/// The result of `adopt_durable_set`.
 struct adoption_outcome {
   bool changed = false; ///< False if the database already matched the store, or had nothing to
                         ///< adopt.

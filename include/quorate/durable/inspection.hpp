@@ -90,7 +90,7 @@ QUORATE_EXPORT result<durable_page> list_durable_items(client store, const std::
 QUORATE_EXPORT result<std::uint64_t> retry_dead_letters(const client& store, const std::string& set,
                                                         const std::string& key);
 
-/// What a retry has done.
+/// The result of `redeliver_dead_letters`.
 struct dead_letter_counts {
   std::uint64_t retried = 0;
   std::uint64_t skipped = 0; ///< Questions that were answered as failed.

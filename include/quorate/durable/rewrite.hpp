@@ -17,7 +17,7 @@ namespace quorate {
 class durable_entities;
 class entity_database;
 
-/// What `rewrite_durable_set` has done.
+/// The result of `rewrite_durable_set`.
 struct rewrite_outcome {
   std::uint64_t rewritten = 0; ///< Includes the states that were already up to date.
   /// How many of those states now have each type, such as `account/2`.

@@ -119,7 +119,7 @@ constexpr metric_definition metric_definitions[] = {
   {metric::heartbeats_sent_total,
    {"heartbeats_sent_total", type::total, "", "Heartbeats sent while outside of consensus."}},
   {metric::jobs_done_total,
-   {"jobs_done_total", type::total, "queue", "Jobs that this process has completed."}},
+   {"jobs_done_total", type::total, "queue", "Jobs that this process has completed or refused."}},
   {metric::jobs_failed_total,
    {"jobs_failed_total", type::total, "queue", "Failed job attempts in this process."}},
   {metric::jobs_running,

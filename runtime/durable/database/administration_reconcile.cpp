@@ -47,10 +47,10 @@ result<database_administrator::audit_result> database_administrator::audit(
   page.at_revision = current.at;
   page.limit = page_keys_max;
   const auto listed = visit_states(page, [&](const std::vector<kv::record>& records) {
-    for (const auto& record : records)
-      request
-        .residents[keys_.entity_of(folder::state, record.key).value_or("")] = record
-                                                                                .create_revision;
+    for (const auto& record : records) {
+      const auto key = keys_.entity_of(folder::state, record.key).value_or("");
+      request.residents[key] = record.create_revision;
+    }
     return result<void>{};
   });
   auto found = listed ? io_.database(std::move(request)) : listed.error();

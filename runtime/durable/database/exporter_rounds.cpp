@@ -233,7 +233,6 @@ void exporter::end_export(resident& entity, const database_reply& reply) {
     residents_.move_to_back(entity, resident_stage::changed);
   else if (!entity.stored)
     residents_.remove(entity);
-
   else
     residents_.move_to_back(entity, resident_stage::exported);
 }

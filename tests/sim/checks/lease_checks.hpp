@@ -82,7 +82,7 @@ private:
   std::map<std::pair<log_index, quorate::term>, expiry_decision> expiry_decisions_;
   std::map<lease_id, std::uint64_t> ttls_ms_;
   std::set<lease_id> checkpointed_leases_;
-  std::map<std::size_t, std::uint64_t> clock_errors_ms_; ///< Of each process that has led.
+  std::map<std::size_t, std::uint64_t> clock_errors_ms_; ///< By leader, including former leaders.
   std::uint64_t fastest_clock_rate_ppm_ = 0;
   std::map<lease_id, lease_ttl_promise> promises_; ///< The longest-lasting promise for each lease.
   /// The latest promised expiry of each lease, counted from the time of the reply instead of the
