@@ -70,6 +70,12 @@ class Shop:
         require(not any(x["dead_letters"] for x in sets), "there are dead letters")
         return not any(x["messages"] for x in sets) and not self.cluster.command("queue", "ls", "payments")["jobs"]
 
+    def completed_jobs(self, job_type: str) -> Counter[str]:
+        """Counts the jobs of a type by order. The worker completes both charges and refunds with a receipt."""
+        done = self.cluster.command("queue", "ls", "payments", "done")["jobs"]
+        return Counter(job["result"].removeprefix("receipt for ") for job in done
+                       if job["name"].startswith(f"{job_type}/") and not job.get("is_refused"))
+
     def audit(self) -> str:
         with ThreadPoolExecutor(4) as pool:
             orders = dict(zip(self.placed, pool.map(lambda key: request("orders", key, "show", {}), self.placed)))
@@ -91,10 +97,14 @@ class Shop:
             charges = dict(provider.execute("SELECT * FROM charges WHERE cents != 0"))
         owed = {x["payment"]: self.placed[key]["cents"] for key, x in orders.items() if x["status"] == "confirmed"}
         require(charges == owed, f"these payments are wrong: {list(charges.items() ^ owed.items())[:10]}")
-        done = self.cluster.command("queue", "ls", "payments", "done")["jobs"]
-        receipts = Counter(job["result"] for job in done if job["result"].startswith("receipt for"))
-        require(len(receipts) >= len(owed) > 0 and max(receipts.values()) == 1, "an order has no or two charge jobs")
-        return f"{len(orders)} orders, {dict(Counter(x['status'] for x in orders.values()))}, are right"
+        charged, refunded = self.completed_jobs("charge"), self.completed_jobs("refund")
+        for key, order in orders.items():
+            counts = charged[key], refunded[key]
+            allowed = [(1, 0)] if order["status"] == "confirmed" else [(0, 0), (0, 1), (1, 1)]
+            require(counts in allowed, f"{key} is {order['status']}, but its completed charges and refunds are {counts}")
+        require(len(owed) > 0, "no order is confirmed")
+        statuses = dict(Counter(x["status"] for x in orders.values()))
+        return f"{len(orders)} orders, {statuses}, with {len(charged & refunded)} refunded charges, are right"
 
 
 def run(cluster: Cluster, seconds: float, pause: float) -> None:
