@@ -34,6 +34,8 @@ struct task {
   revision stored_at{};      ///< The revision at which a message was stored.
   bool follows_next_page = false; ///< The inbox's next page may have to precede this reminder.
   bool is_inherited = false;      ///< The shard's previous owner may have run this delivery.
+  /// The request arrived before the entity's load, which is a linearizable read of its state.
+  bool precedes_load = false;
   /// The store has refused the handler's changes, which counts as a failed attempt.
   std::optional<error> refusal;
 

@@ -153,7 +153,8 @@ void engine::complete(activation& entity, std::list<task>& tasks, result<shared_
     --entity.wakeup->tasks;
   } else {
     // A stored reply is the same at every owner.
-    const bool is_from_cache = reply && !done.has_changes && done.idempotency_key.empty();
+    const bool is_from_cache = reply && !done.has_changes && !done.precedes_load
+                               && done.idempotency_key.empty();
     if (is_from_cache && !mutated(mutant::durable_read_unfenced))
       fence_.hold(done.call, {entity.location.first, entity.token}, std::move(*reply));
     else

@@ -184,14 +184,23 @@ void entity_reader::on_entity(activation& entity, const store_response& reply) {
   load_rest(entity);
 }
 
+void entity_reader::load(activation& entity) {
+  entity.load = read({entity.id, folder::state});
+  for (auto& waiting : entity.mailbox)
+    waiting.precedes_load = true;
+}
+
 void entity_reader::load_rest(activation& entity) {
-  if (std::exchange(entity.has_questions, false))
+  if (std::exchange(entity.has_questions, false)) {
     entity.load = read({entity.id, folder::open, keys_.asker(entity.location.second)});
-  else if (entity.has_dead_letters)
+    for (auto& waiting : entity.mailbox) // Another owner may write between the two reads.
+      waiting.precedes_load = false;
+  } else if (entity.has_dead_letters) {
     entity.load = read(
       {entity.id, folder::dead, keys_.dead_reminders(entity.location.second).from});
-  else
+  } else {
     host_.on_loaded(entity, {});
+  }
 }
 
 void entity_reader::on_questions(activation& entity, const result<kv::range_reply>& page) {

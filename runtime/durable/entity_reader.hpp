@@ -40,9 +40,7 @@ public:
     // nop
   }
 
-  void load(activation& entity) {
-    entity.load = read({entity.id, folder::state});
-  }
+  void load(activation& entity);
   /// Continues a load whose state is known.
   void load_rest(activation& entity);
   void read_inbox(activation& entity) {

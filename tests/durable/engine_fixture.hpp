@@ -58,6 +58,10 @@ protected:
     store.execute(kv::change{txns::single_block_txn({{}, {txns::erase(key)}, {}})});
     return put(key, "owner");
   }
+  void change_all_owners() {
+    for (std::uint32_t shard = 0; shard < options.shard_count; ++shard)
+      change_owner(shard);
+  }
   revision put(const std::string& key, const std::string& value) {
     return store.execute(kv::change{txns::single_block_txn({{}, {txns::put(key, value)}, {}})})
       .at_revision;

@@ -297,11 +297,31 @@ TEST_F(durable_engine, evicts_idle_entities_beyond_the_cache_limit) {
 TEST_F(durable_engine, answers_no_read_from_the_cache_of_a_lost_shard) {
   request("k", "a");
   const auto committed = execute(write->second);
-  for (std::uint32_t shard = 0; shard < options.shard_count; ++shard)
-    change_owner(shard);
+  change_all_owners();
   const auto after_old_commit = request("k", "?");
   reply_to_write(kv::store_reply{committed});
   EXPECT_EQ(replies.at(after_old_commit), "unreachable");
+  EXPECT_EQ(replies.at(request("k", "?")), "unreachable");
+}
+
+TEST_F(durable_engine, answers_a_read_from_its_load_without_another_read) {
+  request("k", "a");
+  settle();
+  restart();
+  change_all_owners();
+  put(keys.key(folder::state, "k"), "the successor's state");
+  const auto reads_before = reads;
+  EXPECT_EQ(replies.at(request("k", "?")), "the successor's state");
+  EXPECT_EQ(reads, reads_before + 1);
+  EXPECT_EQ(replies.at(request("k", "?")), "unreachable");
+}
+
+TEST_F(durable_engine, confirms_a_read_whose_load_was_not_atomic) {
+  actions["q"] = [](handler_result& out) { out.questions.push_back({"id", {"set", "other"}}); };
+  request("k", "q");
+  settle();
+  restart();
+  change_all_owners();
   EXPECT_EQ(replies.at(request("k", "?")), "unreachable");
 }
 
