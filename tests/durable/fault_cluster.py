@@ -56,11 +56,13 @@ def request(entity_set: str, entity: str, message: str, fields: Any, key: str = 
         time.sleep(0.05)
 
 
-def wait_until(holds: Callable[[], bool], goal: str) -> None:
+def wait_until(holds: Callable[[], Any], goal: str) -> Any:
+    """Returns the first true result."""
     deadline = time.monotonic() + TIMEOUT_SECONDS
-    while not holds():
+    while not (found := holds()):
         require(time.monotonic() < deadline, f"timed out waiting until {goal}")
         time.sleep(0.2)
+    return found
 
 
 class Cluster:

@@ -5,6 +5,7 @@ and the payment provider's database.
 """
 
 import itertools
+import json
 import random
 import sqlite3
 import subprocess
@@ -16,7 +17,7 @@ from contextlib import closing
 from pathlib import Path
 from typing import Any
 
-from fault_cluster import NODES, QUEUE_PORT, Cluster, main, request, require, run_under_faults, wait_until
+from fault_cluster import NODES, QUEUE_PORT, Cluster, fetch, main, request, require, run_under_faults, wait_until
 
 SKUS = ("tea", "cups", "a/b", "café")
 CARD_LIMIT_CENTS = 100_000
@@ -43,6 +44,22 @@ class Shop:
         self.cluster.processes[number].kill()
         self.cluster.processes[number].wait()
         self.start_worker(number)
+
+    def cancel_during_charge(self) -> None:
+        """Acts as the only worker. The random orders rarely end while their charge runs."""
+        def post(path: str, **fields: Any) -> Any:
+            status, body = fetch(QUEUE_PORT + NODES[0], f"/v1/{path}", json.dumps(fields))
+            return json.loads(body) if status == 200 else {}
+
+        key, sku = "late", SKUS[0]
+        request("stock", sku, "restock", {"count": 1}, key)
+        self.restocks.append((sku, 1))
+        self.placed[key] = {"wanted": {sku: 1}, "cents": 100, "timeout_ms": 86_400_000}
+        request("orders", key, "place", self.placed[key], key)
+        job = wait_until(lambda: post("claim", queue="payments", ttl_ms=10_000).get("job"), "the charge is claimed")
+        self.cancellations[key] = request("orders", key, "cancel", {}, "cancel")
+        # If this request fails, the claim expires, and a worker completes the charge.
+        post("complete", claim=job["claim"], result=f"receipt for {key}")
 
     def run_client(self, client: int, stop: threading.Event) -> None:
         for number in itertools.count():
@@ -101,8 +118,8 @@ class Shop:
         for key, order in orders.items():
             counts = charged[key], refunded[key]
             allowed = [(1, 0)] if order["status"] == "confirmed" else [(0, 0), (0, 1), (1, 1)]
-            require(counts in allowed, f"{key} is {order['status']}, but its completed charges and refunds are {counts}")
-        require(len(owed) > 0, "no order is confirmed")
+            require(counts in allowed, f"{key} is {order['status']}, but has completed {counts} charges and refunds")
+        require(len(owed) > 0 and len(charged & refunded) > 0, "no order is confirmed, or no charge is refunded")
         statuses = dict(Counter(x["status"] for x in orders.values()))
         return f"{len(orders)} orders, {statuses}, with {len(charged & refunded)} refunded charges, are right"
 
@@ -110,6 +127,7 @@ class Shop:
 def run(cluster: Cluster, seconds: float, pause: float) -> None:
     shop = Shop(cluster, pause)
     cluster.command("queue", "settings", "payments", "--keep-done", "24h")
+    shop.cancel_during_charge()
     shop.start_worker(11)
     shop.start_worker(12)
     faults = run_under_faults([cluster.rolling_restart, cluster.pause, cluster.kill, shop.kill_worker], seconds,
