@@ -65,7 +65,8 @@ result<database_reply> run_request(pooled_connection& pooled, const std::string&
     if (const auto prepared = prepare_primary(pooled, bind); !prepared)
       return prepared.error();
   const bool scans = std::holds_alternative<audit_request>(request)
-                     || (bind != nullptr && bind->change != row_change::none);
+                     || (bind != nullptr
+                         && (bind->change != row_change::none || !bind->baselines.empty()));
   const auto results = pooled.link.run(
     std::visit([&](const auto& x) { return statements_of(set, x); }, request),
     scans ? work::scan : work::lookup);

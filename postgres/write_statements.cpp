@@ -185,6 +185,20 @@ constexpr const char* relabel_witnesses_sql =
    AND id > decode('006d61726b', 'hex') AND id < decode('006d61726c', 'hex') AND revision = 0
    AND type <> )" QUORATE_WITNESS_TYPE_SQL;
 
+// After a restore of `quorate_states` alone, a row may be both current and superseded. The copy
+// would keep the row from being superseded again, so it is pruned. The audit's sums don't change.
+constexpr const char* prune_restored_rows_sql = R"(
+WITH copies AS (
+  DELETE FROM quorate_superseded c)" QUORATE_ACCEPTED_ROWS_SQL R"( AND partition = $2
+    AND revision = (SELECT s.revision FROM quorate_states s
+                    WHERE (s.entity_set, s.id, s.partition) = ($1, c.id, c.partition) LIMIT 1)
+  RETURNING )" QUORATE_CHECKSUM_SQL R"( AS checksum
+)
+UPDATE quorate_partitions
+SET pruned_count = pruned_count + states, pruned_checksum = (pruned_checksum + checksum) % 4294967296
+FROM (SELECT count(*) AS states, sum(checksum) AS checksum FROM copies) AS sums
+WHERE entity_set = $1 AND partition = $2 AND states > 0)";
+
 constexpr const char* set_baseline_sql = R"(
 UPDATE quorate_partitions
 SET baseline_count = $3, baseline_checksum = $4, audited_from = $5, newest_revision = greatest(newest_revision, $5))"
@@ -324,10 +338,12 @@ std::vector<statement> statements_of(const std::string& set, const bind_request&
       out.push_back({sql, {text(set), number(adopted_revision.value)}});
   out.push_back({relabel_witnesses_sql, mark_parameters(set, binding.owner, {})});
   append(out, raise_marks(set, binding.owner, request.assumed, {}));
-  for (const auto& [partition, baseline] : request.baselines)
+  for (const auto& [partition, baseline] : request.baselines) {
+    out.push_back({prune_restored_rows_sql, {text(set), number(partition)}});
     out.push_back(
       {set_baseline_sql,
        {text(set), number(partition), number(baseline.count), number(baseline.checksum), as_of}});
+  }
   append(out, statements_of(set, binding_query{}));
   return out;
 }

@@ -118,6 +118,26 @@ TEST_F(real_postgres, rolls_back_rows_that_a_later_unique_index_refuses) {
   EXPECT_EQ(sql("SELECT count(*) || ' ' || count(state) FROM quorate_entities"), "2 1");
 }
 
+TEST_F(real_postgres, continues_from_an_older_copy_of_the_states_table) {
+  const auto partition = partition_of("k");
+  const auto evicted_rows = [&] {
+    return execute(audit_request{{}, revision{15}}).audits[partition].evicted;
+  };
+  bind();
+  execute(export_of({row_with_json("k", 2, "1")}));
+  sql("CREATE TABLE dump AS TABLE quorate_states");
+  execute(export_of({row_with_json("k", 9, "2")}));
+  sql("TRUNCATE quorate_states");
+  sql("INSERT INTO quorate_states TABLE dump");
+  const auto accepted = evicted_rows();
+  execute(bind_request{
+    first_owner, {first_owner, 7}, row_change::none, revision{10}, {}, {{partition, {}}}});
+  execute(export_of({row_with_json("k", 20, "3")}));
+  EXPECT_TRUE(evicted_rows() == accepted);
+  execute(bind_request{first_owner, {{{2, 2}}, 7}, row_change::roll_back, revision{15}});
+  EXPECT_EQ(sql("SELECT state::text FROM quorate_entities"), "1");
+}
+
 /// A host exports once a second, so 600 exports stand for ten minutes.
 TEST_F(real_postgres, loads_read_few_buffers_despite_an_open_snapshot) {
   bind();

@@ -93,6 +93,7 @@ private:
   result<audit_result> audit(const snapshot& current, const bind_request& planned) const;
   result<bind_request> plan_binding(const comparison& compared,
                                     const reconcile_options& allowed) const;
+  result<void> bind_restored(const snapshot& current, const bind_request& request) const;
 
   // -- administration_adopt.cpp
   result<void> replace_residents(snapshot& current, revision common, bool writes,

@@ -134,6 +134,22 @@ result<bind_request> database_administrator::plan_binding(const comparison& comp
   return out;
 }
 
+/// The rollback of incomplete tables may change their sums, so the new baselines come from another
+/// audit. No host exports meanwhile.
+result<void> database_administrator::bind_restored(const snapshot& current,
+                                                   const bind_request& request) const {
+  if (auto bound = bind(request); !bound || request.baselines.empty())
+    return bound;
+  bind_request correction{request.binding.owner, request.binding, row_change::none, request.as_of};
+  const auto audited = audit(current, correction);
+  if (!audited)
+    return audited.error();
+  for (const auto& baseline : audited->baselines)
+    if (request.baselines.count(baseline.first) != 0)
+      correction.baselines.insert(baseline);
+  return correction.baselines.empty() ? result<void>{} : bind(correction);
+}
+
 result<reconcile_outcome> database_administrator::reconcile(
   const reconcile_options& allowed) const {
   const auto compared = compare();
@@ -157,7 +173,7 @@ result<reconcile_outcome> database_administrator::reconcile(
   // Running hosts must end their sessions before the database assumes marks of those sessions.
   // After a restore no host has a session, and none may start one before the rollback.
   const bool is_restored = request->binding.owner != timeline_of(attached);
-  auto done = is_restored ? bind(*request) : update_store();
+  auto done = is_restored ? bind_restored(compared->store, *request) : update_store();
   if (done)
     done = is_restored ? update_store() : bind(*request);
   if (!done)

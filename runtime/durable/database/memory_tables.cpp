@@ -206,11 +206,24 @@ database_reply memory_tables::run(const bind_request& request) {
   for (const auto& [id, mark] : request.assumed)
     raise_mark(id, mark.sequence);
   for (const auto& [partition, baseline] : request.baselines) {
+    prune_restored_rows(partition);
     partitions.audits.at(partition).baseline = baseline;
     partitions.audits.at(partition).audited_from = request.as_of;
     binding.newest_revision = std::max(binding.newest_revision, request.as_of);
   }
   return run(binding_query{});
+}
+
+/// Prunes the superseded copies of current rows, so that those rows can be superseded again.
+void memory_tables::prune_restored_rows(std::uint32_t partition) {
+  auto& pruned = partitions.audits.at(partition).evicted;
+  for (auto& each : std::exchange(superseded, {}))
+    if (const auto current = states.rows.find(each.row.key);
+        partition_of(each.row.key) == partition && current != states.rows.end()
+        && current->second.modified == each.row.modified)
+      pruned = pruned + row_digest{1, version_of(each.row).checksum};
+    else
+      superseded.push_back(std::move(each));
 }
 
 void memory_tables::roll_back(revision target) {

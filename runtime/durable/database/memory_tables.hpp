@@ -58,6 +58,7 @@ private:
   std::uint64_t raise_mark(const mark_id& id, std::uint64_t sequence);
   void write(state_row row, database_reply& reply);
   void prune(const std::set<std::uint32_t>& accepted, std::uint64_t retention_ms);
+  void prune_restored_rows(std::uint32_t partition);
   void roll_back(revision target);
   void adopt();
 
