@@ -163,6 +163,9 @@ WITH bound AS (
 
 constexpr const char* rollback_sql[]{
   "DELETE FROM quorate_states" QUORATE_ACCEPTED_ROWS_SQL " AND revision > $2",
+  // After a restore of `quorate_states` alone, a current row may be older than a superseded row.
+  "DELETE FROM quorate_states" QUORATE_ACCEPTED_ROWS_SQL R"(
+   AND id IN (SELECT id FROM quorate_superseded WHERE entity_set = $1 AND revision <= $2 AND superseded_by > $2))",
   QUORATE_RESTORE_ROWS_SQL("state") " ON CONFLICT DO NOTHING",
   // A unique index of the database's user has skipped the rows that are still missing.
   QUORATE_RESTORE_ROWS_SQL("NULL") " ON CONFLICT (entity_set, id, partition) DO NOTHING",

@@ -127,8 +127,7 @@ TEST_F(real_postgres, continues_from_an_older_copy_of_the_states_table) {
   execute(export_of({row_with_json("k", 2, "1")}));
   sql("CREATE TABLE dump AS TABLE quorate_states");
   execute(export_of({row_with_json("k", 9, "2")}));
-  sql("TRUNCATE quorate_states");
-  sql("INSERT INTO quorate_states TABLE dump");
+  restore_states_from("dump");
   const auto accepted = evicted_rows();
   execute(bind_request{
     first_owner, {first_owner, 7}, row_change::none, revision{10}, {}, {{partition, {}}}});
@@ -136,6 +135,17 @@ TEST_F(real_postgres, continues_from_an_older_copy_of_the_states_table) {
   EXPECT_TRUE(evicted_rows() == accepted);
   execute(bind_request{first_owner, {{{2, 2}}, 7}, row_change::roll_back, revision{15}});
   EXPECT_EQ(sql("SELECT state::text FROM quorate_entities"), "1");
+}
+
+TEST_F(real_postgres, rolls_back_to_a_superseded_row_that_the_states_table_lacks) {
+  bind();
+  execute(export_of({row_with_json("k", 2, "1")}));
+  sql("CREATE TABLE dump AS TABLE quorate_states");
+  execute(export_of({row_with_json("k", 9, "2")}));
+  execute(export_of({row_with_json("k", 20, "3")}));
+  restore_states_from("dump");
+  execute(bind_request{first_owner, {{{2, 2}}, 7}, row_change::roll_back, revision{15}});
+  EXPECT_EQ(sql("SELECT state::text FROM quorate_entities"), "2");
 }
 
 /// A host exports once a second, so 600 exports stand for ten minutes.

@@ -52,6 +52,10 @@ protected:
   void bind(const std::string& set = "set") const {
     ASSERT_TRUE(execute(bind_request{{}, {first_owner, 7}}, set).binding);
   }
+  void restore_states_from(const std::string& table) const {
+    sql("TRUNCATE quorate_states");
+    sql("INSERT INTO quorate_states TABLE " + table);
+  }
 
   /// Returns the error's message; empty after a success.
   static std::string failure_of(entity_database& target, const database_request& request) {

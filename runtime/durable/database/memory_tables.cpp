@@ -233,7 +233,7 @@ void memory_tables::roll_back(revision target) {
     if (each.superseded_by <= target)
       superseded.push_back(std::move(each));
     else if (each.row.modified <= target)
-      states.rows.emplace(each.row.key, dated_row{each.row, now_ms_});
+      states.rows[each.row.key] = {each.row, now_ms_};
   partitions.binding->newest_revision = std::min(partitions.binding->newest_revision, target);
   for (auto& [partition, audit] : partitions.audits)
     audit.pruned_revision = std::min(audit.pruned_revision, target);
