@@ -308,15 +308,15 @@ result<std::uint64_t> clear_folder(const client& store, const std::string& set,
                                    durable::folder kind, const std::string& key) {
   set_operation operation{store, set};
   std::uint64_t removed = 0;
-  for (auto rest = durable::range_of(durable::set_keys{set}, kind, key); !kv::is_empty(rest);) {
-    // The rest of a batch's capacity is for messages that arrive in its range meanwhile.
-    const auto page = operation.read(txns::keys_only_query(rest), limits::keys_per_change_max / 10);
-    if (!page)
-      return page.error();
-    if (page->records.empty())
-      break;
-    const kv::key_range batch{rest.from,
-                              page->has_more ? page->records.back().key + '\0' : rest.to};
+  auto rest = durable::range_of(durable::set_keys{set}, kind, key);
+  auto query = txns::keys_only_query(rest);
+  // The rest of a batch's capacity is for messages that arrive in its range meanwhile.
+  query.limit = limits::keys_per_change_max / 10;
+  const auto done = api::read_pages(store, query, [&](const kv::range_reply& page) -> result<void> {
+    const auto& records = page.range.records;
+    if (records.empty())
+      return {};
+    const kv::key_range batch{rest.from, page.range.has_more ? records.back().key + '\0' : rest.to};
     const auto plan = [&](const durable::set_editor& editor, const auto&) {
       return editor.erase(key, {batch});
     };
@@ -324,13 +324,14 @@ result<std::uint64_t> clear_folder(const client& store, const std::string& set,
                                                        : operation.apply({}, plan);
     if (!erased)
       return erased.error();
-    const auto askers = std::count_if(page->records.begin(), page->records.end(),
+    const auto askers = std::count_if(records.begin(), records.end(),
                                       [](const auto& x) { return durable::id_in(x.key).empty(); });
     removed += erased->value_or(0)
                - std::min(erased->value_or(0), static_cast<std::uint64_t>(askers));
     rest.from = batch.to;
-  }
-  return removed;
+    return {};
+  });
+  return done ? result<std::uint64_t>{removed} : done.error();
 }
 
 } // namespace

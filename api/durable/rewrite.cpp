@@ -48,9 +48,8 @@ result<rewrite_outcome> run_rewriter(const client& store, const std::string& set
                                      const durable_entities* joined,
                                      const rewrite_options& options) {
   rewriter::endpoints io;
-  io.read = [&](const kv::range_query& query) {
-    return api::request_and_wait<kv::range_reply>(store,
-                                                  kv::store_request{kv::range_request{query}});
+  io.read = [&](const kv::range_request& request) {
+    return api::request_and_wait<kv::range_reply>(store, kv::store_request{request});
   };
   io.status = [&] {
     return api::request_and_wait<kv::store_state>(store,

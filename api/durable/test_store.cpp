@@ -1,5 +1,6 @@
 #include "api/durable/test_store.hpp"
 
+#include "runtime/client/blocking_range.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
 
@@ -11,11 +12,14 @@ test_store::test_store() {
 
 std::vector<kv::record> test_store::read(kv::key_range keys) const {
   std::vector<kv::record> out;
-  while (!kv::is_empty(keys)) {
-    const auto page = store_.range(txns::key_value_query(keys)).value();
-    out.insert(out.end(), page.records.begin(), page.records.end());
-    keys.from = page.has_more ? page.records.back().key + '\0' : keys.to;
-  }
+  const auto read_page = [this](const kv::range_request& x) {
+    return kv::range_reply{store_.range(x.query).value(), store_.current_revision()};
+  };
+  const auto append = [&](const kv::range_reply& page) {
+    out.insert(out.end(), page.range.records.begin(), page.range.records.end());
+    return result<void>{};
+  };
+  client_side::for_each_page(read_page, txns::key_value_query(std::move(keys)), append).value();
   return out;
 }
 

@@ -71,7 +71,7 @@ result<rewrite_outcome> rewriter::run() && {
 }
 
 result<attachment> rewriter::read_attachment() const {
-  const auto found = io_.read(txns::key_value_query(kv::single_key(keys_.control())));
+  const auto found = io_.read({txns::key_value_query(kv::single_key(keys_.control()))});
   if (!found)
     return found.error();
   if (found->range.records.empty())
@@ -81,7 +81,7 @@ result<attachment> rewriter::read_attachment() const {
 }
 
 result<void> rewriter::require_key(const std::string& prefix, error otherwise) const {
-  const auto found = io_.read(txns::first_key_query(kv::prefix_range(prefix)));
+  const auto found = io_.read({txns::first_key_query(kv::prefix_range(prefix))});
   if (!found)
     return found.error();
   return found->range.records.empty() ? std::move(otherwise) : result<void>{};
@@ -111,7 +111,7 @@ result<rewriter::page> rewriter::list_store(const std::string& cursor) const {
   rest.from = std::max(rest.from, cursor);
   auto query = txns::key_value_query(std::move(rest));
   query.limit = 4 * rewrite_batch_keys_max;
-  const auto found = io_.read(query);
+  const auto found = io_.read({query});
   if (!found)
     return found.error();
   page out;

@@ -7,6 +7,7 @@
 #include "quorate/durable/rewrite.hpp"
 #include "quorate/durable/schema.hpp"
 #include "messages/store.hpp"
+#include "runtime/client/blocking_range.hpp"
 #include "runtime/client/blocking_retry.hpp"
 #include "runtime/durable/keys.hpp"
 #include "runtime/durable/records.hpp"
@@ -39,7 +40,7 @@ public:
   using replies = std::vector<result<std::string>>;
 
   struct endpoints {
-    std::function<result<kv::range_reply>(const kv::range_query&)> read;
+    client_side::page_reader read;
     std::function<result<kv::store_state>()> status;
     /// Lists the database's states, without tombstones. Unset if the caller has no database.
     std::function<result<page>(const std::string& cursor)> list_database;

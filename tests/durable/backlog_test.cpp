@@ -1,5 +1,6 @@
 // A backlog of messages between durable entities, in a store with little memory.
 #include "quorate/quorate.hpp"
+#include "tests/durable/single_node.hpp"
 #include "tests/support/wait_until.hpp"
 
 #include <gmock/gmock.h>
@@ -33,11 +34,7 @@ struct get_report {
 };
 
 TEST(stored_replies, leave_memory_for_live_data_and_can_be_removed) {
-  local_cluster_options settings;
-  settings.nodes = 1;
-  settings.deadline = std::chrono::seconds{30};
-  settings.memory_limit_bytes = 2 << 20;
-  auto cluster = local_cluster::start(settings).value();
+  auto cluster = start_single_node(2 << 20);
   auto store = cluster.client();
   durable_behavior<get_report> behavior;
   behavior.on<get_report>([](auto&, const auto&) { return std::string(8'000, 'x'); });
@@ -56,14 +53,8 @@ TEST(stored_replies, leave_memory_for_live_data_and_can_be_removed) {
 TEST(a_backlog, slows_its_senders_and_drains_from_an_overfilled_store) {
   using namespace std::chrono_literals;
   constexpr int readings_per_request = 100;
-  local_cluster_options settings;
-  settings.nodes = 1;
-  settings.tick = 10ms;
-  settings.deadline = 30s;
-  settings.memory_limit_bytes = 1 << 20;
-  auto cluster = local_cluster::start(settings);
-  ASSERT_TRUE(cluster);
-  auto store = cluster->client();
+  auto cluster = start_single_node(1 << 20);
+  auto store = cluster.client();
   durable_options options;
   options.shards.count = 8;
   options.on_problem = [](const std::string&, const error&) {};
@@ -79,7 +70,7 @@ TEST(a_backlog, slows_its_senders_and_drains_from_an_overfilled_store) {
     })
     .on<get_tally>([](auto& self, const get_tally&) { return self.state().count; });
 
-  const auto sensors = durable_entities::join(cluster->client(), "sensors", behavior, options);
+  const auto sensors = durable_entities::join(cluster.client(), "sensors", behavior, options);
   ASSERT_TRUE(sensors);
   int sent = 0;
   auto emitted = sensors->request("s", emit_readings{});
@@ -93,7 +84,7 @@ TEST(a_backlog, slows_its_senders_and_drains_from_an_overfilled_store) {
   const std::string value(2 << 20, 'x');
   ASSERT_TRUE(store.run(txn{{}, {put_request{"a", value}, put_request{"b", value}}, {}}));
   ASSERT_FALSE(store.put("c", "x"));
-  const auto totals = durable_entities::join(cluster->client(), "totals", behavior, options);
+  const auto totals = durable_entities::join(cluster.client(), "totals", behavior, options);
   ASSERT_TRUE(totals) << to_string(totals.error());
   EXPECT_TRUE(wait_until([&] { return totals->request("all", get_tally{}).value_or(0) == sent; }));
 }

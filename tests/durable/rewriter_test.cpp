@@ -34,7 +34,7 @@ protected:
   }
   result<rewrite_outcome> run() {
     rewriter::endpoints io;
-    io.read = [this](const kv::range_query& query) { return read(query); };
+    io.read = [this](const kv::range_request& x) { return read(x.query); };
     io.status = [this] {
       kv::store_state out;
       out.memory_percent = now_ms < memory_freed_ms ? 70 : 69;

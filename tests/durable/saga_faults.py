@@ -87,9 +87,9 @@ class Shop:
         require(not any(x["dead_letters"] for x in sets), "there are dead letters")
         return not any(x["messages"] for x in sets) and not self.cluster.command("queue", "ls", "payments")["jobs"]
 
-    def completed_jobs(self, job_type: str) -> Counter[str]:
+    @staticmethod
+    def count_by_order(done: list[Any], job_type: str) -> Counter[str]:
         """Counts the jobs of a type by order. The worker completes both charges and refunds with a receipt."""
-        done = self.cluster.command("queue", "ls", "payments", "done")["jobs"]
         return Counter(job["result"].removeprefix("receipt for ") for job in done
                        if job["name"].startswith(f"{job_type}/") and not job.get("is_refused"))
 
@@ -114,7 +114,8 @@ class Shop:
             charges = dict(provider.execute("SELECT * FROM charges WHERE cents != 0"))
         owed = {x["payment"]: self.placed[key]["cents"] for key, x in orders.items() if x["status"] == "confirmed"}
         require(charges == owed, f"these payments are wrong: {list(charges.items() ^ owed.items())[:10]}")
-        charged, refunded = self.completed_jobs("charge"), self.completed_jobs("refund")
+        done = self.cluster.command("queue", "ls", "payments", "done")["jobs"]
+        charged, refunded = self.count_by_order(done, "charge"), self.count_by_order(done, "refund")
         for key, order in orders.items():
             counts = charged[key], refunded[key]
             allowed = [(1, 0)] if order["status"] == "confirmed" else [(0, 0), (0, 1), (1, 1)]

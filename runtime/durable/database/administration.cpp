@@ -1,6 +1,5 @@
 #include "runtime/durable/database/administration.hpp"
 
-#include "runtime/client/blocking_range.hpp"
 #include "runtime/durable/database/loader.hpp"
 #include "runtime/durable/database/marks.hpp"
 #include "runtime/kv/key_ranges.hpp"
@@ -91,14 +90,12 @@ result<void> database_administrator::write_while_unchanged(
 
 /// Reads the resident states page by page. `page` has the options of each query.
 result<void> database_administrator::visit_states(kv::range_query page,
-                                                  const page_visitor& visit) const {
+                                                  const client_side::page_visitor& visit) const {
   page.keys = range_of(keys_, folder::state, {});
   const auto read_range = [this](const kv::range_request& request) {
     return sharding::to_range_reply(io_.store({kv::store_request{request}}));
   };
-  return client_side::for_each_page(read_range, std::move(page), [&](const kv::range_reply& found) {
-    return found.range.records.empty() ? result<void>{} : visit(found.range.records);
-  });
+  return client_side::for_each_page(read_range, std::move(page), visit);
 }
 
 /// Returns a revision up to which a restored store and the database have the same history. It is at

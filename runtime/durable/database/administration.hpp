@@ -6,6 +6,7 @@
 #pragma once
 
 #include "quorate/durable/database.hpp"
+#include "runtime/client/blocking_range.hpp"
 #include "runtime/client/blocking_retry.hpp"
 #include "runtime/client/store_request.hpp"
 #include "runtime/durable/database/database_fit.hpp"
@@ -71,7 +72,6 @@ private:
   };
   /// Changes an attachment, and returns the further steps of that transaction.
   using transition = std::function<result<kv::txn_block>(attachment&, const snapshot&)>;
-  using page_visitor = std::function<result<void>(const std::vector<kv::record>&)>;
 
   // -- administration.cpp
   static error not_attached_error();
@@ -85,7 +85,7 @@ private:
                               const std::function<result<kv::txn>(const snapshot&)>& plan) const;
   result<void> write_while_unchanged(const snapshot& current,
                                      const std::vector<kv::txn_block>& blocks) const;
-  result<void> visit_states(kv::range_query page, const page_visitor& visit) const;
+  result<void> visit_states(kv::range_query page, const client_side::page_visitor& visit) const;
   result<void> bind(const bind_request& request) const;
   revision common_revision(const snapshot& current) const;
 

@@ -80,10 +80,10 @@ result<void> database_administrator::replace_residents(snapshot& current, revisi
   constexpr std::uint64_t page_keys_max = 100; // A transaction has at most 128 steps.
   kv::range_query page;
   page.limit = page_keys_max;
-  return visit_states(page, [&](const std::vector<kv::record>& records) -> result<void> {
+  return visit_states(page, [&](const kv::range_reply& states) -> result<void> {
     load_request request;
     std::map<std::string, shared_bytes> stored;
-    for (const auto& record : records) {
+    for (const auto& record : states.range.records) {
       request.keys.push_back(keys_.entity_of(folder::state, record.key).value_or(""));
       stored[request.keys.back()] = record.value;
     }

@@ -107,9 +107,9 @@ result<void> database_administrator::check_free_memory() const {
 result<void> database_administrator::delete_tombstones(const snapshot& current) const {
   kv::range_query page;
   page.limit = txns::grouped_blocks_max;
-  return visit_states(page, [&](const std::vector<kv::record>& records) {
+  return visit_states(page, [&](const kv::range_reply& states) {
     std::vector<kv::txn_block> blocks;
-    for (const auto& record : records)
+    for (const auto& record : states.range.records)
       if (is_tombstone(record.value))
         blocks.push_back({{txns::mod_revision_equals(record.key, record.mod_revision)},
                           {txns::erase(record.key)},

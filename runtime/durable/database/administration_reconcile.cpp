@@ -46,8 +46,8 @@ result<database_administrator::audit_result> database_administrator::audit(
   auto page = txns::keys_only_query({});
   page.at_revision = current.at;
   page.limit = page_keys_max;
-  const auto listed = visit_states(page, [&](const std::vector<kv::record>& records) {
-    for (const auto& record : records) {
+  const auto listed = visit_states(page, [&](const kv::range_reply& states) {
+    for (const auto& record : states.range.records) {
       const auto key = keys_.entity_of(folder::state, record.key).value_or("");
       request.residents[key] = record.create_revision;
     }
@@ -138,7 +138,8 @@ result<bind_request> database_administrator::plan_binding(const comparison& comp
 /// audit. No host exports meanwhile.
 result<void> database_administrator::bind_restored(const snapshot& current,
                                                    const bind_request& request) const {
-  if (auto bound = bind(request); !bound || request.baselines.empty())
+  if (auto bound = bind(request);
+      !bound || request.baselines.empty() || request.change != row_change::roll_back)
     return bound;
   bind_request correction{request.binding.owner, request.binding, row_change::none, request.as_of};
   const auto audited = audit(current, correction);

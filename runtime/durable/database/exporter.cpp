@@ -176,10 +176,10 @@ void exporter::send_scan() {
 
 void exporter::on_scan(const store_response& reply) {
   is_page_in_flight_ = false;
-  const auto* page = sharding::reply_in<kv::range_reply>(reply);
-  if (page == nullptr) {
-    if (!reply && !sharding::is_transient(reply.error().code))
-      context_.report("States can't be scanned", reply.error());
+  const auto page = sharding::to_range_reply(store_response{reply});
+  if (!page) {
+    if (!sharding::is_transient(page.error().code))
+      context_.report("States can't be scanned", page.error());
     return scan_backoff_.record_failure(context_.now_ms());
   }
   scan_backoff_.record_success();
