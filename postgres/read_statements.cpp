@@ -23,10 +23,13 @@ FROM (SELECT *, sum(length(bytes)) OVER (ORDER BY id) - coalesce(length(bytes), 
             WHERE entity_set = $1 AND id > $8 AND revision > 0 ORDER BY id LIMIT 900) AS page) AS measured
 WHERE coalesce(earlier_bytes, 0) < 4194304)";
 
-// Tables of format 1 lack the column `newest_revision`.
+// Tables of format 1 lack the column `newest_revision`. The witnesses repeat that revision, because
+// the two tables may have been restored from different dumps.
 constexpr const char* binding_sql = R"(
 SELECT 'binding', cluster, generation, attachment, former_cluster, former_revision, max(pruned_revision),
-       max((to_jsonb(p)->>'newest_revision')::bigint),
+       greatest(max((to_jsonb(p)->>'newest_revision')::bigint),
+                (SELECT max(('x' || encode(long_id, 'hex'))::bit(64)::bigint) FROM quorate_states
+                 WHERE entity_set = $1 AND )" QUORATE_IS_WITNESS_SQL R"()),
        greatest(0, extract(epoch FROM now() - max(used_at)) * 1000)::bigint
 FROM quorate_partitions p WHERE entity_set = $1 GROUP BY 2, 3, 4, 5, 6)";
 

@@ -43,6 +43,10 @@
   "(decode('006d61726b', 'hex') || int2send(m.partition::smallint) || int8send(m.session))"
 #define QUORATE_WITNESS_TYPE_SQL "('witness ' || $2 || '/' || $3)"
 
+/// Selects all witnesses. The `long_id` of a witness holds the set's newest revision as of its export.
+#define QUORATE_IS_WITNESS_SQL                                                                     \
+  "id > decode('006d61726b', 'hex') AND id < decode('006d61726c', 'hex') AND revision = 0"
+
 /// The marks in `mark_parameters`.
 #define QUORATE_MARKS_SQL "unnest($4, $5, $6, $7) AS m (partition, session, sequence, has_witness)"
 

@@ -23,6 +23,7 @@ using namespace durable;
 #define QUORATE_ACCEPTED_SQL "(SELECT current_setting('quorate.accepted')::smallint[])::smallint[]"
 #define QUORATE_IS_ACCEPTED_SQL "partition = ANY(" QUORATE_ACCEPTED_SQL ")"
 #define QUORATE_ACCEPTED_ROWS_SQL " WHERE entity_set = $1 AND " QUORATE_IS_ACCEPTED_SQL
+#define QUORATE_NEWEST_SQL "(SELECT int8send(max(newest_revision)) FROM quorate_partitions WHERE entity_set = $1)"
 #define QUORATE_RECORD_USE_SQL "audited_from = " QUORATE_AUDITED_FROM_SQL ", used_at = now(), counted_at = now()"
 
 constexpr const char* lock_sql =
@@ -32,7 +33,7 @@ constexpr const char* lock_sql =
 
 // A concurrent DELETE of the set's rows follows an UPDATE, but would miss a new row.
 constexpr const char* move_witnesses_sql = R"(
-UPDATE quorate_states s SET exported_at = now(),
+UPDATE quorate_states s SET exported_at = now(), long_id = greatest(long_id, )" QUORATE_NEWEST_SQL R"(),
   id = (SELECT substr(s.id, 1, 15) || int8send(sequence) FROM )" QUORATE_MARKS_SQL R"(
         WHERE m.partition = s.partition AND int8send(session) = substr(s.id, 8, 8))
 WHERE entity_set = $1 AND id = ANY(ARRAY(
@@ -41,8 +42,9 @@ WHERE entity_set = $1 AND id = ANY(ARRAY(
   WHERE reached < int8send(sequence) AND )" QUORATE_IS_ACCEPTED_SQL "))";
 
 constexpr const char* create_witnesses_sql = R"(
-INSERT INTO quorate_states (entity_set, id, partition, revision, exported_at, type)
-SELECT $1, )" QUORATE_WITNESS_PREFIX_SQL " || int8send(sequence), partition, 0, now(), " QUORATE_WITNESS_TYPE_SQL R"(
+INSERT INTO quorate_states (entity_set, id, partition, revision, exported_at, type, long_id)
+SELECT $1, )" QUORATE_WITNESS_PREFIX_SQL " || int8send(sequence), partition, 0, now(), " QUORATE_WITNESS_TYPE_SQL
+  ", " QUORATE_NEWEST_SQL R"(
 FROM )" QUORATE_MARKS_SQL " WHERE " QUORATE_IS_ACCEPTED_SQL " AND " QUORATE_REACHED_SQL R"( IS NULL
 ON CONFLICT (entity_set, id, partition) DO NOTHING)";
 
@@ -56,11 +58,17 @@ WHERE e.sequence < excluded.sequence OR excluded.used_at - e.used_at > interval 
 
 // -- exports --------------------------------------------------------------------------------------
 
+// Without a required mark, only a witness shows that a partition has the rows of another timeline.
 constexpr const char* accept_sql = QUORATE_ACCEPT_SQL R"(
-FROM quorate_partitions
+FROM quorate_partitions p
 WHERE (entity_set, cluster, generation, attachment) = ($1, $2, $3, $8) AND partition = ANY($9)
   AND pruned_revision <= $10 AND partition <> ALL(ARRAY(
-    SELECT partition FROM )" QUORATE_MARKS_SQL " WHERE coalesce(" QUORATE_REACHED_SQL ", '') < int8send(sequence)))";
+    SELECT partition FROM )" QUORATE_MARKS_SQL " WHERE coalesce(" QUORATE_REACHED_SQL R"(, '') < int8send(sequence)))
+  AND (partition = ANY($4) OR (
+    SELECT type FROM quorate_states w WHERE w.entity_set = $1 AND w.partition = p.partition AND revision = 0
+      AND id > decode('006d61726b', 'hex') || int2send(p.partition)
+      AND id < decode('006d61726b', 'hex') || int2send((p.partition + 1)::smallint)
+      AND type <> )" QUORATE_WITNESS_TYPE_SQL " ORDER BY id LIMIT 1) IS NULL)";
 
 // Readers take the maximum over all partitions, so an export leaves only one dead version here.
 constexpr const char* record_use_sql = R"(
@@ -184,9 +192,12 @@ constexpr const char* adoption_sql[]{
 };
 
 constexpr const char* relabel_witnesses_sql =
-  "UPDATE quorate_states SET type = " QUORATE_WITNESS_TYPE_SQL QUORATE_ACCEPTED_ROWS_SQL R"(
-   AND id > decode('006d61726b', 'hex') AND id < decode('006d61726c', 'hex') AND revision = 0
-   AND type <> )" QUORATE_WITNESS_TYPE_SQL;
+  "UPDATE quorate_states SET type = " QUORATE_WITNESS_TYPE_SQL QUORATE_ACCEPTED_ROWS_SQL
+  " AND " QUORATE_IS_WITNESS_SQL " AND type <> " QUORATE_WITNESS_TYPE_SQL;
+
+constexpr const char* lower_witnesses_sql =
+  "UPDATE quorate_states SET long_id = int8send($2)" QUORATE_ACCEPTED_ROWS_SQL
+  " AND " QUORATE_IS_WITNESS_SQL " AND long_id > int8send($2)";
 
 // After a restore of `quorate_states` alone, a row may be both current and superseded. The copy
 // would keep the row from being superseded again, so it is pruned. The audit's sums don't change.
@@ -339,6 +350,8 @@ std::vector<statement> statements_of(const std::string& set, const bind_request&
   if (adopts)
     for (const auto* sql : adoption_sql)
       out.push_back({sql, {text(set), number(adopted_revision.value)}});
+  if (request.change != row_change::none)
+    out.push_back({lower_witnesses_sql, {text(set), adopts ? number(0) : as_of}});
   out.push_back({relabel_witnesses_sql, mark_parameters(set, binding.owner, {})});
   append(out, raise_marks(set, binding.owner, request.assumed, {}));
   for (const auto& [partition, baseline] : request.baselines) {

@@ -148,6 +148,25 @@ TEST_F(real_postgres, rolls_back_to_a_superseded_row_that_the_states_table_lacks
   EXPECT_EQ(sql("SELECT state::text FROM quorate_entities"), "2");
 }
 
+TEST_F(real_postgres, finds_the_newest_revision_beside_an_older_partitions_table) {
+  bind();
+  execute(export_of({row_with_json("k", 9, "1")}));
+  sql("UPDATE quorate_partitions SET newest_revision = 2");
+  EXPECT_EQ(execute(binding_query{}).binding->newest_revision, revision{9});
+  execute(bind_request{first_owner, {{{2, 2}}, 7}, row_change::roll_back, revision{5}});
+  EXPECT_EQ(execute(binding_query{}).binding->newest_revision, revision{5});
+}
+
+TEST_F(real_postgres, exports_nothing_beside_the_rows_of_another_timeline) {
+  bind();
+  execute(export_of({row_with_json("k", 2, "1")}));
+  sql("UPDATE quorate_partitions SET generation = generation + 1");
+  auto request = export_of({row_with_json("k", 9, "2"), row_with_json("other", 9, "2")});
+  ++request.owner.generation;
+  ++request.session;
+  EXPECT_EQ(execute(request).accepted, std::set{partition_of("other")});
+}
+
 /// A host exports once a second, so 600 exports stand for ten minutes.
 TEST_F(real_postgres, loads_read_few_buffers_despite_an_open_snapshot) {
   bind();

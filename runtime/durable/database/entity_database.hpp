@@ -109,7 +109,8 @@ struct load_request {
 
 /// Writes rows in one durable transaction. A partition is accepted if the set is bound to `owner`
 /// and `id`, the database has reached the partition's `required` marks, and it has pruned nothing
-/// after `read_at`. Then each row replaces a row that isn't newer.
+/// after `read_at`. A partition without such marks must have no witness of another timeline.
+/// Then each row replaces a row that isn't newer.
 struct export_request {
   timeline owner{};
   std::uint64_t id = 0;

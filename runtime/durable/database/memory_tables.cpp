@@ -64,6 +64,8 @@ database_reply memory_tables::run(const binding_query&) const {
   out.binding->idle_ms = now_ms_ - partitions.used_ms;
   for (const auto& [partition, audit] : partitions.audits)
     out.binding->pruned_revision = std::max(out.binding->pruned_revision, audit.pruned_revision);
+  for (const auto& [id, proof] : states.witnesses)
+    out.binding->newest_revision = std::max(out.binding->newest_revision, proof.newest_revision);
   return out;
 }
 
@@ -94,11 +96,15 @@ database_reply memory_tables::run(const audit_request& request) const {
 database_reply memory_tables::run(const export_request& request) {
   database_reply out;
   auto& binding = partitions.binding;
-  const auto behind = partitions_of(
+  auto refused = partitions_of(
     missing_marks(request.required, reached(request.required, request.owner)));
+  const auto proven = partitions_of(request.required);
+  for (const auto& [id, proof] : states.witnesses)
+    if (proof.owner != request.owner && proven.count(id.first) == 0)
+      refused.insert(id.first);
   if (binding && binding->owner == request.owner && binding->id == request.id)
     for (const auto partition : request.partitions)
-      if (behind.count(partition) == 0
+      if (refused.count(partition) == 0
           && (partitions.audits.at(partition).pruned_revision <= request.read_at
               || mutated(mutant::database_purge_has_no_floor)))
         out.accepted.insert(partition);
@@ -129,6 +135,8 @@ database_reply memory_tables::run(const export_request& request) {
 std::uint64_t memory_tables::raise_mark(const mark_id& id, std::uint64_t sequence) {
   exports[id] = std::max(exports[id], sequence);
   auto& proof = states.witnesses.try_emplace(id, witness{partitions.binding->owner}).first->second;
+  if (proof.sequence < sequence)
+    proof.newest_revision = std::max(proof.newest_revision, partitions.binding->newest_revision);
   return proof.sequence = std::max(proof.sequence, sequence);
 }
 
@@ -187,7 +195,7 @@ void memory_tables::prune(const std::set<std::uint32_t>& accepted, std::uint64_t
 
 database_reply memory_tables::run(const bind_request& request) {
   auto before = run(binding_query{});
-  const auto former = before.binding.value_or(set_binding{});
+  const auto former = partitions.binding.value_or(set_binding{});
   const bool adopts = request.change == row_change::adopt;
   if (former.owner != request.expected || (!before.binding && before.has_rows && !adopts))
     return before;
@@ -201,8 +209,11 @@ database_reply memory_tables::run(const bind_request& request) {
     roll_back(request.as_of);
   else if (adopts)
     adopt();
-  for (auto& [id, proof] : states.witnesses)
+  for (auto& [id, proof] : states.witnesses) {
     proof.owner = binding.owner;
+    if (request.change != row_change::none)
+      proof.newest_revision = std::min(proof.newest_revision, adopts ? revision{} : request.as_of);
+  }
   for (const auto& [id, mark] : request.assumed)
     raise_mark(id, mark.sequence);
   for (const auto& [partition, baseline] : request.baselines) {

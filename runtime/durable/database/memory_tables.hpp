@@ -22,6 +22,7 @@ public:
   struct witness {
     timeline owner{};
     std::uint64_t sequence = 0;
+    revision newest_revision{};
   };
   struct states_table {
     std::map<std::string, dated_row> rows; ///< Includes the tombstones.

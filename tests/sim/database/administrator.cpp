@@ -54,7 +54,7 @@ void simulated_administrator::work() {
   else if (roll < 13 && !stores_.dumps.empty())
     fail_over_to_dump();
   else if (roll < 15 && !stores_.dumps.empty())
-    restore_older_states();
+    restore_only_states();
   else
     stores_.dumps.push_back(stores_.tables);
 }
@@ -172,17 +172,11 @@ void simulated_administrator::fail_over_to_dump() {
   finish_after(0, "failover", [] {});
 }
 
-/// The other tables stay newer. They must never be older than the states (docs/postgres.md).
-void simulated_administrator::restore_older_states() {
-  const auto& dump = stores_.dumps[rng_.below(stores_.dumps.size())];
-  const auto& former = dump.partitions.binding;
-  const auto& current = stores_.tables.partitions.binding;
-  if (!former || !current || former->id != current->id || former->owner != current->owner
-      || former->newest_revision > current->newest_revision)
-    return;
-  copy_table(table::states, dump);
+/// The other tables may be older or newer, or from another attachment.
+void simulated_administrator::restore_only_states() {
+  copy_table(table::states, stores_.dumps[rng_.below(stores_.dumps.size())]);
   stores_.may_have_lost = true;
-  finish_after(0, "older states restored", [] {});
+  finish_after(0, "states restored alone", [] {});
 }
 
 void simulated_administrator::truncate() {

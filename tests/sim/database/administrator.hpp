@@ -36,7 +36,7 @@ private:
 
   // -- tasks that may lose states
   void fail_over_to_dump();
-  void restore_older_states();
+  void restore_only_states();
   void truncate();
 
   simulated_stores& stores_;

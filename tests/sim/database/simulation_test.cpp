@@ -56,7 +56,7 @@ TEST(simulated_database, never_yields_an_empty_or_older_state) {
                            "dump restored",
                            "table refilled",
                            "table truncated",
-                           "older states restored",
+                           "states restored alone",
                            "partition reattached",
                            "row refused",
                            "short lag",
