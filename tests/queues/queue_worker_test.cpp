@@ -226,5 +226,40 @@ TEST_P(a_worker_with_writes, writes_nothing_after_a_cancellation) {
 
 INSTANTIATE_TEST_SUITE_P(with_a_dispatcher, a_worker_with_writes, ::testing::Values(true));
 
+/// With one poll per result, the last results of a large batch would time out, and be retried
+/// forever.
+TEST(a_refused_result, is_isolated_in_few_polls_that_claim_no_jobs) {
+  worker_options options;
+  options.queue = "jobs";
+  options.concurrency = 1'000;
+  queue_worker worker{options, base::random{1}};
+  worker.set_lease(lease_id{1});
+  kv::poll_reply assigned;
+  assigned.last_received_token = revision{5};
+  for (int job = 0; job < 64; ++job)
+    assigned.jobs.emplace_back().claim = {std::to_string(job), revision{5}};
+  worker.on_store_reply(worker.take_effects(0, 0).requests.at(0).first, kv::store_reply{assigned},
+                        0);
+  for (const auto& each : worker.take_effects(0, 0).jobs_to_start)
+    worker.on_handler_returned(each.id, each.job.claim.name, {});
+  int polls = 0;
+  for (std::size_t recorded = 0; recorded < 64 && polls < 100; ++polls) {
+    const auto sent = worker.take_effects(10, 0).requests.at(0);
+    const auto& poll = std::get<kv::poll_request>(std::get<kv::store_request>(sent.second.content));
+    EXPECT_EQ(poll.free_slots == 0, polls != 0);
+    kv::poll_reply reply;
+    reply.results.resize(poll.results.size(), kv::job_result_status::recorded);
+    const bool is_refused = std::any_of(
+      poll.results.begin(), poll.results.end(),
+      [](const auto& x) { return x.output_or_error.view() == "40"; });
+    recorded += is_refused ? 0 : poll.results.size();
+    worker.on_store_reply(sent.first,
+                          is_refused ? make_error(errc::value_too_large)
+                                     : sharding::store_response{kv::store_reply{reply}},
+                          10);
+  }
+  EXPECT_LE(polls, 14);
+}
+
 } // namespace
 } // namespace quorate::queues

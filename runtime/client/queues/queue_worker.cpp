@@ -213,13 +213,13 @@ queue_worker::effects queue_worker::take_effects(std::uint64_t now_ms, std::uint
 void queue_worker::send_poll(std::uint64_t now_ms, std::uint64_t wall_ms) {
   sent_poll sent{newest_claim_token_, 0, is_draining_, {}};
   kv::poll_request poll;
-  for (std::size_t bytes = 0; !unsent_results_.empty() && bytes < limits::job_batch_bytes
-                              && poll.results.size() < limits::jobs_per_batch_max;) {
-    const bool is_suspect = unsent_results_.front().must_send_alone;
-    if (is_suspect && !poll.results.empty())
-      break;
-    bytes += is_suspect ? limits::job_batch_bytes
-                        : unsent_results_.front().content.output_or_error.size();
+  const auto retry_batch_size = unsent_results_.empty() ? std::nullopt
+                                                        : unsent_results_.front().retry_batch_size;
+  for (std::size_t bytes = 0;
+       !unsent_results_.empty() && bytes < limits::job_batch_bytes
+       && poll.results.size() < retry_batch_size.value_or(limits::jobs_per_batch_max)
+       && unsent_results_.front().retry_batch_size == retry_batch_size;) {
+    bytes += unsent_results_.front().content.output_or_error.size();
     poll.results.push_back(unsent_results_.front().content);
     sent.results.push_back(std::move(unsent_results_.front()));
     unsent_results_.pop_front();
@@ -227,6 +227,8 @@ void queue_worker::send_poll(std::uint64_t now_ms, std::uint64_t wall_ms) {
   // Count unsent results as occupied slots, so that they can't pile up without bound.
   sent.free_slots = static_cast<std::uint32_t>(free_slots()
                                                - std::min(free_slots(), unsent_results_.size()));
+  if (retry_batch_size) // New jobs could time out while their results wait for the retries.
+    sent.free_slots = 0;
   poll.queue = options_.queue;
   poll.worker = options_.process;
   poll.lease = lease_;
@@ -378,7 +380,7 @@ void queue_worker::on_refusal(sent_poll& poll, const error& reason, std::uint64_
                                                                       : permanent_error_backoff_ms);
 }
 
-/// Handles results that the cluster refused as invalid. A batch is retried one result at a time. A
+/// Handles results that the cluster refused as invalid. A batch is retried in halves. A
 /// single refused success is resent as a failure, and a refused failure as a release of the claim.
 /// A refused release is dropped, so that the claim ends with the lease.
 void queue_worker::handle_refused_results(std::vector<pending_result>& results,
@@ -386,7 +388,7 @@ void queue_worker::handle_refused_results(std::vector<pending_result>& results,
   if (mutated(mutant::refused_results_repeated))
     return;
   for (auto& each : results)
-    each.must_send_alone = true;
+    each.retry_batch_size = (results.size() + 1) / 2;
   if (results.size() > 1)
     return;
   auto& refused = results.front().content;

@@ -125,8 +125,8 @@ private:
   struct pending_result {
     kv::attempt_result content;
     std::uint32_t attempt_number = 0; ///< Zero if the claim's job was never started.
-    /// True if a batch containing this result was refused, so the result is retried on its own.
-    bool must_send_alone = false;
+    /// After a batch with this result was refused: half of that batch's size.
+    std::optional<std::size_t> retry_batch_size{};
   };
   struct sent_poll {
     revision newest_claim_token{};
