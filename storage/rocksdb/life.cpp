@@ -282,10 +282,13 @@ result<std::uint64_t> rocksdb_store::life::make_file(std::uint64_t number,
     drop_spare();
   const auto spare = std::exchange(spare_file_, 0);
   const auto reused = std::exchange(spare_bytes_, 0);
-  auto done = spare != 0
-                ? engine_->reuse_file(snapshot_file_name(number), snapshot_file_name(spare))
-                : engine_->make_file(snapshot_file_name(number));
-  return done ? result<std::uint64_t>{reused} : done.error();
+  if (spare != 0) {
+    if (engine_->reuse_file(snapshot_file_name(number), snapshot_file_name(spare)))
+      return reused;
+    engine_->remove_file(snapshot_file_name(spare)); // An operator may have deleted it already.
+  }
+  const auto done = engine_->make_file(snapshot_file_name(number));
+  return done ? result<std::uint64_t>{std::uint64_t{0}} : done.error();
 }
 
 bool rocksdb_store::life::lacks_room_for_received() const {
