@@ -83,6 +83,7 @@ node_troubles node_actor::troubles() const {
   out.members = contacts_.list(*driver_, setup_.options);
   out.audit = audit_.records();
   out.divergence = driver_->divergence();
+  out.storage_damage_count = driver_->storage_damage_count();
   return out;
 }
 

@@ -93,7 +93,8 @@ public:
       query_(api::to_message(request)),
       consistency_(api::to_message(request.how.level)),
       on_done_(std::move(done)),
-      needs_count_(query_.with_count || query_.count_only) {
+      needs_count_(query_.with_count || query_.count_only),
+      memory_bytes_max_(request.how.memory_bytes_max) {
     // nop
   }
 
@@ -131,6 +132,12 @@ private:
         result_.count = result_.entries.size();
       return finish(std::move(result_));
     }
+    memory_bytes_ = (first ? 0 : memory_bytes_) + page_bytes;
+    if (memory_bytes_max_ != 0 && memory_bytes_ > memory_bytes_max_)
+      return finish(
+        make_error(errc::answer_too_long, "The range needs more than the available "
+                                            + std::to_string(memory_bytes_max_)
+                                            + " bytes of memory. Read it in pages, with a limit."));
     if (first)
       first_query_ = query_;
     const auto discard_pages = [this] {
@@ -172,6 +179,8 @@ private:
   kv::consistency consistency_;
   client::callback<range_result> on_done_;
   const bool needs_count_;
+  const std::uint64_t memory_bytes_max_;
+  std::uint64_t memory_bytes_ = 0;
   range_result result_;
 };
 

@@ -6,9 +6,10 @@
 #include "api/process/directory_copy.hpp"
 #include "api/process/seed.hpp"
 #include "platform/isolated_call.hpp"
+#include "platform/process_memory.hpp"
 #include "runtime/backup/file_format.hpp"
 #include "runtime/base/succession.hpp"
-#include "runtime/machine/whole_snapshot.hpp"
+#include "runtime/driver/snapshots/blocking_io.hpp"
 #include "runtime/recover/comparison.hpp"
 #include "runtime/recover/failed_entry.hpp"
 #include "runtime/recover/forced.hpp"
@@ -42,7 +43,12 @@ constexpr auto backup_suffix = "~before-recover";
 /// A directory that is locked and read.
 struct opened {
   std::unique_ptr<storage::rocksdb_store> store;
-  examined_disk what;
+  storage::recovered loaded;
+  storage::paged_contents omitted;
+
+  stored_log log() const {
+    return {loaded, omitted.prefix, *store};
+  }
 };
 
 /// `dir/` and `dir` are the same directory, and the copy's name is made of it.
@@ -84,39 +90,28 @@ result<void> require_data(const std::string& directory) {
   return {};
 }
 
-std::unique_ptr<storage::rocksdb_store> make_offline_store(const std::string& directory,
-                                                           bool is_read_only) {
+result<opened> open_disk(const std::string& directory, bool is_read_only = true) {
+  if (auto there = require_data(directory); !there)
+    return there.error();
   storage::rocksdb_store::options options;
   options.engine.directory = directory;
   options.engine.is_read_only = is_read_only;
   options.reserve_bytes = 0; // It is written once; whether that fits is found out before.
-  return std::make_unique<storage::rocksdb_store>(std::move(options));
-}
-
-/// Reads a directory without changing it, and releases its lock and the engine's threads.
-result<storage::recovered> read_disk(const std::string& directory) {
-  if (auto there = require_data(directory); !there)
-    return there.error();
-  return make_offline_store(directory, true)->load();
+  opened out;
+  out.store = std::make_unique<storage::rocksdb_store>(std::move(options));
+  auto loaded = out.store->load_paged(driver::tool_paging, out.omitted);
+  if (!loaded)
+    return loaded.error();
+  out.loaded = std::move(*loaded);
+  return result<opened>{std::move(out)};
 }
 
 replay_scope scope_up_to(log_index to_index) {
   replay_scope out;
+  out.flush_allocator_cache = platform::flush_allocator_cache;
   if (to_index)
     out.to_index = to_index;
   return out;
-}
-
-result<opened> open(const std::string& directory, log_index to_index) {
-  if (auto there = require_data(directory); !there)
-    return there.error();
-  opened out;
-  out.store = make_offline_store(directory, false);
-  auto disk = out.store->load();
-  if (!disk)
-    return disk.error();
-  out.what = examine_disk(directory, *disk, scope_up_to(to_index));
-  return result<opened>{std::move(out)};
 }
 
 std::optional<failure_cause> failure_cause_of(platform::call_outcome::kind ending) {
@@ -140,9 +135,11 @@ std::optional<failure_cause> failure_cause_of(platform::call_outcome::kind endin
   return failure_cause::crashed;
 }
 
-result<replay_trial> replay_in_child(const storage::recovered& disk,
-                                     const replay_options& options) {
+/// The child reads through the parent's storage engine, whose threads are idle while it is
+/// read-only.
+result<replay_trial> replay_in_child(const stored_log& disk, const replay_options& options) {
   replay_trial out;
+  out.process_memory_bytes = platform::usable_memory_bytes().value_or(UINT64_MAX);
   auto ended = platform::call_isolated(out.progress, [&](replay_progress& shared) {
     auto scope = scope_up_to(options.to_index);
     scope.on_progress = [&](const machine::machine& state) {
@@ -160,7 +157,7 @@ result<replay_trial> replay_in_child(const storage::recovered& disk,
 }
 
 /// If `options` ask for isolation, fails unless a child process survives the replay.
-result<void> check_replay_is_safe(const storage::recovered& disk, const replay_options& options) {
+result<void> check_replay_is_safe(const stored_log& disk, const replay_options& options) {
   if (!options.isolate)
     return {};
   const auto trial = replay_in_child(disk, options);
@@ -173,16 +170,16 @@ result<void> check_replay_is_safe(const storage::recovered& disk, const replay_o
 /// result may be unusable.
 result<examined_disk> read_and_replay(const std::string& directory, const replay_options& options,
                                       decltype(&replay_disk) replay) {
-  const auto disk = read_disk(directory);
+  const auto disk = open_disk(directory);
   if (!disk)
     return disk.error();
-  if (auto safe = check_replay_is_safe(*disk, options); !safe)
+  if (auto safe = check_replay_is_safe(disk->log(), options); !safe)
     return safe.error();
-  return replay(directory, *disk, scope_up_to(options.to_index));
+  return replay(directory, disk->log(), scope_up_to(options.to_index));
 }
 
 using disk_summarizer = std::function<result<survivor>(const std::string& directory,
-                                                       const storage::recovered& disk)>;
+                                                       const stored_log& disk)>;
 
 result<report> inspect_each(const std::vector<std::string>& directories,
                             const disk_summarizer& summarize) {
@@ -192,8 +189,8 @@ result<report> inspect_each(const std::vector<std::string>& directories,
   std::vector<survivor> all(directories.size());
   for (std::size_t i = 0; i < all.size(); ++i) {
     const auto directory = plain(directories[i]);
-    const auto disk = read_disk(directory);
-    auto summary = disk ? summarize(directory, *disk) : disk.error();
+    const auto disk = open_disk(directory);
+    auto summary = disk ? summarize(directory, disk->log()) : disk.error();
     if (summary) {
       all[i] = std::move(*summary);
     } else {
@@ -264,17 +261,20 @@ result<std::string> keep_copy(const std::string& directory, const std::string& p
 /// The directory is as it was until the last sync is through.
 result<outcome> write_forced(const std::string& directory, const std::string& phrase,
                              log_index to_index) {
-  auto at = open(directory, to_index);
+  auto at = open_disk(directory, false);
   if (!at)
     return at.error();
-  const auto& before = at->what;
+  auto before = examine_disk(directory, at->log(), scope_up_to(to_index));
   if (before.summary.unusable.code != errc::none)
     return before.summary.unusable;
   if (confirmation_phrase(before) != phrase) // Somebody has started the node meanwhile.
     return another_phrase(directory);
   const auto fresh = base::successor_fingerprint(before.identity.cluster, api::draw_seed());
   const auto version = make_recovery_plan(before).version;
-  auto batch = make_recovery_batch(std::move(at->what), fresh);
+  auto batch = make_recovery_batch(
+    std::move(before), fresh, [&at](machine::machine& state, raft::snapshot& out) {
+      return driver::write_snapshot_file(state, *at->store, at->omitted.last_file_number, out);
+    });
   if (!batch)
     return batch.error();
   if (auto done = at->store->write(std::move(batch).value()); !done)
@@ -313,19 +313,29 @@ result<std::optional<outcome>> check_confirmation(const std::string& directory,
   return std::optional<outcome>{};
 }
 
+/// Encodes the state twice, because the header has its size.
 result<void> write_state_as_backup(machine::machine& state, backup::output_file& output) {
   constexpr std::size_t part_bytes = std::size_t{1} << 20;
   const auto now = std::chrono::system_clock::now().time_since_epoch();
-  const auto image = machine::take_whole_snapshot(state);
   backup::file_header header;
   header.created_ms = static_cast<std::uint64_t>(
     std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
-  header.image_bytes = image.size();
+  auto written = driver::for_each_snapshot_piece(state, [&header](const std::string& piece, bool) {
+    header.image_bytes += piece.size();
+    return result<void>{};
+  });
   header.source_metadata = state.snapshot_metadata();
   backup::part_writer parts;
-  auto written = output.write(parts.encode_header(header));
-  for (std::size_t offset = 0; written && offset < image.size(); offset += part_bytes)
-    written = output.write(parts.encode_part(std::string_view{image}.substr(offset, part_bytes)));
+  const auto write_parts = [&](std::string_view piece, bool) {
+    result<void> done;
+    for (std::size_t offset = 0; done && offset < piece.size(); offset += part_bytes)
+      done = output.write(parts.encode_part(piece.substr(offset, part_bytes)));
+    return done;
+  };
+  if (written)
+    written = output.write(parts.encode_header(header));
+  if (written)
+    written = driver::for_each_snapshot_piece(state, write_parts);
   if (written)
     written = output.write(parts.encode_end_marker());
   return written ? output.finish() : written;
@@ -334,19 +344,17 @@ result<void> write_state_as_backup(machine::machine& state, backup::output_file&
 } // namespace
 
 result<report> inspect(const std::vector<std::string>& directories) {
-  return inspect_each(directories,
-                      [](const std::string& directory, const storage::recovered& disk) {
-                        return examine_disk(directory, disk).summary;
-                      });
+  return inspect_each(directories, [](const std::string& directory, const stored_log& disk) {
+    return examine_disk(directory, disk, scope_up_to({})).summary;
+  });
 }
 
 result<report> inspect_without_replay(const std::vector<std::string>& directories) {
-  return inspect_each(directories,
-                      [](const std::string& directory, const storage::recovered& disk) {
-                        replay_scope scope;
-                        scope.skips_commands = true;
-                        return examine_disk(directory, disk, scope).summary;
-                      });
+  return inspect_each(directories, [](const std::string& directory, const stored_log& disk) {
+    replay_scope scope;
+    scope.skips_commands = true;
+    return examine_disk(directory, disk, scope).summary;
+  });
 }
 
 result<report> inspect_isolated(const std::vector<std::string>& directories,
@@ -354,7 +362,7 @@ result<report> inspect_isolated(const std::vector<std::string>& directories,
   const replay_options options{{}, true, entry_cpu_limit};
   return inspect_each(
     directories,
-    [&options](const std::string& directory, const storage::recovered& disk) -> result<survivor> {
+    [&options](const std::string& directory, const stored_log& disk) -> result<survivor> {
       const auto trial = replay_in_child(disk, options);
       if (!trial)
         return trial.error();
@@ -429,8 +437,8 @@ result<exported_backup> export_backup(const std::string& directory, const std::s
 result<stored_addresses> read_addresses(const std::string& directory) {
   if (std::error_code problem; !has_table(directory, problem) && !problem)
     return stored_addresses{};
-  const auto disk = read_disk(plain(directory));
-  return disk ? addresses_on_disk(*disk) : disk.error();
+  const auto disk = open_disk(plain(directory));
+  return disk ? addresses_on_disk(disk->log()) : disk.error();
 }
 
 #else

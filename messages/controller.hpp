@@ -55,6 +55,7 @@ struct replica_seen {
   bool caught_up = false;
   std::uint64_t snapshot_bytes = 0; ///< It has so much of the image that is on its way to it.
   bool awaits_promotion = false;    ///< A learner that only an operator may promote.
+  replica_condition condition = replica_condition::ready;
 };
 
 /// An outsider that sent its heartbeat.
@@ -75,6 +76,8 @@ struct nodes_seen {
   std::vector<node_id> gone;    ///< All that said goodbye and aren't back. None of them is above.
   std::vector<node_id> parting; ///< Those of them who said it just now, in a life of which nothing
                                 ///< may have been told yet.
+  /// The share of the memory limit that the data needs if it counts twice. Unset: unchanged.
+  std::optional<std::uint64_t> doubled_memory_percent{};
 };
 
 /// A known node says of itself what its row doesn't say: it has moved, or runs another build.

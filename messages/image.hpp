@@ -17,12 +17,16 @@ namespace quorate::kv {
 /// Identifies one snapshot download. Chosen randomly by the client.
 using image_id = strong<struct image_id_tag, std::uint64_t>;
 
+inline constexpr std::uint64_t image_keep_alive_ms = 250;
+
 struct image_request {
   image_id id{};
   /// Address of the node that holds the snapshot. Empty: any replica may take one.
   std::string node_address;
   /// Offset of the requested part. An offset past the end releases the snapshot.
   std::uint64_t offset = 0;
+  /// The client sends a request every `image_keep_alive_ms`, also while it needs no part.
+  bool sends_keep_alives = false;
 };
 
 /// Describes the state that a snapshot image contains.
@@ -54,6 +58,12 @@ template <class Inspector>
 inspected<Inspector, image_request> inspect(Inspector& f, image_request& x) {
   return f.object(x).fields(f.field("id", x.id), f.field("node", x.node_address),
                             f.field("offset", x.offset));
+}
+
+/// Since feature level 7 (runtime/wire/late_fields.hpp).
+template <class Visitor>
+void late_fields(Visitor& f, image_request& x) {
+  f(1, x.sends_keep_alives);
 }
 
 template <class Inspector>

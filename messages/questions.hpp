@@ -30,6 +30,12 @@ inspected<Inspector, nodes_page> inspect(Inspector& f, nodes_page& x) {
 }
 
 template <class Inspector>
+inspected<Inspector, spare_counts> inspect(Inspector& f, spare_counts& x) {
+  return f.object(x).fields(f.field("warm", x.warm), f.field("waiting", x.waiting),
+                            f.field("parked", x.parked), f.field("workers", x.workers));
+}
+
+template <class Inspector>
 inspected<Inspector, member_health> inspect(Inspector& f, member_health& x) {
   return f.object(x).fields(f.field("node", x.node), f.field("voter", x.voter),
                             f.field("written", x.written), f.field("lacks", x.lacks),
@@ -316,6 +322,7 @@ template <class Visitor>
 void late_fields(Visitor& f, page_reply& x) {
   f(1, x.page.nodes.labels);
   f(2, x.page.waiting_servers);
+  f(3, x.page.spares);
 }
 
 } // namespace quorate::ops

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <variant>
 #include <vector>
 
@@ -175,6 +176,11 @@ struct envelope {
   term sender_term{};
   body content;
   sender_state state{};
+  // The driver sets and reads the remaining members.
+  replica_condition sender_condition = replica_condition::ready;
+  /// From a leader: the result of comparing the state hashes, if it changes the receiver's
+  /// condition.
+  std::optional<bool> is_receiver_diverged{};
 };
 
 /// `append 7@3 +2 commit 6`: for traces and golden files.
@@ -279,6 +285,17 @@ inspected<Inspector, envelope> inspect(Inspector& f, envelope& x) {
                             f.field("request_boot", x.request_boot), f.field("config", x.config),
                             f.field("sender_term", x.sender_term), f.field("content", x.content),
                             f.field("state", x.state));
+}
+
+/// Since feature level 7 (runtime/wire/late_fields.hpp).
+template <class Visitor>
+void late_fields(Visitor& f, envelope& x) {
+  f(100, x.sender_condition);
+  f(101, x.is_receiver_diverged);
+}
+
+inline bool has_usual_late_fields(const envelope& x) noexcept {
+  return x.sender_condition == replica_condition::ready && !x.is_receiver_diverged;
 }
 
 } // namespace quorate::raft

@@ -64,9 +64,13 @@ struct session_change {
   change content;
 };
 
+inline constexpr std::uint16_t full_compaction_feature_level = 7;
+
 /// Compaction and lease expiry, proposed by the leader itself. No client waits for a reply.
 struct housekeeping {
-  revision compact_to{}; ///< Zero: nothing is compacted.
+  /// Zero: nothing is compacted. From `full_compaction_feature_level` on, this may be the next
+  /// revision, which also drops the events of the current revision.
+  revision compact_to{};
   std::vector<lease_id> expired_leases;
 };
 

@@ -1,8 +1,17 @@
 #include "platform/process_memory.hpp"
 
+#include <sys/resource.h>
+#include <unistd.h>
+
 #include <algorithm>
+#include <array>
 #include <fstream>
 #include <string_view>
+
+// Null unless the program has jemalloc.
+extern "C" __attribute__((weak, visibility("default"))) int mallctl(const char*, void*,
+                                                                    std::size_t*, void*,
+                                                                    std::size_t);
 
 namespace quorate::platform {
 
@@ -39,6 +48,30 @@ optional_byte_count cgroup_memory_limit_bytes(const std::string& top, std::strin
   return out;
 }
 
+optional_byte_count resource_limit_bytes(decltype(RLIMIT_DATA) resource) {
+  rlimit limit{};
+  return ::getrlimit(resource, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY
+           ? optional_byte_count{limit.rlim_cur}
+           : std::nullopt;
+}
+
+struct memory_usage {
+  std::uint64_t mapped_bytes = 0;
+  std::uint64_t anonymous_resident_bytes = 0;
+  std::uint64_t data_bytes = 0;
+};
+
+std::optional<memory_usage> read_memory_usage() {
+  std::ifstream in{"/proc/self/statm"};
+  std::array<std::uint64_t, 6> pages{}; // Size, resident, shared, text, unused, data; see proc(5).
+  for (auto& field : pages)
+    if (!(in >> field))
+      return std::nullopt;
+  const auto page_bytes = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+  return memory_usage{pages[0] * page_bytes, (pages[1] - pages[2]) * page_bytes,
+                      pages[5] * page_bytes};
+}
+
 } // namespace
 
 optional_byte_count process_memory_limit_bytes(const std::string& root) {
@@ -59,6 +92,34 @@ optional_byte_count process_memory_limit_bytes(const std::string& root) {
                                                          "memory.limit_in_bytes"));
   }
   return out;
+}
+
+optional_byte_count usable_memory_bytes() {
+  return min_of_limits(
+    process_memory_limit_bytes(),
+    min_of_limits(resource_limit_bytes(RLIMIT_DATA), resource_limit_bytes(RLIMIT_AS)));
+}
+
+optional_byte_count resident_memory_bytes() {
+  const auto used = read_memory_usage();
+  return used ? optional_byte_count{used->anonymous_resident_bytes} : std::nullopt;
+}
+
+optional_byte_count free_memory_bytes(optional_byte_count limit_bytes) {
+  const auto used = read_memory_usage();
+  if (!used)
+    return std::nullopt;
+  const auto rest = [](optional_byte_count limit, std::uint64_t bytes) {
+    return limit ? optional_byte_count{*limit - std::min(*limit, bytes)} : std::nullopt;
+  };
+  return min_of_limits(rest(limit_bytes, used->anonymous_resident_bytes),
+                       min_of_limits(rest(resource_limit_bytes(RLIMIT_DATA), used->data_bytes),
+                                     rest(resource_limit_bytes(RLIMIT_AS), used->mapped_bytes)));
+}
+
+void flush_allocator_cache() noexcept {
+  if (mallctl != nullptr)
+    mallctl("thread.tcache.flush", nullptr, nullptr, nullptr, 0);
 }
 
 } // namespace quorate::platform

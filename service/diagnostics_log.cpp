@@ -148,6 +148,13 @@ void diagnostics_log::log_changed_warnings(const node_troubles& diagnostics) {
         != std::exchange(last_divergence_, diagnostics.divergence.message)
       && diagnostics.divergence.code != errc::none)
     write(log_level::err, {{"event", "state_diverged"}, {"why", diagnostics.divergence.message}});
+  if (diagnostics.storage_damage_count
+      > std::exchange(storage_damage_count_, diagnostics.storage_damage_count))
+    write(
+      log_level::warn,
+      {{"event", "storage_damaged"},
+       {"why",
+        "The snapshot or the log is damaged, so the node writes a new snapshot. Check the disk."}});
   if (diagnostics.hanging_shards != std::exchange(stuck_shards_, diagnostics.hanging_shards))
     write(diagnostics.hanging_shards.empty() ? log_level::info : log_level::warn,
           {{"event", "shards"}, {"hanging", log_list(diagnostics.hanging_shards)}});

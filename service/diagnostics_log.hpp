@@ -52,6 +52,7 @@ private:
   std::uint64_t last_audit_record_number_ = 0;
   std::string last_duplicate_cluster_warning_;
   std::string last_divergence_;
+  std::uint64_t storage_damage_count_ = 0;
   std::uint64_t bootstrap_node_count_ = 0;
   bool low_file_limit_logged_ = false;
   std::vector<std::string> stuck_shards_;

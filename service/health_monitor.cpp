@@ -15,7 +15,8 @@ constexpr std::chrono::seconds recent_health_extra_age{10};
 constexpr std::size_t queried_replicas_max = 32;
 
 bool is_working_replica(const node_record& node, const result<node_status>& reply) {
-  return reply && reply->id == node.id && reply->halted.code == errc::none && !disk_hangs(*reply);
+  return reply && reply->id == node.id && reply->halted.code == errc::none && !disk_hangs(*reply)
+         && condition_of(*reply) == replica_condition::ready;
 }
 
 health_sample make_health_sample(health_facts facts, node_certificates local) {

@@ -177,6 +177,10 @@ void add_join_refusals(families& out, const std::vector<counter>& counters) {
 
 // -- status and table
 
+void add_halted(families& out, bool has_halted) {
+  gauge(out, "halted", "1 if the node has halted.", has_halted);
+}
+
 void add_status(families& out, const node_status& status) {
   auto& info = family(out, "node_info", "Always 1; the labels identify the node.");
   add(info, 1,
@@ -198,7 +202,7 @@ void add_status(families& out, const node_status& status) {
         status.version.value);
   gauge(out, "store_revision", "The newest revision of the key-value store.", status.store.value);
   gauge(out, "keys", "Keys in the key-value store.", status.keys);
-  gauge(out, "halted", "1 if the node has halted.", status.halted.code != errc::none);
+  add_halted(out, status.halted.code != errc::none);
   auto& room = family(out, "disk_room", "1 for the current level of free disk space.");
   for (auto one : {disk_room::enough, disk_room::low, disk_room::none})
     add(room, status.room == one, {label("room", to_string(one))});
@@ -262,24 +266,13 @@ void add_findings(families& out, const health_findings& findings) {
   }
 }
 
-/// The health check doesn't wait for learners, so recent contact counts as a reply.
-bool is_unresponsive_learner(const node_row& row, const health_report* health) {
-  constexpr std::uint64_t silence_ms_max = 5'000;
-  return row.role == node_role::learner && health != nullptr
-         && std::any_of(health->nodes.begin(), health->nodes.end(), [&](const member_health& x) {
-              return x.node == row.record.id && !x.written && x.silent_ms > silence_ms_max;
-            });
-}
-
-void add_spares(families& out, const nodes_view& table, const health_report* health) {
+void add_spares(families& out, const nodes_view& table, const std::optional<spare_counts>& known) {
   nodes_page outsiders;
+  outsiders.spares = known;
   for (const auto& row : table.rows)
     if (row.role == node_role::outsider)
       ++(row.record.state == node_state::standby ? outsiders.parked : outsiders.waiting);
-  auto counts = count_spares(outsiders, table.rows);
-  for (const auto& row : table.rows)
-    if (counts.warm != 0 && is_unresponsive_learner(row, health))
-      --counts.warm;
+  const auto counts = count_spares(outsiders, table.rows);
   auto& spares = family(out, "spares", "Registered servers that aren't members.");
   add(spares, static_cast<double>(counts.warm), {label("state", "warm")});
   add(spares, static_cast<double>(counts.waiting), {label("state", "waiting")});
@@ -287,7 +280,7 @@ void add_spares(families& out, const nodes_view& table, const health_report* hea
   gauge(out, "workers", "Registered nodes with the role worker.", counts.workers);
 }
 
-void add_table(families& out, const nodes_view& table, const health_report* health) {
+void add_table(families& out, const nodes_view& table, const service_numbers& numbers) {
   std::map<node_state, std::uint64_t> by_state;
   std::uint64_t voters = 0;
   std::uint64_t learners = 0;
@@ -301,13 +294,13 @@ void add_table(families& out, const nodes_view& table, const health_report* heal
   auto& members = family(out, "members", "Nodes in the table, by state.");
   for (auto state : {node_state::auto_join, node_state::member, node_state::standby})
     add(members, static_cast<double>(by_state[state]), {label("state", to_string(state))});
-  add_spares(out, table, health);
+  add_spares(out, table, numbers.spares);
   gauge(out, "voters", "Nodes that have a vote.", voters);
   gauge(out, "learners", "Nodes that receive the log and have no vote.", learners);
   gauge(out, "lost_members", "Members that have lost their disk and aren't replaced yet.", lost);
   gauge(out, "target_members", "The target number of members.", table.policy.target_members);
   gauge(out, "failure_tolerance", "How many more members can fail without a loss of quorum.",
-        failure_tolerance(table, health));
+        failure_tolerance(table, numbers.health ? &*numbers.health : nullptr));
   gauge(out, "transition_in_progress", "1 while a joint change is in progress.", table.joint);
   gauge(out, "controller_paused", "1 while automation is paused.",
         table.pause.until_ms > table.log_time_ms);
@@ -330,6 +323,12 @@ std::uint64_t failure_tolerance(const nodes_view& table, const health_report* he
     }
   const auto majority = voters / 2 + 1;
   return live > majority ? live - majority : 0;
+}
+
+std::string halt_metrics_text() {
+  families out;
+  add_halted(out, true);
+  return prometheus::TextSerializer{}.Serialize(out);
 }
 
 std::string metrics_text(const node_status* status, const nodes_view* nodes,
@@ -355,7 +354,7 @@ std::string metrics_text(const node_status* status, const nodes_view* nodes,
   if (numbers.findings)
     add_findings(out, *numbers.findings);
   if (nodes != nullptr)
-    add_table(out, *nodes, numbers.health ? &*numbers.health : nullptr);
+    add_table(out, *nodes, numbers);
   return prometheus::TextSerializer{}.Serialize(out);
 }
 

@@ -23,6 +23,7 @@ struct service_numbers {
   /// Which members have just written what their leader sent them; none: nobody was asked.
   std::optional<health_report> health;
   std::optional<health_findings> findings; ///< Unset if the node runs no health checks.
+  std::optional<spare_counts> spares;      ///< The leader's counts. Unset: all rows count.
 };
 
 /// `nodes` is null if nobody asked for the table, or nobody said what it is; then what follows from
@@ -30,6 +31,10 @@ struct service_numbers {
 /// else.
 std::string metrics_text(const node_status* status, const nodes_view* nodes,
                          const service_numbers& numbers);
+
+/// Returns the metrics that a halted node serves if it can't authorize the request. They reveal no
+/// more than `/livez`.
+std::string halt_metrics_text();
 
 /// How many more voters may fail while the others can still commit. One whose disk is lost has
 /// failed, and so has one that doesn't write what its leader sends it. Without `health`, nobody

@@ -143,6 +143,9 @@ public:
       health_.emplace([this] { return sources_.members->check_health(options_.patience / 2); },
                       sampler_options{{}, options_.patience});
     if (sources_.members)
+      first_page_.emplace([this] { return sources_.members->find_nodes({}); },
+                          sampler_options{{}, options_.patience});
+    if (sources_.members)
       rollout_blocker_.emplace(
         [this] { return fetch_rollout_blocker(*sources_.members, own_id_, options_.patience / 2); },
         sampler_options{{}, options_.patience});
@@ -228,6 +231,9 @@ public:
     service_numbers numbers;
     if (table && *table)
       numbers.health = health();
+    if (table && *table && first_page_)
+      if (const auto page = first_page_->get(options_.table_age_max); *page)
+        numbers.spares = (*page)->spares;
     if (health_checks_ && *status && !sources_.is_worker)
       numbers.findings = health_checks_->current(**status)->findings;
     numbers.leader_changes = leaders_.changes();
@@ -300,8 +306,11 @@ private:
       const bool is_own = x.path == "/status" || x.path == "/metrics";
       // These files contain no data, and the store authorizes the page's requests.
       const bool is_data_page = data_ && (x.path == "/data" || x.path.rfind("/page/", 0) == 0);
-      return authorizer_->check_access(x, is_own || is_data_page ? clearance::any_user
-                                                                 : clearance::root);
+      auto refusal = authorizer_->check_access(x, is_own || is_data_page ? clearance::any_user
+                                                                         : clearance::root);
+      if (refusal && refusal->status == 503 && x.path == "/metrics" && live().status != 200)
+        return http_response{200, metrics_type, halt_metrics_text()};
+      return refusal;
     };
   }
 
@@ -318,11 +327,11 @@ private:
     return out;
   }
 
-  /// The overview has only the first page of the nodes. If there are more, the workers are counted
-  /// in the whole table, which is read less often.
+  /// The overview has only the first page of the nodes. If there are more, and the leader is older
+  /// than 0.6.0, the workers are counted in the whole table, which is read less often.
   result<cluster_overview> overview() {
     auto out = fetch_overview(*sources_.members, *sources_.store, shards_);
-    if (out && out->node_list.next && nodes_) {
+    if (out && out->node_list.next && !out->node_list.spares && nodes_) {
       nodes_->get(options_.table_age_max, std::chrono::milliseconds{0});
       const auto table = nodes_->newest();
       const auto complete = table && *table ? table : nodes_->get(options_.table_age_max);
@@ -448,6 +457,7 @@ private:
   std::optional<http_server> http_; ///< Stopped first: its threads use what follows.
   std::optional<sampler<nodes_view>> nodes_;
   std::optional<sampler<health_report>> health_;
+  std::optional<sampler<nodes_page>> first_page_;
   std::optional<sampler<std::string>> rollout_blocker_;
   std::optional<health_monitor> health_checks_;
   std::optional<live_feed> live_;

@@ -38,15 +38,10 @@ check knows_leader(const node_status& status, const error& waits_for) {
   return {"knows_leader", ok, ok ? to_string(status.leader) : with_reason("none", waits_for)};
 }
 
-bool is_loading(const node_status& status) {
-  return std::any_of(status.counters.begin(), status.counters.end(), [](const counter& each) {
-    return each.value != 0
-           && (each.name == "load_remaining_bytes" || each.name == "load_remaining_entries");
-  });
-}
-
 check applied_is_current(const node_status& status, std::uint64_t lag_max) {
-  if (is_loading(status))
+  if (condition_of(status) == replica_condition::diverged)
+    return {"applied_is_current", false, "the data differs from the data of a majority"};
+  if (condition_of(status) == replica_condition::loading)
     return {"applied_is_current", false, with_reason("loading", status.waits_for)};
   if (!status.has_log)
     return {"applied_is_current", true, "the node has no log"};

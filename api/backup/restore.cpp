@@ -4,7 +4,7 @@
 #include "api/backup/etcd_snapshot.hpp"
 #include "api/process/seed.hpp"
 #include "runtime/backup/restored.hpp"
-#include "runtime/base/hash.hpp"
+#include "runtime/driver/snapshots/blocking_io.hpp"
 
 #ifdef QUORATE_ROCKSDB
 #include "storage/rocksdb/store.hpp"
@@ -20,8 +20,6 @@ namespace quorate::backup {
 #ifdef QUORATE_ROCKSDB
 
 namespace {
-
-constexpr std::size_t snapshot_piece_bytes = std::size_t{1} << 20;
 
 struct loaded_backup {
   file_header header;
@@ -58,37 +56,8 @@ result<loaded_backup> load(const std::string& file, const restore_options& optio
 machine::machine load_stored_state(storage::paged_disk& store, const storage::recovered& disk) {
   if (disk.image == nullptr)
     return {};
-  const auto& file = disk.image->file;
-  machine::snapshot_loader loader;
-  for (std::uint64_t offset = 0; offset < file.bytes; offset += snapshot_piece_bytes) {
-    const auto bytes = std::min<std::uint64_t>(snapshot_piece_bytes, file.bytes - offset);
-    const auto read = store.execute({0, storage::read_piece{file.number, offset, bytes}});
-    if (read.bytes.size() != bytes || !loader.load_piece(read.bytes.view()))
-      return {};
-  }
-  auto state = loader.finish(disk.image->last);
+  auto state = driver::load_snapshot(disk.image, &store);
   return state ? std::move(*state) : machine::machine{};
-}
-
-/// Streams a snapshot of `state` into the new file `out.number`, and completes `out`.
-result<void> write_snapshot_file(machine::machine& state, storage::paged_disk& store,
-                                 raft::snapshot_file& out) {
-  base::stream_hasher hasher;
-  state.begin_snapshot();
-  for (bool is_last = false; !is_last;) {
-    std::string piece;
-    while (!is_last && piece.size() < snapshot_piece_bytes)
-      is_last = state.continue_snapshot(piece, snapshot_piece_bytes);
-    hasher.add(piece);
-    const auto offset = std::exchange(out.bytes, out.bytes + piece.size());
-    const auto written = store.execute(
-      {0, storage::append_piece{out.number, offset, std::move(piece),
-                                state.estimated_snapshot_bytes(), is_last, true}});
-    if (written.failure.code != errc::none) // A restore doesn't wait for free space.
-      return make_error(errc::storage_failed, written.failure.message);
-  }
-  out.checksum = hasher.value();
-  return {};
 }
 
 error directory_not_empty_error(const std::string& directory, const storage::marker& owner) {
@@ -174,7 +143,7 @@ result<outcome> restore(const std::string& file, const std::string& directory,
   options.reserve_bytes = 0; // A restore writes once, and that write checks for free space.
   storage::rocksdb_store store{std::move(options)};
   storage::paged_contents omitted;
-  const auto disk = store.load_paged({snapshot_piece_bytes, 0, nullptr}, omitted);
+  const auto disk = store.load_paged(driver::tool_paging, omitted);
   if (!disk)
     return disk.error();
   if (disk->damage.code != errc::none)
@@ -186,8 +155,9 @@ result<outcome> restore(const std::string& file, const std::string& directory,
   }
   const auto first = make_first_node_options(requested, from->header, *disk);
   auto batch = make_restore_batch(from->header, from->state, first, [&](raft::snapshot& out) {
-    out.file.number = omitted.last_file_number + 1;
-    return write_snapshot_file(from->state, store, out.file);
+    const auto written = driver::write_snapshot_file(from->state, store, omitted.last_file_number,
+                                                     out);
+    return written ? written : make_error(errc::storage_failed, written.error().message);
   });
   if (!batch)
     return batch.error();

@@ -8,9 +8,11 @@
 #include "api/facade.hpp"
 #include "api/process/seed.hpp"
 #include "api/replies.hpp"
+#include "platform/task_thread.hpp"
 #include "runtime/backup/file_format.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <deque>
@@ -35,6 +37,8 @@ constexpr std::chrono::milliseconds poll_backoff_max{250};
 constexpr int download_attempts_max = 3;
 /// How long to wait for the replica to acknowledge the release of its snapshot image.
 constexpr std::chrono::seconds snapshot_release_timeout{1};
+/// A download whose output accepts nothing for this long stops blocking other backups.
+constexpr std::chrono::hours output_stall_timeout{1};
 
 using clock = std::chrono::steady_clock;
 
@@ -58,12 +62,14 @@ public:
       deadline_(deadline) {
     next_request_.id = kv::image_id{api::draw_seed() | 1};
     next_request_.node_address = options.node;
+    next_request_.sends_keep_alives = true;
   }
   snapshot_downloader(const snapshot_downloader&) = delete;
   snapshot_downloader& operator=(const snapshot_downloader&) = delete;
   ~snapshot_downloader() {
+    keep_alives_.stop();
     next_request_.offset = UINT64_MAX; // Tells the replica to release the image.
-    const auto answer = request_part();
+    const auto answer = request_part(next_request_);
     if (got_reply_) // Wait, because destroying the client would cancel the request.
       answer.wait_for(snapshot_release_timeout);
   }
@@ -71,7 +77,7 @@ public:
   /// Waits until the snapshot image is ready, and returns its first part, which has the metadata.
   result<kv::image_part> first_part() {
     for (auto pause = poll_backoff_min;; pause = std::min(2 * pause, poll_backoff_max)) {
-      auto first = await_part(request_part());
+      auto first = await_part(request_part(next_request_));
       if (!first)
         return first;
       got_reply_ = true;
@@ -85,6 +91,9 @@ public:
       snapshot_bytes_ = first->image_bytes;
       part_bytes_ = first->content.size();
       next_request_.offset = expected_offset_ = part_bytes_;
+      last_progress_ = clock::now();
+      schedule_keep_alive(
+        {next_request_.id, next_request_.node_address, snapshot_bytes_ - 1, true});
       return first;
     }
   }
@@ -93,7 +102,7 @@ public:
   result<kv::image_part> next_part() {
     while (parts_in_flight_.size() < parts_in_flight_max
            && next_request_.offset < snapshot_bytes_) {
-      parts_in_flight_.push_back(request_part());
+      parts_in_flight_.push_back(request_part(next_request_));
       next_request_.offset += part_bytes_;
     }
     if (parts_in_flight_.empty())
@@ -106,6 +115,7 @@ public:
     if (out->content.size() != size || out->image_bytes != snapshot_bytes_)
       return unexpected_reply_error();
     expected_offset_ += size;
+    last_progress_ = clock::now();
     return out;
   }
 
@@ -122,10 +132,20 @@ private:
     return pending.get();
   }
 
-  std::future<result<kv::image_part>> request_part() {
-    return api::call_async<kv::image_part>([this](const auto& done) {
+  /// A keep-alive requests the last byte, which replicas of all releases accept. It doesn't wait
+  /// for the previous reply, which may be queued after large parts.
+  void schedule_keep_alive(const kv::image_request& request) {
+    keep_alives_.run_after(std::chrono::milliseconds{kv::image_keep_alive_ms}, [this, request] {
+      if (clock::now() - last_progress_.load() < output_stall_timeout)
+        request_part(request);
+      schedule_keep_alive(request);
+    });
+  }
+
+  std::future<result<kv::image_part>> request_part(const kv::image_request& request) {
+    return api::call_async<kv::image_part>([&](const auto& done) {
       client::state::handle_of(client_).submit(
-        kv::store_request{next_request_}, [done](client_side::client_reply x) {
+        kv::store_request{request}, [done](client_side::client_reply x) {
           done(api::extract_reply<kv::image_part>(std::move(x)));
         });
     });
@@ -140,6 +160,8 @@ private:
   std::uint64_t snapshot_bytes_ = 0;
   std::uint64_t part_bytes_ = 0;
   std::uint64_t expected_offset_ = 0; ///< The offset of the part that comes next.
+  std::atomic<clock::time_point> last_progress_{clock::time_point{}};
+  platform::task_thread keep_alives_;
 };
 
 std::uint64_t now_ms() {

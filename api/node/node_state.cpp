@@ -7,6 +7,7 @@
 #include "api/process/seed.hpp"
 #include "api/settings.hpp"
 #include "api/sharding/calls/call_host.hpp"
+#include "api/simulation_hooks.hpp"
 #include "network/calls/call_network.hpp"
 #include "platform/sockets.hpp"
 #include "runtime/base/tables/metrics.hpp"
@@ -109,6 +110,7 @@ void node::state::start(actors::disk storage, int socket) {
                                 : setup.in_memory         ? node_kind::in_memory
                                                           : node_kind::durable;
   setup.options.versions.has_custom_storage = options_.storage != nullptr;
+  setup.measures_memory = api::active_simulation == nullptr;
   setup.slow_request_ms = static_cast<std::uint64_t>(options_.slow_request.count());
   setup.on_notice = report_notice_;
   network_settings_->foreign_clusters->on_new_conflict =

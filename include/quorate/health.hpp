@@ -194,16 +194,8 @@ QUORATE_EXPORT health_findings assess_health(const health_facts& facts);
 
 // -- spares and workers ---------------------------------------------------------------------------
 
-/// The nodes that aren't members. A worker is never a spare.
-struct spare_counts {
-  std::uint64_t warm = 0;    ///< Learners.
-  std::uint64_t waiting = 0; ///< Servers that wait to become learners.
-  std::uint64_t parked = 0;  ///< Servers that wait for an operator.
-  std::uint64_t workers = 0;
-};
-
-/// Separates the workers from the spares. `page.waiting` and `page.parked` include workers, so
-/// `rows` must have the rows of all workers and learners.
+/// Returns `page.spares`. For the page of an older leader, separates the workers from the spares;
+/// `rows` must then have the rows of all workers and learners.
 QUORATE_EXPORT spare_counts count_spares(const nodes_page& page, const std::vector<node_row>& rows);
 
 } // namespace quorate

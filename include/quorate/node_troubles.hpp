@@ -120,11 +120,13 @@ struct node_troubles {
   /// The audit trail of the last minute, up to 1,024 records, oldest first.
   std::vector<audit_record> audit{};
   /// Set if this node leads, and the data of a replica differs from its own. The message names the
-  /// replicas.
+  /// replicas. Also set if this node is `replica_condition::diverged`.
   error divergence{};
   /// The number of nested shard calls that this process has refused because all threads for
   /// `on_call` were waiting for other calls (`shards_options::handler_threads_max`).
   std::uint64_t refused_nested_calls = 0;
+  /// How often the node has found its snapshot or its log damaged, and has started a new snapshot.
+  std::uint64_t storage_damage_count = 0;
 };
 using node_diagnostics = node_troubles;
 

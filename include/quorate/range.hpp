@@ -55,6 +55,9 @@ struct range_options {
   revision created_max{}; ///< inclusive bounds; zero: no bound.
   revision modified_min{};
   revision modified_max{};
+  /// `client::range` fails with `response_too_large` instead of reading another page once the
+  /// entries use more memory than this; zero: no limit.
+  std::uint64_t memory_bytes_max = 0;
 };
 
 /// A consistent snapshot of a range, even if it took several responses to transfer.

@@ -96,6 +96,17 @@ QUORATE_EXPORT double memory_taken(const node_status& x) noexcept;
 /// From here on it is time to erase keys, or to let the data have more.
 inline constexpr double memory_taken_alarm = 0.8;
 
+/// Whether a member or learner can do its job. Health, readiness, the membership guards and the
+/// choice of a leader count only replicas that are `ready`.
+enum class replica_condition : std::uint8_t {
+  ready = 1,
+  loading = 2,  ///< The replica loads its snapshot, or replays its log.
+  diverged = 3, ///< The replica's data differs from the data of a majority of the voters.
+};
+
+/// Returns `ready` also for a node without a log.
+QUORATE_EXPORT replica_condition condition_of(const node_status& x) noexcept;
+
 /// One row of the nodes table.
 struct node_row {
   node_record record{};
@@ -138,6 +149,14 @@ struct nodes_filter {
   node_id after{};                  ///< Only those with a higher id: `nodes_page::next`.
 };
 
+/// The nodes that aren't members. A worker is never a spare.
+struct spare_counts {
+  std::uint64_t warm = 0;    ///< Learners that are live and ready.
+  std::uint64_t waiting = 0; ///< Live servers that wait to become learners.
+  std::uint64_t parked = 0;  ///< Servers that wait for an operator.
+  std::uint64_t workers = 0;
+};
+
 /// Some rows of the nodes table, and how many it has.
 struct nodes_page {
   nodes_view nodes{};        ///< Without history, and with 1,000 rows at most.
@@ -146,6 +165,8 @@ struct nodes_page {
   node_id next{};            ///< There are more behind this id; none: these were the last.
   /// The `waiting` nodes that aren't workers. Unset if the leader is older than 0.5.0.
   std::optional<std::uint64_t> waiting_servers{};
+  /// The counts for the whole table. Unset if the leader is older than 0.6.0.
+  std::optional<spare_counts> spares{};
 };
 
 /// What one member or learner has shown since its leader was asked.
@@ -153,7 +174,7 @@ struct member_health {
   node_id node{};
   bool voter = false; ///< Else a learner.
   /// It has written the leader's entry to its disk: it is there, under the storage that the cluster
-  /// knows, and has everything before it.
+  /// knows, and has everything before it. False unless its `replica_condition` is `ready`.
   bool written = false;
   std::uint64_t lacks = 0;     ///< How many entries, up to that one, it isn't known to have.
   std::uint64_t silent_ms = 0; ///< Since its last word of any kind.

@@ -37,6 +37,11 @@ struct enum_bounds<disk_room>
   : contiguous_enum_range<disk_room, disk_room::enough, disk_room::none> {};
 
 template <>
+struct enum_bounds<replica_condition>
+  : contiguous_enum_range<replica_condition, replica_condition::ready,
+                          replica_condition::diverged> {};
+
+template <>
 struct enum_bounds<op_state>
   : contiguous_enum_range<op_state, op_state::unknown, op_state::refused> {};
 

@@ -247,6 +247,8 @@ enum class mutant : std::uint8_t {
   snapshot_ignores_log_bytes,
   memory_limit_ignores_pending_writes,
   ready_once_registered,
+  loading_replica_is_ready,
+  doubled_memory_unchecked,
   lost_vote_waits_for_budget,
   rebalancing_spends_budget,
   paged_log_forgets_configs,

@@ -212,6 +212,14 @@ bool disk_hangs(const node_status& x) noexcept {
          > counter_value(x, metric::storage_hangs_ended_total);
 }
 
+replica_condition condition_of(const node_status& x) noexcept {
+  if (counter_value(x, metric::load_remaining_bytes) != 0
+      || counter_value(x, metric::load_remaining_entries) != 0)
+    return replica_condition::loading;
+  return counter_value(x, metric::local_state_diverged) != 0 ? replica_condition::diverged
+                                                             : replica_condition::ready;
+}
+
 double memory_taken(const node_status& x) noexcept {
   const auto taken = static_cast<double>(counter_value(x, metric::memory_bytes));
   const auto limit = static_cast<double>(counter_value(x, metric::memory_limit_bytes));

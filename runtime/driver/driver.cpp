@@ -138,7 +138,7 @@ void driver::tick(std::uint64_t now_ms) {
   }
   if (node_.replica != nullptr && !is_loading_snapshot()) {
     watches_.tick(now_ms - std::max(last_led_ms_, node_.last_leader_contact.received_ms));
-    housekeeper_.tick();
+    memory_.tick();
     procedures_.announce_procedures();
     archive_.tick();
     hashes_.tick();
@@ -156,6 +156,8 @@ void driver::tick(std::uint64_t now_ms) {
     announce_leader_to_outsiders();
     transfer_leader_if_disk_full();
     probe_for_other_clusters();
+    if (hashes_.is_transfer_due())
+      transfer_leadership(hashes_.start_transfer(node_.successors(false)));
   }
   reply_to_join_waiters();
 }
@@ -223,6 +225,7 @@ effects driver::take_effects() {
     node_.discarded.free_some(budget);
   }
   if (is_online()) {
+    memory_.advance();
     housekeeper_.propose();
     process_raft_ready();
     if (procedures_.resume_calls())

@@ -91,6 +91,14 @@ public:
   void set_client_url(std::string url);
   /// Reports a change of free disk space. The initial value is `enough`.
   void on_disk_space_changed(disk_room space);
+  /// While `needs_resident_memory` is true, report the process's resident memory before each `tick`
+  /// and `take_effects`. It affects the admission of writes, but never how entries are applied.
+  bool needs_resident_memory() const {
+    return memory_.needs_measurement();
+  }
+  void set_resident_memory(std::uint64_t bytes) noexcept {
+    memory_.set_resident_bytes(bytes);
+  }
   /// Reports that the connection to `address` closed, which is treated as the death of that
   /// process.
   void on_peer_down(const std::string& address);
@@ -221,9 +229,12 @@ public:
   const error& duplicate_cluster_warning() const noexcept {
     return duplicate_cluster_warning_;
   }
-  /// Returns `state_diverged` if this node leads, and the data of a replica differs from its own.
+  /// See `hash_comparer::divergence`.
   error divergence() const {
     return hashes_.divergence();
+  }
+  std::uint64_t storage_damage_count() const noexcept {
+    return node_.replica != nullptr ? node_.replica->snapshots.damage_count() : 0;
   }
   /// Returns whether the node sends and receives messages: its id and boot number are durable, and
   /// it has neither halted nor sent its shutdown notice.
@@ -410,13 +421,14 @@ private:
   // -- the store services; each uses only those above it ------------------------------------------
   store_context context_{node_, outbox_};
   auth_service auth_{context_};
-  proposer proposer_{context_, auth_};
+  scan_service scans_{context_};
+  memory_reclaimer memory_{context_, scans_};
+  proposer proposer_{context_, auth_, memory_};
   procedure_service procedures_{context_, auth_, proposer_};
   write_service disk_writes_{context_, auth_, proposer_, procedures_};
   lease_service leases_{context_};
   queue_service queues_{context_, leases_, rng_};
   watch_service watches_{context_, auth_};
-  scan_service scans_{context_};
   archive_service archive_{context_, watches_, scans_};
   housekeeper housekeeper_{context_, leases_, watches_, archive_};
   read_service reads_{context_, auth_, leases_, watches_, scans_, archive_, housekeeper_};

@@ -121,8 +121,15 @@ void driver::on(const std::string& from, raft::envelope& m) {
   if (is_leader_message(m.content))
     node_.last_leader_contact.record_message(m, node_.now_ms);
   node_.space.set_peer_space(node_.replica->core.active_config(), m.from, m.state.room);
+  node_.replica->set_peer_condition(m.from, m.sender_condition);
   if (m.state.watched)
     housekeeper_.record_watch_activity();
+  if (m.is_receiver_diverged && hashes_.accept_result(m)) {
+    update_entry_acceptance();
+    scans_.fail_all(errc::no_leader);
+    archive_.fail_reads(errc::no_leader);
+    watches_.cancel_all(make_error(errc::no_leader, "This node's data has diverged."));
+  }
   auto& addresses = node_.replica->peer_addresses;
   if (addresses.size() < learned_addresses_max || addresses.count(m.from.id) != 0)
     addresses[m.from.id] = from;
@@ -139,6 +146,9 @@ void driver::send_raft_message(raft::envelope m) {
   const auto to = node_.address_of(m.to.id);
   const bool is_to_leader = m.to.id == node_.outsider.cluster_view().leader;
   m.state = {node_.space.local_space(), housekeeper_.take_watched_flag(is_to_leader)};
+  if (!mutated(mutant::loading_replica_is_ready))
+    m.sender_condition = node_.replica->condition();
+  m.is_receiver_diverged = hashes_.result_for(m.to);
   send(to, std::move(m));
 }
 
@@ -215,7 +225,8 @@ bool driver::has_pending_work() const noexcept {
   const auto& local = *node_.replica;
   return procedures_.has_calls_due() || local.snapshots.has_work(node_.now_ms)
          || local.has_apply_backlog() || local.replay.has_work(local.core, local.unapplied_bytes)
-         || archive_.has_chunk_to_write() || queues_.has_work() || scans_.has_work();
+         || archive_.has_chunk_to_write() || queues_.has_work() || scans_.has_work()
+         || memory_.has_work();
 }
 
 void driver::handle_raft_ready(raft::ready& ready) {

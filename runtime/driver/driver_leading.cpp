@@ -5,6 +5,7 @@
 #include "runtime/driver/driver.hpp"
 #include "runtime/membership/added_learners.hpp"
 #include "runtime/membership/answers/replies.hpp"
+#include "runtime/membership/memory_capacity.hpp"
 #include "runtime/membership/plan.hpp"
 #include "runtime/membership/registrations.hpp"
 #include "runtime/raft/configurations.hpp"
@@ -33,9 +34,20 @@ error make_leader_hint(node_id leader, const std::string& address) {
   return out;
 }
 
-membership::replica_seen to_replica_report(const raft::peer_status& peer, std::uint64_t tick_ms) {
-  return {peer.peer.id,     peer.match,     peer.ticks_since_contact * tick_ms,
-          peer.has_replied, peer.caught_up, peer.acked_snapshot_bytes};
+membership::replica_seen to_replica_report(const raft::peer_status& peer, const replica& local) {
+  membership::replica_seen out{
+    peer.peer.id,     peer.match,     peer.ticks_since_contact * local.settings.tick_ms,
+    peer.has_replied, peer.caught_up, peer.acked_snapshot_bytes};
+  out.condition = local.condition_of_peer(peer.peer.id);
+  return out;
+}
+
+bool admits_doubling_learner(const membership::delta& change,
+                             const membership::nodes_config& nodes) {
+  const auto& learners = change.config.learners;
+  return std::any_of(learners.begin(), learners.end(), [&](const raft::replica& x) {
+    return nodes.learners().count(x.id) == 0 && membership::doubles_memory(nodes, x.id);
+  });
 }
 
 void mark_learners_awaiting_promotion(std::vector<membership::replica_seen>& replicas,
@@ -70,6 +82,7 @@ void driver::update_leadership() {
     return;
   if (!node_.leadership) {
     node_.leadership.emplace(now.current_term, node_.replica->state.log_time_ms(), node_.now_ms);
+    node_.replica->update_memory_model();
     proposer_.on_elected();
     leases_.on_elected();
     procedures_.on_elected();
@@ -105,6 +118,8 @@ void driver::end_leadership(membership::leadership_lost reason) {
   queues_.on_deposed();
   hashes_.on_deposed();
   node_.leadership.reset();
+  if (node_.replica != nullptr)
+    node_.replica->update_memory_model();
 }
 
 /// Proposes leaving a committed joint configuration, even if an earlier leader entered it.
@@ -141,12 +156,13 @@ void driver::report_to_controller() {
     if (peer.caught_up)
       caught_up.insert(peer.peer.id);
     if (!node_.processes.has_shut_down(peer.peer.storage))
-      seen.replicas.push_back(to_replica_report(peer, node_.settings.tick_ms));
+      seen.replicas.push_back(to_replica_report(peer, *node_.replica));
   }
   mark_learners_awaiting_promotion(seen.replicas, node_.replica->state);
   node_.leadership->record_controller_report(std::move(caught_up), node_.now_ms);
   seen.outsiders = node_.leadership->take_outsider_heartbeats();
   seen.heartbeat_ms = node_.heartbeat_ms();
+  seen.doubled_memory_percent = proposer_.doubled_memory_percent(false);
   outbox_.pending().controller_inputs.push_back(std::move(seen));
   const auto* local_row = node_.replica->state.nodes().find(node_.marker.id);
   if (local_row != nullptr
@@ -175,7 +191,7 @@ result<membership::log_seen> driver::probe_replication(const ops::health_request
   }
   out.durable = now.durable_index;
   for (const auto& peer : node_.replica->core.peers())
-    out.replicas.push_back(to_replica_report(peer, node_.settings.tick_ms));
+    out.replicas.push_back(to_replica_report(peer, *node_.replica));
   return out;
 }
 // -- other nodes ----------------------------------------------------------------------------------
@@ -322,8 +338,12 @@ void driver::propose(const membership::propose_change& proposal) {
   error refusal;
   if (proposal.change->base != node_.replica->state.nodes().version())
     refusal = make_error(errc::base_differs);
+  else if (admits_doubling_learner(*proposal.change, node_.replica->state.nodes())
+           && proposer_.doubled_memory_percent(true) >= 100)
+    refusal = make_error(errc::memory_full); // The data has grown since the last report.
   else if (auto at = propose_membership_change(*proposal.change); !at)
     refusal = at.error();
+  node_.replica->update_memory_model();
   outbox_.pending().controller_inputs.push_back(membership::change_proposed{std::move(refusal)});
 }
 

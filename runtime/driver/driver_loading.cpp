@@ -122,6 +122,9 @@ void driver::advance_loading(base::work_budget budget) {
     return;
   auto& loader = *node_.snapshot_loader();
   const auto is_complete = loader.advance(budget);
+  if (!is_complete && is_complete.error().code == errc::storage_corrupt)
+    return halt(
+      make_error(errc::storage_corrupt, is_complete.error().message + damaged_storage_advice));
   if (!is_complete)
     return halt(is_complete.error());
   if (!*is_complete)

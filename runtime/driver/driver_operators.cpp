@@ -147,10 +147,9 @@ ops::node_status driver::status() const {
   out.keys = state.store().size();
   out.state_hash = state.state_hash();
   append_counter(out.counters, metric::load_remaining_entries, node_.replica->entries_to_replay());
-  append_counter(out.counters, metric::storage_damage_total,
-                 node_.replica->snapshots.damage_count());
+  append_counter(out.counters, metric::storage_damage_total, storage_damage_count());
   append_counter(out.counters, metric::rights_enabled, state.auth_registry().enabled() ? 1U : 0U);
-  append_counter(out.counters, metric::memory_bytes, machine::memory_bytes(state));
+  append_counter(out.counters, metric::memory_bytes, memory_.used_bytes());
   append_counter(out.counters, metric::kv_bytes, state.store().key_value_bytes());
   append_counter(out.counters, metric::kv_puts_total, state.store().put_count());
   append_counter(out.counters, metric::kv_erasures_total, state.store().deletion_count());
@@ -171,6 +170,7 @@ ops::node_status driver::status() const {
   queues_.add_counters(out.counters);
   hashes_.add_counters(out.counters);
   append_counter(out.counters, metric::memory_limit_bytes, context_.memory_limit());
+  append_counter(out.counters, metric::memory_reclaimable_bytes, memory_.reclaimable_bytes());
   add_consensus_counters(node_.replica->core, out);
   return out;
 }

@@ -29,9 +29,16 @@ result<node_id> choose_successor(const local_node& node, node_id wanted) {
   for (auto id : node.successors(false))
     if (votes(id) && (!wanted || id == wanted))
       return id;
+  if (const auto condition = node.replica->condition_of_peer(wanted);
+      wanted && condition != replica_condition::ready)
+    return make_error(errc::no_successor,
+                      row->name
+                        + (condition == replica_condition::loading ? " is still loading its data."
+                                                                   : " has diverged data."));
   return make_error(errc::no_successor,
-                    (wanted ? row->name + " hasn't" : std::string{"No other member has"})
-                      + " responded for an election timeout.");
+                    wanted
+                      ? row->name + " hasn't responded for an election timeout."
+                      : "No other member is ready, and has responded within an election timeout.");
 }
 
 } // namespace

@@ -37,6 +37,9 @@ void driver::request(request_token token, kv::store_request content, const princ
   kv::command decoded;
   if (auto valid = kv::check_request(content, is_trusted(caller) ? nullptr : &decoded); !valid)
     return outbox_.respond(token, to_store_refusal(valid.error()));
+  if (const auto* download = std::get_if<kv::image_request>(&content);
+      download != nullptr && !download->node_address.empty() && hashes_.is_diverged())
+    return outbox_.respond(token, to_store_refusal(hashes_.divergence()));
   if (!node_.can_serve() || has_announced_shutdown())
     return outbox_.respond(token, kv::reply{node_.not_leader()});
   if (auto* call = std::get_if<kv::procedure_request>(&content))
@@ -75,6 +78,11 @@ void driver::remove_watcher(kv::watcher_id id) {
 
 /// Passes reads whose read index is applied back to the services that started them.
 void driver::serve_reads(const std::vector<pending_read>& reads) {
+  if (node_.replica->is_diverged) {
+    for (const auto& read : reads)
+      fail_read(read, node_.not_leader());
+    return;
+  }
   std::vector<std::string_view> keys;
   for (const auto& read : reads)
     if (const auto* get = std::get_if<single_key_read>(&read))
@@ -151,7 +159,8 @@ void driver::on_chunk_read(kv::chunk_read_result found) {
 }
 
 void driver::on(const std::string&, kv::archive_message& m) {
-  archive_.receive(m);
+  if (!hashes_.is_diverged())
+    archive_.receive(m);
 }
 
 void driver::on(const std::string&, procedure_list& m) {

@@ -23,7 +23,7 @@ const state_loader* local_node::snapshot_loader() const noexcept {
 }
 
 bool local_node::can_serve() const noexcept {
-  return replica != nullptr && !replica->is_loading();
+  return replica != nullptr && replica->condition() == replica_condition::ready;
 }
 
 std::string local_node::address_of(node_id id) const {
@@ -87,6 +87,7 @@ std::vector<node_id> local_node::successors(bool only_with_space) const {
   const auto is_ineligible = [&](const raft::peer_status& x) {
     return x.ticks_since_contact >= settings.consensus.election_ticks
            || processes.has_shut_down(x.peer.storage)
+           || replica->condition_of_peer(x.peer.id) != replica_condition::ready
            || (only_with_space && !space.has_enough_space(x.peer.id));
   };
   peers.erase(std::remove_if(peers.begin(), peers.end(), is_ineligible), peers.end());

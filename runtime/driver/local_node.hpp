@@ -65,8 +65,8 @@ struct local_node {
   /// receives at most `heartbeats_per_second_max` in total.
   std::uint64_t heartbeat_ms() const;
 
-  /// Returns the candidates for a leadership transfer, best first. Peers whose disk isn't stalled
-  /// are preferred, then peers with enough free space, then peers with the longest log.
+  /// Returns the ready candidates for a leadership transfer, best first. Peers whose disk isn't
+  /// stalled are preferred, then peers with enough free space, then peers with the longest log.
   std::vector<node_id> successors(bool only_with_space) const;
 
   /// Returns the error for proposals while disk space is low, or `none`.

@@ -91,6 +91,8 @@ struct options {
   std::size_t disk_piece_bytes = std::size_t{1} << 20;
   /// The work budget of one event-loop iteration for loading a snapshot and freeing an old store.
   std::size_t loaded_keys_per_step = 10'000;
+  /// Deleted data may occupy this much memory before it counts against the limit.
+  std::uint64_t tolerated_garbage_bytes = std::uint64_t{32} << 20;
 
   /// A page of the log fills at most one burst of appends.
   std::size_t log_page_entries_max() const noexcept {

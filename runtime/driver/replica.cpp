@@ -2,6 +2,8 @@
 
 #include "runtime/base/mutants.hpp"
 #include "runtime/machine/memory.hpp"
+#include "runtime/membership/memory_capacity.hpp"
+#include "runtime/raft/configurations.hpp"
 
 #include <algorithm>
 #include <set>
@@ -111,14 +113,24 @@ std::uint64_t replica::entries_to_replay() const noexcept {
 void replica::update_core(disk_room space) {
   core.set_machine_state(loader         ? raft::machine_state::loading
                          : is_loading() ? raft::machine_state::replaying
+                         : is_diverged  ? raft::machine_state::diverged
                                         : raft::machine_state::ready);
   core.set_accepts_entries((space != disk_room::none || mutated(mutant::full_follower_stores))
                            && !is_apply_backlog_full() && !snapshots.is_behind()
                            && (!loader || settings.consensus.has_paged_disk));
 }
 
+/// A leader counts a learner from the proposal on, because later writes are applied after its
+/// admission.
 void replica::update_memory_model() {
-  state.set_counted_memory(settings.consensus.has_paged_disk
+  const auto& learners = core.active_config().learners;
+  const bool has_doubling_learner = core.current_status().role == raft::role_kind::leader
+                                    && std::any_of(learners.begin(), learners.end(),
+                                                   [this](const raft::replica& x) {
+                                                     return membership::doubles_memory(
+                                                       state.nodes(), x.id);
+                                                   });
+  state.set_counted_memory(settings.consensus.has_paged_disk && !has_doubling_learner
                              ? machine::memory_model_of(state.nodes())
                              : machine::memory_model::doubled);
 }
@@ -127,6 +139,7 @@ void replica::begin_install(std::shared_ptr<const raft::snapshot> image,
                             discarded_stores& discarded) {
   snapshots.on_snapshot_installed(*image);
   catch_up.clear_refusal();
+  is_diverged = false;
   discard_data(discarded);
   unapplied_entries.clear();
   unapplied_bytes = 0;
@@ -139,6 +152,26 @@ void replica::discard_data(discarded_stores& discarded) {
 
 std::uint64_t replica::snapshot_bytes_max() const noexcept {
   return largest_snapshot_bytes(settings);
+}
+
+// -- conditions -----------------------------------------------------------------------------------
+
+replica_condition replica::condition() const noexcept {
+  if (is_loading())
+    return replica_condition::loading;
+  return is_diverged ? replica_condition::diverged : replica_condition::ready;
+}
+
+replica_condition replica::condition_of_peer(node_id peer) const {
+  const auto found = unready_peers.find(peer);
+  return found != unready_peers.end() ? found->second : replica_condition::ready;
+}
+
+void replica::set_peer_condition(const raft::replica& peer, replica_condition reported) {
+  if (reported == replica_condition::ready)
+    unready_peers.erase(peer.id);
+  else if (raft::has_replica(core.active_config(), peer))
+    unready_peers[peer.id] = reported;
 }
 
 } // namespace quorate::driver

@@ -95,7 +95,8 @@ struct replica {
   std::uint64_t entries_to_replay() const noexcept;
   /// Tells the Raft core whether it may hand out entries, accept entries, and campaign.
   void update_core(disk_room space);
-  /// Selects how the memory limit counts. Call it when the nodes config has changed.
+  /// Selects how the memory limit counts. Call it when the nodes config or the leader's
+  /// active configuration has changed.
   void update_memory_model();
   void begin_snapshot_if_due(std::uint64_t now_ms, disk_room space) {
     if (!is_loading())
@@ -107,6 +108,13 @@ struct replica {
   void discard_data(discarded_stores& discarded);
   /// Returns the largest snapshot that this node accepts.
   std::uint64_t snapshot_bytes_max() const noexcept;
+
+  // -- the conditions of this replica and of its peers --------------------------------------------
+
+  replica_condition condition() const noexcept;
+  /// Returns what the peer has reported in its last message. Older releases report nothing.
+  replica_condition condition_of_peer(node_id peer) const;
+  void set_peer_condition(const raft::replica& peer, replica_condition reported);
 
   const options& settings;
   disk_io& io;
@@ -120,6 +128,8 @@ struct replica {
   std::deque<raft::entry> unapplied_entries;
   std::uint64_t unapplied_bytes = 0;             ///< Total size of `unapplied_entries`.
   std::map<node_id, std::string> peer_addresses; ///< Peer addresses learned from their messages.
+  std::map<node_id, replica_condition> unready_peers;
+  bool is_diverged = false; ///< See `hash_comparer`.
 
   // -- pending requests ---------------------------------------------------------------------------
 

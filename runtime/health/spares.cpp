@@ -3,6 +3,8 @@
 namespace quorate {
 
 spare_counts count_spares(const nodes_page& page, const std::vector<node_row>& rows) {
+  if (page.spares)
+    return *page.spares;
   spare_counts out{0, page.waiting, page.parked, 0};
   for (const auto& [record, role] : rows) {
     if (record.versions.kind != node_kind::worker) {

@@ -12,6 +12,7 @@ quorate_runtime_sources(
   sessions.cpp
   sessions_snapshot.cpp
   store.cpp
+  store_defragment.cpp
   store_history.cpp
   store_image.cpp
   store_loader.cpp

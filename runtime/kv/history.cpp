@@ -96,7 +96,9 @@ void history::recompute_running_sums(event_number number) {
 /// Computes the event's running sums. `now` is the key's content after the event.
 void history::compute_running_sums(event_number number, const key_version& now) {
   auto& x = mutable_event_at(number);
-  const auto bytes = x.key_bytes + now.value.size() + event_overhead_bytes;
+  // A deletion is as large as the value that it keeps in memory and in snapshots.
+  const auto bytes = x.key_bytes + std::max(now.value.size(), x.previous_content.value.size())
+                     + event_overhead_bytes;
   x.cumulative_hash = hash_sum_before(number)
                       + event_hash(x.previous_content.hash, now ? now.hash : x.rev.value);
   x.cumulative_bytes = byte_sum_before(number) + bytes;
@@ -108,6 +110,14 @@ void history::prefetch(event_number from, std::size_t count, std::size_t value_b
     base::prefetch<base::prefetch_access::write>(value.data(),
                                                  std::min(value.size(), value_bytes_max));
   }
+}
+
+std::size_t history::on_key_moved(const key_entry& key) {
+  std::size_t count = 0;
+  for (auto number = key.second.newest_event; contains(number);
+       number = previous_event_of_key(number), ++count)
+    mutable_event_at(number).key = &key;
+  return count;
 }
 
 void history::drop_oldest_event() {

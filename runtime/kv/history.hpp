@@ -41,7 +41,8 @@ struct key_state {
   event_number newest_event = 0;
 };
 
-/// Entries have stable addresses, so events can point to them.
+/// Entries have stable addresses, so events can point to them. Only `store::defragment` moves
+/// entries.
 using key_map = std::map<std::string, key_state, std::less<>>;
 using key_entry = key_map::value_type;
 /// A begin and an end iterator.
@@ -129,6 +130,9 @@ public:
 
   /// Prefetches up to `value_bytes_max` bytes of the values of `count` events. O(count).
   void prefetch(event_number from, std::size_t count, std::size_t value_bytes_max) const;
+
+  /// Points the key's events to its new entry, and returns their number. O(these events).
+  std::size_t on_key_moved(const key_entry& key);
 
   /// Drops the oldest event.
   void drop_oldest_event();

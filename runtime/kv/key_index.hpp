@@ -21,8 +21,8 @@ namespace quorate::kv {
 /// Partitions grow independently, so no call rehashes all keys. Probing is bounded to resist hash
 /// flooding: a key without a slot stays unindexed, and lookups fall back to the map.
 ///
-/// Thread safety: not thread-safe. Complexity: O(1); an insertion is O(1) amortized and O(n /
-/// partition_count) at worst. Memory: 16 to 32 bytes per key.
+/// Thread safety: not thread-safe. Complexity: O(1); an insertion or deletion is O(1) amortized and
+/// O(n / partition_count) at worst. Memory: 16 to 32 bytes per key.
 template <class Iterator>
 class key_index {
 public:
@@ -98,13 +98,19 @@ public:
   void erase(Iterator entry) {
     const hashed_key to{entry->first};
     auto& in = partitions_[to.partition_index];
-    if (const auto at = find_slot(in, to.hash, [&](Iterator known) { return known == entry; }))
-      return free_slot(in, *at);
+    if (const auto at = find_slot(in, to.hash, [&](Iterator known) { return known == entry; })) {
+      free_slot(in, *at);
+      if (in.hashes.size() > shrunk_slots_min && in.used_slots * 8 < in.hashes.size())
+        resize(in, in.hashes.size() / 2);
+      return;
+    }
     QUORATE_CHECK(unindexed_count_ > 0, "key", entry->first);
     --unindexed_count_;
   }
 
 private:
+  static constexpr std::size_t shrunk_slots_min = 4'096;
+
   struct hashed_key {
     explicit hashed_key(std::string_view key) {
       base::hasher hasher;
@@ -157,8 +163,11 @@ private:
 
   void grow(partition& table) {
     constexpr std::size_t slots_min = 8;
+    resize(table, table.hashes.empty() ? slots_min : 2 * table.hashes.size());
+  }
+
+  void resize(partition& table, std::size_t slots) {
     partition next;
-    const auto slots = table.hashes.empty() ? slots_min : 2 * table.hashes.size();
     next.hashes.resize(slots);
     next.entries.resize(slots);
     for (std::size_t at = 0; at < table.hashes.size(); ++at)

@@ -141,6 +141,8 @@ key_map::iterator store::insert_entry(std::string&& key) {
   const auto known = tombstone_index_.find_with_fallback(tombstones_, key);
   if (known != tombstones_.end())
     tombstone_index_.erase(known);
+  else
+    holes_.on_allocated(allocations_of_key(key.size()));
   const auto out = known != tombstones_.end()
                      ? live_keys_.insert(tombstones_.extract(known)).position
                      : live_keys_.try_emplace(std::move(key)).first;
@@ -181,6 +183,8 @@ void store::replace_content(key_entry& key, key_version&& fresh) {
   key_hash_sum_ += now.hash - before.hash;
   key_value_bytes_ += now.value.size() - before.value.size(); // Unsigned wraparound is intended.
   allocated_bytes_ += allocated_content_bytes(now) - allocated_content_bytes(before);
+  padding_bytes_ += padding_bytes_of(now) - padding_bytes_of(before);
+  holes_.on_allocated(allocations_of_content(now));
   if (is_recording_events())
     history_.record_change(key, std::move(before), next_revision());
 }

@@ -10,6 +10,7 @@
 #include "runtime/base/encoder.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/work_budget.hpp"
+#include "runtime/kv/allocated_size.hpp"
 #include "runtime/kv/history.hpp"
 #include "runtime/kv/key_counts.hpp"
 #include "runtime/kv/key_index.hpp"
@@ -156,6 +157,8 @@ public:
   std::uint64_t history_limit_bytes() const noexcept {
     return history_limit_bytes_.value_or(limits::history_bytes_default);
   }
+  /// Returns the size of the compacted events that aren't freed yet.
+  std::uint64_t compacted_history_bytes() const;
   /// Returns true if the history limit was set explicitly.
   bool has_explicit_history_limit() const noexcept {
     return history_limit_bytes_.has_value();
@@ -261,6 +264,10 @@ public:
   std::uint64_t allocated_bytes() const noexcept {
     return allocated_bytes_;
   }
+  /// Returns the memory that the allocator may use for large values in addition. O(1).
+  std::uint64_t padding_bytes() const noexcept {
+    return padding_bytes_;
+  }
   /// Estimates the memory that is allocated for the events, including compacted events that aren't
   /// freed yet. O(1).
   std::uint64_t allocated_history_bytes() const noexcept;
@@ -279,6 +286,20 @@ public:
     for (auto& [key, state] : live_keys_)
       visit(key, state.current.value.view(), state.current.mod_revision);
   }
+
+  // -- defragmentation (store_defragment.cpp) -----------------------------------------------------
+
+  /// Returns an upper bound of the memory that a defragmentation releases. O(1).
+  std::uint64_t fragmented_bytes() const noexcept {
+    return holes_.bytes() + (defragmentation_ ? defragmentation_->hole_bytes : 0);
+  }
+  bool is_defragmenting() const noexcept {
+    return defragmentation_.has_value();
+  }
+  /// Starts or continues a pass that moves all small values to new allocations, which the allocator
+  /// packs densely. The state doesn't change. With `moves_keys`, pointers to entries become
+  /// invalid, so no sorted read may be unfinished. No transaction may be unfinished.
+  void defragment(base::work_budget budget, bool moves_keys);
 
   // -- incremental snapshots ----------------------------------------------------------------------
   //
@@ -330,6 +351,11 @@ private:
     event_number first_event = 0;
   };
 
+  struct defragmentation {
+    std::string next_key;
+    std::uint64_t hole_bytes = 0; ///< At the start of the pass.
+  };
+
   /// The oldest revisions of the on-disk history.
   struct archive_bounds {
     revision oldest_readable_revision{};
@@ -372,6 +398,9 @@ private:
                                          base::work_budget& budget);
   change_result finish_txn(txn_executor& executor, event_number first_event);
 
+  // -- defragmentation (store_defragment.cpp)
+  key_map::node_type reallocate_entry(key_map::iterator found);
+
   // -- snapshots (store_image.cpp)
   snapshot_cursor make_snapshot_cursor() const;
   bool write_snapshot_slice(snapshot_cursor& state, std::string& out, std::size_t until) const;
@@ -387,6 +416,7 @@ private:
   revision current_revision_{};
   std::size_t key_value_bytes_ = 0; ///< Total size of keys and values.
   std::uint64_t allocated_bytes_ = 0;
+  std::uint64_t padding_bytes_ = 0;
   std::uint64_t key_hash_sum_ = 0; ///< Sum of all keys' hashes, modulo 2^64.
   std::uint64_t put_count_ = 0;
   std::uint64_t deletion_count_ = 0;
@@ -403,6 +433,8 @@ private:
   kv::leases leases_;
   std::optional<snapshot_cursor> snapshot_cursor_;
   std::unique_ptr<unfinished_txn> unfinished_txn_;
+  heap_holes holes_;
+  std::optional<defragmentation> defragmentation_;
 };
 
 } // namespace quorate::kv

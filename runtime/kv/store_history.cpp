@@ -51,6 +51,13 @@ std::uint64_t store::history_bytes() const {
          - history_.byte_sum_before(first_readable_event_);
 }
 
+std::uint64_t store::compacted_history_bytes() const {
+  if (!has_history())
+    return 0;
+  return history_.byte_sum_before(first_readable_event_)
+         - history_.byte_sum_before(history_.first_event_number());
+}
+
 revision store::compaction_target(std::uint64_t bytes) const {
   if (!has_history() || history_bytes() <= bytes)
     return {};
@@ -68,10 +75,10 @@ revision store::compaction_target(std::uint64_t bytes) const {
   return to > compacted_revision_ ? to : revision{};
 }
 
-/// Makes revisions before `to` unreadable. `free_compacted_events` later frees their events
+/// Makes past revisions before `to` unreadable. `free_compacted_events` later frees their events
 /// incrementally.
 void store::compact(revision to) {
-  compacted_revision_ = to;
+  compacted_revision_ = std::min(to, current_revision_);
   oldest_event_revision_ = std::max(oldest_event_revision_, to);
   first_readable_event_ = std::max(first_readable_event_,
                                    history_.first_at_or_after(oldest_event_revision_));
@@ -127,9 +134,11 @@ bool store::free_compacted_events(std::size_t steps) {
     // No other event refers to this deleted key.
     if (oldest.is_deletion && oldest.key->second.newest_event == number) {
       const auto forgotten = tombstone_index_.find_with_fallback(tombstones_, oldest.key->first);
+      holes_.on_freed(allocations_of_key(oldest.key_bytes));
       tombstone_index_.erase(forgotten);
       tombstones_.erase(forgotten);
     }
+    holes_.on_freed(allocations_of_content(oldest.previous_content));
     history_.drop_oldest_event();
   }
   return history_.first_event_number() < until;
@@ -193,7 +202,7 @@ void store::execute(const housekeeping& op) {
   for (const auto id : op.expired_leases)
     if (leases_.find(id) != nullptr)
       revoke_lease(id);
-  if (op.compact_to > compacted_revision_ && op.compact_to <= current_revision_)
+  if (op.compact_to > compacted_revision_ && op.compact_to <= next_revision())
     compact(op.compact_to);
 }
 

@@ -149,6 +149,7 @@ bool store_loader::add_key(base::decoder& in, std::string&& key, key_version&& c
   store_.key_value_bytes_ += entry->first.size() + content.value.size();
   store_.allocated_bytes_ += allocated_key_bytes(entry->first.size())
                              + allocated_content_bytes(content);
+  store_.padding_bytes_ += padding_bytes_of(content);
   store_.key_hash_sum_ += content.hash;
   entry->second.current = std::move(content);
   store_.live_key_index_.insert(entry);

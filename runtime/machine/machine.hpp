@@ -100,6 +100,10 @@ public:
   bool free_compacted_events(std::size_t steps) {
     return store_.free_compacted_events(steps);
   }
+  /// See `kv::store::defragment`.
+  void defragment(base::work_budget budget, bool moves_keys) {
+    store_.defragment(budget, moves_keys);
+  }
 
   void pin_future_events(bool hold) noexcept {
     store_.pin_future_events(hold);

@@ -4,7 +4,6 @@
 #include "runtime/base/mutants.hpp"
 #include "runtime/machine/machine.hpp"
 #include "runtime/machine/snapshot_loader.hpp"
-#include "runtime/machine/whole_snapshot.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -204,17 +203,6 @@ result<snapshot_view> view_snapshot(std::string_view image) {
     return done.error();
   out.auth_registry = std::move(tail.users);
   return out;
-}
-
-result<membership::nodes_config> read_nodes_config(std::string_view image) {
-  kv::image_index store;
-  snapshot_tail tail;
-  if (index_snapshot(image, store, tail))
-    return membership::nodes_config::load(tail.table);
-  const auto state = machine::load(image, {}); // A store without history can't be indexed.
-  if (!state)
-    return state.error();
-  return state->nodes();
 }
 
 } // namespace quorate::machine

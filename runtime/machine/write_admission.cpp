@@ -8,6 +8,7 @@
 #include "runtime/kv/txn_rules.hpp"
 #include "runtime/machine/inbox_changes.hpp"
 #include "runtime/machine/memory.hpp"
+#include "runtime/membership/memory_capacity.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -120,6 +121,26 @@ error make_memory_full_error(std::uint64_t used_bytes, std::uint64_t limit,
                                          + std::to_string(limit) + '.');
 }
 
+/// Names the replica that makes the data count twice, unless no member has a data directory.
+std::string describe_doubling_replica(const membership::nodes_config& nodes) {
+  const auto* row = find_doubling_replica(nodes);
+  const auto streams = [&nodes](node_id id) {
+    return !membership::holds_whole_snapshots(nodes.find(id)->versions);
+  };
+  if (row == nullptr || std::none_of(nodes.members().begin(), nodes.members().end(), streams))
+    return {};
+  return "the data counts twice, because the node " + row->name + " has no data directory; ";
+}
+
+/// Processes need leases to join a full store, so leases may exceed the limit by a reserve.
+bool is_lease_beyond_reserve(const machine& state, const kv::command& command,
+                             std::uint64_t limit) {
+  const auto* change = std::get_if<kv::session_change>(&command.content);
+  const auto reserve = internal_keys_reserve_bytes(limit);
+  return change != nullptr && std::holds_alternative<kv::lease_grant>(change->content)
+         && leases_memory_bytes(state) >= reserve && memory_bytes(state) >= limit + reserve;
+}
+
 std::string describe_backlog(const backlog& found) {
   return "the entity set '" + found.set + "' has a backlog of " + std::to_string(found.messages)
          + " messages, about " + std::to_string(found.memory_bytes)
@@ -174,8 +195,9 @@ std::optional<std::string> describe_retained_jobs(const kv::store& store,
 } // namespace
 
 result<memory_reserve> write_admission::check(const machine& state, const shared_bytes& command,
-                                              base::work_budget budget) const {
-  const auto used_bytes = memory_bytes(state);
+                                              base::work_budget budget,
+                                              std::uint64_t padding_bytes) const {
+  const auto used_bytes = memory_bytes(state) + padding_bytes;
   const auto limit = effective_memory_limit(state, limit_);
   if (limit == 0 || !is_memory_scarce(used_bytes, limit))
     return memory_reserve::none;
@@ -185,6 +207,9 @@ result<memory_reserve> write_admission::check(const machine& state, const shared
   const bool is_nearly_full = used_bytes >= limit - share_bytes;
   const bool limits_replies = used_bytes >= job_results_memory_limit(limit);
   auto content = kv::read_command(command);
+  if (content && is_lease_beyond_reserve(state, *content, limit))
+    return make_memory_full_error(
+      used_bytes, limit, "there are " + std::to_string(store.leases().size()) + " leases; ");
   const auto writes = content ? writes_as_transaction(std::move(*content)) : std::nullopt;
   const auto needs_check = [&](const kv::put_step& x) {
     return (is_full || is_inbox_key(x.key) || (limits_replies && is_stored_reply_key(x.key))
@@ -219,7 +244,7 @@ result<memory_reserve> write_admission::check(const machine& state, const shared
     if (const auto cause = describe_retained_jobs(store, *steps, share_bytes, budget))
       return make_memory_full_error(used_bytes, limit, *cause);
   if (is_full)
-    return make_memory_full_error(used_bytes, limit);
+    return make_memory_full_error(used_bytes, limit, describe_doubling_replica(state.nodes()));
   return memory_reserve::none;
 }
 
@@ -265,6 +290,14 @@ std::uint64_t memory_growth_max(const shared_bytes& command) {
       return false;
     });
   return put_count == 0 ? 0 : estimate_memory(put_count, command.size());
+}
+
+bool may_add_user_data(const machine& state, const shared_bytes& command) {
+  auto decoded = kv::read_command(command);
+  const auto writes = decoded ? writes_as_transaction(std::move(*decoded)) : std::nullopt;
+  return writes && any_put_matches(*writes, [&state](const kv::put_step& x) {
+           return !kv::may_use_memory_reserve(x.key) && memory_delta_of_put(state.store(), x) > 0;
+         });
 }
 
 bool only_removes_data(const shared_bytes& command) {

@@ -45,7 +45,8 @@ public:
   ///
   /// At the limit, only these commands are accepted:
   ///
-  /// - commands without puts, since clients need deletions and sessions to free memory;
+  /// - commands without puts, since clients need deletions and sessions to free memory, but new
+  ///   leases only up to `internal_keys_reserve_bytes`;
   /// - puts that don't enlarge any key;
   /// - writes whose currently selected branches free at least as much as they add, up to
   ///   `limits::memory_overshoot_bytes_max` above the limit;
@@ -53,9 +54,10 @@ public:
   ///
   /// O(1) below three quarters of the limit, else O(size of the command + budget); deleted keys are
   /// scanned only until they offset the puts. A transaction whose comparisons exceed the budget
-  /// counts as adding data, but no messages.
+  /// counts as adding data, but no messages. `padding_bytes` count in addition to the state.
   result<memory_reserve> check(const machine& state, const shared_bytes& command,
-                               base::work_budget budget = {}) const;
+                               base::work_budget budget = {},
+                               std::uint64_t padding_bytes = 0) const;
 
   /// Must be called after each applied entry, with the reserve that `check` has returned for the
   /// entry, if any. Memory that any entry frees refills the reserves. O(1).
@@ -71,6 +73,9 @@ private:
 
 /// Returns an upper bound of what applying `command` adds to the store's `memory_bytes`. O(steps).
 std::uint64_t memory_growth_max(const shared_bytes& command);
+
+/// Returns whether a put of `command` would create or enlarge a key that has no reserve. O(steps).
+bool may_add_user_data(const machine& state, const shared_bytes& command);
 
 /// Returns true if a client needs `command` to empty the store: a deletion, a compaction, the
 /// revocation of a lease, or a new session. O(size of the command).

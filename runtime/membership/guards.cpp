@@ -3,6 +3,7 @@
 #include "runtime/base/check.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/membership/feature_levels.hpp"
+#include "runtime/membership/memory_capacity.hpp"
 #include "runtime/membership/node_kinds.hpp"
 #include "runtime/membership/plan.hpp"
 #include "runtime/membership/policy.hpp"
@@ -61,11 +62,6 @@ node_row_index::node_row_index(const std::vector<node_record>& all) {
 }
 
 namespace {
-
-bool has_live_majority(const std::set<node_id>& voters, const guard_context& context) {
-  return count_live_voters(voters, *context.config, *context.leader_observations)
-         > voters.size() / 2;
-}
 
 /// Returns the row as the change writes it, or else the current row.
 const node_record* row_after_change(const guard_context& context, node_id id) {
@@ -236,9 +232,10 @@ bool observation_guard_holds(guard g, const move& subject, const guard_context& 
   case guard::caught_up:
     return seen.is_caught_up(subject.id);
   case guard::live_quorum:
-    return has_live_majority(context.members_after, context);
+    return count_ready_voters(context.members_after, config, seen)
+           > context.members_after.size() / 2;
   case guard::live_quorum_before:
-    return has_live_majority(config.members(), context);
+    return count_live_voters(config.members(), config, seen) > config.members().size() / 2;
   case guard::learner_stuck:
     return (seen.is_unresponsive(subject.id)
             && seen.ms_since_last_contact(subject.id) >= policy.transition_timeout_ms)
@@ -273,6 +270,8 @@ bool observation_guard_holds(guard g, const move& subject, const guard_context& 
            && seen.absent_for_ms(subject.id) >= outsider_expiry_ms(policy, row);
   case guard::not_a_worker:
     return row == nullptr || row->versions.kind != node_kind::worker;
+  case guard::memory_fits:
+    return has_memory_for_learner(config, seen, subject.id, context.op->by);
   case guard::durable_voters_preserved:
     return preserves_durable_votes(subject, context);
   default:

@@ -26,6 +26,7 @@ void observations::reset(node_id leader, std::uint64_t now_ms, std::uint64_t liv
   liveness_window_ms_ = live_window_ms;
   outsider_heartbeat_ms_ = 0;
   last_index_ = log_index{};
+  doubled_memory_percent_ = 0;
   nodes_.clear();
   registration_times_ms_.clear();
 }
@@ -61,6 +62,7 @@ void observations::record_report(const nodes_seen& report) {
   advance_clock(report.now_ms);
   last_index_ = std::max(last_index_, report.last);
   outsider_heartbeat_ms_ = report.heartbeat_ms;
+  doubled_memory_percent_ = report.doubled_memory_percent.value_or(doubled_memory_percent_);
   for (const auto& replica : report.replicas) {
     if (replica.id == leader_)
       continue;
@@ -84,6 +86,7 @@ void observations::record_report(const nodes_seen& report) {
     if (replica.caught_up && !node.caught_up)
       node.caught_up_since_ms = now_ms_;
     node.caught_up = replica.caught_up;
+    node.condition = replica.condition;
     node.needs_manual_promotion = replica.awaits_promotion;
   }
   for (const auto& outsider : report.outsiders) {
@@ -136,6 +139,10 @@ bool observations::is_live(node_id id) const {
     return true;
   const auto* node = find(id);
   return node != nullptr && !node->has_shut_down && !is_unresponsive(id);
+}
+
+bool observations::is_ready(node_id id) const {
+  return id == leader_ || (is_live(id) && find(id)->condition == replica_condition::ready);
 }
 
 bool observations::is_unresponsive(node_id id) const {
@@ -193,7 +200,7 @@ bool observations::is_caught_up(node_id id) const {
   if (id == leader_)
     return true;
   const auto* node = find(id);
-  return node != nullptr && node->caught_up && is_live(id);
+  return node != nullptr && node->caught_up && is_ready(id);
 }
 
 std::uint64_t observations::caught_up_for_ms(node_id id) const {
@@ -224,6 +231,15 @@ std::size_t count_live_voters(const std::set<node_id>& voters, const nodes_confi
     return row != nullptr && row->lost ? mutated(mutant::lost_voter_counts_live)
                                        : observed.is_live(id);
   }));
+}
+
+std::size_t count_ready_voters(const std::set<node_id>& voters, const nodes_config& config,
+                               const observations& observed) {
+  auto ready = voters;
+  for (const auto id : voters)
+    if (observed.is_live(id) && !observed.is_ready(id))
+      ready.erase(id);
+  return count_live_voters(ready, config, observed);
 }
 
 std::uint32_t remaining_eviction_budget(const nodes_config& config, const observations& observed) {

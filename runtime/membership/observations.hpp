@@ -36,6 +36,7 @@ struct node_observation {
   /// Whether the node wants to join, according to its own view. Informational only.
   bool wants_join = true;
   bool needs_manual_promotion = false;
+  replica_condition condition = replica_condition::ready;
 };
 
 /// Thread safety: not thread-safe. Complexity: O(log nodes) per call; memory O(observed nodes).
@@ -72,11 +73,17 @@ public:
   std::uint64_t liveness_window_ms() const noexcept {
     return liveness_window_ms_;
   }
+  /// See `nodes_seen`.
+  std::uint64_t doubled_memory_percent() const noexcept {
+    return doubled_memory_percent_;
+  }
   const node_observation* find(node_id id) const;
   /// Returns whether the node's last contact is within its window: the controller's liveness
   /// window, or three heartbeat intervals for an outsider if that is longer. The leader is always
   /// live; a node that has shut down is not.
   bool is_live(node_id id) const;
+  /// Returns whether the node is live, and its condition is `ready`.
+  bool is_ready(node_id id) const;
   /// Returns whether the node has had no contact within its window. A shutdown notice counts as
   /// contact, so a restarting node gets the same grace period as a crashed node.
   bool is_unresponsive(node_id id) const;
@@ -95,7 +102,7 @@ public:
   std::uint64_t ms_since_last_contact(node_id id) const;
   /// Returns how long the node has been continuously live; 0 if it isn't live.
   std::uint64_t healthy_for_ms(node_id id) const;
-  /// Returns whether the node is live and its log has caught up with the leader's.
+  /// Returns whether the node is ready and its log has caught up with the leader's.
   bool is_caught_up(node_id id) const;
   std::uint64_t caught_up_for_ms(node_id id) const;
   /// Returns whether the node was added manually as a learner, so that only an operator may promote
@@ -120,6 +127,7 @@ private:
   /// The heartbeat interval that this leader assigns to outsiders.
   std::uint64_t outsider_heartbeat_ms_ = 0;
   log_index last_index_{}; ///< The last index of the leader's own log.
+  std::uint64_t doubled_memory_percent_ = 0;
   std::map<node_id, node_observation> nodes_;
   /// Registration times of the nodes that have sent no message since they registered.
   std::map<node_id, std::uint64_t> registration_times_ms_;
@@ -130,6 +138,10 @@ private:
 /// Counts the live voters, excluding any whose disk is lost. O(voters).
 std::size_t count_live_voters(const std::set<node_id>& voters, const nodes_config& config,
                               const observations& observed);
+/// Counts the live voters that are also ready. The other live voters store entries for the current
+/// leader, but the cluster can't rely on them in an election.
+std::size_t count_ready_voters(const std::set<node_id>& voters, const nodes_config& config,
+                               const observations& observed);
 
 /// Returns how many more members the policy may replace now. The eviction window advances even
 /// while the log is idle.

@@ -5,6 +5,7 @@
 #include "runtime/base/mutants.hpp"
 #include "runtime/membership/feature_levels.hpp"
 #include "runtime/membership/guards.hpp"
+#include "runtime/membership/memory_capacity.hpp"
 #include "runtime/membership/node_kinds.hpp"
 #include "runtime/membership/repair.hpp"
 #include "runtime/membership/zones.hpp"
@@ -55,7 +56,7 @@ std::optional<proposal> propose_demoting_surplus(const nodes_config& config,
   for (std::size_t i = 0; i < count; ++i)
     remaining.erase(keeping_disks[i]);
   if (has_durable_member(config)
-      && count_live_voters(remaining, config, observed) > remaining.size() / 2)
+      && count_ready_voters(remaining, config, observed) > remaining.size() / 2)
     order = std::move(keeping_disks);
   order.resize(count);
   return make_policy_proposal(lifecycle_event::release, std::move(order),
@@ -191,6 +192,7 @@ const node_record* pick_next_learner(const nodes_config& config, const observati
     const auto* node = observed.find(id);
     if (node == nullptr || !awaits_admission(row, *node) || !observed.has_recent_contact(id)
         || observed.healthy_for_ms(id) < config.policy().stabilization_ms
+        || !has_memory_for_learner(config, observed, id, initiator::policy)
         || (row.versions.kind == node_kind::worker && !mutated(mutant::worker_admitted))
         || (row.versions.feature_level < level && !mutated(mutant::feature_level_unchecked)))
       continue;
@@ -222,6 +224,13 @@ node_id dead_learner_blocking_admission(const nodes_config& config, const observ
 bool may_displace(const nodes_config& config, const observations& observed, node_id learner) {
   return !observed.needs_manual_promotion(learner)
          && !is_reserved_by_operator(config, observed, learner);
+}
+
+node_id learner_costing_memory(const nodes_config& config, const observations& observed) {
+  for (const auto id : config.learners())
+    if (should_release_for_memory(config, observed, id) && may_displace(config, observed, id))
+      return id;
+  return {};
 }
 
 node_id learner_blocking_durable_node(const nodes_config& config, const observations& observed) {
@@ -323,6 +332,8 @@ bool is_reserved_by_operator(const nodes_config& config, const observations& obs
 }
 
 node_id learner_to_evict(const nodes_config& config, const observations& observed) {
+  if (const auto costly = learner_costing_memory(config, observed))
+    return costly;
   if (const auto dead = dead_learner_blocking_admission(config, observed))
     return dead;
   const auto in_memory = learner_blocking_durable_node(config, observed);
@@ -330,6 +341,8 @@ node_id learner_to_evict(const nodes_config& config, const observations& observe
 }
 
 std::string learner_eviction_reason(const nodes_config& config, const observations& observed) {
+  if (learner_costing_memory(config, observed))
+    return "it makes the data count twice against the memory limit";
   if (dead_learner_blocking_admission(config, observed))
     return "it is unreachable, and a live node needs its place";
   return learner_blocking_durable_node(config, observed) ? "a durable node needs its place"

@@ -83,6 +83,7 @@ constexpr guard_info guard_infos[] = {
   {guard::not_paused, "not_paused", errc::controller_paused},
   {guard::outsider_expired, "long_gone", errc::not_dead},
   {guard::not_a_worker, "not_a_worker", errc::is_worker},
+  {guard::memory_fits, "memory_fits", errc::memory_full},
   {guard::durable_voters_preserved, "durability_kept", errc::not_durable},
   {guard::kind_matches, "kind_matches", errc::name_taken},
 };

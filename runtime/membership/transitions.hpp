@@ -101,7 +101,9 @@ enum class guard : std::uint8_t {
   not_paused,       ///< Automation isn't paused.
   outsider_expired, ///< The outsider has been absent for `outsider_expiry_ms`.
   not_a_worker,     ///< The node doesn't have the role `worker`.
-  /// No in-memory node takes a voter position that is reserved for a durable node (node_kinds.hpp).
+  memory_fits,      ///< The learner doesn't fill the store (memory_capacity.hpp).
+                    /// No in-memory node takes a voter position that is reserved for a durable node
+                    /// (node_kinds.hpp).
   durable_voters_preserved,
   /// A node of another kind doesn't take the name of a replica or of a durable node.
   kind_matches,
@@ -162,8 +164,8 @@ inline constexpr auto lifecycle_table = [] {
     transition_rule{e::register_node, p::unknown,            p::auto_join_outsider, node,   1, {g::cluster_name_same, g::fingerprint_same, g::protocol_overlaps, g::node_name_unused, g::storage_id_unused}},
     transition_rule{e::register_node, p::unknown,            p::standby_outsider,   node,   1, {g::cluster_name_same, g::fingerprint_same, g::protocol_overlaps, g::node_name_unused, g::storage_id_unused}},
 
-    transition_rule{e::admit,         p::auto_join_outsider, p::auto_join_learner,  policy, 1, {g::not_a_worker, g::room_for_learner, g::feature_level, g::node_stable, g::node_knows_latest_record, g::not_paused}},
-    transition_rule{e::admit,         p::auto_join_outsider, p::auto_join_learner,  op,     6, {g::named_by_operator, g::not_a_worker, g::feature_level, g::node_stable, g::node_knows_latest_record, g::room_for_learner}},
+    transition_rule{e::admit,         p::auto_join_outsider, p::auto_join_learner,  policy, 1, {g::not_a_worker, g::room_for_learner, g::feature_level, g::node_stable, g::node_knows_latest_record, g::not_paused, g::memory_fits}},
+    transition_rule{e::admit,         p::auto_join_outsider, p::auto_join_learner,  op,     6, {g::named_by_operator, g::not_a_worker, g::feature_level, g::node_stable, g::node_knows_latest_record, g::room_for_learner, g::memory_fits}},
     transition_rule{e::promote,       p::auto_join_learner,  p::member_voter,       policy, 1, {g::at_most_target_size, g::caught_up, g::live_quorum, g::not_paused, g::durable_voters_preserved}},
     transition_rule{e::give_up,       p::auto_join_learner,  p::auto_join_outsider, policy, 1, {g::learner_stuck, g::not_paused}},
     transition_rule{e::give_up,       p::auto_join_learner,  p::auto_join_outsider, op,     6, {g::named_by_operator}},

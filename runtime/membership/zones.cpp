@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 #include <string_view>
+#include <tuple>
 #include <utility>
 
 namespace quorate::membership {
@@ -36,7 +37,8 @@ std::vector<node_id> sort_for_demotion(const nodes_config& config, const observa
                                        std::vector<node_id> voters) {
   auto remaining = config.members();
   const auto rank = [&](node_id id) {
-    return std::pair{observed.is_unresponsive(id), count_in_same_zone(config, remaining, id)};
+    return std::tuple{observed.is_unresponsive(id), observed.is_live(id) && !observed.is_ready(id),
+                      count_in_same_zone(config, remaining, id)};
   };
   for (auto next = voters.begin(); next != voters.end(); ++next) {
     const auto best = std::max_element(next, voters.end(),
@@ -66,7 +68,7 @@ node_id voter_in_overfull_zone(const nodes_config& config, const observations& o
   const auto& voters = config.members();
   if (config.labels_of(candidate).zone.empty() || policy.replace_after_ms == 0
       || policy.eviction_budget == 0 || voters.size() != policy.target_members
-      || count_live_voters(voters, config, observed) != voters.size())
+      || count_ready_voters(voters, config, observed) != voters.size())
     return {};
   for (auto id = voters.rbegin(); id != voters.rend(); ++id)
     if (*id != observed.leader() && may_replace_member(config, *id, candidate)

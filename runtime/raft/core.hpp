@@ -54,6 +54,7 @@ enum class machine_state : std::uint8_t {
   ready,
   replaying, ///< Some unapplied entries are only on disk.
   loading,   ///< A snapshot is being loaded, so no entries are handed out.
+  diverged,  ///< Entries are applied, but the data is wrong, so the node must not lead.
 };
 
 class core {

@@ -34,7 +34,8 @@ void core::page_out(log_index up_to, bool waits_for_peers) {
   QUORATE_CHECK(options_.has_paged_disk);
   if (installing_snapshot_)
     return;
-  const auto may_be_unapplied = machine_state_ != machine_state::ready;
+  const auto may_be_unapplied = machine_state_ == machine_state::loading
+                                || machine_state_ == machine_state::replaying;
   free_entries(
     std::min({up_to, may_be_unapplied ? commit_ : applied_, persistence_.durable_index()}));
   compaction_waits_for_peers_ = waits_for_peers;

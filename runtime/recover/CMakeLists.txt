@@ -1,2 +1,2 @@
-# Recovers a single-node cluster from one surviving disk. Offline and free of I/O.
-quorate_runtime_sources(comparison.cpp failed_entry.cpp forced.cpp losses.cpp survivor.cpp)
+# Recovers a single-node cluster from one surviving disk. Offline; reads through the storage interface.
+quorate_runtime_sources(comparison.cpp failed_entry.cpp forced.cpp losses.cpp stored_log.cpp survivor.cpp)

@@ -71,6 +71,11 @@ report compare_survivors(std::vector<survivor> survivors) {
   for (std::size_t i = 0; i < disks.size(); ++i)
     if (is_usable(disks[i]) && (!out.newest || has_newer_log(disks[i], disks[*out.newest])))
       out.newest = i;
+  // A directory that only needs more memory must not lose against an older directory.
+  for (const auto& each : disks)
+    if (out.newest && each.unusable.code == errc::memory_full
+        && has_newer_log(each, disks[*out.newest]))
+      out.newest.reset();
   return out;
 }
 

@@ -3,7 +3,6 @@
 #include "runtime/base/check.hpp"
 #include "runtime/base/hash.hpp"
 #include "runtime/base/limits.hpp"
-#include "runtime/machine/whole_snapshot.hpp"
 #include "runtime/recover/losses.hpp"
 
 #include <algorithm>
@@ -223,7 +222,8 @@ std::optional<config_version> find_earlier_recovery(const examined_disk& from,
   return done != history.rend() ? std::optional{done->version} : std::nullopt;
 }
 
-result<storage::write_batch> make_recovery_batch(examined_disk from, const fingerprint& fresh) {
+result<storage::write_batch> make_recovery_batch(examined_disk from, const fingerprint& fresh,
+                                                 const snapshot_writer& write_snapshot) {
   QUORATE_CHECK(from.replayed_state.has_value(), to_string(from.summary.unusable));
   QUORATE_CHECK(fresh && fresh != from.identity.cluster, to_string(fresh));
   auto nodes = membership::nodes_config::load(nodes_table_after_recovery(from, fresh));
@@ -240,7 +240,8 @@ result<storage::write_batch> make_recovery_batch(examined_disk from, const finge
                                 machine::recovery_revision_jump);
   else
     state.force_nodes_config(std::move(nodes).value(), snapshot->last);
-  snapshot->image = shared_bytes{machine::take_whole_snapshot(state)};
+  if (const auto written = write_snapshot(state, *snapshot); !written)
+    return written.error();
 
   storage::write_batch out;
   out.sequence = storage::write_sequence{1};

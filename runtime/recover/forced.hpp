@@ -11,6 +11,7 @@
 #include "quorate/recover.hpp"
 #include "runtime/recover/survivor.hpp"
 
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -28,9 +29,13 @@ plan make_recovery_plan(const examined_disk& from);
 std::optional<config_version> find_earlier_recovery(const examined_disk& from,
                                                     const std::string& phrase);
 
+/// Stores the state, and sets the snapshot's image or file.
+using snapshot_writer = std::function<result<void>(machine::machine&, raft::snapshot&)>;
+
 /// Returns the recovery as one atomic batch, which must be the first write after opening the
 /// storage. The disk must be usable, and `fresh` must be a newly generated fingerprint. Errors:
-/// `malformed` if the result violates an invariant.
-result<storage::write_batch> make_recovery_batch(examined_disk from, const fingerprint& fresh);
+/// `malformed` if the result violates an invariant; those of `write_snapshot`.
+result<storage::write_batch> make_recovery_batch(examined_disk from, const fingerprint& fresh,
+                                                 const snapshot_writer& write_snapshot);
 
 } // namespace quorate::recover

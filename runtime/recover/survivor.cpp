@@ -3,7 +3,7 @@
 #include "runtime/base/codec.hpp"
 #include "runtime/base/retirement.hpp"
 #include "runtime/kv/commands.hpp"
-#include "runtime/machine/whole_snapshot.hpp"
+#include "runtime/machine/memory.hpp"
 #include "runtime/recover/failed_entry.hpp"
 
 #include <algorithm>
@@ -50,27 +50,36 @@ result<void> dry_run_entry(const raft::entry& entry, membership::nodes_config& t
   return invalid_entry_error(entry, "its kind is unknown.");
 }
 
-/// Records an invalid entry in `summary`.
-result<machine::machine> replay_log(const storage::recovered& disk, const replay_scope& scope,
-                                    survivor& summary) {
-  machine::machine out;
-  if (disk.image != nullptr) {
-    auto loaded = machine::machine::load(disk.image->image.view(), disk.image->last);
-    if (!loaded)
-      return loaded.error();
-    out = std::move(loaded).value();
+/// Does what a node does between entries, so that a replay needs no more memory than the node.
+void reclaim_memory(machine::machine& state, const replay_scope& scope) {
+  // A pass takes time in proportion to the data, so a large store tolerates more.
+  const auto fragmented_bytes_max = std::max(machine::process_allowance_bytes / 4,
+                                             state.store().allocated_bytes() / 16);
+  constexpr std::size_t keys_per_step = 10'000;
+  state.free_compacted_events(SIZE_MAX);
+  while (state.store().fragmented_bytes() > fragmented_bytes_max) {
+    if (scope.flush_allocator_cache != nullptr)
+      scope.flush_allocator_cache();
+    state.defragment(base::work_budget{keys_per_step}, true);
+    if (scope.on_progress)
+      scope.on_progress(state); // This time doesn't count against an entry's limit.
   }
+}
+
+/// Records an invalid entry in `summary`.
+result<machine::machine> replay_log(const stored_log& log, const replay_scope& scope,
+                                    survivor& summary) {
+  auto loaded = log.load_snapshot();
+  if (!loaded)
+    return loaded;
+  auto& out = *loaded;
   const auto report_progress = [&] {
     if (scope.on_progress)
       scope.on_progress(out);
   };
   report_progress();
   auto trial = out.nodes();
-  for (const auto& entry : disk.entries) {
-    if (entry.index <= out.applied().index)
-      continue; // Retained for lagging followers; already in the snapshot.
-    if (scope.to_index && entry.index > *scope.to_index)
-      break;
+  const auto apply = [&](const raft::entry& entry) -> result<void> {
     if (const auto fits = dry_run_entry(entry, trial); !fits) {
       if (fits.error().code == errc::malformed)
         summary.failure = describe_failed_entry(entry, failure_cause::invalid_entry,
@@ -82,8 +91,14 @@ result<machine::machine> replay_log(const storage::recovered& disk, const replay
     else
       out.apply(entry);
     report_progress();
-  }
-  return out;
+    reclaim_memory(out, scope);
+    return {};
+  };
+  if (auto replayed = log.for_each_entry(out.applied().index, scope.to_index.value_or(summary.last),
+                                         apply);
+      !replayed)
+    return replayed.error();
+  return loaded;
 }
 
 error check_index_in_log(log_index index, const survivor& disk) {
@@ -103,24 +118,25 @@ error check_index_in_log(log_index index, const survivor& disk) {
   return {};
 }
 
-void count_dropped_entries(examined_disk& out, const storage::recovered& disk, log_index to_index) {
-  for (const auto& entry : disk.entries) {
-    if (entry.index <= to_index)
-      continue;
-    out.dropped.first = log_index{to_index.value + 1};
-    out.dropped.last = entry.index;
-    out.dropped.committed += entry.index <= out.summary.commit ? 1U : 0U;
-    if (entry.kind == raft::entry_kind::command && kv::is_auth_change(entry.payload))
-      ++out.dropped.auth_changes;
-    if (entry.kind != raft::entry_kind::membership)
-      continue;
-    ++out.dropped.membership_changes;
-    if (const auto change = base::decode<membership::delta>(entry.payload.view()))
-      out.next_id_after_dropped = std::max(out.next_id_after_dropped, change->next_id);
-  }
+result<void> count_dropped_entries(examined_disk& out, const stored_log& log, log_index to_index) {
+  return log.for_each_entry(
+    to_index, out.summary.last, [&](const raft::entry& entry) -> result<void> {
+      out.dropped.first = log_index{to_index.value + 1};
+      out.dropped.last = entry.index;
+      out.dropped.committed += entry.index <= out.summary.commit ? 1U : 0U;
+      if (entry.kind == raft::entry_kind::command && kv::is_auth_change(entry.payload))
+        ++out.dropped.auth_changes;
+      if (entry.kind != raft::entry_kind::membership)
+        return {};
+      ++out.dropped.membership_changes;
+      if (const auto change = base::decode<membership::delta>(entry.payload.view()))
+        out.next_id_after_dropped = std::max(out.next_id_after_dropped, change->next_id);
+      return {};
+    });
 }
 
-void fill_log_summary(survivor& summary, const storage::recovered& disk) {
+void fill_log_summary(survivor& summary, const stored_log& log) {
+  const auto& disk = log.loaded();
   summary.current_term = disk.state.current_term;
   summary.floor = disk.lowest.at.index;
   raft::log_position last;
@@ -130,7 +146,7 @@ void fill_log_summary(survivor& summary, const storage::recovered& disk) {
   }
   if (!disk.entries.empty()) {
     const auto& end = disk.entries.back();
-    summary.first = disk.entries.front().index;
+    summary.first = log.first_index();
     if (end.index >= last.index)
       last = {end.index, end.entry_term};
   }
@@ -212,7 +228,8 @@ error check_usable_for_recovery(errc retirement_reason) {
 
 } // namespace
 
-examined_disk describe_log(std::string directory, const storage::recovered& disk) {
+examined_disk describe_log(std::string directory, const stored_log& log) {
+  const auto& disk = log.loaded();
   examined_disk out;
   auto& about = out.summary;
   about.directory = std::move(directory);
@@ -231,7 +248,7 @@ examined_disk describe_log(std::string directory, const storage::recovered& disk
     return out;
   out.raft_hard_state = disk.state;
   out.log_floor = disk.lowest;
-  fill_log_summary(about, disk);
+  fill_log_summary(about, log);
   if (!disk.identity || !about.id || !about.cluster) {
     about.unusable = make_error(errc::unprovisioned, "this node never belonged to a cluster.");
     return out;
@@ -245,20 +262,20 @@ examined_disk describe_log(std::string directory, const storage::recovered& disk
   return out;
 }
 
-examined_disk replay_disk(std::string directory, const storage::recovered& disk,
-                          const replay_scope& scope) {
-  auto out = describe_log(std::move(directory), disk);
+examined_disk replay_disk(std::string directory, const stored_log& log, const replay_scope& scope) {
+  auto out = describe_log(std::move(directory), log);
   auto& summary = out.summary;
   if (summary.unusable.code == errc::none && scope.to_index)
     summary.unusable = check_index_in_log(*scope.to_index, summary);
   if (summary.unusable.code != errc::none)
     return out;
-  auto state = replay_log(disk, scope, summary);
-  if (!state) {
-    summary.unusable = state.error();
+  auto state = replay_log(log, scope, summary);
+  if (const auto counted = state ? count_dropped_entries(out, log, state->applied().index)
+                                 : state.error();
+      !counted) {
+    summary.unusable = counted.error();
     return out;
   }
-  count_dropped_entries(out, disk, state->applied().index);
   fill_state_summary(summary, *state);
   if (const auto index = scope.skips_commands ? summary.snapshot : state->applied().index;
       index != summary.last)
@@ -269,41 +286,44 @@ examined_disk replay_disk(std::string directory, const storage::recovered& disk,
   return out;
 }
 
-examined_disk examine_disk(std::string directory, const storage::recovered& disk,
+examined_disk examine_disk(std::string directory, const stored_log& log,
                            const replay_scope& scope) {
-  auto out = replay_disk(std::move(directory), disk, scope);
+  auto out = replay_disk(std::move(directory), log, scope);
   if (!out.replayed_state)
     return out;
   auto& unusable = out.summary.unusable;
   unusable = check_usable_for_recovery(out);
   if (unusable.code == errc::none)
     unusable = check_usable_for_recovery(
-      base::parse_marker_name(disk.identity->name).retirement_reason);
+      base::parse_marker_name(out.summary.name).retirement_reason);
   if (unusable.code != errc::none)
     out.replayed_state.reset();
   return out;
 }
 
-result<stored_addresses> addresses_on_disk(const storage::recovered& disk) {
+result<stored_addresses> addresses_on_disk(const stored_log& log) {
+  const auto& disk = log.loaded();
   if (disk.damage.code != errc::none)
     return disk.damage;
   stored_addresses out;
   out.has_cluster = disk.identity && disk.identity->id;
   if (!out.has_cluster)
     return out;
-  auto nodes = disk.image != nullptr ? machine::read_nodes_config(disk.image->image.view())
-                                     : membership::nodes_config{};
-  if (!nodes)
-    return nodes.error();
-  const auto snapshot_index = disk.image != nullptr ? disk.image->last.index : log_index{};
-  for (const auto& entry : disk.entries)
-    if (entry.kind == raft::entry_kind::membership && entry.index > snapshot_index)
-      if (const auto applied = dry_run_membership_entry(entry, *nodes); !applied)
-        return applied.error();
-  for (const auto& [id, row] : nodes->rows())
+  const auto state = log.load_snapshot();
+  if (!state)
+    return state.error();
+  auto nodes = state->nodes();
+  const auto applied = log.for_each_entry(
+    state->applied().index, log_index{UINT64_MAX}, [&](const raft::entry& entry) {
+      return entry.kind == raft::entry_kind::membership ? dry_run_membership_entry(entry, nodes)
+                                                        : result<void>{};
+    });
+  if (!applied)
+    return applied.error();
+  for (const auto& [id, row] : nodes.rows())
     if (id == disk.identity->id)
       out.local = row.address;
-    else if (nodes->members().count(id) != 0 || nodes->learners().count(id) != 0)
+    else if (nodes.members().count(id) != 0 || nodes.learners().count(id) != 0)
       out.peers.push_back(row.address);
   return out;
 }

@@ -142,9 +142,10 @@ recovered recover(raw_disk_state disk) {
                      : log.entries.empty() ? log_index{image_end.value + 1}
                                            : log.entries.front().index;
   if (first.value > image_end.value + 1)
-    return make_damage_report(disk.identity, errc::storage_amnesiac,
-                              "the log begins with " + describe_entry(first)
-                                + ", and no snapshot has what was before.");
+    return make_damage_report(
+      disk.identity, errc::storage_amnesiac,
+      "the log begins with " + describe_entry(first)
+        + ", and the snapshot before it is missing, truncated, or fails its checksum.");
   const auto last = log.entries.empty() ? image_end : std::max(image_end, log.entries.back().index);
   if (last < disk.last_durable_index && !mutated(mutant::torn_below_durable_mark))
     return make_damage_report(disk.identity, errc::storage_corrupt,

@@ -237,6 +237,16 @@ TEST(health, is_degraded_while_the_leader_reports_a_diverged_member) {
               ElementsAre("The data of n2 differs from the data of the leader n1 m1."));
 }
 
+TEST(health, tolerates_no_failure_while_a_member_loads_or_has_diverged) {
+  for (const auto* name :
+       {"load_remaining_bytes", "load_remaining_entries", "local_state_diverged"}) {
+    three_members seen;
+    seen.of(2).counters = {{name, "", 1}};
+    EXPECT_EQ(seen.health().tolerates, 0) << name;
+    EXPECT_FALSE(seen.health().reasons.empty()) << name;
+  }
+}
+
 TEST(health, warns_of_a_member_in_memory_among_others_on_disk) {
   three_members seen;
   const auto say = [&](std::uint32_t id, std::uint64_t in_memory) {

@@ -1,6 +1,7 @@
 // Tests the state of a cluster that is restored from a backup.
 #include "runtime/backup/restored.hpp"
 
+#include "runtime/driver/snapshots/blocking_io.hpp"
 #include "tests/backup/sample_backup.hpp"
 
 #include <gmock/gmock.h>
@@ -60,7 +61,7 @@ std::size_t peak_resident_bytes() {
   return kibibytes << 10;
 }
 
-TEST(a_restore, holds_its_new_snapshot_only_once) {
+TEST(a_restore, holds_only_pieces_of_its_new_snapshot) {
   constexpr std::size_t value_bytes = std::size_t{1} << 20;
   constexpr std::size_t value_count = 48;
   kv::store store;
@@ -76,10 +77,16 @@ TEST(a_restore, holds_its_new_snapshot_only_once) {
   if (!(std::ofstream{"/proc/self/clear_refs"} << '5' << std::flush))
     GTEST_SKIP() << "the peak of resident memory can't be reset";
   const auto before = peak_resident_bytes();
-  const auto batch = make_restore_batch(header, std::move(state), make_first_node());
+  std::size_t written_bytes = 0;
+  const auto batch = make_restore_batch(header, state, make_first_node(), [&](raft::snapshot&) {
+    return driver::for_each_snapshot_piece(state, [&](const std::string& piece, bool) {
+      written_bytes += piece.size();
+      return result<void>{};
+    });
+  });
   ASSERT_TRUE(batch) << to_string(batch.error());
-  EXPECT_GT(batch->image->image.size(), value_count * value_bytes);
-  EXPECT_LT(peak_resident_bytes(), before + value_count * value_bytes * 3 / 2);
+  EXPECT_GT(written_bytes, value_count * value_bytes);
+  EXPECT_LT(peak_resident_bytes(), before + value_count * value_bytes);
 }
 
 TEST(a_restored_cluster, has_the_same_keys_revisions_versions_and_leases) {

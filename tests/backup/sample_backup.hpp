@@ -3,7 +3,6 @@
 
 #include "runtime/backup/file_format.hpp"
 #include "runtime/backup/restored.hpp"
-#include "runtime/machine/whole_snapshot.hpp"
 #include "tests/membership/situations.hpp"
 
 #include <optional>
@@ -44,7 +43,7 @@ inline result<storage::write_batch> make_restore_batch(const file_header& header
                                                        machine::machine state,
                                                        const first_node_options& node) {
   return make_restore_batch(header, state, node, [&state](raft::snapshot& out) {
-    out.image = machine::take_whole_snapshot(state);
+    out.image = state.encode_snapshot();
     return result<void>{};
   });
 }

@@ -3,7 +3,7 @@
 #include "runtime/kv/commands.hpp"
 #include "runtime/machine/memory.hpp"
 #include "runtime/raft/log.hpp"
-#include "tests/driver/cluster.hpp"
+#include "tests/driver/cluster_fixture.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -15,7 +15,7 @@
 namespace quorate::driver {
 namespace {
 
-class bounded_cost : public ::testing::Test {
+class bounded_cost : public cluster_fixture {
 protected:
   bounded_cost() {
     cluster_.defaults.snapshot_entries = options{}.snapshot_entries;
@@ -26,30 +26,6 @@ protected:
     for (const auto& entry : cluster_.world.at(node).disk.durable_state().entries())
       bytes += raft::approximate_entry_bytes(entry);
     return bytes;
-  }
-
-  kv::session_id open_session() {
-    const auto reply = cluster_.ask<kv::reply>(cluster_.leader(),
-                                               kv::request{kv::open_session_request{}});
-    return std::get<kv::session_opened>(reply.value()).session;
-  }
-
-  kv::reply write(kv::session_id session, kv::write content) {
-    const auto request = kv::make_write_request({session, ++sequence_, 1, std::move(content)});
-    return cluster_.ask<kv::reply>(cluster_.leader(), kv::request{request}).value();
-  }
-
-  /// Sends a change without waiting for its reply.
-  void submit(kv::session_id session, kv::change content) {
-    const auto request = kv::make_change_request({session, ++sequence_, 1, std::move(content)});
-    cluster_.world.ask(cluster_.leader(), kv::store_request{request}, nullptr);
-  }
-
-  const machine::machine& state_of(std::size_t node) const {
-    return *cluster_.world.at(node).node->state_machine();
-  }
-  bool has_lease(lease_id id) {
-    return state_of(cluster_.leader()).store().leases().find(id) != nullptr;
   }
 
   /// Sends ten times the memory limit at once, and returns the memory that the data then uses.
@@ -100,9 +76,6 @@ protected:
     EXPECT_TRUE(cluster_.comes_true([&] { return reply.has_value(); }));
     return std::string{std::get<kv::range_reply>(reply.value()).range.records.back().value.view()};
   }
-
-  cluster cluster_;
-  std::uint64_t sequence_ = 0;
 };
 
 // -- the log --------------------------------------------------------------------------------------

@@ -171,8 +171,8 @@ TEST_F(a_crowded_disk, takes_over_where_a_leader_stops_and_nobody_has_room) {
                            sim::ms(c.defaults.tick_ms * c.defaults.consensus.election_ticks)));
 }
 
-/// Nobody could take what the lease holds, and the entry that ends it needs room.
-TEST_F(a_crowded_disk, of_all_ends_no_lease_before_there_is_room) {
+/// An expiry may use the reserve, because it deletes keys.
+TEST_F(a_crowded_disk, of_all_expires_leases_while_the_reserve_lasts) {
   const auto opened = c.ask<kv::reply>(c.leader(), kv::request{kv::open_session_request{}});
   const auto holder = std::get<kv::session_opened>(opened.value()).session;
   const kv::lease_grant lease{lease_id{7}, 1'000};
@@ -180,10 +180,10 @@ TEST_F(a_crowded_disk, of_all_ends_no_lease_before_there_is_room) {
                          kv::store_request{kv::make_change_request({holder, 1, 1, lease})});
   const auto& leases = c.world.log().store().leases();
   ASSERT_EQ(leases.size(), 1U);
-  set_room_of_all(disk_room::low);
+  set_room_of_all(disk_room::none);
   c.world.run_for(sim::seconds(5));
   EXPECT_EQ(leases.size(), 1U);
-  set_room_of_all(disk_room::enough);
+  set_room_of_all(disk_room::low);
   EXPECT_TRUE(c.comes_true([&] { return leases.empty(); }, sim::seconds(3)));
 }
 

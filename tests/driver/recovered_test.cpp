@@ -3,6 +3,7 @@
 #include "runtime/base/succession.hpp"
 #include "runtime/recover/forced.hpp"
 #include "tests/driver/cluster.hpp"
+#include "tests/recover/snapshot_in_memory.hpp"
 
 #include <gtest/gtest.h>
 
@@ -24,7 +25,7 @@ struct a_recovered_cluster : testing::Test {
     old = disk.durable_state().identity()->cluster;
     auto batch = recover::make_recovery_batch(
       recover::examine_disk("n0", disk.durable_state().content()),
-      base::successor_fingerprint(old, 7));
+      base::successor_fingerprint(old, 7), recover::snapshot_in_memory);
     EXPECT_TRUE(batch) << to_string(batch.error());
     auto after = disk.durable_state();
     after.apply(*batch);

@@ -3,6 +3,7 @@ quorate_test(
   SOURCES
     archive_test.cpp
     commands_test.cpp
+    defragment_test.cpp
     history_test.cpp
     key_index_test.cpp
     model_test.cpp

@@ -43,6 +43,17 @@ TEST(a_key_index, finds_nothing_while_empty) {
   EXPECT_TRUE(nothing.has_all_keys());
 }
 
+TEST(a_key_index, finds_the_remaining_keys_after_it_has_shrunk) {
+  constexpr int key_count = 220'000;
+  indexed_map x;
+  for (int key = 0; key < key_count; ++key)
+    x.insert(std::to_string(key));
+  for (int key = 1'000; key < key_count; ++key)
+    x.erase(std::to_string(key));
+  for (int key = 0; key < 2'000; ++key)
+    EXPECT_EQ(x.knows(std::to_string(key)), key < 1'000) << key;
+}
+
 TEST(a_key_index, knows_what_its_map_has_after_any_changes) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     base::random draw{seed};

@@ -65,7 +65,7 @@ public:
     session_ = std::get<kv::session_opened>(apply(kv::make_open_session_entry())).session;
   }
 
-  shared_bytes encode_command(kv::txn request) {
+  shared_bytes encode_command(kv::change request) {
     ++last_sequence_;
     return kv::make_change_request({session_, last_sequence_, last_sequence_, std::move(request)})
       .command;
@@ -446,6 +446,13 @@ TEST_F(a_leader_with_little_memory, exempts_deliveries_and_retries_from_backpres
   EXPECT_TRUE(write({handle(2), message(202), message(203)}));
   EXPECT_TRUE(write({make_erase_step(dead_letter), message(204)}));
   EXPECT_FALSE(write({make_erase_step(dead_letter), message(205)}));
+}
+
+TEST_F(a_machine_at_memory_limit, grants_leases_only_up_to_their_reserve) {
+  kv::lease_grant next{lease_id{1}, 5'000};
+  for (; next.lease.value < 100'000 && is_write_accepted(kv::change{next}); ++next.lease.value)
+    apply(encode_command(kv::change{next}));
+  EXPECT_EQ(leases_memory_bytes(state_machine), internal_keys_reserve_bytes(1));
 }
 
 TEST_F(a_leader_with_little_memory, counts_a_backlog_over_several_budgets) {

@@ -6,7 +6,6 @@
 #include "runtime/kv/allocated_size.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/machine/memory.hpp"
-#include "runtime/machine/whole_snapshot.hpp"
 #include "tests/backup/sample_backup.hpp"
 
 #include <gtest/gtest.h>
@@ -62,7 +61,7 @@ TEST(a_snapshot_loader, builds_the_same_state_wherever_the_input_is_split) {
     ASSERT_TRUE(loaded) << to_string(loaded.error());
     EXPECT_EQ(loaded->state_hash(), state.state_hash());
     EXPECT_EQ(loaded->store().allocated_bytes(), state.store().allocated_bytes());
-    EXPECT_EQ(take_whole_snapshot(*loaded), image);
+    EXPECT_EQ(loaded->encode_snapshot(), image);
   }
 }
 

@@ -76,6 +76,8 @@ TEST(a_page, lists_the_replicas_and_counts_other_nodes) {
   EXPECT_EQ(page.parked, 2U);
   EXPECT_EQ(page.waiting, 5'000U);
   EXPECT_EQ(page.waiting_servers, 5'000U);
+  EXPECT_EQ(page.spares.value().waiting, 5'000U);
+  EXPECT_EQ(page.spares.value().parked, 2U);
   EXPECT_FALSE(page.next);
   EXPECT_EQ(page.nodes.version, driver.config().version());
   EXPECT_EQ(page.nodes.leader, node_id{1});

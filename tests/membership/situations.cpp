@@ -143,6 +143,7 @@ nodes_seen report(const nodes_config& config, const sight& what, std::uint64_t n
       seen.outsiders.push_back({id, known, true});
     }
   }
+  seen.doubled_memory_percent = what.doubled_memory_percent;
   return seen;
 }
 

@@ -75,6 +75,7 @@ struct sight {
   std::set<std::uint32_t> dead;     ///< Never heard of in this leadership.
   std::set<std::uint32_t> behind;   ///< Heard of, and not caught up, and without progress.
   std::set<std::uint32_t> outdated; ///< Outsiders whose view is of version 1.
+  std::uint64_t doubled_memory_percent = 0;
 };
 observations see(const nodes_config& config, const sight& what = {});
 

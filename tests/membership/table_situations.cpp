@@ -67,6 +67,11 @@ many of_the_whole_cluster() {
   return all;
 }
 
+void overfill_with_node_in_memory(situation& x) {
+  x.cluster.feature_level(6).row(6).versions.kind = node_kind::in_memory;
+  x.seen.doubled_memory_percent = 100;
+}
+
 many admission() {
   auto admit = legal(e::admit, initiator::policy, written_cluster{}.members({1, 2, 3}), 6,
                      p::auto_join_outsider, p::auto_join_learner);
@@ -79,6 +84,7 @@ many admission() {
     but(admit, errc::not_stable, [](situation& x) { x.seen.for_ms = 9'000; }),
     but(admit, errc::stale_record, [](situation& x) { x.seen.outdated = {6}; }),
     paused(admit),
+    but(admit, errc::memory_full, overfill_with_node_in_memory),
     but(admit, errc::is_worker,
         [](situation& x) { x.cluster.row(6).versions.kind = node_kind::worker; }),
   };
@@ -100,6 +106,7 @@ many admission_by_an_operator() {
     but(admit, errc::stale_record, [](situation& x) { x.seen.outdated = {6}; }),
     but(admit, errc::is_worker,
         [](situation& x) { x.cluster.row(6).versions.kind = node_kind::worker; }),
+    but(admit, errc::memory_full, overfill_with_node_in_memory),
     give_up,
     unnamed(give_up),
   };

@@ -47,6 +47,13 @@ TEST(the_newest_survivor, is_one_that_can_be_used) {
   EXPECT_EQ(newest_of({damaged}), "none");
 }
 
+TEST(the_newest_survivor, is_unknown_while_a_newer_directory_needs_more_memory) {
+  auto large = of(1, 9, 900, 900);
+  large.unusable = make_error(errc::memory_full);
+  EXPECT_EQ(newest_of({large, of(2, 4, 10, 10)}), "none");
+  EXPECT_EQ(newest_of({large, of(2, 9, 901, 900)}), "n2");
+}
+
 TEST(survivors, of_two_clusters_or_of_one_storage_do_not_belong_together) {
   auto foreign = of(2, 4, 10, 10);
   foreign.cluster = fingerprint{1, 3};

@@ -2,6 +2,7 @@
 #include "runtime/recover/forced.hpp"
 #include "storage/rocksdb/store.hpp"
 #include "tests/recover/left_disk.hpp"
+#include "tests/recover/snapshot_in_memory.hpp"
 #include "tests/storage/simulated_files.hpp"
 
 #include <gtest/gtest.h>
@@ -43,7 +44,7 @@ public:
     const auto loaded = store.load();
     if (!loaded)
       return loaded.error();
-    auto batch = make_recovery_batch(examine_disk("/n1", *loaded), fresh);
+    auto batch = make_recovery_batch(examine_disk("/n1", *loaded), fresh, snapshot_in_memory);
     EXPECT_TRUE(batch) << to_string(batch.error());
     if (auto done = store.write(std::move(batch).value()); !done)
       return done;

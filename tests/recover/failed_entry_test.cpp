@@ -7,6 +7,7 @@
 #include "runtime/recover/forced.hpp"
 #include "runtime/recover/losses.hpp"
 #include "tests/recover/left_disk.hpp"
+#include "tests/recover/snapshot_in_memory.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -85,6 +86,15 @@ TEST(a_failing_entry, is_not_blamed_for_a_snapshot_that_fails_to_load) {
   EXPECT_EQ(summary.last, log_index{56});
 }
 
+TEST(a_failing_entry, is_not_blamed_if_the_process_is_too_small_for_the_data) {
+  const auto disk = disk_with_aborting_entry();
+  replay_trial trial{progress_of(disk.now), failure_cause::killed, "killed", 400 << 20};
+  trial.progress.data_memory_bytes = 350 << 20;
+  const auto summary = summarize_trial("d", disk.found, trial);
+  EXPECT_FALSE(summary.failure);
+  EXPECT_THAT(summary.unusable.message, HasSubstr("at least 606 MiB"));
+}
+
 TEST(a_failing_entry, that_is_invalid_is_named_and_can_be_dropped) {
   auto disk = disk_with_aborting_entry();
   disk.found.entries[3].payload = shared_bytes{"no command"};
@@ -121,7 +131,8 @@ TEST(a_recovery_to_an_index, reuses_no_index_term_version_or_node_id_and_keeps_n
   auto change = base::decode<membership::delta>(payload.view()).value();
   change.next_id = node_id{20};
   payload = shared_bytes{base::encode(change)};
-  const auto image = make_recovery_batch(examine_up_to(disk, 52), fresh).value().image;
+  const auto
+    image = make_recovery_batch(examine_up_to(disk, 52), fresh, snapshot_in_memory).value().image;
   EXPECT_EQ(image->last, (raft::log_position{log_index{57}, term{8}}));
   const auto state = machine::machine::load(image->image.view(), image->last).value();
   EXPECT_EQ(state.store().size(), 1U);

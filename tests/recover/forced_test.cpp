@@ -6,6 +6,7 @@
 #include "runtime/kv/commands.hpp"
 #include "runtime/membership/plan.hpp"
 #include "tests/recover/left_disk.hpp"
+#include "tests/recover/snapshot_in_memory.hpp"
 
 #include <gtest/gtest.h>
 
@@ -30,7 +31,7 @@ left_disk of_three_and_a_learner() {
 /// The disk after the write, as the node finds it when it starts.
 storage::recovered written(const left_disk& disk) {
   storage::image on_disk{disk.found};
-  const auto batch = make_recovery_batch(examine_disk("d", disk.found), fresh);
+  const auto batch = make_recovery_batch(examine_disk("d", disk.found), fresh, snapshot_in_memory);
   EXPECT_TRUE(batch) << to_string(batch.error());
   on_disk.apply(*batch);
   return on_disk.content();

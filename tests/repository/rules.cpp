@@ -200,6 +200,9 @@ std::optional<std::string> wrong_module(const std::string& path, const std::stri
   auto known = runtime_modules_seen_by.find(module);
   if (known == runtime_modules_seen_by.end())
     return "runtime/" + module + " has no place in the order of modules; give it one in rules.cpp";
+  // Recovery shares the node's snapshot loader, but must never run a node.
+  if (module == "recover" && header == "runtime/driver/snapshots/blocking_io.hpp")
+    return std::nullopt;
   if (module != other && known->second.count(other) == 0)
     return "runtime/" + module + " may not include runtime/" + other;
   return std::nullopt;

@@ -77,6 +77,13 @@ deployment draw_deployment(std::uint64_t seed) {
   out.base.world.disk_max = std::min(out.base.world.disk_max, ms(5));
   out.base.world.sync_word_max = world_conditions{}.sync_word_max;
   out.base.world.largest_work = {};
+  if (draw.chance(40)) { // A restarted member loads its snapshot for seconds.
+    options.consensus.has_paged_disk = true;
+    options.loaded_keys_per_step = 1;
+    out.base.world.work_step_max = ms(20);
+    out.base.world.file_fault_permille = 0;
+    out.base.world.unpaged_nodes = 0;
+  }
   return out;
 }
 
@@ -112,6 +119,7 @@ public:
     }
     require_in_time(run_until([this] { return is_at_target(); }),
                     "a rollout ends at the target, spread over the zones");
+    require_newest_level();
     const auto before = workload_.acknowledged;
     require_in_time(run_until([&] { return workload_.acknowledged > before; }),
                     "a cluster takes writes after a rollout");
@@ -181,6 +189,7 @@ private:
     std::string unready;
     const bool done = run_until([&] {
       unready.clear();
+      check_health();
       for (auto& each : slots_)
         if (const auto why = probe(each); !why.empty())
           unready += world_.at(each.process).options.name + ": " + why + ". ";
@@ -217,12 +226,17 @@ private:
     return *reply && (*reply)->refusal.code == errc::none ? *reply : std::nullopt;
   }
 
-  result<std::string> fetch_blocker(node_id self) {
+  std::optional<ops::health_reply> fetch_health() {
     auto health = ask_leader<ops::health_reply>(ops::health_request{});
     world_.run_for(draw_.between(ms(10), ms(60)));
     if (health)
       health = ask_leader<ops::health_reply>(
         ops::health_request{health->health.leader_term, health->health.entry});
+    return health;
+  }
+
+  result<std::string> fetch_blocker(node_id self) {
+    const auto health = fetch_health();
     ops::page_request own_row;
     own_row.filter.ids = {self};
     const auto page = ask_leader<ops::page_reply>(own_row);
@@ -265,6 +279,31 @@ private:
     }
   }
 
+  /// Does what `quorate status --check` does. Any one member may stop only if all others can vote
+  /// and lead.
+  void check_health() {
+    const auto reply = fetch_health();
+    if (!reply)
+      return;
+    for (const auto& member : reply->health.nodes)
+      for (const auto& each : slots_)
+        if (const auto& p = world_.at(each.process);
+            member.voter && member.written && p.running() && p.node->identity().id == member.node)
+          require(condition_of(p.node->status()) == replica_condition::ready,
+                  "a member that counts as healthy can vote and lead", p.options.name);
+  }
+
+  /// A spare that never returns keeps its old level until `transition_timeout_ms` has passed.
+  void require_newest_level() {
+    const auto is_newest = [this] {
+      return world_.log().state().nodes().feature_level() == membership::this_build.feature_level;
+    };
+    const auto learners = world_.log().state().nodes().configuration().learners;
+    if (!std::all_of(learners.begin(), learners.end(), [this](auto& x) { return is_running(x); }))
+      world_.run_until(is_newest, ms(deployment_.base.policy.transition_timeout_ms));
+    require_in_time(run_until(is_newest), "a rollout ends at the newest feature level");
+  }
+
   void check_nodes() {
     for (auto& each : slots_) {
       const auto& p = world_.at(each.process);
@@ -290,13 +329,8 @@ private:
       fullest = std::max(fullest, ++by_zone[nodes.labels_of(voter.id).zone]);
     const bool rebalances = deployment_.has_zones && policy.warm_spares != 0
                             && nodes.feature_level() >= 5; // Lower levels record no zones.
-    // A spare that never returns keeps its old level until `transition_timeout_ms` has passed.
-    const auto learners = nodes.configuration().learners;
-    const bool has_dead_spare = !std::all_of(learners.begin(), learners.end(),
-                                             [this](auto& x) { return is_running(x); });
     return !nodes.is_joint() && voters.size() == policy.target_members
-           && (nodes.feature_level() == membership::this_build.feature_level
-               || (deployment_.renames && has_dead_spare))
+
            && std::all_of(voters.begin(), voters.end(), [this](auto& x) { return is_running(x); })
            && (!rebalances || fullest <= (voters.size() + rollout_zones - 1) / rollout_zones);
   }

@@ -83,6 +83,12 @@ void add_node_problems(cluster_health& summary, const node_row& row, const nodes
     summary.warnings.push_back("The spare " + describe_unresponsive_node(label, row, replies));
   else if (health == "silent")
     summary.reasons.push_back(describe_unresponsive_node(label, row, replies));
+  else if (health == "loading")
+    (row.role == node_role::learner ? summary.warnings : summary.reasons)
+      .push_back(label + " is loading its data.");
+  else if (health == "diverged")
+    summary.reasons.push_back(
+      label + " serves no requests, because its data differs from the data of a majority.");
   else if (health == "disk_hangs")
     summary.reasons.push_back("The disk of " + label
                               + " is stuck: operations neither complete nor fail.");
@@ -108,8 +114,6 @@ void summarize_replica_health(cluster_health& summary, const nodes_view& view,
     const auto health = health_of(row, replies);
     const bool is_live = health == "ok" || health == "disk_low" || health == "disk_none"
                          || health == "memory_low";
-    if (row.role == node_role::learner && is_live)
-      ++summary.learners_live;
     if (row.record.state == node_state::member) {
       ++summary.members;
       if (is_live)
@@ -210,6 +214,8 @@ std::string health_of(const node_row& row, const answers& replies) {
     return "mistaken";
   if (disk_hangs(status))
     return "disk_hangs";
+  if (const auto condition = condition_of(status); condition != replica_condition::ready)
+    return condition == replica_condition::loading ? "loading" : "diverged";
   if (!has_persisted_health_probe(row, replies))
     return "silent";
   if (status.room == disk_room::low)

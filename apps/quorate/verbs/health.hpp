@@ -31,8 +31,9 @@ struct answers {
 result<answers> ask_nodes(cluster_access& cluster, const nodes_view& view);
 
 /// One word for a node: `ok`, `halted`, `silent` if it doesn't answer, or doesn't write what its
-/// leader sends it, `lost`, `disk_hangs`, `disk_low`, `disk_none`, `memory_low`, `mistaken` if
-/// another node answers at its address, or one on an empty disk; `-` if it wasn't asked.
+/// leader sends it, `lost`, `loading`, `diverged`, `disk_hangs`, `disk_low`, `disk_none`,
+/// `memory_low`, `mistaken` if another node answers at its address, or one on an empty disk; `-` if
+/// it wasn't asked.
 std::string health_of(const node_row& row, const answers& replies);
 
 /// Entries that the leader has committed and the node hasn't applied. None: nobody knows.
@@ -41,7 +42,6 @@ std::optional<std::uint64_t> lag_of(node_id node, const nodes_view& view, const 
 struct cluster_health {
   std::uint32_t members = 0;
   std::uint32_t members_live = 0;
-  std::uint32_t learners_live = 0;
   /// Members that may die more, and a majority is still there. Negative: there is none now.
   std::int64_t tolerates = 0;
   std::vector<node_id> members_down;

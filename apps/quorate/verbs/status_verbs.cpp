@@ -61,9 +61,9 @@ result<nodes_page> query_nodes(call& context, cluster_access& cluster,
   return retries ? all_pages(membership, filter) : page;
 }
 
-/// Only their rows tell workers from spares, so this reads all rows if there are outsiders.
+/// A leader before 0.6.0 doesn't tell workers from spares, so this then reads all rows.
 result<spare_counts> query_spare_counts(membership_client& membership, const nodes_page& page) {
-  if (page.waiting + page.parked == 0)
+  if (page.spares || page.waiting + page.parked == 0)
     return count_spares(page, page.nodes.rows);
   nodes_filter all;
   all.parked = all.waiting = true;
@@ -95,7 +95,6 @@ result<cluster_report> fetch_cluster_report(call& command, cluster_access& clust
   cluster_report report{std::move(*page), std::move(*plan), {}, *spares, {}, {}};
   const auto& nodes = report.node_list.nodes;
   report.health = health_of_cluster(report.node_list, report.plan, *replies);
-  report.spares.warm = report.health.learners_live;
   report.facts = {application.get(), nodes, report.health.members_down,
                   certificates_of_replicas(nodes, *replies),
                   static_cast<std::int64_t>(std::time(nullptr))};

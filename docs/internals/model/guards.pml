@@ -49,6 +49,7 @@
 #define GUARD_DEAD(n, members, learners) (!HAS(live, n)) /* Nodes have no zones here. */
 #define GUARD_NOT_THE_LEADER(n, members, learners) ((n) != leader)
 #define GUARD_NOT_A_WORKER(n, members, learners) true /* All nodes are durable servers here. */
+#define GUARD_MEMORY_FITS(n, members, learners) true
 #define GUARD_DURABILITY_KEPT(n, members, learners) true
 #define GUARD_KIND_MATCHES(n, members, learners) true
 #define GUARD_DISK_LOST(n, members, learners) HAS(lost, n)

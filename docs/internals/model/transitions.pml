@@ -73,7 +73,8 @@
       && GUARD_FEATURE_LEVEL(n, members, learners) \
       && GUARD_STABLE(n, members, learners) \
       && GUARD_RECORD_CURRENT(n, members, learners) \
-      && GUARD_NOT_PAUSED(n, members, learners)) \
+      && GUARD_NOT_PAUSED(n, members, learners) \
+      && GUARD_MEMORY_FITS(n, members, learners)) \
   || ((from) == AUTO_JOIN_OUTSIDER && (to) == AUTO_JOIN_LEARNER && ((by) == OPERATOR) \
       && FEATURE_LEVEL >= 6 \
       && GUARD_NAMED_BY_OPERATOR(n, members, learners) \
@@ -81,7 +82,8 @@
       && GUARD_FEATURE_LEVEL(n, members, learners) \
       && GUARD_STABLE(n, members, learners) \
       && GUARD_RECORD_CURRENT(n, members, learners) \
-      && GUARD_ROOM(n, members, learners)) \
+      && GUARD_ROOM(n, members, learners) \
+      && GUARD_MEMORY_FITS(n, members, learners)) \
   )
 
 #define LEGAL_PROMOTE(by, from, to, n, members, learners) \

@@ -6,13 +6,6 @@
 
 namespace quorate::driver {
 
-namespace {
-
-constexpr const char* damaged_storage_advice =
-  " Start this node on empty storage, so that it gets the data from another member.";
-
-} // namespace
-
 // -- the snapshot ---------------------------------------------------------------------------------
 
 state_loader::state_loader(std::shared_ptr<const raft::snapshot> source, const options& settings,
@@ -75,8 +68,6 @@ error state_loader::describe_failure(error cause) const {
     cause = make_error(errc::storage_corrupt,
                        "the snapshot file is damaged, or has an unknown format (" + cause.message
                          + ").");
-  if (cause.code == errc::storage_corrupt)
-    cause.message += damaged_storage_advice;
   return cause;
 }
 

@@ -18,6 +18,9 @@
 
 namespace quorate::driver {
 
+inline constexpr const char* damaged_storage_advice =
+  " Start this node on empty storage, so that it gets the data from another member.";
+
 /// Frees stores in steps, because freeing a million keys at once would delay heartbeats.
 class discarded_stores {
 public:

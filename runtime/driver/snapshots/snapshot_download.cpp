@@ -20,7 +20,8 @@ result<void> snapshot_download::begin(kv::image_id id, std::uint64_t now_ms) {
     return {};
   if (id == last_ended_download_id_)
     return make_error(errc::deadline_exceeded, "The snapshot download was abandoned.");
-  if (current_.id && now_ms - current_.last_request_ms < idle_timeout_ms)
+  const auto timeout_ms = current_.has_keep_alives ? keep_alive_timeout_ms : idle_timeout_ms;
+  if (current_.id && now_ms - current_.last_request_ms < timeout_ms)
     return make_error(errc::overloaded, "Another client is downloading this node's state.");
   end_download();
   current_.id = id;
@@ -44,6 +45,7 @@ std::optional<result<kv::image_part>> snapshot_download::read_part(request_token
     return failure;
   }
   current_.last_request_ms = now_ms;
+  current_.has_keep_alives = request.sends_keep_alives;
   kv::image_part out;
   out.image_bytes = snapshot_bytes();
   if (request.offset >= out.image_bytes) {

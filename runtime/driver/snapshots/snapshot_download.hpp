@@ -23,6 +23,8 @@ class snapshot_download {
 public:
   /// A download is abandoned after this time without a request.
   static constexpr std::uint64_t idle_timeout_ms = 30'000;
+  /// After this time without a keep-alive, another download may replace a download.
+  static constexpr std::uint64_t keep_alive_timeout_ms = 8 * kv::image_keep_alive_ms;
 
   struct part_reply {
     request_token token{};
@@ -87,6 +89,7 @@ private:
     shared_bytes image;
     raft::snapshot_file file;
     bool uses_memory = false;
+    bool has_keep_alives = false;
     error failure;
     std::uint64_t last_request_ms = 0;
   };

@@ -2,6 +2,7 @@
 
 #include "runtime/base/tables/metrics.hpp"
 #include "runtime/raft/configurations.hpp"
+#include "runtime/raft/quorum.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -14,6 +15,8 @@ namespace {
 constexpr std::uint64_t entries_per_checkpoint = 256;
 /// A follower can be compared while it lags by up to this many checkpoints.
 constexpr std::size_t checkpoints_max = 1'024;
+/// If all voters differ, each leader is in the minority, so transfers must be rare.
+constexpr std::uint64_t minority_transfer_interval_ms = 60'000;
 
 } // namespace
 
@@ -63,28 +66,84 @@ void hash_comparer::receive(const hash_report& report) {
     if (!own)
       continue;
     ++comparison_count_;
-    const auto known = mismatches_.find(report.from.id);
-    const bool is_known = known != mismatches_.end() && known->second.replica == report.from;
-    if (*own != reported->hash && !is_known)
-      mismatches_[report.from.id] = {report.from, reported->index};
+    const bool differs = *own != reported->hash;
+    const auto* known = find(report.from);
     // A match at an earlier index doesn't show that the difference is gone.
-    else if (*own == reported->hash && is_known && reported->index >= known->second.first_seen_at)
-      mismatches_.erase(known);
+    if (known == nullptr || (differs ? !known->differs : reported->index >= known->index))
+      comparisons_[report.from.id] = {report.from, differs, reported->index};
     return;
   }
 }
 
+const hash_comparer::comparison* hash_comparer::find(const raft::replica& peer) const {
+  const auto found = comparisons_.find(peer.id);
+  return found != comparisons_.end() && found->second.replica == peer ? &found->second : nullptr;
+}
+
+// -- the minority ---------------------------------------------------------------------------------
+
+std::optional<bool> hash_comparer::result_for(const raft::replica& peer) const {
+  const auto* compared = find(peer);
+  if (compared == nullptr
+      || compared->differs
+           == (node_.local_replica().condition_of_peer(peer.id) == replica_condition::diverged))
+    return std::nullopt;
+  // An earlier match is no confirmation, because the leader's own data may have diverged since.
+  const bool is_confirmed = raft::is_quorum(
+    node_.core().active_config(), [&](const raft::replica& voter) {
+      const auto* other = find(voter);
+      return voter == node_.self()
+             || (other != nullptr && !other->differs && other->index >= compared->index);
+    });
+  return is_confirmed ? std::optional{compared->differs} : std::nullopt;
+}
+
+bool hash_comparer::accept_result(const raft::envelope& message) {
+  const auto status = node_.core().current_status();
+  if (message.sender_term != status.current_term || message.from.id != status.leader
+      || status.role == raft::role_kind::leader)
+    return false;
+  const bool differs = *message.is_receiver_diverged;
+  return !std::exchange(node_.local_replica().is_diverged, differs) && differs;
+}
+
+bool hash_comparer::is_transfer_due() const {
+  return node_.now_ms() >= next_transfer_ms_
+         && raft::is_quorum(node_.core().active_config(), [this](const raft::replica& voter) {
+              const auto* compared = find(voter);
+              return compared != nullptr && compared->differs;
+            });
+}
+
+std::vector<node_id> hash_comparer::start_transfer(std::vector<node_id> candidates) {
+  const auto may_agree = [this](node_id id) {
+    return comparisons_.count(id) == 0 || !comparisons_.at(id).differs;
+  };
+  candidates.erase(std::remove_if(candidates.begin(), candidates.end(), may_agree),
+                   candidates.end());
+  if (!candidates.empty())
+    next_transfer_ms_ = node_.now_ms() + minority_transfer_interval_ms;
+  return candidates;
+}
+
+// -- reporting ------------------------------------------------------------------------------------
+
 std::map<std::string, log_index> hash_comparer::diverged_replicas() const {
   std::map<std::string, log_index> out;
-  for (const auto& [id, found] : mismatches_)
-    if (const auto* row = node_.state().nodes().find(id);
+  for (const auto& [id, found] : comparisons_)
+    if (const auto* row = found.differs ? node_.state().nodes().find(id) : nullptr;
         row != nullptr && raft::has_replica(node_.core().active_config(), found.replica))
-      out.emplace(row->name, found.first_seen_at);
+      out.emplace(row->name, found.index);
   return out;
 }
 
 error hash_comparer::divergence() const {
-  if (mismatches_.empty() || !node_.has_log())
+  if (is_diverged())
+    return make_error(
+      errc::state_diverged,
+      "The data of " + node_.settings().name
+        + " differs from the data of a majority of the members, so this node serves no requests.");
+  if (!node_.has_log())
     return {};
   std::string listed;
   for (const auto& [name, index] : diverged_replicas())
@@ -98,6 +157,7 @@ error hash_comparer::divergence() const {
 void hash_comparer::add_counters(std::vector<counter>& out) const {
   for (const auto& [name, index] : diverged_replicas())
     append_counter(out, base::metric::state_diverged, 1, name);
+  append_counter(out, base::metric::local_state_diverged, is_diverged() ? 1U : 0U);
   append_counter(out, base::metric::state_hash_comparisons_total, comparison_count_);
 }
 

@@ -3,6 +3,7 @@
 #include "runtime/kv/commands.hpp"
 #include "runtime/machine/memory.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace quorate::driver {
@@ -21,7 +22,11 @@ constexpr std::uint64_t history_excess_bytes_max = std::uint64_t{1} << 20;
 /// History is retained for this long after the last watch, in case its client reconnects.
 constexpr std::uint64_t watch_reconnect_grace_ms = 60'000;
 
-constexpr std::size_t events_freed_per_tick = 2'000;
+/// Watchers get this much time to read a revision that is too large to retain.
+constexpr std::uint64_t oversized_revision_grace_ms = 2'000;
+
+/// While full disks block writes, the history is limited to `snapshot_log_bytes` divided by this.
+constexpr std::uint64_t full_disk_history_divisor = 16;
 
 } // namespace
 
@@ -29,15 +34,12 @@ void housekeeper::on_elected() {
   last_run_ms_ = 0;
   last_compaction_ms_ = 0;
   last_session_trim_ = {};
+  oversized_revision_ = {};
   last_watched_ms_.reset();
   // An oversized history suggests that the previous leader had watchers, so keep the history for
   // them.
   if (has_large_surplus(false))
     record_watch_activity();
-}
-
-void housekeeper::tick() {
-  node_.local_replica().state.free_compacted_events(events_freed_per_tick);
 }
 
 void housekeeper::propose() {
@@ -52,10 +54,10 @@ void housekeeper::propose() {
   if (refusal != errc::none && (refusal != errc::storage_full || !node_.can_use_disk_reserve()))
     return;
   kv::housekeeping entry;
-  // While writes are refused, expiring leases is useless: no client could take over the freed keys.
-  // Compaction continues, because it shrinks the next snapshot.
-  if (refusal == errc::none && !is_blocked) {
+  if (refusal == errc::none && !is_blocked)
     archive_.propose_changes();
+  // Expiry and compaction may use the disk's reserve, because they shrink the next snapshot.
+  if (!is_blocked) {
     entry.expired_leases = leases_.take_expired();
     leases_.propose_checkpoint();
   }
@@ -89,7 +91,29 @@ revision housekeeper::take_compaction_target() {
   if (node_.now_ms() - last_compaction_ms_ < interval_ms)
     return {};
   last_compaction_ms_ = node_.now_ms();
-  return node_.store().compaction_target(bytes_to_retain(watched));
+  const auto retained_bytes = bytes_to_retain(watched);
+  const auto target = node_.store().compaction_target(retained_bytes);
+  return target ? target : target_past_oversized_revision(retained_bytes);
+}
+
+/// The history starts with a whole revision, and one range deletion may hold all former data. When
+/// memory or disk space is scarce, that revision is dropped too, even if it is the newest.
+revision housekeeper::target_past_oversized_revision(std::uint64_t retained_bytes) {
+  const auto& store = node_.store();
+  if (store.history_bytes() <= 2 * retained_bytes)
+    return {};
+  const auto oldest = store.oldest_event_revision();
+  if (std::exchange(oversized_revision_, oldest) != oldest)
+    oversized_since_ms_ = node_.now_ms();
+  const bool is_scarce = node_.is_any_disk_low()
+                         || machine::is_history_memory_scarce(node_.state(), node_.memory_limit());
+  const bool is_supported = oldest < store.current_revision()
+                            || node_.state().nodes().feature_level()
+                                 >= kv::full_compaction_feature_level;
+  if (!is_scarce || !is_supported
+      || node_.now_ms() - oversized_since_ms_ < oversized_revision_grace_ms)
+    return {};
+  return revision{oldest.value + 1};
 }
 
 bool housekeeper::take_watched_flag(bool is_to_leader) noexcept {
@@ -114,7 +138,10 @@ bool housekeeper::take_local_history_demand() noexcept {
 }
 
 std::uint64_t housekeeper::bytes_to_retain(bool watched) const noexcept {
-  return machine::history_bytes_to_retain(node_.state(), node_.memory_limit(), watched);
+  const auto bytes = machine::history_bytes_to_retain(node_.state(), node_.memory_limit(), watched);
+  if (!node_.leads() || node_.check_disk_space().code != errc::storage_full)
+    return bytes;
+  return std::min(bytes, node_.settings().snapshot_log_bytes / full_disk_history_divisor);
 }
 
 bool housekeeper::has_large_surplus(bool watched) const {

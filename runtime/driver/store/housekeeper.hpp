@@ -28,9 +28,6 @@ public:
 
   void on_elected();
 
-  /// Frees some compacted events, so that an idle store releases memory too.
-  void tick();
-
   /// Proposes the entries that are due, at most once per tick and only on the leader. Call it after
   /// all queued events, so that a keep-alive among them still arrives in time.
   void propose();
@@ -52,6 +49,7 @@ private:
   std::uint64_t bytes_to_retain(bool watched) const noexcept;
   bool has_large_surplus(bool watched) const;
   revision take_compaction_target();
+  revision target_past_oversized_revision(std::uint64_t retained_bytes);
   void trim_sessions();
 
   store_context node_;
@@ -64,6 +62,8 @@ private:
   std::uint64_t last_run_ms_ = 0;
   std::uint64_t last_compaction_ms_ = 0;
   log_index last_session_trim_{};
+  revision oversized_revision_{};
+  std::uint64_t oversized_since_ms_ = 0;
   std::optional<std::uint64_t> last_watched_ms_;
 };
 

@@ -19,6 +19,13 @@ void proposer::on_elected() {
       inherited_memory_growth_ += machine::memory_growth_max(entry.payload);
 }
 
+std::uint64_t proposer::doubled_memory_percent(bool with_pending_writes) const {
+  if (!node_.settings().consensus.has_paged_disk || mutated(mutant::doubled_memory_unchecked))
+    return 0;
+  return machine::doubled_memory_percent(node_.state(), node_.settings().memory_limit_bytes,
+                                         with_pending_writes ? pending_.memory_growth_max() : 0);
+}
+
 /// Returns the reserve to charge for `command`, or why the node has no resources for it.
 result<machine::memory_reserve> proposer::check_resources(const shared_bytes& command) const {
   auto refusal = node_.check_disk_space();
@@ -38,12 +45,17 @@ result<machine::memory_reserve> proposer::check_resources(const shared_bytes& co
   const auto overshoot_max = node_.settings().consensus.uncommitted_bytes_max / 4;
   const auto pending_growth = pending_.memory_growth_max()
                               + (node_.leads() ? 0 : inherited_memory_growth_);
-  if (std::min(machine::memory_bytes(node_.state()), limit) + pending_growth > limit + overshoot_max
+  const auto used = memory_.used_bytes();
+  const auto occupied = used + memory_.reclaimable_bytes();
+  if (std::min(occupied, limit) + pending_growth > limit + overshoot_max
       && !mutated(mutant::memory_limit_ignores_pending_writes))
     return make_error(errc::overloaded, "The pending writes may reach the memory limit.");
+  if (used < limit && occupied >= limit && machine::may_add_user_data(node_.state(), command))
+    return make_error(errc::overloaded, "The leader is reclaiming the memory of deleted data.");
   constexpr std::size_t checks_per_step = 8;
   const base::work_budget step{node_.settings().keys_per_loop_iteration};
-  return admission_.check(node_.state(), command, step.slice(checks_per_step));
+  return admission_.check(node_.state(), command, step.slice(checks_per_step),
+                          memory_.excess_padding_bytes());
 }
 
 result<log_index> proposer::append(request_token token, const std::optional<kv::write_id>& id,

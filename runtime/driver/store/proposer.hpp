@@ -8,6 +8,7 @@
 
 #include "runtime/driver/pending_requests.hpp"
 #include "runtime/driver/store/auth_service.hpp"
+#include "runtime/driver/store/memory_reclaimer.hpp"
 #include "runtime/driver/store/store_context.hpp"
 #include "runtime/machine/write_admission.hpp"
 
@@ -17,9 +18,10 @@ namespace quorate::driver {
 
 class proposer {
 public:
-  proposer(store_context node, auth_service& auth)
+  proposer(store_context node, auth_service& auth, const memory_reclaimer& memory)
     : node_(node),
       auth_(auth),
+      memory_(memory),
       admission_(node.settings().memory_limit_bytes) {}
 
   /// Appends the command, unless the disks or the memory are full. On an error, the caller must
@@ -55,11 +57,15 @@ public:
 
   void on_elected();
 
+  /// See `machine::doubled_memory_percent`. Zero if this node always counts the data twice.
+  std::uint64_t doubled_memory_percent(bool with_pending_writes) const;
+
 private:
   result<machine::memory_reserve> check_resources(const shared_bytes& command) const;
 
   store_context node_;
   auth_service& auth_;
+  const memory_reclaimer& memory_;
   pending_writes pending_;
   machine::write_admission admission_;
   /// What the entries of earlier leaders may add to the store. They are applied once the leadership

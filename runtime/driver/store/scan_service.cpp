@@ -182,6 +182,13 @@ std::size_t scan_service::fail_overdue_reads() {
   return held_bytes;
 }
 
+bool scan_service::may_be_sorting() const {
+  return std::any_of(unfinished_.begin(), unfinished_.end(), [](const auto& read) {
+    const auto* range = std::get_if<kv::range_request>(&read.request);
+    return range == nullptr || range->query.sort_by != kv::sort_target::key;
+  });
+}
+
 void scan_service::pin_needed_events() {
   auto& state = node_.local_replica().state;
   state.unpin_events_for_reads();

@@ -51,6 +51,9 @@ public:
   /// Fails the unfinished reads. Call it before the store is replaced or dropped.
   void fail_all(errc code);
 
+  /// Returns whether an unfinished read may hold pointers to the store's entries. O(reads).
+  bool may_be_sorting() const;
+
 private:
   using read_progress = std::variant<kv::range_scan, kv::txn_executor>;
 

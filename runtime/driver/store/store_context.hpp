@@ -58,6 +58,9 @@ public:
   bool has_disk_space() const noexcept {
     return node_.space.local_space() == disk_room::enough;
   }
+  bool is_any_disk_low() const noexcept {
+    return !node_.space.all_have_enough_space();
+  }
   const leader_contact& last_leader_contact() const noexcept {
     return node_.last_leader_contact;
   }

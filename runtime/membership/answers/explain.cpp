@@ -2,6 +2,7 @@
 
 #include "runtime/membership/answers/reports.hpp"
 #include "runtime/membership/intents.hpp"
+#include "runtime/membership/memory_capacity.hpp"
 #include "runtime/membership/policy.hpp"
 #include "runtime/membership/repair.hpp"
 #include "runtime/membership/zones.hpp"
@@ -189,7 +190,9 @@ node_id best_admission_candidate(const nodes_config& config, const observations&
     const bool stale = node == nullptr || node->known_config_version < row.since;
     const auto needed_ms = config.policy().stabilization_ms;
     const auto lacks_ms = needed_ms - std::min(needed_ms, observed.healthy_for_ms(id));
-    const key lacks{!observed.has_recent_contact(id), stale, lacks_ms, row.give_ups};
+    const key lacks{!observed.has_recent_contact(id)
+                      || !has_memory_for_learner(config, observed, id, initiator::policy),
+                    stale, lacks_ms, row.give_ups};
     if (!best || lacks < best_key) {
       best = id;
       best_key = lacks;

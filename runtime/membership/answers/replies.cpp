@@ -57,15 +57,23 @@ std::set<node_id> replica_and_requested_ids(const nodes_config& config,
   return found;
 }
 
-/// Counts the outsiders that could fill a vacancy. O(rows).
-void count_waiting_nodes(nodes_page& page, const nodes_config& config,
-                         const observations& observed) {
-  auto& servers = page.waiting_servers.emplace();
-  for (const auto& [id, row] : config.rows())
-    if (position_of(row) == position::auto_join_outsider && !observed.is_presumed_dead(id)) {
-      ++page.waiting;
-      servers += row.versions.kind != node_kind::worker ? 1 : 0;
-    }
+/// O(rows).
+void count_non_members(nodes_page& page, const nodes_config& config, const observations& observed) {
+  auto& spares = page.spares.emplace();
+  for (const auto& [id, row] : config.rows()) {
+    const bool is_waiting = position_of(row) == position::auto_join_outsider
+                            && !observed.is_presumed_dead(id);
+    page.waiting += is_waiting ? 1 : 0;
+    if (row.versions.kind == node_kind::worker)
+      ++spares.workers;
+    else if (row.state == node_state::standby)
+      ++spares.parked;
+    else if (is_waiting)
+      ++spares.waiting;
+    else if (row.learner && observed.is_ready(id))
+      ++spares.warm;
+  }
+  page.waiting_servers = spares.waiting;
 }
 
 /// Adds the row to the page. If the page is full, sets the cursor for the next page instead and
@@ -251,7 +259,7 @@ result<nodes_page> make_nodes_page(const nodes_config& config, const observation
   nodes.log_time_ms = log_time_ms(config, observed);
   nodes.joint = config.is_joint();
   out.parked = config.parked_count();
-  count_waiting_nodes(out, config, observed);
+  count_non_members(out, config, observed);
   if (filter.parked || filter.waiting)
     add_matching_rows(out, config, filter);
   else
@@ -294,7 +302,9 @@ health_report make_health_report(const nodes_config& config, node_id leader, con
       stored = observed->match;
       health.silent_ms = observed->silent_ms;
     }
-    health.written = stored >= log.entry && !row->lost;
+    health.written = stored >= log.entry && !row->lost
+                     && (observed == log.replicas.end()
+                         || observed->condition == replica_condition::ready);
     health.lacks = log.entry > stored ? log.entry.value - stored.value : 0;
     out.nodes.push_back(health);
   }

@@ -1,5 +1,6 @@
 #include "runtime/membership/answers/reports.hpp"
 
+#include "runtime/membership/memory_capacity.hpp"
 #include "runtime/membership/policy.hpp"
 #include "runtime/membership/repair.hpp"
 
@@ -27,6 +28,9 @@ std::string describe_log_progress(const observations& seen, node_id id) {
   const auto* node = seen.find(id);
   if (!seen.is_live(id) || node == nullptr)
     return describe_last_contact(seen, id);
+  if (!seen.is_ready(id))
+    return node->condition == replica_condition::loading ? "loading its data"
+                                                         : "its data has diverged";
   if (node->acknowledged_snapshot_bytes != 0)
     return format_with_commas(node->acknowledged_snapshot_bytes)
            + " bytes of a snapshot received, log " + format_with_commas(seen.entries_behind(id))
@@ -34,11 +38,19 @@ std::string describe_log_progress(const observations& seen, node_id id) {
   return "log " + format_with_commas(seen.entries_behind(id)) + " entries behind";
 }
 
-std::string describe_live_quorum(const std::set<node_id>& voters, const guard_context& context,
+std::string describe_memory_need(node_id node, const guard_context& context) {
+  if (!doubles_memory(*context.config, node))
+    return "it doesn't change how memory is counted";
+  return "without a data directory, it makes the data count twice: "
+         + std::to_string(context.leader_observations->doubled_memory_percent())
+         + " % of the memory limit, below "
+         + std::to_string(admission_memory_percent(context.op->by)) + " % needed";
+}
+
+std::string describe_live_quorum(const std::set<node_id>& voters, std::size_t live,
                                  std::string_view phase) {
-  return std::to_string(count_live_voters(voters, *context.config, *context.leader_observations))
-         + " of " + format_count(voters.size(), "voter") + " live " + std::string{phase} + " it, "
-         + std::to_string(voters.size() / 2 + 1) + " needed";
+  return std::to_string(live) + " of " + format_count(voters.size(), "voter") + " live "
+         + std::string{phase} + " it, " + std::to_string(voters.size() / 2 + 1) + " needed";
 }
 
 std::string describe_learner_capacity(const nodes_config& config) {
@@ -178,9 +190,11 @@ std::string describe_observed_guard(guard g, const move& subject, const guard_co
   case guard::caught_up:
     return seen.is_caught_up(subject.id) ? "caught up" : describe_log_progress(seen, subject.id);
   case guard::live_quorum:
-    return describe_live_quorum(context.members_after, context, "after");
+    return describe_live_quorum(context.members_after,
+                                count_ready_voters(context.members_after, config, seen), "after");
   case guard::live_quorum_before:
-    return describe_live_quorum(config.members(), context, "before");
+    return describe_live_quorum(config.members(), count_live_voters(config.members(), config, seen),
+                                "before");
   case guard::learner_stuck:
     if (learner_to_evict(*context.config, seen) == subject.id)
       return learner_eviction_reason(config, seen);
@@ -207,6 +221,8 @@ std::string describe_observed_guard(guard g, const move& subject, const guard_co
                                  outsider_expiry_ms(policy, context.config->find(subject.id)));
   case guard::not_a_worker:
     return guard_holds(g, subject, context) ? "its role is server" : "its role is worker";
+  case guard::memory_fits:
+    return describe_memory_need(subject.id, context);
   case guard::durable_voters_preserved:
     return guard_holds(g, subject, context)
              ? "no in-memory node takes a durable voter's place"

@@ -24,9 +24,9 @@ bool may_use_disk_reserve(const process& p, const raft::entry& entry) {
   if (std::min(p.seen.room, p.node->free_space()) == disk_room::none)
     return false;
   const auto command = kv::read_command(entry.payload).value();
-  if (const auto* upkeep = std::get_if<kv::housekeeping>(&command.content))
-    return upkeep->expired_leases.empty();
-  return std::holds_alternative<kv::session_trim>(command.content)
+  return std::holds_alternative<kv::housekeeping>(command.content)
+         || std::holds_alternative<kv::lease_checkpoint>(command.content)
+         || std::holds_alternative<kv::session_trim>(command.content)
          || machine::only_removes_data(entry.payload);
 }
 

@@ -54,13 +54,35 @@ void cost_checks::check_memory(const process& node) {
   const auto limit = node.options.memory_limit_bytes;
   const auto bound = limit + node.options.consensus.uncommitted_bytes_max / 4
                      + largest_.write_memory_bytes;
-  // The count doubles when a node with a custom storage engine joins nodes with paged disks.
-  const auto used = node.options.consensus.has_paged_disk
-                        || node.options.versions.has_custom_storage
-                      ? state.store().allocated_bytes()
-                      : machine::store_memory_bytes(state);
+  // The applied membership decides, also on a learner that replays entries from before its
+  // admission.
+  const bool counts_once = (node.options.consensus.has_paged_disk
+                            || node.options.versions.has_custom_storage)
+                           && machine::memory_model_of(state.nodes())
+                                == machine::memory_model::allocated;
+  const auto& store = state.store();
+  const auto used = counts_once ? store.allocated_bytes()
+                                : machine::estimate_memory(store.size(), store.key_value_bytes());
+  if (node.core()->current_status().role == raft::role_kind::leader)
+    check_leader(node, counts_once, used);
   require(used <= bound, "the data exceeds the memory limit only by the pending writes",
           node.options.name, "used", used, "limit", limit);
+}
+
+void cost_checks::check_leader(const process& node, bool counts_once, std::uint64_t used) {
+  const auto& state = *node.node->state_machine();
+  const auto now = node.core()->current_status();
+  auto& before = leaders_[node.index];
+  if (before.counts_once && !counts_once && before.term == now.current_term
+      && before.store == state.store().current_revision())
+    require(used < node.options.memory_limit_bytes, "no membership change makes the store full",
+            node.options.name, "used", used);
+  before.counts_once = counts_once;
+  before.term = now.current_term;
+  before.store = state.store().current_revision();
+  for (const auto& peer : node.core()->peers())
+    if (peer.match < now.snapshot_index)
+      before.snapshot_with_lagging_peer = now.snapshot_index;
 }
 
 /// The applied log consists of the entries that the last snapshot retained, those that make the
@@ -78,8 +100,14 @@ void cost_checks::check_log(const process& node) const {
   const auto due = std::max(options.snapshot_log_bytes,
                             options.snapshot_log_ratio * largest_snapshot_bytes_);
   const auto meanwhile = largest_snapshot_bytes_ / 4 + 2 * options.consensus.uncommitted_bytes_max;
-  // A paged disk also keeps the log since the previous snapshot for a lagging peer.
-  const std::uint64_t intervals = options.consensus.has_paged_disk ? 2 : 1;
+  // A leader's paged disk also keeps the log since the previous snapshot for a lagging peer.
+  const auto led = leaders_.find(node.index);
+  const auto& stored = node.disk.durable_state().entries();
+  const bool has_served_lagging_peer = led != leaders_.end() && !stored.empty()
+                                       && stored.front().index
+                                            <= led->second.snapshot_with_lagging_peer;
+  const std::uint64_t intervals = options.consensus.has_paged_disk && has_served_lagging_peer ? 2
+                                                                                              : 1;
   require(bytes <= retained + intervals * (due + meanwhile), "the log is bounded in bytes",
           options.name, "has", bytes, "retained", retained, "due at", due, "meanwhile", meanwhile);
 }

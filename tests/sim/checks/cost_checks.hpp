@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <vector>
 
 namespace quorate::sim {
@@ -33,9 +34,19 @@ public:
   void check_files(const process& node) const;
 
 private:
+  /// What a node had after its last step as a leader.
+  struct leader_record {
+    quorate::term term{};
+    revision store{};
+    bool counts_once = false;
+    log_index snapshot_with_lagging_peer{};
+  };
+
   void check_memory(const process& node);
+  void check_leader(const process& node, bool counts_once, std::uint64_t used);
 
   indivisible_work largest_;
+  std::map<std::size_t, leader_record> leaders_;
   std::uint64_t largest_snapshot_bytes_ = 0; ///< Of any node so far.
 };
 

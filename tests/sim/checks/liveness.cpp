@@ -1,6 +1,8 @@
 #include "tests/sim/checks/liveness.hpp"
 
+#include "runtime/machine/memory.hpp"
 #include "runtime/membership/feature_levels.hpp"
+#include "runtime/membership/memory_capacity.hpp"
 #include "tests/sim/checks/violation.hpp"
 #include "tests/sim/models/zone_model.hpp"
 
@@ -49,6 +51,16 @@ bool is_cut_off(const world& in, std::size_t from, std::size_t leader) {
   return std::find(asked.begin(), asked.end(), leader) == asked.end();
 }
 
+/// Returns whether the policy keeps the node out, because the data would count twice.
+bool lacks_memory_for(const world& in, const node_record& row) {
+  const auto& leader = in.at(*in.leader());
+  const auto& state = *leader.node->state_machine();
+  return leader.options.consensus.has_paged_disk
+         && state.nodes().role_of(row.id) == node_role::outsider
+         && membership::doubles_memory(state.nodes(), row.id)
+         && machine::doubled_memory_percent(state, leader.options.memory_limit_bytes, 0) >= 60;
+}
+
 std::string unsettled_members(const world& in, const membership::nodes_config& nodes) {
   if (nodes.is_joint())
     return "a joint change isn't left";
@@ -64,7 +76,8 @@ std::string unsettled_members(const world& in, const membership::nodes_config& n
   bool durable_spare = false;
   for (const auto& [id, row] : nodes.rows()) {
     const bool durable = row.versions.kind == node_kind::durable;
-    const bool live = is_live(in, row) && row.versions.kind != node_kind::worker;
+    const bool live = is_live(in, row) && row.versions.kind != node_kind::worker
+                      && !lacks_memory_for(in, row);
     (durable ? lost_durable : lost_in_memory) |= row.lost;
     spare |= live && row.state == node_state::auto_join;
     durable_spare |= live && row.state == node_state::auto_join && durable;

@@ -256,7 +256,12 @@ void world::ask(std::size_t i, question what, answer_handler then, const princip
   if (const auto* call = std::get_if<kv::procedure_request>(std::get_if<kv::store_request>(&what)))
     ledger_.expect(*call);
   const driver::request_token token{next_token_++};
-  callers_[token] = {i, p.life, {now(), p.awake_at(now())}, std::move(then)};
+  const auto* range = std::get_if<kv::range_request>(std::get_if<kv::store_request>(&what));
+  callers_[token] = {i,
+                     p.life,
+                     {now(), p.awake_at(now())},
+                     std::move(then),
+                     range != nullptr && range->query.at_revision};
   lines_.line(now(), i, "is asked", '#', token.value, ' ', [&] { return describe(what); });
   run_on(i, p.life, [this, token, what = std::move(what), by](process& asked) {
     if (const auto* of_key = std::get_if<kv::request>(&what))
@@ -306,10 +311,11 @@ void world::forget_callers() {
     caller.then = nullptr;
 }
 
-void world::require_answered(micros patience) const {
+void world::require_answered(micros timeout, micros past_read_timeout) const {
   for (const auto& [token, caller] : callers_)
-    require_in_time(now() - caller.since.simulated_time <= patience, "each caller is answered",
-                    "token", token.value, "of", caller.node, "asked at",
+    require_in_time(now() - caller.since.simulated_time
+                      <= (caller.reads_past_revision ? past_read_timeout : timeout),
+                    "each caller is answered", "token", token.value, "of", caller.node, "asked at",
                     caller.since.simulated_time);
 }
 
@@ -368,6 +374,7 @@ void world::hear_ticks(process& p) {
     pass_time(p);
     p.node->set_wall_clock(first_wall_ms + now() / 1'000 + p.index * 137 % wall_skew_ms_max
                            + wall_offset_ms_);
+    p.node->set_resident_memory(p.index % 3 != 2 ? UINT64_MAX : 0); // Replicas measure differently.
     p.node->tick(now_ms);
     touch(p);
     checks_.tick_completed(p);

@@ -116,7 +116,7 @@ public:
   /// Whoever still waits doesn't care any more.
   void forget_callers();
   /// Fails if a caller of a running node has waited for longer than that.
-  void require_answered(micros patience) const;
+  void require_answered(micros timeout, micros past_read_timeout) const;
 
   // -- who watches keys -----------------------------------------------------------------------------------------------
 
@@ -189,6 +189,7 @@ private:
     std::uint64_t life = 0;
     arrival_time since;
     answer_handler then;
+    bool reads_past_revision = false;
   };
   using on_process = std::function<void(process&)>;
 

@@ -160,6 +160,7 @@ void draw_scaled_limits(base::random draw, swarm& out) {
   }
   out.store_clients = draw.between(2, 5);
   out.bulk_keys = true;
+  options.tolerated_garbage_bytes = draw.between(100, 5'000);
   out.world.largest_work = {bulk_puts_max + 2 * out.keys, 4'096, 20'000};
 }
 
@@ -169,6 +170,12 @@ void draw_paged_disks(base::random draw, swarm& out) {
   options.consensus.has_paged_disk = true;
   if (draw.chance(15))
     out.world.unpaged_nodes = draw.next() & draw.next();
+  if (out.bulk_keys && draw.fork(1).chance(30)) { // Nodes without a paged disk join a filled store.
+    out.world.unpaged_nodes = ~std::uint64_t{0} << out.nodes;
+    out.late_nodes = std::max<std::size_t>(out.late_nodes, 1);
+    out.policy.warm_spares = std::max(out.policy.warm_spares, 2U);
+    options.memory_limit_bytes /= 2;
+  }
   if (draw.chance(50))
     out.world.file_fault_permille = draw.between(1, 20);
   if (out.large_values || out.limit_clients != 0 || draw.chance(20))

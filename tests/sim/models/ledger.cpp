@@ -88,8 +88,12 @@ void ledger::applied(const raft::entry& x, const machine::apply_outcome& what, r
     return;
   auto command = kv::read_command(x.payload);
   require(static_cast<bool>(command), "a committed command can be read", x.index.value);
-  if (const auto* upkeep = std::get_if<kv::housekeeping>(&command->content))
+  if (const auto* upkeep = std::get_if<kv::housekeeping>(&command->content)) {
+    require(upkeep->compact_to <= model_.current_revision()
+              || machine_.nodes().feature_level() >= kv::full_compaction_feature_level,
+            "the newest revision is compacted only at its feature level", x.index.value);
     return model_.execute(*upkeep);
+  }
   if (const auto* archive = std::get_if<kv::archiving>(&command->content))
     return model_.execute(*archive);
   if (const auto* trim = std::get_if<kv::session_trim>(&command->content))

@@ -106,9 +106,10 @@ void store_model::execute(const kv::housekeeping& request) {
   for (const auto id : request.expired_leases)
     if (leases_.count(id) != 0)
       remove_lease(id);
-  if (request.compact_to > compacted_revision_ && request.compact_to <= current_revision_) {
-    compacted_revision_ = request.compact_to;
-    oldest_event_revision_ = std::max(oldest_event_revision_, compacted_revision_);
+  if (request.compact_to > compacted_revision_
+      && request.compact_to.value <= current_revision_.value + 1) {
+    compacted_revision_ = std::min(request.compact_to, current_revision_);
+    oldest_event_revision_ = std::max(oldest_event_revision_, request.compact_to);
   }
 }
 

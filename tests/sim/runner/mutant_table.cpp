@@ -250,6 +250,8 @@ constexpr planted_bug mutant_table[] = {
   PLANTED(snapshot_ignores_log_bytes, "Only the number of entries makes a snapshot due."),
   PLANTED(memory_limit_ignores_pending_writes, "Any number of writes may be pending just below the memory limit."),
   PLANTED(ready_once_registered, "A server is ready as soon as it is registered and knows a leader."),
+  PLANTED(loading_replica_is_ready, "A replica doesn't report that it loads its snapshot."),
+  PLANTED(doubled_memory_unchecked, "A learner is admitted although the data doesn't fit if it counts twice."),
   PLANTED(lost_vote_waits_for_budget, "The replacement of a voter whose disk is lost waits for the eviction budget."),
   PLANTED(rebalancing_spends_budget, "An exchange that spreads the voters over zones needs and spends the eviction budget."),
   PLANTED(paged_log_forgets_configs, "A restart ignores the membership entries that stay on disk."),

@@ -117,7 +117,7 @@ public:
     const bool has_long_reads = swarm_.bulk_keys
                                 && swarm_.options.archive.chunk_bytes
                                      < kv::archive_settings{}.chunk_bytes;
-    world_.require_answered(seconds(has_long_reads ? 30 : 5));
+    world_.require_answered(seconds(5), seconds(has_long_reads ? 30 : 5));
     if (swarm_.ends_with_copies)
       require_notices_copies(world_, world_.stream(copying));
   }
