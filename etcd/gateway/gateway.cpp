@@ -5,6 +5,7 @@
 #include "etcd/gateway/json.hpp"
 #include "etcd/protocol.hpp"
 #include "etcd/registered_stream.hpp"
+#include "etcd/rpc/range_memory.hpp"
 
 #include <array>
 #include <atomic>
@@ -35,6 +36,21 @@ void respond_with_error(const web::exchange_ptr& exchange, const outcome& reason
   exchange->respond({http_status_of(reason.code), "application/json", json_of(reason), {}});
 }
 
+void respond_with_json(const web::exchange_ptr& exchange,
+                       const google::protobuf::Message& response) {
+  exchange->respond({200, "application/json", json_of(response), {}});
+}
+
+void respond_with_json(const web::exchange_ptr& exchange, const pb::RangeResponse& response) {
+  if (const auto bytes = response.ByteSizeLong();
+      bytes > small_range_bytes_max && bytes > largest_range_bytes(json_memory_percent))
+    return respond_with_error(
+      exchange,
+      {status_code::resource_exhausted,
+       "The range's JSON doesn't fit into the free memory. Read it in pages, with a limit."});
+  respond_with_json(exchange, static_cast<const google::protobuf::Message&>(response));
+}
+
 /// Sends each response as a JSON line in a separate HTTP chunk. A single-response stream sends a
 /// plain body instead.
 template <class Request, class Response>
@@ -63,7 +79,7 @@ private:
   void write(Response response) override {
     if (response_count_ == response_count::one) {
       headers_sent_ = true;
-      exchange_->respond({200, "application/json", json_of(response), {}});
+      respond_with_json(exchange_, response);
       return this->on_sent(true);
     }
     send_headers_once(200);
@@ -158,7 +174,7 @@ void gateway::add_unary(const char*, const char* path) {
     dispatch(service_, credentials_of(*exchange), std::move(client), kept->request, kept->response,
              [this, exchange, kept](const outcome& result) {
                if (result)
-                 exchange->respond({200, "application/json", json_of(kept->response), {}});
+                 respond_with_json(exchange, kept->response);
                else
                  respond_with_error(exchange, result);
                pending_rpcs_.remove();

@@ -10,6 +10,7 @@ void rpc_service::handle(const pb::RangeRequest& request, pb::RangeResponse& res
   if (auto valid = validate_request(request); !valid)
     return on_done(std::move(valid));
   auto range = to_store_request(request);
+  range.how.memory_bytes_max = state_->context->range_bytes_max;
   // All ranges use one client, so that they share that client's memory budget for lists.
   requester_client(state_->context->backend().clients.front())
     .range(std::move(range.keys), range.how,

@@ -80,6 +80,20 @@ public:
     return queued_bytes_;
   }
 
+  /// Returns whether the sender has sent all responses.
+  bool is_drained() const {
+    const std::lock_guard guard{mutex_};
+    return is_sender_waiting_ && queue_.empty();
+  }
+
+  /// Like `finish`, but discards the queued responses.
+  void abort(outcome result) {
+    finish(std::move(result));
+    const std::lock_guard guard{mutex_};
+    queue_.clear();
+    queued_bytes_ = 0;
+  }
+
   /// Discards queued responses, and waits until no other thread is inside `on_ready`.
   void close() {
     std::unique_lock lock{mutex_};

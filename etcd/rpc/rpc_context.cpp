@@ -1,6 +1,7 @@
 #include "etcd/rpc/rpc_context.hpp"
 
 #include "etcd/rpc/member_status.hpp"
+#include "etcd/rpc/range_memory.hpp"
 #include "etcd/rpc/texts.hpp"
 
 #include <algorithm>
@@ -34,6 +35,7 @@ rpc_context::rpc_context(cluster source)
 }
 
 void rpc_context::refresh_status() {
+  range_bytes_max = largest_range_bytes(range_memory_percent);
   const auto now = std::chrono::steady_clock::now();
   const auto status = backend_.status();
   if (status) {

@@ -9,6 +9,7 @@
 #include "etcd/rpc/lease_ids.hpp"
 #include "etcd/rpc/member_list.hpp"
 #include "etcd/rpc/outcome.hpp"
+#include "etcd/rpc/watches/pure/event_budget.hpp"
 #include "platform/task_thread.hpp"
 
 #include <quorate/access_control.hpp>
@@ -73,6 +74,10 @@ public:
   member_list members{backend_};
   const std::shared_ptr<etcd::alarms> alarms = std::make_shared<etcd::alarms>();
   etcd::lease_ids lease_ids;
+  /// Cached from `largest_range_bytes`.
+  std::atomic<std::uint64_t> range_bytes_max{0};
+  std::mutex watch_budget_mutex;
+  event_budget watch_budget{std::size_t{64} << 20};
 
 private:
   struct tracked_stream {

@@ -7,6 +7,8 @@
 
 #include <quorate/watch.hpp>
 
+#include <atomic>
+#include <chrono>
 #include <map>
 #include <mutex>
 #include <optional>
@@ -16,6 +18,12 @@
 namespace quorate::etcd {
 
 namespace {
+
+/// How often a stream checks the port's budget while it has paused watches or a large backlog.
+constexpr std::chrono::milliseconds budget_check_interval{250};
+/// While the budget is scarce, a stream is closed if its client has read nothing for this long.
+constexpr std::chrono::seconds stalled_stream_timeout{10};
+constexpr std::size_t small_backlog_bytes_max = 4'096;
 
 stream_settings make_stream_settings(const cluster& backend) {
   stream_settings out;
@@ -44,6 +52,10 @@ public:
     // nop
   }
 
+  ~watch_rpc() override {
+    take_active_state();
+  }
+
   void on_request(const pb::WatchRequest& request) override {
     if (auto parsed = to_watch_request(request))
       process_event([&](active_stream_state& x) { x.multiplexer.on_request(std::move(*parsed)); });
@@ -54,10 +66,14 @@ public:
 
   std::optional<pb::WatchResponse> take() override {
     auto next = responses_.take();
+    if (!next && has_paused_watches_)
+      process_event([](active_stream_state&) {}); // A waiting client may get more of the budget.
     if (!next)
       return std::nullopt;
-    process_event(
-      [&](active_stream_state& x) { x.multiplexer.on_response_taken(next->estimated_bytes); });
+    process_event([&](active_stream_state& x) {
+      x.stalled_for = {};
+      x.multiplexer.on_response_taken(next->estimated_bytes);
+    });
     return to_proto_response(std::move(*next), context_->headers);
   }
   std::optional<outcome> final_outcome() const override {
@@ -80,6 +96,8 @@ private:
   struct active_stream_state {
     watch_multiplexer multiplexer;
     std::map<std::uint64_t, store_watch_ptr> store_watches; ///< Open store watches, by generation.
+    bool is_budget_check_scheduled = false;
+    std::chrono::milliseconds stalled_for{};
 
     // These overloads return the store watch that an action refers to, or null.
     store_watch_ptr store_watch_for(const close_watch& x) {
@@ -106,6 +124,7 @@ private:
       const std::lock_guard guard{mutex_};
       if (!active_state_)
         return;
+      update_throttling(*active_state_);
       event(*active_state_);
       for (auto& each : active_state_->multiplexer.take_actions()) {
         auto source = std::visit(
@@ -117,11 +136,54 @@ private:
         responses_.add(std::move(each), bytes);
         has_responses = true;
       }
+      update_share(*active_state_);
     }
     if (has_responses)
       notify_sender();
     for (auto& each : actions)
       std::visit([&](auto& action) { this->perform(action, each.second); }, each.first);
+  }
+
+  void update_throttling(active_stream_state& state) {
+    // Otherwise the events of other watches could interrupt a large revision again and again.
+    const bool is_client_waiting = responses_.is_drained()
+                                   || state.multiplexer.has_incomplete_revision();
+    const std::lock_guard guard{context_->watch_budget_mutex};
+    state.multiplexer.set_throttled(!context_->watch_budget.may_grow(share_, is_client_waiting));
+  }
+
+  void resize_share(std::size_t bytes) {
+    const std::lock_guard guard{context_->watch_budget_mutex};
+    context_->watch_budget.resize(share_, bytes);
+  }
+
+  void update_share(active_stream_state& state) {
+    resize_share(state.multiplexer.buffered_bytes());
+    has_paused_watches_ = state.multiplexer.has_paused_watches();
+    if ((has_paused_watches_ || share_.bytes > small_backlog_bytes_max)
+        && !std::exchange(state.is_budget_check_scheduled, true))
+      context_->timer_thread.run_after(budget_check_interval, [self = weak_from_this()] {
+        if (const auto alive = self.lock())
+          alive->check_budget();
+      });
+  }
+
+  /// Resumes the paused watches if the budget allows it, or closes a stalled stream. Clients resume
+  /// the watches of a closed stream.
+  void check_budget() {
+    bool is_stalled = false;
+    process_event([&](active_stream_state& x) {
+      x.is_budget_check_scheduled = false;
+      if (responses_.queued_bytes() > small_backlog_bytes_max)
+        x.stalled_for += budget_check_interval;
+      const std::lock_guard guard{context_->watch_budget_mutex};
+      is_stalled = x.stalled_for >= stalled_stream_timeout && context_->watch_budget.is_scarce();
+    });
+    if (!is_stalled)
+      return;
+    take_active_state();
+    responses_.abort({status_code::unavailable, "etcdserver: too many unsent responses"});
+    responses_.notify_sender();
   }
 
   /// Wakes the stream's sender, which encodes responses on the calling thread. For large responses,
@@ -160,6 +222,7 @@ private:
   /// Closes the stream and returns its state, so that the watches are destroyed outside the lock.
   std::optional<active_stream_state> take_active_state() {
     const std::lock_guard guard{mutex_};
+    resize_share(0);
     return std::exchange(active_state_, std::nullopt);
   }
 
@@ -233,9 +296,11 @@ private:
   client credentialed_client_; ///< Uses the credentials with which the stream was opened.
   client name_only_client_;    ///< Acts as the same user, but survives password changes.
   response_queue<watch_response> responses_;
+  std::atomic<bool> has_paused_watches_{false};
 
   std::mutex mutex_;                                ///< Guards the members below.
   std::optional<active_stream_state> active_state_; ///< Empty once the stream is closed.
+  event_budget::share share_;
 };
 
 } // namespace

@@ -1,6 +1,8 @@
 // Tests `watch_multiplexer` without a store or threads.
 #include "etcd/rpc/watches/pure/watch_multiplexer.hpp"
 
+#include "etcd/rpc/watches/pure/event_budget.hpp"
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -382,6 +384,34 @@ TEST_F(watches_of_one_client, queue_no_reports_for_a_client_that_reads_nothing) 
   deliver_batch(1, {make_progress_update(8)});
   trigger_progress_notify(8);
   EXPECT_THAT(take_responses(), ElementsAre("2 1 events at 8"));
+}
+
+TEST_F(watches_of_one_client, pause_while_the_port_throttles_them) {
+  create_and_open_watch(1, 8);
+  multiplexer.set_throttled(true);
+  deliver_batch(1, {make_update(9, 1)});
+  EXPECT_THAT(take_responses(), IsEmpty());
+  EXPECT_THAT(take_actions(), ElementsAre("close 1"));
+  multiplexer.set_throttled(false);
+  EXPECT_THAT(take_actions(), ElementsAre("open 1 at 9"));
+}
+
+TEST(event_budget, keeps_half_for_reading_clients_and_lets_one_large_revision_complete) {
+  event_budget budget{100};
+  event_budget::share stalled;
+  event_budget::share first;
+  event_budget::share second;
+  EXPECT_TRUE(budget.may_grow(stalled, false));
+  budget.resize(stalled, 50);
+  EXPECT_FALSE(budget.may_grow(stalled, false));
+  EXPECT_TRUE(budget.may_grow(first, true));
+  budget.resize(first, 50);
+  budget.resize(second, 50);
+  EXPECT_TRUE(budget.may_grow(first, true));
+  EXPECT_FALSE(budget.may_grow(second, true));
+  budget.resize(first, 0);
+  EXPECT_FALSE(budget.may_grow(first, true));
+  EXPECT_TRUE(budget.may_grow(second, true));
 }
 
 TEST_F(watches_of_one_client, all_report_even_if_that_fills_the_queue) {

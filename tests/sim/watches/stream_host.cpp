@@ -123,13 +123,21 @@ void stream_host::process_event(const std::function<void()>& event) {
   if (closed_ || !world_.watched())
     return;
   const bool was_full = queued_bytes_ > settings_.queued_bytes_max;
+  if (!is_throttled_ && rng_.chance(2)) { // Other streams exhaust the port's budget for a while.
+    multiplexer_.set_throttled(is_throttled_ = true);
+    world_.time().after(ms(rng_.below(100)), [this] {
+      process_event([this] { multiplexer_.set_throttled(is_throttled_ = false); });
+    });
+  }
   event();
   for (auto& each : multiplexer_.take_responses()) {
-    require(!was_full || each.events.empty(), "no events are queued for a client that is behind",
-            "bytes", queued_bytes_);
+    require((!was_full && !is_throttled_) || each.events.empty(),
+            "no events are queued for a client that is behind", "bytes", queued_bytes_);
     queued_bytes_ += each.estimated_bytes;
     response_queue_.push_back(std::move(each));
   }
+  require(multiplexer_.buffered_bytes() >= queued_bytes_,
+          "the queued responses count against the port's budget", queued_bytes_);
   for (const auto& each : multiplexer_.take_actions())
     std::visit([this](const auto& action) { perform(action); }, each);
   if (!response_queue_.empty())

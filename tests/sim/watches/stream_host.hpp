@@ -85,6 +85,7 @@ private:
   /// Number of pending timers and revision queries, excluding those for periodic progress
   /// notifications.
   std::size_t pending_operation_count_ = 0;
+  bool is_throttled_ = false;
   bool closed_ = false;
 };
 

@@ -55,7 +55,7 @@ void watch_multiplexer::forward_updates(watch_state& watcher) {
   auto& updates = watcher.held_updates;
   const auto first = std::find_if(updates.begin(), updates.end(),
                                   [](const watch_update& x) { return !x.events.empty(); });
-  if (first != updates.end() && is_response_queue_full())
+  if (first != updates.end() && (is_response_queue_full() || is_throttled_))
     return pause(watcher, first->at);
   auto next = updates.begin();
   for (; next != updates.end() && !is_revision_held_back(next->at); ++next)
@@ -85,6 +85,7 @@ void watch_multiplexer::add_events(watch_state& watcher, watch_update update) {
             || watcher.pending_bytes + bytes > settings_.response_bytes_max))
       send_pending_events(watcher);
     watcher.pending_bytes += bytes;
+    pending_bytes_ += bytes;
     std::move(update.events.begin(), update.events.end(),
               std::back_inserter(watcher.pending_events));
   }
@@ -100,6 +101,7 @@ void watch_multiplexer::send_pending_events(watch_state& watcher) {
                       watcher.pending_events.back().now.modified};
   next.events = std::exchange(watcher.pending_events, {});
   next.estimated_bytes = std::exchange(watcher.pending_bytes, 0);
+  pending_bytes_ -= next.estimated_bytes;
   if (!watcher.request.allows_fragments || next.estimated_bytes <= settings_.fragment_bytes_max)
     return send(std::move(next));
   for (auto& each : split_into_fragments(std::move(next), settings_.fragment_bytes_max))
@@ -130,7 +132,7 @@ void watch_multiplexer::pause(watch_state& watcher, revision next) {
     watcher.sent_revision = revision{next.value - 1};
   watcher.held_updates.clear();
   watcher.pending_events = std::vector<key_event>{}; // Also frees the capacity.
-  watcher.pending_bytes = 0;
+  pending_bytes_ -= std::exchange(watcher.pending_bytes, 0);
   watcher.has_partial_revision = false;
   close_store_watch(watcher);
   paused_watch_ids_.insert(watcher.request.id);
@@ -139,7 +141,16 @@ void watch_multiplexer::pause(watch_state& watcher, revision next) {
 
 void watch_multiplexer::on_response_taken(std::size_t bytes) {
   queued_bytes_ -= bytes;
-  if (queued_bytes_ <= settings_.queued_bytes_max / 2)
+  resume_paused_watches();
+}
+
+void watch_multiplexer::set_throttled(bool is_throttled) {
+  if (std::exchange(is_throttled_, is_throttled))
+    resume_paused_watches();
+}
+
+void watch_multiplexer::resume_paused_watches() {
+  if (!is_throttled_ && queued_bytes_ <= settings_.queued_bytes_max / 2)
     for (const auto id : std::exchange(paused_watch_ids_, {}))
       open_store_watch(watches_by_id_.at(id));
 }

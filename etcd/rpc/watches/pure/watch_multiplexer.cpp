@@ -145,6 +145,7 @@ void watch_multiplexer::close_store_watch(watch_state& closed) {
 void watch_multiplexer::erase(watch_state& erased) {
   const auto id = erased.request.id;
   close_store_watch(erased);
+  pending_bytes_ -= erased.pending_bytes;
   paused_watch_ids_.erase(id);
   held_back_watch_ids_.erase(id);
   if (progress_query_)

@@ -113,6 +113,20 @@ public:
   /// Reports the result of `query_newest_revision`. A zero `newest` means that the query failed.
   void on_newest_revision(revision_query_purpose purpose, revision newest);
   void on_timer(const watch_timer& timer);
+  /// While the stream is throttled, watches pause as if the queue were full (event_budget.hpp).
+  void set_throttled(bool is_throttled);
+
+  // -- observers
+  /// Returns the size of the queued responses, and of the events of incomplete revisions.
+  std::size_t buffered_bytes() const noexcept {
+    return queued_bytes_ + pending_bytes_;
+  }
+  bool has_incomplete_revision() const noexcept {
+    return pending_bytes_ != 0;
+  }
+  bool has_paused_watches() const noexcept {
+    return !paused_watch_ids_.empty();
+  }
 
   // -- outputs since the last call, in order
   std::vector<watch_response> take_responses();
@@ -176,6 +190,7 @@ private:
   void send_pending_events(watch_state& watcher);
   void request_next_batch(watch_state& watcher);
   void pause(watch_state& watcher, revision next);
+  void resume_paused_watches();
   bool is_response_queue_full() const noexcept;
 
   // -- progress: watch_progress.cpp
@@ -200,6 +215,8 @@ private:
   std::set<std::int64_t> paused_watch_ids_;                     ///< Watches paused by backpressure.
   std::set<std::int64_t> held_back_watch_ids_;                  ///< Watches with held-back updates.
   std::size_t queued_bytes_ = 0;
+  std::size_t pending_bytes_ = 0; ///< The sum over all watches.
+  bool is_throttled_ = false;
   revision highest_sent_revision_{}; ///< The highest resume revision sent so far.
   std::optional<progress_query> progress_query_;
   bool progress_requested_ = false; ///< A progress request is pending.
