@@ -2,6 +2,7 @@
 
 import http.client
 import json
+import os
 import select
 import subprocess
 import time
@@ -74,6 +75,7 @@ class Node:
             "--listen", f"127.0.0.1:{NODE_PORT + number}", "--http", f"127.0.0.1:{HTTP_PORT + number}",
             "--memory-limit", f"{caps.memory_limit}B", "--work-lease", "5s"]
         self.process: Optional[subprocess.Popen[bytes]] = None
+        self.port_allowance = 0  # The memory that the manual grants to a busy port, in addition to the cap.
 
     def start(self) -> None:
         with open(self.log, "ab") as log:
@@ -105,11 +107,11 @@ class Node:
 
 
 class Cluster:
-    """Three members, and a worker node that hosts entities, because `quorate serve` has no handlers."""
+    """The members, and a worker node that hosts entities, because `quorate serve` has no handlers."""
 
-    def __init__(self, build: Path, directory: Path, caps: Caps, with_entities: bool) -> None:
+    def __init__(self, build: Path, directory: Path, caps: Caps, with_entities: bool, size: int = 3) -> None:
         self.quorate, self.caps = str(build / "apps/quorate/quorate"), caps
-        addresses = {number: f"127.0.0.1:{NODE_PORT + number}" for number in (1, 2, 3)}
+        addresses = {number: f"127.0.0.1:{NODE_PORT + number}" for number in range(1, size + 1)}
         self.addresses = ",".join(addresses.values())
         initial_nodes = ",".join(f"n{number}={address}" for number, address in addresses.items())
         self.members = [Node(number, [
@@ -126,6 +128,15 @@ class Cluster:
                               input=stdin, capture_output=True)
         body = json.loads(done.stdout) if done.stdout.startswith(b"{") else {"message": done.stderr.decode()}
         return Response(200 if done.returncode == 0 else 500, body, len(stdin) + len(done.stdout))
+
+    def inspect_stopped(self, member: Node) -> None:
+        """Fails unless `recover inspect` replays the member's directory within the member's memory cap."""
+        with subprocess.Popen([self.quorate, "recover", "inspect", member.disk], stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT, text=True) as process:
+            report = process.stdout.read() if process.stdout else ""
+            _, status, usage = os.wait4(process.pid, 0)  # The peak includes the command's child.
+        if status != 0 or "FAILS" in report or usage.ru_maxrss << 10 > self.caps.memory:
+            raise Failure(f"recover inspect has used {usage.ru_maxrss >> 10} MiB, and reports: {report}")
 
     def agreed_status(self) -> Optional[Json]:
         """Returns the leader's status if all members follow that leader and have caught up."""

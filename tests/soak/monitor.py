@@ -56,6 +56,7 @@ class Monitor:
             last_sample, asleep_since = now, time.monotonic()
 
     def check_process(self, node: Node) -> None:
+        cap = self.cluster.caps.memory + node.port_allowance
         process = node.process
         if not process:
             return
@@ -70,9 +71,8 @@ class Monitor:
         self.peak_file_pages[process.pid] = max(self.peak_file_pages[process.pid], sizes.get("RssFile", 0))
         peak = max(sizes.get("RssAnon", 0), sizes.get("VmHWM", 0) - self.peak_file_pages[process.pid])
         self.peak_memory[node.name] = max(self.peak_memory[node.name], peak)
-        if peak > self.cluster.caps.memory:
-            raise Failure(f"{node.name} has used {peak // MIB} MiB of memory; "
-                          f"the cap is {self.cluster.caps.memory // MIB} MiB")
+        if peak > cap:
+            raise Failure(f"{node.name} has used {peak // MIB} MiB of memory; the cap is {cap // MIB} MiB")
 
     def check_disk(self, member: Node) -> None:
         used = shutil.disk_usage(member.disk).used if member.disk.is_mount() else directory_bytes(member.disk)

@@ -18,7 +18,8 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Callable
 
-from cluster import HTTP_PORT, MIB, RECOVERY_SECONDS, Caps, Cluster, Failure, Response, fetch, retry
+from cluster import HTTP_PORT, MIB, RECOVERY_SECONDS, Caps, Cluster, Failure, Node, Response, fetch, retry
+from limit_phases import Limits
 from monitor import Monitor
 from service_workloads import Entities, Jobs
 from store_workloads import Keys, Leases, Pages, Rewrites, Swaps, Transactions
@@ -93,7 +94,7 @@ class Soak:
         time.sleep(0.4 * seconds)
         clients += [self.spawn(self.run_client, workload, clients, stop) for workload in self.workloads[1:]]
         time.sleep(0.35 * seconds)
-        self.kill_and_restart()
+        self.kill_and_restart(self.draw_victims())
         time.sleep(0.15 * seconds)
         stop.set()
         for client in clients:
@@ -105,6 +106,25 @@ class Soak:
             workload.clean_up()
         self.empty_store(workloads)
         self.write_again(number)
+        self.run_limit_phase(number)
+
+    def run_limit_phase(self, number: int) -> None:
+        limits = Limits(self.cluster, self.arguments.seed, number, MIB)
+        member = self.random.choice(self.cluster.members)
+        if number % 3 == 1:
+            self.log("changing the value sizes")
+            limits.change_value_sizes()
+        elif number % 3 == 2 and member.disk.is_mount():
+            self.log("filling and emptying the disks")
+            self.monitor.expect_term(None)  # Each leader with a low disk hands over.
+            limits.fill_and_empty_disks()
+            self.await_recovery()
+        else:
+            self.log(f"stalling watchers at {member.name}")
+            member.port_allowance = 320 * MIB
+            limits.stall_watchers(member, 200)
+            self.kill_and_restart([member])  # Resets the peak of its memory.
+            member.port_allowance = 0
 
     def collect_outcomes(self) -> list[Workload]:
         """Ends the counting for the round's workloads, and returns them."""
@@ -122,14 +142,18 @@ class Soak:
             seconds = max(0.02, (workload.transferred_bytes - bytes_before) / (self.arguments.rate * MIB))
             pause = max(0.01, min(5, seconds * max(1, len(clients))) - (time.monotonic() - started_at))
 
-    def kill_and_restart(self) -> None:
+    def draw_victims(self) -> list[Node]:
         victims = self.random.sample(self.cluster.members, self.random.choice((1, 1, 2, 3)))
         if self.random.random() < 0.3:
             victims += self.cluster.nodes[len(self.cluster.members):]
+        return victims
+
+    def kill_and_restart(self, victims: list[Node]) -> None:
         self.log(f"killing {', '.join(victim.name for victim in victims)}")
         self.monitor.expect_term(None)
         for victim in victims:
             victim.kill()
+        self.cluster.inspect_stopped(victims[0])
         if self.finished.wait(self.random.uniform(0, 6)):
             raise Failure("the soak has finished")
         for victim in victims:

@@ -99,7 +99,8 @@ class Workload:
         return response
 
     def post(self, first_port: int, path: str, request: Json) -> Response:
-        return self.count(fetch(first_port + self.random.randint(1, 3), path, json.dumps(request).encode()))
+        port = first_port + self.random.choice(self.cluster.members).number
+        return self.count(fetch(port, path, json.dumps(request).encode()))
 
     def post_concurrently(self, first_port: int, path: str, request: Json, clients: int) -> None:
         """Sends the same request to one member from many connections."""
