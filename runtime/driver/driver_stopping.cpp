@@ -4,6 +4,7 @@
 #include "runtime/driver/driver.hpp"
 #include "runtime/raft/configurations.hpp"
 
+#include <algorithm>
 #include <set>
 #include <string>
 #include <utility>
@@ -150,7 +151,12 @@ bool driver::advance_shutdown_handover() {
   const auto now = node_.replica->core.current_status();
   if (now.role == raft::role_kind::leader) {
     shutdown_->was_leader = true;
-    return transfer_leadership(node_.successors(false));
+    const auto& members = node_.replica->state.nodes().members();
+    const auto may_become_successor = [this](node_id id) {
+      return node_.replica->condition_of_peer(id) == replica_condition::loading;
+    };
+    return transfer_leadership(node_.successors(false))
+           || std::any_of(members.begin(), members.end(), may_become_successor);
   }
   return shutdown_->was_leader && !now.leader;
 }

@@ -29,6 +29,12 @@ protected:
   bool becomes(std::size_t node, replica_condition wanted) {
     return cluster_.comes_true([&] { return condition(node) == wanted; }, sim::seconds(60));
   }
+  void make_loading_slow() {
+    for (int i = 0; i < 300; ++i)
+      cluster_.put("key " + std::to_string(i), "v");
+    cluster_.world.run_for(sim::seconds(2));
+    cluster_.world.conditions().work_step_max = sim::ms(50);
+  }
   /// Changes the node's store outside of the log, as faulty memory would.
   void corrupt(std::size_t node) {
     cluster_.world.watch_no_more();
@@ -64,15 +70,29 @@ protected:
 };
 
 TEST_F(replica_conditions, a_loading_member_is_excluded_until_it_has_loaded) {
-  for (int i = 0; i < 300; ++i)
-    cluster_.put("key " + std::to_string(i), "v");
-  cluster_.world.run_for(sim::seconds(2));
-  cluster_.world.conditions().work_step_max = sim::ms(50);
+  make_loading_slow();
   const auto member = cluster_.follower();
   cluster_.restart(member);
   expect_excluded(member, "loading");
   ASSERT_TRUE(becomes(member, replica_condition::ready));
   EXPECT_EQ(count_healthy_members(), 3U);
+}
+
+TEST_F(replica_conditions, a_stopping_leader_waits_for_a_loading_successor) {
+  make_loading_slow();
+  const auto leader = cluster_.leader();
+  cluster_.restart((leader + 1) % 3);
+  cluster_.restart((leader + 2) % 3);
+  ASSERT_EQ(count_healthy_members(), 1U);
+  ASSERT_EQ(cluster_.leader(), leader);
+  cluster_.world.stop(leader);
+  cluster_.world.run_for(sim::ms(100));
+  ASSERT_TRUE(cluster_.world.at(leader).running());
+  cluster_.world.conditions().work_step_max = 1;
+  ASSERT_TRUE(
+    cluster_.comes_true([&] { return !cluster_.world.at(leader).running(); }, sim::seconds(5)));
+  cluster_.world.run_for(sim::ms(50));
+  EXPECT_NE(cluster_.world.leader().value_or(leader), leader);
 }
 
 TEST_F(replica_conditions, a_diverged_follower_serves_neither_reads_nor_backups) {
