@@ -23,6 +23,8 @@ struct pooled_connection {
   bool is_writable = true;
   table_format format = table_format::none;
   std::chrono::steady_clock::time_point opened = std::chrono::steady_clock::now();
+  /// An export with refusals is never repeated, because its mark would stand for two sets of rows.
+  bool may_repeat_request = true;
 };
 
 /// An audit needs the primary, because it would take a standby's lag for a loss.
@@ -75,9 +77,11 @@ result<database_reply> run_request(pooled_connection& pooled, const std::string&
     return out;
   }
   const auto* batch = std::get_if<export_request>(&request);
-  if (batch != nullptr && results.error().code == errc::invalid_argument)
-    return export_with_refusals(pooled.link, {set, *batch});
-  return results.error();
+  if (batch == nullptr || results.error().code != errc::invalid_argument)
+    return results.error();
+  auto reply = export_with_refusals(pooled.link, {set, *batch});
+  pooled.may_repeat_request = reply.has_value();
+  return reply;
 }
 
 /// Has as many connections as it has had concurrent requests: up to two for each set.
@@ -105,7 +109,7 @@ public:
       const std::lock_guard guard{mutex_};
       idle_.clear(); // These connections lead to the same server, which may have been replaced.
       // The server may have closed an idle connection long ago.
-      if (!is_reused || !pooled->link.is_lost())
+      if (!is_reused || !pooled->link.is_lost() || !pooled->may_repeat_request)
         return make_error(errc::database_unavailable, reply.error().message);
     }
   }

@@ -100,6 +100,25 @@ TEST_F(real_postgres, stores_all_rows_but_the_refused_rows) {
   EXPECT_EQ(sql("SELECT count(DISTINCT backend)::text FROM quorate_states"), "1");
 }
 
+TEST_F(real_postgres, never_repeats_an_export_with_refusals) {
+  bind();
+  sql("CREATE SEQUENCE attempts");
+  sql(R"(CREATE FUNCTION refuse_then_disconnect() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+           CASE nextval('attempts')
+             WHEN 1 THEN RAISE check_violation;
+             WHEN 2 THEN PERFORM pg_terminate_backend(pg_backend_pid()), pg_sleep(5);
+             ELSE NULL;
+           END CASE;
+           RETURN NEW;
+         END $$)");
+  const auto host = open(url).value();
+  EXPECT_EQ(failure_of(*host, export_of({{"first", "s", revision{2}}})), "");
+  sql("CREATE TRIGGER faulty BEFORE INSERT ON quorate_states FOR EACH ROW "
+      "EXECUTE FUNCTION refuse_then_disconnect()");
+  EXPECT_NE(failure_of(*host, export_of({{"k", "s", revision{3}}})), "");
+  EXPECT_EQ(sql("SELECT last_value::text FROM attempts"), "2");
+}
+
 TEST_F(real_postgres, updates_the_view_although_a_constraint_refuses_witnesses) {
   bind();
   sql("ALTER TABLE quorate_states ADD n text NOT NULL GENERATED ALWAYS AS (state->>'n') STORED");

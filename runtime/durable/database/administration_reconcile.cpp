@@ -1,5 +1,6 @@
 // The part of `database_administrator` that audits the rows, and rolls them back.
 #include "runtime/base/mutants.hpp"
+#include "runtime/base/random.hpp"
 #include "runtime/durable/database/administration.hpp"
 #include "runtime/durable/database/marks.hpp"
 #include "runtime/kv/txn_builder.hpp"
@@ -66,12 +67,19 @@ result<database_administrator::audit_result> database_administrator::audit(
     const auto& rows = found->audits[partition];
     const auto difference = evicted_digest(current.marks, partition) - rows.evicted;
     const bool has_baseline = rows.audited_from && *rows.audited_from <= as_of;
-    if (rows.pruned_revision > as_of && planned.change == row_change::roll_back) {
+    const bool is_pruned = rows.pruned_revision > as_of;
+    const bool rolls_back = planned.change == row_change::roll_back;
+    // Hosts ignore the rows of a partition without marks, but only until its first eviction. With a
+    // new mark, the rows that the operator accepts count at once.
+    if (rows.evicted.count != 0 && (rolls_back || !is_pruned)
+        && marks_in(current.marks, partition).empty())
+      out.missing[{partition, base::random{io_.cluster.high ^ current.at.value}.next()}] = {1};
+    if (is_pruned && rolls_back) {
       lossy.insert(partition);
     } else if (has_baseline
                && (difference == rows.baseline || mutated(mutant::database_audit_skipped))) {
       continue;
-    } else if (rows.pruned_revision > as_of) {
+    } else if (is_pruned) {
       // With a short retention, the hosts have pruned rows that were evicted during the audit.
       ++out.outcome.unaudited_partitions;
       continue;
@@ -167,7 +175,11 @@ result<reconcile_outcome> database_administrator::reconcile(
     const auto changed = change(attached, [&](attachment& next, const snapshot&) {
       next.cluster = io_.cluster;
       next.generation = request->binding.owner.generation;
-      return kv::txn_block{{}, {txns::put(horizon_key(keys_), {})}, {}};
+      kv::txn_block block{{}, {txns::put(horizon_key(keys_), {})}, {}};
+      for (const auto& [id, mark] : request->assumed)
+        if (compared->store.marks.count(id) == 0)
+          block.then.push_back(txns::put(mark_key(keys_, id), mark_value(mark)));
+      return block;
     });
     return changed ? result<void>{} : changed.error();
   };

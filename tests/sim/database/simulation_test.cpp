@@ -68,6 +68,15 @@ TEST(simulated_database, never_yields_an_empty_or_older_state) {
     EXPECT_TRUE(count < 200 || situations[each] > 0) << each;
 }
 
+TEST(simulated_database, serves_accepted_rows_in_a_partition_without_evictions) {
+  for (const std::uint64_t seed : {3'057'226'150U, 3'057'227'500U}) {
+    trace silent{trace::mode::off};
+    database_coverage situations;
+    EXPECT_EQ(run_database_seed(seed, silent, situations), std::nullopt);
+    EXPECT_GT(situations["states restored alone"], 0U);
+  }
+}
+
 TEST(batch_limit, settles_below_the_timeout_of_a_slow_server_and_recovers) {
   durable::batch_limit limit{1'000};
   const auto count_timeouts = [&](std::uint64_t ms_per_row) {

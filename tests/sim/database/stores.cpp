@@ -153,9 +153,13 @@ result<durable::database_reply> simulated_stores::execute(
   for (const auto& [entity, state] : evicted)
     require(row_of(entity) == state, "a late export changes no evicted state", entity);
   if (batch != nullptr)
-    for (const auto& key : batch->keys_to_verify)
+    for (const auto& key : batch->keys_to_verify) {
       if (out.versions.count(key) != 0)
         verified.emplace(key, out.versions.at(key).modified);
+      else if (const auto stored = find(keys.key(folder::state, key));
+               stored.value.view() == durable::tombstone)
+        verified.emplace(key, stored.mod_revision); // A purged tombstone passes the verification.
+    }
   if (!out.refusals.empty())
     hit("row refused");
   if (bind != nullptr && accepts_loss && (!bind->assumed.empty() || !bind->baselines.empty()))
