@@ -172,10 +172,12 @@ void exporter::on_exported(const result<database_reply>& reply) {
   constexpr std::uint64_t upgrade_delay_ms_max = 60'000;
   if (!reply || round_->session != session_)
     return fail_round(reply ? error{} : reply.error());
-  bool has_recovered = false;
+
   for (const auto partition : round_->partitions)
     if (reply->accepted.count(partition) != 0) {
-      has_recovered |= refused_partitions_.erase(partition) != 0;
+      if (refused_partitions_.erase(partition) != 0)
+        for (auto& refused = residents_[resident_stage::refused]; !refused.empty();)
+          residents_.move_to_back(refused.front(), resident_stage::inherited);
     } else if (acknowledged_.count(partition) != 0) {
       start_session();
       return fail_round(make_error(errc::database_unavailable,
@@ -198,8 +200,6 @@ void exporter::on_exported(const result<database_reply>& reply) {
                     make_error(errc::invalid_argument, refusal->second.message));
   backoff_.record_success();
   batch_limit_.on_success(batch_size(), context_.now_ms() - round_->started_ms);
-  while (has_recovered && !residents_[resident_stage::refused].empty())
-    residents_.move_to_back(residents_[resident_stage::refused].front(), resident_stage::inherited);
   const auto refused_before = refused_rows_.size();
   while (!residents_[resident_stage::exporting].empty())
     end_export(residents_[resident_stage::exporting].front(), *reply);

@@ -77,6 +77,13 @@ TEST(simulated_database, serves_accepted_rows_in_a_partition_without_evictions) 
   }
 }
 
+TEST(simulated_database, resumes_a_partition_that_recovers_while_the_session_ends) {
+  trace silent{trace::mode::off};
+  database_coverage situations;
+  EXPECT_EQ(run_database_seed(2'415'569'357U, silent, situations), std::nullopt);
+  EXPECT_GT(situations["partition reattached"], 1U);
+}
+
 TEST(batch_limit, settles_below_the_timeout_of_a_slow_server_and_recovers) {
   durable::batch_limit limit{1'000};
   const auto count_timeouts = [&](std::uint64_t ms_per_row) {
