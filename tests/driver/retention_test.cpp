@@ -129,6 +129,18 @@ TEST(retention, ignores_a_jump_of_the_leaders_monotonic_clock) {
   EXPECT_GT(c.ttl_of(lease), 54'000U);
 }
 
+TEST(retention, ends_although_the_leader_pauses_again_and_again) {
+  retaining_cluster c{1};
+  const auto leader = c.leader();
+  const auto lease = c.lease_with({retained_result}, 2'000);
+  for (int pause = 0; pause < 20; ++pause) {
+    c.world.advance_clock(leader, 3 * c.defaults.tick_ms);
+    c.world.run_for(sim::ms(300));
+  }
+  ASSERT_EQ(c.leader(), leader);
+  EXPECT_EQ(c.ttl_of(lease), 0U);
+}
+
 TEST(lease_checkpoints, skip_a_lease_until_its_expiry_is_scheduled_and_become_rare) {
   constexpr std::uint64_t hour_ms = 3'600'000;
   kv::leases leases;

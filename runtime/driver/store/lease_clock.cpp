@@ -60,8 +60,9 @@ std::vector<lease_id> lease_clock::take_expired(const kv::leases& leases, std::s
                                                 std::uint64_t now_ms) {
   std::vector<lease_id> out;
   std::size_t keys = 0;
-  while (!expiry_queue_.empty() && expiry_queue_.begin()->first <= now_ms
-         && now_ms >= expiry_suspended_until_ms_ && out.size() < expiries_per_entry_max) {
+  const auto delay_ms = now_ms < grace_ends_ms_ ? grace_ms_ : 0;
+  while (!expiry_queue_.empty() && expiry_queue_.begin()->first + delay_ms <= now_ms
+         && out.size() < expiries_per_entry_max) {
     const auto id = expiry_queue_.begin()->second;
     const auto* lease = leases.find(id); // Null if the lease was revoked.
     if (lease != nullptr && !out.empty() && keys + lease->keys.size() > keys_max)

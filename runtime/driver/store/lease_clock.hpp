@@ -34,9 +34,11 @@ public:
   void extend(lease_id id, std::uint64_t ttl_ms, std::uint64_t now_ms);
   /// Discards the expiry time of a revoked lease, whose id may be used again.
   void forget(lease_id id);
-  /// Suspends all expiry until `ms`, because keep-alives may still be queued.
-  void suspend_expiry_until(std::uint64_t ms) noexcept {
-    expiry_suspended_until_ms_ = ms;
+  /// During the next `grace_ms`, leases expire that much later, because keep-alives may still be
+  /// queued. Further calls prolong this period, but delay no lease by more than `grace_ms`.
+  void start_grace_period(std::uint64_t now_ms, std::uint64_t grace_ms) noexcept {
+    grace_ends_ms_ = now_ms + grace_ms;
+    grace_ms_ = grace_ms;
   }
 
   /// Removes and returns expired leases with at most `keys_max` attached keys in total; the first
@@ -68,7 +70,8 @@ private:
   void schedule_expiry(lease_id id, std::uint64_t due_ms);
 
   std::uint64_t started_ms_ = 0;
-  std::uint64_t expiry_suspended_until_ms_ = 0;
+  std::uint64_t grace_ends_ms_ = 0;
+  std::uint64_t grace_ms_ = 0;
   bool inherited_leases_scheduled_ = false;
   lease_id last_scheduled_lease_{};
   std::uint64_t next_checkpoint_ms_ = 0;

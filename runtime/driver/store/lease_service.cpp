@@ -188,7 +188,7 @@ void lease_service::on_deposed() {
 
 void lease_service::on_process_resumed() {
   if (leader_ != nullptr && !mutated(mutant::lease_ends_before_waiting_mail))
-    leader_->clock.suspend_expiry_until(node_.awake_ms() + node_.election_timeout_ms());
+    leader_->clock.start_grace_period(node_.awake_ms(), node_.election_timeout_ms());
 }
 
 void lease_service::on_applied(log_index index, const machine::apply_outcome& outcome) {

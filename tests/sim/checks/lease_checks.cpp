@@ -66,11 +66,11 @@ void lease_checks::record_expiry_decision(const process& p, const leader_tenure&
   if (!found || found->expired_leases.empty())
     return;
   const auto timeout_ms = p.options.tick_ms * p.options.consensus.election_ticks;
-  require(p.woke_ms <= r.unpaused_time_ms || p.awake_ms >= p.woke_ms + timeout_ms,
-          "a leader that stood still reads its mail before leases end", p.options.name, "awake for",
-          p.awake_ms - p.woke_ms);
-  expiry_decisions_[{entry.index, entry.entry_term}] = {p.index, r,         p.awake_at(now),
-                                                        now,     unsure_ms, p.rate_ppm};
+  // After a pause, a leader reads the queued keep-alives before it expires a lease.
+  const bool was_just_paused = p.woke_ms > r.unpaused_time_ms
+                               && p.awake_ms < p.woke_ms + timeout_ms;
+  expiry_decisions_[{entry.index, entry.entry_term}] = {
+    p.index, r, p.awake_at(now), now, unsure_ms, p.rate_ppm, was_just_paused ? timeout_ms : 0};
 }
 
 void lease_checks::on_committed(const process& p, const raft::entry& entry, micros now) {
@@ -118,7 +118,7 @@ lease_checks::expiry_decision lease_checks::with_clocks_of_all_leaders(expiry_de
 
 void lease_checks::check_expiry(lease_id id, const expiry_decision& d) const {
   const auto ttl_ms = ttls_ms_.at(id);
-  require(d.unpaused_time_ms >= d.leadership.unpaused_time_ms + ttl_ms,
+  require(d.unpaused_time_ms >= d.leadership.unpaused_time_ms + ttl_ms + d.grace_ms,
           "each leader gives a lease its full time", id.value, "of ms", ttl_ms, "after",
           d.unpaused_time_ms - d.leadership.unpaused_time_ms);
   if (const auto given = promises_.find(id); given != promises_.end())
@@ -133,8 +133,9 @@ void lease_checks::require_promise_kept(lease_id id, const lease_ttl_promise& gi
   if (given.leader_index == d.leader_index
       && given.leadership.incarnation == d.leadership.incarnation
       && given.leadership.leader_term == d.leadership.leader_term)
-    return require(d.unpaused_time_ms >= given.arrival.unpaused_time_ms + given.left_ms, text,
-                   id.value, "of ms", given.left_ms, "after",
+    return require(d.unpaused_time_ms
+                     >= given.arrival.unpaused_time_ms + given.left_ms + d.grace_ms,
+                   text, id.value, "of ms", given.left_ms, "after",
                    d.unpaused_time_ms - given.arrival.unpaused_time_ms);
   const auto surely_ms = given.left_ms - std::min(given.left_ms, d.clock_error_ms);
   const auto lasts = ms(surely_ms) * 1'000'000 / d.clock_rate_ppm;

@@ -55,6 +55,7 @@ private:
     micros decided_at = 0;
     std::uint64_t clock_error_ms = 0; ///< How far the leader's clock may run ahead of elapsed time.
     std::uint64_t clock_rate_ppm = 0;
+    std::uint64_t grace_ms = 0; ///< The time that the leader owes each lease after a pause.
   };
   /// A leader's promise that a lease lasts `left_ms` from the request's arrival.
   struct lease_ttl_promise {
