@@ -51,6 +51,12 @@ UNION ALL
 SELECT 'baseline', partition, pruned_count, pruned_checksum, baseline_count, baseline_checksum,
        )" QUORATE_AUDITED_FROM_SQL R"(, pruned_revision
 FROM quorate_partitions WHERE entity_set = $1)";
+
+constexpr const char* newer_rows_sql = R"(
+SELECT 'version', k, revision, 0::bigint
+FROM (SELECT )" QUORATE_ID_SQL R"( AS id, k, modified FROM unnest($3, $4) AS r (k, modified)) AS residents
+  JOIN quorate_states USING (id)
+WHERE entity_set = $1 AND revision > modified AND revision <= $2)";
 // clang-format on
 
 fingerprint parse_fingerprint(std::string_view digits) {
@@ -128,16 +134,19 @@ std::vector<statement> statements_of(const std::string& set, const binding_query
 std::vector<statement> statements_of(const std::string& set, const audit_request& request) {
   array_builder keys{sql_bytea};
   array_builder creations{sql_bigint};
-  for (const auto& [key, created] : request.residents) {
+  array_builder modifications{sql_bigint};
+  for (const auto& [key, stored] : request.residents) {
     keys.add(key);
-    creations.add(created.value);
+    creations.add(stored.created.value);
+    modifications.add(stored.modified.value);
   }
   auto out = statements_of(set, binding_query{});
   out.push_back({QUORATE_SELECT_MARKS_SQL, mark_parameters(set, {}, request.marks)});
   // A table that has just been restored has no statistics.
   out.push_back({"SELECT set_config('enable_nestloop', 'off', true)"});
-  out.push_back(
-    {audit_sql, {text(set), number(request.as_of.value), keys.build(), creations.build()}});
+  const auto as_of = number(request.as_of.value);
+  out.push_back({audit_sql, {text(set), as_of, keys.build(), creations.build()}});
+  out.push_back({newer_rows_sql, {text(set), as_of, keys.build(), modifications.build()}});
   return out;
 }
 

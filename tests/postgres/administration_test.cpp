@@ -156,6 +156,17 @@ TEST_F(real_postgres, continues_from_an_older_copy_of_the_states_table) {
   EXPECT_EQ(sql("SELECT state::text FROM quorate_entities"), "1");
 }
 
+TEST_F(real_postgres, audits_the_rows_that_are_newer_than_their_states) {
+  bind();
+  execute(export_of({row_with_json("newer", 7, "1"), row_with_json("current", 5, "2"),
+                     row_with_json("changed later", 11, "3")}));
+  const resident_revisions stored{revision{5}, revision{5}};
+  const auto found = execute(audit_request{
+    {}, revision{10}, {{"newer", stored}, {"current", stored}, {"changed later", stored}}});
+  ASSERT_EQ(found.versions.size(), 1U);
+  EXPECT_EQ(found.versions.at("newer").modified, revision{7});
+}
+
 TEST_F(real_postgres, rolls_back_to_a_superseded_row_that_the_states_table_lacks) {
   bind();
   execute(export_of({row_with_json("k", 2, "1")}));

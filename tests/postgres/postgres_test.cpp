@@ -67,7 +67,9 @@ public:
       return binding_query{};
     if (roll < 33)
       return audit_request{
-        marks(), revision{rng_.below(150)}, {{keys_[rng_.below(6)], revision{rng_.below(100)}}}};
+        marks(),
+        revision{rng_.below(150)},
+        {{keys_[rng_.below(6)], {revision{rng_.below(100)}, revision{rng_.below(50)}}}}};
     if (roll < 35)
       return bind_request{{}, {owner_, 7}};
     if (roll < 43) {

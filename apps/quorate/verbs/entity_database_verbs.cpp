@@ -100,6 +100,9 @@ result<std::string> reconcile_set(const invocation& given, const client& store,
   if (done->lossy_partitions != 0)
     text += "accepted the loss of evicted states in " + std::to_string(done->lossy_partitions)
             + " of 64 partitions.\n";
+  if (done->replaced_rows != 0)
+    text += "rows that were newer than their states, and are being replaced: "
+            + std::to_string(done->replaced_rows) + ".\n";
   if (done->unaudited_partitions != 0)
     text +=
       std::to_string(done->unaudited_partitions)

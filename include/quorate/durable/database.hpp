@@ -31,6 +31,7 @@ struct reconcile_options {
   /// After a restore or a forced recovery, deletes the rows that are newer than the store.
   bool roll_back = false;
   /// Uses a database that lacks evicted states. Those entities get an older state, or none.
+  /// Also replaces the rows that are newer than their states in the store.
   bool accept_loss = false;
 };
 
@@ -43,6 +44,7 @@ struct reconcile_outcome {
   std::uint32_t unaudited_partitions = 0;
   std::uint64_t states = 0; ///< The rows in the view, before a rollback.
   std::uint64_t states_without_json = 0;
+  std::uint64_t replaced_rows = 0; ///< The rows that were newer than their states in the store.
 };
 
 /// Audits all rows against the store's checksums, and makes the database match the store. The hosts

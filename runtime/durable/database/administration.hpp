@@ -69,6 +69,8 @@ private:
     export_marks missing;
     std::map<std::uint32_t, row_digest> baselines; ///< These make the rows pass the next audit.
     std::string loss;                              ///< Describes the loss, if there is any.
+    /// The entities whose rows are newer than their states, and so come from another history.
+    std::vector<std::string> newer_rows;
   };
   /// Changes an attachment, and returns the further steps of that transaction.
   using transition = std::function<result<kv::txn_block>(attachment&, const snapshot&)>;
@@ -93,6 +95,8 @@ private:
   result<audit_result> audit(const snapshot& current, const bind_request& planned) const;
   result<bind_request> plan_binding(const comparison& compared,
                                     const reconcile_options& allowed) const;
+  result<void> outdate_rows(const snapshot& current,
+                            const std::vector<std::string>& entities) const;
   result<void> bind_restored(const snapshot& current, const bind_request& request) const;
 
   // -- administration_adopt.cpp

@@ -3,6 +3,7 @@
 #include "runtime/base/random.hpp"
 #include "runtime/durable/database/administration.hpp"
 #include "runtime/durable/database/marks.hpp"
+#include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
 
 namespace quorate::durable {
@@ -35,6 +36,12 @@ std::string describe_loss(const std::set<std::uint32_t>& partitions, std::int64_
          + " Check its URL, restore a newer copy of the database, or accept the loss.";
 }
 
+std::string describe_newer_rows(const std::vector<std::string>& entities) {
+  return "Rows that are newer than their states in the store: " + std::to_string(entities.size())
+         + ". The table of states is from another history of the set, or another program writes to it."
+           " Restore the right table, or accept the loss of those rows.";
+}
+
 } // namespace
 
 /// Hosts may keep running: the database keeps each evicted row after a newer row has replaced it,
@@ -50,7 +57,7 @@ result<database_administrator::audit_result> database_administrator::audit(
   const auto listed = visit_states(page, [&](const kv::range_reply& states) {
     for (const auto& record : states.range.records) {
       const auto key = keys_.entity_of(folder::state, record.key).value_or("");
-      request.residents[key] = record.create_revision;
+      request.residents[key] = {record.create_revision, record.mod_revision};
     }
     return result<void>{};
   });
@@ -94,6 +101,9 @@ result<database_administrator::audit_result> database_administrator::audit(
   out.outcome.lossy_partitions = static_cast<std::uint32_t>(lossy.size());
   out.outcome.states = found->states;
   out.outcome.states_without_json = found->states_without_json;
+  for (const auto& [key, row] : found->versions)
+    out.newer_rows.push_back(key);
+  out.outcome.replaced_rows = out.newer_rows.size();
   out.loss = lossy.empty() ? "" : describe_loss(lossy, missing_rows);
   return out;
 }
@@ -142,6 +152,26 @@ result<bind_request> database_administrator::plan_binding(const comparison& comp
   return out;
 }
 
+/// Writes the entities' states again, so that their next exports replace the rows.
+result<void> database_administrator::outdate_rows(const snapshot& current,
+                                                  const std::vector<std::string>& entities) const {
+  for (const auto& entity : entities) {
+    const auto key = keys_.key(folder::state, entity);
+    const auto stored = sharding::records_in(
+      io_.store(sharding::grouped_read({txns::key_value_query(kv::single_key(key))})));
+    if (!stored)
+      return stored.error();
+    for (const auto& state : *stored)
+      if (auto written = write_while_unchanged(
+            current, {{{txns::mod_revision_equals(key, state.mod_revision)},
+                       {txns::put(key, state.value)},
+                       {}}});
+          !written)
+        return written;
+  }
+  return {};
+}
+
 /// The rollback of incomplete tables may change their sums, so the new baselines come from another
 /// audit. No host exports meanwhile.
 result<void> database_administrator::bind_restored(const snapshot& current,
@@ -168,6 +198,10 @@ result<reconcile_outcome> database_administrator::reconcile(
     return audited.error();
   if (!audited->loss.empty() && !allowed.accept_loss)
     return make_error(errc::precondition_failed, audited->loss);
+  if (!audited->newer_rows.empty() && !allowed.accept_loss)
+    return make_error(errc::precondition_failed, describe_newer_rows(audited->newer_rows));
+  if (const auto outdated = outdate_rows(compared->store, audited->newer_rows); !outdated)
+    return outdated.error();
   request->assumed = audited->missing;
   request->baselines = audited->baselines;
   const auto& attached = compared->store.editor.database();

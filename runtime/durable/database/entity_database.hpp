@@ -132,12 +132,18 @@ struct export_request {
 /// Reads the set's binding, and whether the set has rows.
 struct binding_query {};
 
+/// The revisions of a state's key in the store.
+struct resident_revisions {
+  revision created{};
+  revision modified{};
+};
+
 /// Reads all rows, and sums up the states that had been evicted at the revision `as_of`. Also reads
 /// the binding, and the sequence numbers for `marks`, whichever timeline has written them.
 struct audit_request {
   export_marks marks{};
   revision as_of{};
-  std::map<std::string, revision> residents{}; ///< The creation revisions of the store's states.
+  std::map<std::string, resident_revisions> residents{};
 };
 
 /// The revision of all rows after an adoption. Every state in a store has a higher revision.
@@ -190,7 +196,9 @@ struct database_reply {
   std::string cursor{}; ///< The cursor of the next page; empty after the last page.
 
   std::set<std::uint32_t> accepted{};
-  /// By key: the exported rows as they were sent, and the `keys_to_verify` as they are stored.
+  /// By key: the exported rows as they were sent, and the `keys_to_verify` as they are stored. An
+  /// audit has the revisions of the rows up to `as_of` that are newer than their states in the
+  /// store.
   std::map<std::string, row_version> versions{};
   /// By key. The empty key stands for a witness, or for the deletion of expired rows.
   std::map<std::string, row_refusal> refusals{};

@@ -96,6 +96,7 @@ private:
   void raise_horizon(export_request request);
   void send_export(export_request request);
   void on_exported(const result<database_reply>& reply);
+  void resume_partition(std::uint32_t partition);
   void end_export(resident& entity, const database_reply& reply);
   void set_aside(resident& entity, const std::string& cause);
   std::size_t batch_size() const noexcept;

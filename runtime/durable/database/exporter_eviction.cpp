@@ -125,7 +125,7 @@ void exporter::verify_rows(const database_reply& reply) {
     if (row.modified > expected.modified) {
       set_aside(
         entity,
-        "is newer than its state in the store, which therefore isn't evicted. Unless its shard has just moved, another program writes to the table.");
+        "is newer than its state in the store, which therefore isn't evicted. Unless its shard has just moved, run 'quorate entity reconcile'.");
       continue;
     }
     context_.report("A state is exported again",

@@ -175,9 +175,7 @@ void exporter::on_exported(const result<database_reply>& reply) {
 
   for (const auto partition : round_->partitions)
     if (reply->accepted.count(partition) != 0) {
-      if (refused_partitions_.erase(partition) != 0)
-        for (auto& refused = residents_[resident_stage::refused]; !refused.empty();)
-          residents_.move_to_back(refused.front(), resident_stage::inherited);
+      resume_partition(partition);
     } else if (acknowledged_.count(partition) != 0) {
       start_session();
       return fail_round(make_error(errc::database_unavailable,
@@ -208,6 +206,14 @@ void exporter::on_exported(const result<database_reply>& reply) {
     next_check_ms_ = 0;
   verify_rows(*reply);
   evict();
+}
+
+/// Exports the states of all refused partitions again, if `partition` was among those.
+void exporter::resume_partition(std::uint32_t partition) {
+  if (refused_partitions_.erase(partition) == 0)
+    return;
+  for (auto& refused = residents_[resident_stage::refused]; !refused.empty();)
+    residents_.move_to_back(refused.front(), resident_stage::inherited);
 }
 
 void exporter::end_export(resident& entity, const database_reply& reply) {

@@ -77,7 +77,7 @@ database_reply memory_tables::run(const audit_request& request) const {
     auto& sum = out.audits[partition_of(row.key)].evicted;
     const auto stored = request.residents.find(row.key);
     if (row.modified <= request.as_of
-        && (stored == request.residents.end() || row.modified < stored->second))
+        && (stored == request.residents.end() || row.modified < stored->second.created))
       sum = sum + row_digest{1, version_of(row).checksum};
   };
   for (const auto& [key, row] : states.rows)
@@ -88,6 +88,11 @@ database_reply memory_tables::run(const audit_request& request) const {
     }
   for (const auto& each : superseded)
     add(each.row);
+  for (const auto& [key, stored] : request.residents)
+    if (const auto row = states.rows.find(key); row != states.rows.end()
+                                                && row->second.modified > stored.modified
+                                                && row->second.modified <= request.as_of)
+      out.versions[key] = {row->second.modified};
   return out;
 }
 

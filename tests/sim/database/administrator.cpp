@@ -127,8 +127,10 @@ void simulated_administrator::add_constraint() {
 
 /// The replica lacks only states that haven't been idle for long enough to be evicted.
 void simulated_administrator::fail_over_with_short_lag() {
-  finish_after(evict_after_ms_ * 3 / 4, "short lag",
-               [this, replica = stores_.tables] { stores_.tables = replica; });
+  finish_after(evict_after_ms_ * 3 / 4, "short lag", [this, replica = stores_.tables] {
+    stores_.tables = replica;
+    ++stores_.server_number;
+  });
 }
 
 /// Hosts export nothing to a subscriber, until it has caught up and its subscription is dropped.

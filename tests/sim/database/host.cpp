@@ -145,7 +145,9 @@ void database_host::submit(durable::request_id id, const durable::database_reque
   // The pool repeats a request after a lost connection, whose server may still run the first copy.
   if (rates_.has_faults && std::holds_alternative<durable::export_request>(request)
       && rng_.chance(10))
-    stores_.time.after(ms(rng_.below(4'000)), [this, run] {
+    stores_.time.after(ms(rng_.below(4'000)), [this, run, server = stores_.server_number] {
+      if (server != stores_.server_number)
+        return;
       // The pool never repeats an export with refusals, so a refusal aborts the first copy.
       auto before = stores_.tables;
       if (const auto copy = run(); copy && !copy->refusals.empty())

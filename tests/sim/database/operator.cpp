@@ -152,6 +152,8 @@ bool simulated_operator::reconcile() {
   }
   if (outcome && outcome->rolled_back_to && outcome->lossy_partitions == 0)
     stores_.hit(has_same_cluster ? "rolled back to directories" : "rolled back");
+  if (outcome && outcome->replaced_rows != 0)
+    stores_.hit("newer row replaced");
   return outcome.has_value();
 }
 

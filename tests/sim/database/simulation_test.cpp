@@ -1,4 +1,5 @@
-// QUORATE_DATABASE_SEEDS=FIRST,COUNT chooses other seeds.
+// QUORATE_DATABASE_SEEDS=FIRST,COUNT chooses other seeds. A single seed that fails prints its
+// whole trace.
 #include "tests/sim/database/simulation.hpp"
 
 #include "runtime/base/mutants.hpp"
@@ -36,7 +37,7 @@ TEST(simulated_database, never_yields_an_empty_or_older_state) {
     trace silent{trace::mode::off};
     if (!run_database_seed(seed, silent, situations))
       continue;
-    trace lines{trace::mode::keep};
+    trace lines{count == 1 ? trace::mode::print : trace::mode::keep};
     const auto why = run_database_seed(seed, lines, situations);
     ADD_FAILURE() << lines.tail() << "\nseed " << seed << ": "
                   << why.value_or("only without a trace");
@@ -68,20 +69,25 @@ TEST(simulated_database, never_yields_an_empty_or_older_state) {
     EXPECT_TRUE(count < 200 || situations[each] > 0) << each;
 }
 
+/// Runs a seed that must pass, and returns how often it has met `situation`.
+std::uint64_t count_in_passing_seed(std::uint64_t seed, const char* situation) {
+  trace silent{trace::mode::off};
+  database_coverage situations;
+  EXPECT_EQ(run_database_seed(seed, silent, situations), std::nullopt);
+  return situations[situation];
+}
+
 TEST(simulated_database, serves_accepted_rows_in_a_partition_without_evictions) {
-  for (const std::uint64_t seed : {3'057'226'150U, 3'057'227'500U}) {
-    trace silent{trace::mode::off};
-    database_coverage situations;
-    EXPECT_EQ(run_database_seed(seed, silent, situations), std::nullopt);
-    EXPECT_GT(situations["states restored alone"], 0U);
-  }
+  EXPECT_GT(count_in_passing_seed(3'057'226'150U, "states restored alone"), 0U);
+  EXPECT_GT(count_in_passing_seed(3'057'227'500U, "states restored alone"), 0U);
 }
 
 TEST(simulated_database, resumes_a_partition_that_recovers_while_the_session_ends) {
-  trace silent{trace::mode::off};
-  database_coverage situations;
-  EXPECT_EQ(run_database_seed(2'415'569'357U, silent, situations), std::nullopt);
-  EXPECT_GT(situations["partition reattached"], 1U);
+  EXPECT_GT(count_in_passing_seed(2'415'569'357U, "partition reattached"), 1U);
+}
+
+TEST(simulated_database, replaces_a_row_that_is_newer_than_its_state) {
+  EXPECT_GT(count_in_passing_seed(2'415'563'961U, "newer row replaced"), 0U);
 }
 
 TEST(batch_limit, settles_below_the_timeout_of_a_slow_server_and_recovers) {

@@ -93,6 +93,7 @@ public:
 
   std::uint64_t store_epoch = 0;      ///< Raising it drops the store requests in flight.
   std::uint64_t connection_epoch = 0; ///< Raising it drops the database requests in flight.
+  std::uint64_t server_number = 0;    ///< Rises when a replica takes over.
   bool refuses_exports = false;
   bool is_being_administered = false; ///< Bindings fail meanwhile.
   bool may_have_lost = false;         ///< Only then may the operator have to accept a loss.
