@@ -100,6 +100,8 @@ void read_row(const row_set& rows, int row, database_reply& out) {
                    revision{number_at(6)},
                    revision{number_at(7)},
                    number_at(8)};
+  } else if (kind == "foreign") {
+    out.foreign_witnesses = number_at(1);
   } else if (kind == "rows") {
     out.has_rows = true;
   } else if (kind == "sum") {
@@ -142,6 +144,7 @@ std::vector<statement> statements_of(const std::string& set, const audit_request
   }
   auto out = statements_of(set, binding_query{});
   out.push_back({QUORATE_SELECT_MARKS_SQL, mark_parameters(set, {}, request.marks)});
+  out.push_back(select_foreign_witnesses(set, request.next_owner));
   // A table that has just been restored has no statistics.
   out.push_back({"SELECT set_config('enable_nestloop', 'off', true)"});
   const auto as_of = number(request.as_of.value);

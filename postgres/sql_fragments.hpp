@@ -47,6 +47,12 @@
 #define QUORATE_IS_WITNESS_SQL                                                                     \
   "id > decode('006d61726b', 'hex') AND id < decode('006d61726c', 'hex') AND revision = 0"
 
+/// `database_reply::foreign_witnesses`, for the timeline in $2 and $3.
+#define QUORATE_FOREIGN_WITNESSES_SQL                                                              \
+  "(SELECT coalesce(sum(1 + abs(hashtext(encode(id, 'hex') || type)::bigint)), 0)::bigint "        \
+  " FROM quorate_states WHERE entity_set = $1 AND " QUORATE_IS_WITNESS_SQL                         \
+  "   AND type <> " QUORATE_WITNESS_TYPE_SQL ")"
+
 /// The marks in `mark_parameters`.
 #define QUORATE_MARKS_SQL "unnest($4, $5, $6, $7) AS m (partition, session, sequence, has_witness)"
 
@@ -98,6 +104,11 @@ inline std::vector<parameter> mark_parameters(const std::string& set,
                              witnesses.build()};
   out.insert(out.end(), more.begin(), more.end());
   return out;
+}
+
+inline statement select_foreign_witnesses(const std::string& set, const durable::timeline& owner) {
+  return {"SELECT 'foreign', " QUORATE_FOREIGN_WITNESSES_SQL,
+          {text(set), text(to_string(owner.cluster)), number(owner.generation)}};
 }
 
 /// Returns the keys, and their partitions.

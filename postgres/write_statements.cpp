@@ -161,7 +161,9 @@ WITH bound AS (
   UPDATE quorate_partitions
   SET cluster = $2, generation = $3, attachment = $4, former_cluster = $5, former_revision = $6,
       )" QUORATE_RECORD_USE_SQL R"(
-  WHERE (entity_set, cluster, generation) = ($1, $7, $8) RETURNING partition
+  WHERE (entity_set, cluster, generation) = ($1, $7, $8)
+    AND ($9 = 0 OR )" QUORATE_FOREIGN_WITNESSES_SQL R"( IN (0, $9 - 1))
+  RETURNING partition
 ) )" QUORATE_ACCEPT_SQL " FROM bound";
 
 #define QUORATE_RESTORE_ROWS_SQL(state)                                                            \
@@ -344,6 +346,8 @@ std::vector<statement> statements_of(const std::string& set, const bind_request&
       number(binding.former_revision.value),
       replaces ? text(to_string(request.expected.cluster)) : partition_array(all),
       number(replaces ? request.expected.generation : std::uint64_t{adopts})}}};
+  if (const auto& audited = request.audited_witnesses; replaces)
+    out.back().parameters.push_back(number(audited ? *audited + 1 : 0));
   if (request.change == row_change::roll_back)
     for (const auto* sql : rollback_sql)
       out.push_back({sql, {text(set), as_of}});
@@ -361,6 +365,7 @@ std::vector<statement> statements_of(const std::string& set, const bind_request&
        {text(set), number(partition), number(baseline.count), number(baseline.checksum), as_of}});
   }
   append(out, statements_of(set, binding_query{}));
+  out.push_back(select_foreign_witnesses(set, binding.owner));
   return out;
 }
 

@@ -167,6 +167,26 @@ TEST_F(real_postgres, audits_the_rows_that_are_newer_than_their_states) {
   EXPECT_EQ(found.versions.at("newer").modified, revision{7});
 }
 
+TEST_F(real_postgres, binds_no_table_that_was_replaced_after_the_audit) {
+  const timeline successor{{2, 2}};
+  bind();
+  execute(export_of({row_with_json("k", 2, "1")}));
+  sql("CREATE TABLE dump AS TABLE quorate_states");
+  execute(export_of({row_with_json("k", 9, "2")}));
+  bind_request rollback{first_owner, {successor, 7}, row_change::roll_back, revision{15}};
+  const auto audit = [&] {
+    rollback.audited_witnesses = execute(audit_request{{}, revision{15}, {}, successor})
+                                   .foreign_witnesses;
+  };
+  audit();
+  restore_states_from("dump");
+  EXPECT_TRUE(execute(rollback).binding->owner == first_owner);
+  audit();
+  const auto bound = execute(rollback);
+  EXPECT_TRUE(bound.binding->owner == successor);
+  EXPECT_EQ(bound.foreign_witnesses, 0U);
+}
+
 TEST_F(real_postgres, rolls_back_to_a_superseded_row_that_the_states_table_lacks) {
   bind();
   execute(export_of({row_with_json("k", 2, "1")}));

@@ -152,7 +152,8 @@ result<void> database_administrator::bind(const bind_request& request) const {
   if (!reply)
     return reply.error();
   const auto bound = reply->binding.value_or(set_binding{});
-  if (bound.owner != request.binding.owner || bound.id != request.binding.id)
+  if (bound.owner != request.binding.owner || bound.id != request.binding.id
+      || (request.audited_witnesses && reply->foreign_witnesses != 0))
     return database_changed_error();
   return {};
 }

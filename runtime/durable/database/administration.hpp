@@ -71,6 +71,7 @@ private:
     std::string loss;                              ///< Describes the loss, if there is any.
     /// The entities whose rows are newer than their states, and so come from another history.
     std::vector<std::string> newer_rows;
+    std::uint64_t foreign_witnesses = 0;
   };
   /// Changes an attachment, and returns the further steps of that transaction.
   using transition = std::function<result<kv::txn_block>(attachment&, const snapshot&)>;

@@ -50,7 +50,7 @@ result<database_administrator::audit_result> database_administrator::audit(
   const snapshot& current, const bind_request& planned) const {
   constexpr std::uint64_t page_keys_max = 10'000;
   const auto as_of = planned.as_of;
-  audit_request request{current.marks, as_of};
+  audit_request request{current.marks, as_of, {}, planned.binding.owner};
   auto page = txns::keys_only_query({});
   page.at_revision = current.at;
   page.limit = page_keys_max;
@@ -103,6 +103,7 @@ result<database_administrator::audit_result> database_administrator::audit(
   out.outcome.states_without_json = found->states_without_json;
   for (const auto& [key, row] : found->versions)
     out.newer_rows.push_back(key);
+  out.foreign_witnesses = found->foreign_witnesses;
   out.outcome.replaced_rows = out.newer_rows.size();
   out.loss = lossy.empty() ? "" : describe_loss(lossy, missing_rows);
   return out;
@@ -204,6 +205,7 @@ result<reconcile_outcome> database_administrator::reconcile(
     return outdated.error();
   request->assumed = audited->missing;
   request->baselines = audited->baselines;
+  request->audited_witnesses = audited->foreign_witnesses;
   const auto& attached = compared->store.editor.database();
   const auto update_store = [&] {
     const auto changed = change(attached, [&](attachment& next, const snapshot&) {

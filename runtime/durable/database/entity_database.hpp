@@ -144,6 +144,7 @@ struct audit_request {
   export_marks marks{};
   revision as_of{};
   std::map<std::string, resident_revisions> residents{};
+  timeline next_owner{}; ///< See `database_reply::foreign_witnesses`.
 };
 
 /// The revision of all rows after an adoption. Every state in a store has a higher revision.
@@ -165,6 +166,9 @@ struct bind_request {
   revision as_of{};
   export_marks assumed{}; ///< The database counts as having reached these marks.
   std::map<std::uint32_t, row_digest> baselines{}; ///< By partition; valid from `as_of` on.
+  /// The binding takes over the witnesses of other timelines. If this is set, they must be those
+  /// that the audit has found, or nothing changes: the table may have been replaced meanwhile.
+  std::optional<std::uint64_t> audited_witnesses{};
 };
 
 using database_request = std::variant<load_request, export_request, binding_query, audit_request,
@@ -210,6 +214,9 @@ struct database_reply {
   std::map<std::uint32_t, partition_audit> audits{};
   std::uint64_t states = 0; ///< The audit's count of the rows in the view.
   std::uint64_t states_without_json = 0;
+  /// A checksum of the witnesses that don't belong to the audit's `next_owner`, or to the owner in
+  /// a `bind_request`. Zero if there are none.
+  std::uint64_t foreign_witnesses = 0;
 };
 
 } // namespace quorate::durable

@@ -39,6 +39,16 @@ reached_sequences memory_tables::reached(const export_marks& marks,
   return out;
 }
 
+std::uint64_t memory_tables::checksum_of_foreign_witnesses(const timeline& owner) const {
+  std::uint64_t out = 0;
+  for (const auto& [id, proof] : states.witnesses)
+    if (proof.owner != owner)
+      out += sharding::fnv1a(std::to_string(id.first) + '/' + std::to_string(id.second) + '/'
+                             + std::to_string(proof.sequence) + '/' + to_string(proof.owner.cluster)
+                             + std::to_string(proof.owner.generation));
+  return out;
+}
+
 database_reply memory_tables::run(const load_request& request) const {
   constexpr std::size_t page_rows_max = 5; // Small, so that simulations see several pages.
   database_reply out;
@@ -73,6 +83,7 @@ database_reply memory_tables::run(const audit_request& request) const {
   auto out = run(binding_query{});
   out.marks = reached(request.marks, std::nullopt);
   out.audits = partitions.audits;
+  out.foreign_witnesses = checksum_of_foreign_witnesses(request.next_owner);
   const auto add = [&](const state_row& row) {
     auto& sum = out.audits[partition_of(row.key)].evicted;
     const auto stored = request.residents.find(row.key);
@@ -202,7 +213,11 @@ database_reply memory_tables::run(const bind_request& request) {
   auto before = run(binding_query{});
   const auto former = partitions.binding.value_or(set_binding{});
   const bool adopts = request.change == row_change::adopt;
-  if (former.owner != request.expected || (!before.binding && before.has_rows && !adopts))
+  const auto foreign = before.foreign_witnesses = checksum_of_foreign_witnesses(
+    request.binding.owner);
+  const bool is_audited = foreign == 0 || foreign == request.audited_witnesses.value_or(foreign);
+  if (former.owner != request.expected || !is_audited
+      || (!before.binding && before.has_rows && !adopts))
     return before;
   auto& binding = partitions.binding.emplace(request.binding);
   binding.newest_revision = former.newest_revision;

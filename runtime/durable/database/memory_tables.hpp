@@ -50,6 +50,7 @@ public:
   constraint refuses = [](std::uint32_t, const state_row&) { return false; };
 
 private:
+  std::uint64_t checksum_of_foreign_witnesses(const timeline& owner) const;
   database_reply run(const load_request& request) const;
   database_reply run(const export_request& request);
   database_reply run(const binding_query& request) const;

@@ -90,6 +90,10 @@ TEST(simulated_database, replaces_a_row_that_is_newer_than_its_state) {
   EXPECT_GT(count_in_passing_seed(2'415'563'961U, "newer row replaced"), 0U);
 }
 
+TEST(simulated_database, rolls_back_no_table_that_was_replaced_after_the_audit) {
+  EXPECT_GT(count_in_passing_seed(7'100'015'222U, "states restored alone"), 0U);
+}
+
 TEST(batch_limit, settles_below_the_timeout_of_a_slow_server_and_recovers) {
   durable::batch_limit limit{1'000};
   const auto count_timeouts = [&](std::uint64_t ms_per_row) {

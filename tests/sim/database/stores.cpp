@@ -162,7 +162,8 @@ result<durable::database_reply> simulated_stores::execute(
     }
   if (!out.refusals.empty())
     hit("row refused");
-  if (bind != nullptr && accepts_loss && (!bind->assumed.empty() || !bind->baselines.empty()))
+  if (bind != nullptr && accepts_loss && out.foreign_witnesses == 0
+      && (!bind->assumed.empty() || !bind->baselines.empty()))
     accept_loss(*bind);
   return out;
 }
