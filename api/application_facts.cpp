@@ -171,7 +171,7 @@ result<void> add_shard_set(fact_reader& reader, const std::string& name,
   const sharding::shard_keys keys{name};
   std::vector<key_range> ranges{only(keys.layout_key()), prefix(keys.successor_key({})),
                                 prefix(keys.unreachable_reports_prefix())};
-  for (const auto& [report, folder] : sharding::health_report_folders)
+  for (const auto report : {kind::failing_requests, kind::refused_partitions})
     ranges.push_back(prefix(keys.health_report_key(report)));
   const auto entries = reader.read_together(ranges);
   if (!entries)

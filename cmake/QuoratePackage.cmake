@@ -120,7 +120,8 @@ function(quorate_install_service package_dir)
   set(headers "${CMAKE_INSTALL_INCLUDEDIR}/quorate-service")
   install(
     FILES "${PROJECT_SOURCE_DIR}/service/application.hpp" "${PROJECT_SOURCE_DIR}/service/http_server.hpp"
-          "${PROJECT_SOURCE_DIR}/service/durable_service.hpp" "${PROJECT_SOURCE_DIR}/service/log.hpp"
+          "${PROJECT_SOURCE_DIR}/service/durable_service.hpp" "${PROJECT_SOURCE_DIR}/service/entity_request.hpp"
+          "${PROJECT_SOURCE_DIR}/service/log.hpp"
           "${PROJECT_SOURCE_DIR}/service/monitor.hpp" "${PROJECT_SOURCE_DIR}/service/node_service.hpp"
           "${PROJECT_SOURCE_DIR}/service/sources.hpp"
     DESTINATION "${headers}/service")

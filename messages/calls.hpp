@@ -46,6 +46,7 @@ struct request {
   /// The receiver passes the call on to the shard's owner. Sent only to fenced hosts, which exist
   /// since release 0.6.0.
   bool needs_relay = false;
+  std::string traceparent{}; ///< Releases before 0.6.0 ignore it.
 };
 
 /// The shard owner's reply.
@@ -75,6 +76,7 @@ void late_fields(Visitor& f, request& x) {
   f(2, x.metadata);
   f(3, x.depth);
   f(4, x.needs_relay);
+  f(5, x.traceparent);
 }
 
 template <class Inspector>

@@ -96,7 +96,8 @@ struct poll_reply {
   /// `last_received_token`.
   bool has_claim_list = false;
   std::vector<job_claim> claims;
-  std::string schedule_problem; ///< See `queue_summary::schedule_problem`.
+  std::string schedule_problem;            ///< See `queue_summary::schedule_problem`.
+  std::vector<std::string> traceparents{}; ///< Empty, or one for each job.
 };
 
 /// Asks for one page of the queues that the caller may read, in the order of their names.
@@ -197,6 +198,12 @@ inspected<Inspector, queue_list_reply> inspect(Inspector& f, queue_list_reply& x
 template <class Visitor>
 void late_fields(Visitor& f, queue_list_reply& x) {
   f(1, x.feature_level);
+}
+
+/// Visits the field that was added in release 0.6.0.
+template <class Visitor>
+void late_fields(Visitor& f, poll_reply& x) {
+  f(3, x.traceparents);
 }
 
 } // namespace quorate::kv

@@ -1,10 +1,17 @@
-# Operating system wrappers for the modules outside the runtime. They use only the public headers and no CAF, so they
-# are also available in builds without actors.
+# Operating system wrappers and text formats for the modules outside the runtime. They use only the public headers and no
+# CAF, so they are also available in builds without actors.
 find_package(Threads REQUIRED)
 
-add_library(quorate_platform OBJECT crash_hook.cpp descriptor.cpp file_limit.cpp isolated_call.cpp signal_blocker.cpp process_memory.cpp sockets.cpp task_thread.cpp)
+add_library(quorate_platform OBJECT crash_hook.cpp descriptor.cpp file_limit.cpp isolated_call.cpp json_text.cpp
+                                    signal_blocker.cpp process_memory.cpp sockets.cpp task_pool.cpp task_thread.cpp)
+if(QUORATE_BUILD_ACTORS) # Only then is Boost required.
+  target_sources(quorate_platform PRIVATE base64.cpp)
+  target_include_directories(quorate_platform SYSTEM PRIVATE "${QUORATE_BOOST_INCLUDE_DIR}")
+endif()
 quorate_compile_settings(quorate_platform)
 quorate_even_parts(quorate_platform 1)
 target_include_directories(quorate_platform PRIVATE "${PROJECT_SOURCE_DIR}/include" "${PROJECT_SOURCE_DIR}")
+target_include_directories(quorate_platform SYSTEM PRIVATE
+                           $<TARGET_PROPERTY:nlohmann_json::nlohmann_json,INTERFACE_INCLUDE_DIRECTORIES>)
 # Private, because Threads adds -pthread, which is incompatible with the precompiled CAF header.
 target_link_libraries(quorate_platform PRIVATE Threads::Threads)

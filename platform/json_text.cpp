@@ -1,13 +1,15 @@
-#include "service/queues/json_text.hpp"
+#include "platform/json_text.hpp"
 
-#include "service/json.hpp"
+#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <charconv>
 
-namespace quorate::service {
+namespace quorate::platform {
 
 namespace {
+
+using nlohmann::json;
 
 constexpr int json_depth_max = 128;
 constexpr std::string_view json_whitespace = " \t\r\n";
@@ -71,7 +73,19 @@ error json_error_at(std::string_view text, std::size_t offset, const std::string
 std::string cause_of_json_error(std::string_view message) {
   message = message.substr(0, message.find("; last read"));
   const auto dash = message.find(" - ");
-  return dash == std::string_view::npos ? "a syntax error" : text_of(message.substr(dash + 3));
+  return dash == std::string_view::npos ? "a syntax error" : std::string{message.substr(dash + 3)};
+}
+
+std::string_view trim_json_text(std::string_view text) noexcept {
+  text.remove_prefix(std::min(text.size(), text.find_first_not_of(json_whitespace)));
+  return text.substr(0, text.find_last_not_of(json_whitespace) + 1);
+}
+
+std::string_view without_body_padding(std::string_view body) {
+  constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
+  if (body.substr(0, byte_order_mark.size()) == byte_order_mark)
+    body.remove_prefix(byte_order_mark.size());
+  return body.substr(0, body.find_last_not_of(std::string_view{"\0 \t\r\n", 5}) + 1);
 }
 
 } // namespace
@@ -91,6 +105,8 @@ result<void> check_json_text(std::string_view text) {
   });
   if (!out)
     return out;
+  if (json::accept(masked))
+    return {};
   try {
     const auto discard = [](int, json::parse_event_t, json&) { return false; };
     [[maybe_unused]] const auto discarded = json::parse(masked, discard);
@@ -102,38 +118,64 @@ result<void> check_json_text(std::string_view text) {
   return {};
 }
 
-std::string_view trim_json_text(std::string_view text) {
-  text.remove_prefix(std::min(text.size(), text.find_first_not_of(json_whitespace)));
-  return text.substr(0, text.find_last_not_of(json_whitespace) + 1);
+result<std::string_view> read_json_body(std::string_view body) {
+  body = without_body_padding(body);
+  if (body.empty())
+    return std::string_view{"{}"};
+  if (const auto valid = check_json_text(body); !valid)
+    return valid.error();
+  return trim_json_text(body);
 }
 
-std::vector<std::string_view> split_json_text(std::string_view container, std::size_t count_max) {
-  std::vector<std::string_view> out;
-  std::size_t start = 1;
-  visit_json_structure(container, [&](std::size_t i, int depth) {
-    if (depth == 1 && std::string_view{",:]}"}.find(container[i]) != std::string_view::npos) {
-      if (const auto part = trim_json_text(container.substr(start, i - start)); !part.empty())
-        out.push_back(part);
-      start = i + 1;
-    }
-    return out.size() < count_max;
+bool is_empty_json_body(std::string_view body) {
+  return without_body_padding(body).empty();
+}
+
+std::string_view json_parts::next() noexcept {
+  auto end = rest_.size();
+  visit_json_structure(rest_, [&](std::size_t i, int depth) {
+    const char c = rest_[i];
+    if (depth == 0 && (c == ',' || c == ':' || c == ']' || c == '}'))
+      end = i;
+    return end != i;
   });
+  const auto part = trim_json_text(rest_.substr(0, end));
+  rest_.remove_prefix(std::min(end + 1, rest_.size()));
+  return part;
+}
+
+std::size_t json_parts::count() const noexcept {
+  std::size_t out = 0;
+  for (auto rest = *this; !rest.next().empty();)
+    ++out;
   return out;
 }
 
-std::string decode_json_string(std::string_view quoted) {
+std::string decode_json_string(std::string_view quoted, lone_surrogate policy) {
   if (quoted.find('\\') == std::string_view::npos)
-    return text_of(quoted.substr(1, quoted.size() - 2));
+    return std::string{quoted.substr(1, quoted.size() - 2)};
   const auto masked = mask_lone_surrogates(quoted, 'e');
   auto out = json::parse(masked).get<std::string>();
   if (masked == quoted)
     return out;
   // With another mask, the decoded text differs exactly in the first byte of each lone surrogate.
   const auto other = json::parse(mask_lone_surrogates(quoted, 'f')).get<std::string>();
+  const std::string_view start = policy == lone_surrogate::keep ? "\xED" : "\xEF\xBF\xBD";
   for (std::size_t i = 0; i < out.size(); ++i)
-    if (out[i] != other[i])
-      out[i] = '\xED';
+    if (out[i] != other[i]) {
+      start.copy(&out[i], start.size());
+      i += 2;
+    }
   return out;
 }
 
-} // namespace quorate::service
+std::optional<double> json_number_in(std::string_view value) {
+  if (value.front() == '"')
+    value = value.substr(1, value.size() - 2);
+  if (value.find_first_of("-0123456789") != value.find_first_not_of(' '))
+    return std::nullopt;
+  const auto number = json::parse(value, nullptr, false);
+  return number.is_number() ? std::optional{number.get<double>()} : std::nullopt;
+}
+
+} // namespace quorate::platform

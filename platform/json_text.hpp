@@ -1,31 +1,59 @@
-// Takes JSON text apart without converting its values, so that a value can be stored as it was
-// written. Time and memory are linear in the size of the text.
+// The reader of all JSON that callers and workers send. It takes the text apart without building a
+// document, so a value can be stored as it was written, and reading needs at most a few copies of
+// the text.
 //
-// Thread safety: functions without shared state.
+// Thread safety: values, and functions without shared state.
 #pragma once
 
 #include <quorate/result.hpp>
 
 #include <cstddef>
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
-namespace quorate::service {
+namespace quorate::platform {
 
 /// Checks that `text` is one JSON value in UTF-8, with at most 128 levels of nesting. Strings may
 /// contain lone surrogates. Errors: `invalid_argument`, with the line and the column.
 result<void> check_json_text(std::string_view text);
 
-/// Returns `text` without the surrounding whitespace.
-std::string_view trim_json_text(std::string_view text);
+/// Checks a request's body, and returns its value. Ignores a byte order mark, and trailing zero
+/// bytes, which C programs may send. An empty body counts as `{}`. Errors: as above.
+result<std::string_view> read_json_body(std::string_view body);
+/// Returns whether a body has nothing but what `read_json_body` ignores.
+bool is_empty_json_body(std::string_view body);
 
-/// Returns the elements of a checked array, or the keys and values of a checked object in turn.
-/// Stops after `count_max` parts.
-std::vector<std::string_view> split_json_text(std::string_view container, std::size_t count_max);
+// The remaining functions require a checked value, without surrounding whitespace.
 
-/// Decodes a checked string, including its quotes. A lone surrogate becomes three bytes, as in
-/// WTF-8, so different strings stay different.
-std::string decode_json_string(std::string_view quoted);
+/// Iterates over the elements of an array, or over the keys and values of an object in turn.
+class json_parts {
+public:
+  explicit json_parts(std::string_view container) noexcept : rest_(container.substr(1)) {
+    // nop
+  }
 
-} // namespace quorate::service
+  /// Returns an empty text after the last part. O(size of the part).
+  std::string_view next() noexcept;
+  /// Returns the number of remaining parts.
+  std::size_t count() const noexcept;
+
+private:
+  std::string_view rest_;
+};
+
+/// How to decode an escape such as `\ud83d`, which remains if JavaScript cuts an emoji.
+enum class lone_surrogate : std::uint8_t {
+  keep,    ///< As three bytes, as in WTF-8, so that different strings stay different.
+  replace, ///< As U+FFFD, so that the result is UTF-8.
+};
+
+/// Decodes a string, which includes its quotes.
+std::string decode_json_string(std::string_view quoted,
+                               lone_surrogate policy = lone_surrogate::keep);
+
+/// Returns the value of a number, or of a string that contains only a number.
+std::optional<double> json_number_in(std::string_view value);
+
+} // namespace quorate::platform

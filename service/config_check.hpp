@@ -2,7 +2,7 @@
 // a listening port, so it also works next to the running process.
 #pragma once
 
-#include "service/json_port.hpp"
+#include "service/json_api/json_port.hpp"
 
 #include <quorate/node_options.hpp>
 #include <quorate/result.hpp>

@@ -121,7 +121,7 @@ result<void> durable_service::serve(application& app, const std::string& address
   if (address != "off") {
     const auto options = make_port_options("entity_http", port, app.settings(), app.node(),
                                            app.services());
-    auto started = entity_server::start(options, app.client(), served);
+    auto started = entity_server::start(options, app.client(), served, authorizer_);
     if (!started)
       return started.error();
     server = std::move(*started);

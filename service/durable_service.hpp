@@ -9,6 +9,7 @@
 #pragma once
 
 #include "service/application.hpp"
+#include "service/entity_request.hpp"
 
 #include <quorate/durable.hpp>
 
@@ -46,6 +47,13 @@ public:
     return *this;
   }
 
+  /// Lets the service decide on each HTTP request to an entity of any set, for example by a token
+  /// in its headers. **This replaces the cluster's users and roles at that port.**
+  durable_service& authorize(entity_authorizer decide) {
+    authorizer_ = std::move(decide);
+    return *this;
+  }
+
   /// Calls `run_application` with the options `--api`, `--api-cert`, `--api-key` and `--api-ca`,
   /// and returns the exit code.
   int run(int argc, const char* const* argv) const;
@@ -69,6 +77,7 @@ private:
   std::vector<hosted_set> sets_;
   std::string database_option_;
   database_opener open_database_;
+  entity_authorizer authorizer_;
 };
 
 } // namespace quorate::service

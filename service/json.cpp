@@ -1,6 +1,6 @@
 #include "service/json.hpp"
 
-#include "web/base64.hpp"
+#include "platform/base64.hpp"
 
 #include <quorate/errc.hpp>
 #include <quorate/option_list.hpp>
@@ -45,7 +45,7 @@ bool fits_json_string(std::string_view bytes) {
 
 void set_bytes_field(json& into, const std::string& name, std::string_view bytes) {
   const bool is_text = fits_json_string(bytes);
-  into[name] = is_text ? text_of(bytes) : web::to_base64(bytes);
+  into[name] = is_text ? text_of(bytes) : platform::to_base64(bytes);
   into[name + "_encoding"] = is_text ? "utf-8" : "base64";
 }
 

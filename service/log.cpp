@@ -8,6 +8,7 @@
 
 #include <quorate/endpoint.hpp>
 #include <quorate/errc.hpp>
+#include <quorate/trace.hpp>
 
 #include <chrono>
 #include <map>
@@ -331,6 +332,23 @@ void service_log::dashboard_changed(const dashboard_change& change,
   state_->write(count ? level::info : level::warn, std::move(fields));
 }
 
+void service_log::served(const served_request& request) {
+  json fields{{"event", "request"},
+              {"api", request.api},
+              {"method", request.method},
+              {"path", request.path},
+              {"status", request.status},
+              {"duration_us", request.duration.count()},
+              {"bytes", request.response_bytes},
+              {"client", request.client}};
+  for (const auto& [name, value] :
+       {std::pair{"forwarded_for", request.forwarded_for}, std::pair{"user", request.user},
+        std::pair{"trace_id", trace_id_of(request.traceparent)}})
+    if (!value.empty())
+      fields[name] = value;
+  state_->write(level::info, fields);
+}
+
 void service_log::setting(const std::string& name, const std::string& message) {
   state_->write(level::warn, {{"event", "setting"}, {"name", name}, {"why", message}});
 }
@@ -378,12 +396,15 @@ void service_log::signalled(const std::string& what) {
 
 void service_log::handler_failed(const handler_problem& problem) {
   const bool is_job = problem.is_of_queue;
-  state_->write(level::warn, {{"event", is_job ? "job_problem" : "entity_problem"},
-                              {is_job ? "queue" : "set", problem.name},
-                              {is_job ? "job" : "key", problem.key},
-                              {"code", text_of(to_string(problem.reason.code))},
-                              {"why", problem.reason.message},
-                              {"left_out", problem.left_out}});
+  json fields{{"event", is_job ? "job_problem" : "entity_problem"},
+              {is_job ? "queue" : "set", problem.name},
+              {is_job ? "job" : "key", problem.key},
+              {"code", text_of(to_string(problem.reason.code))},
+              {"why", problem.reason.message},
+              {"left_out", problem.left_out}};
+  if (!problem.traceparent.empty())
+    fields["trace_id"] = trace_id_of(problem.traceparent);
+  state_->write(level::warn, fields);
 }
 
 void service_log::failed(const std::string& what, const error& why) {

@@ -71,6 +71,20 @@ struct dashboard_change {
   std::string item; ///< A reminder's name, or a message's id.
 };
 
+/// A request to a JSON API, and its response.
+struct served_request {
+  std::string_view api;
+  std::string_view method;
+  std::string_view path;
+  int status = 0;
+  std::chrono::microseconds duration{};
+  std::size_t response_bytes = 0;
+  std::string_view user;          ///< Empty unless auth has admitted a user.
+  std::string_view client;        ///< The address of the connection's peer.
+  std::string_view forwarded_for; ///< The header `X-Forwarded-For`, which isn't verified.
+  std::string_view traceparent;
+};
+
 /// Thread safety: all methods may be called from any thread, except the destructor and moves. None
 /// of them waits for whoever reads the lines; the destructor does.
 class service_log {
@@ -94,6 +108,8 @@ public:
   void serves_entities(const std::string& url);
   /// `dashboard_change`: the audit record of a change, with its number of items or its error.
   void dashboard_changed(const dashboard_change& change, const result<std::uint64_t>& count);
+  /// `request`: a line of the access log.
+  void served(const served_request& request);
   /// `setting`: a warning that a setting is ignored, or has an unexpected effect.
   void setting(const std::string& name, const std::string& message);
   void stopping(const std::string& why);

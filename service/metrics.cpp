@@ -306,6 +306,32 @@ void add_table(families& out, const nodes_view& table, const service_numbers& nu
         table.pause.until_ms > table.log_time_ms);
 }
 
+void add_requests(families& out, const std::vector<request_series>& requests) {
+  families counts;
+  families durations;
+  family(counts, "http_requests_total", "Requests to the JSON APIs, by route and status.",
+         MetricType::Counter);
+  family(durations, "http_request_duration_seconds",
+         "The time from a complete request to its response.", MetricType::Histogram);
+  for (const auto& series : requests) {
+    ClientMetric metric;
+    metric.label = {label("api", series.api), label("set", series.set),
+                    label("message", series.message),
+                    label("status", std::to_string(series.status))};
+    auto& histogram = metric.histogram;
+    for (std::size_t i = 0; i < series.counts.size(); ++i)
+      histogram.bucket.push_back(
+        {histogram.sample_count += series.counts[i], request_series::bounds_s[i]});
+    histogram.sample_sum = series.total_s;
+    add(counts.front(), static_cast<double>(histogram.sample_count), metric.label);
+    if (histogram.sample_count != 0)
+      durations.front().metric.push_back(std::move(metric));
+  }
+  for (auto* each : {&counts.front(), &durations.front()})
+    if (!each->metric.empty())
+      out.push_back(std::move(*each));
+}
+
 } // namespace
 
 std::uint64_t failure_tolerance(const nodes_view& table, const health_report* health) {
@@ -351,6 +377,7 @@ std::string metrics_text(const node_status* status, const nodes_view* nodes,
     add_join_refusals(out, status->counters);
     add_certificates(out, *status);
   }
+  add_requests(out, numbers.requests);
   if (numbers.findings)
     add_findings(out, *numbers.findings);
   if (nodes != nullptr)

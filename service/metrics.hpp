@@ -9,11 +9,28 @@
 #include <quorate/health.hpp>
 #include <quorate/status.hpp>
 
+#include <array>
 #include <cstdint>
+#include <limits>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace quorate::service {
+
+/// The requests to one route of a JSON API that have got one status.
+struct request_series {
+  static constexpr std::array<double, 14> bounds_s{
+    0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1,
+    0.25,  0.5,    1,     2.5,  5,     10,   std::numeric_limits<double>::infinity()};
+
+  std::string api{};
+  std::string set{};
+  std::string message{};
+  int status = 0;
+  std::array<std::uint64_t, bounds_s.size()> counts{}; ///< By duration; not cumulative.
+  double total_s = 0;
+};
 
 /// What isn't in a status.
 struct service_numbers {
@@ -24,6 +41,7 @@ struct service_numbers {
   std::optional<health_report> health;
   std::optional<health_findings> findings; ///< Unset if the node runs no health checks.
   std::optional<spare_counts> spares;      ///< The leader's counts. Unset: all rows count.
+  std::vector<request_series> requests{};
 };
 
 /// `nodes` is null if nobody asked for the table, or nobody said what it is; then what follows from

@@ -154,7 +154,7 @@ public:
     if (sources_.rights && !options_.http.empty())
       authorizer_.emplace(*sources_.rights);
     if (options_.dashboard_data && authorizer_ && sources_.store)
-      data_.emplace(*sources_.store, *authorizer_, log_);
+      data_.emplace(*sources_.store, options_.serving.get(), log_);
     if (!options_.http.empty())
       live_.emplace(sources_of_page());
     status_.emplace([this] { return sample_status(); },
@@ -170,7 +170,7 @@ public:
     extra.health_paths = {"/livez", "/readyz"};
     if (log_ != nullptr)
       extra.on_overload = [this](const error& cause) { log_->failed("http", cause); };
-    for (const auto* path : {"/data/names", "/data/list", "/data/change"})
+    for (const auto* path : data_browser::paths)
       if (data_)
         extra.unguarded_routes[path] = [this](const auto& exchange) { data_->accept(exchange); };
     auto made = http_server::start(
@@ -237,6 +237,8 @@ public:
     if (health_checks_ && *status && !sources_.is_worker)
       numbers.findings = health_checks_->current(**status)->findings;
     numbers.leader_changes = leaders_.changes();
+    if (options_.serving)
+      numbers.requests = options_.serving->requests.snapshot();
     if (sources_.certificate_expires_s)
       if (const auto when = sources_.certificate_expires_s())
         numbers.certificate_expires_seconds = static_cast<double>(*when) - seconds_since_1970();

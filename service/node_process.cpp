@@ -2,7 +2,7 @@
 
 #include "platform/file_limit.hpp"
 #include "platform/sockets.hpp"
-#include "service/json_port.hpp"
+#include "service/json_api/json_port.hpp"
 #include "service/queues/queue_server.hpp"
 #include "service/serving_state.hpp"
 
@@ -43,6 +43,8 @@ service_options make_service_options(const node_process& config, shutdown_reques
   out.monitor.waits_for_address = true;
   out.monitor.serving = std::make_shared<serving_state>();
   out.monitor.serving->set_ready(false);
+  out.monitor.serving->ingress = {config.process.allowed_origins, config.process.allowed_hosts};
+  out.monitor.serving->has_access_log = config.process.access_log;
   out.monitor.metrics_without_auth = config.process.metrics_without_auth;
   out.monitor.dashboard_data = config.process.dashboard_data;
   if (config.process.exit_on_halt)

@@ -37,7 +37,9 @@ json full_row(const node_row& row) {
   return out;
 }
 
-const char* code_of(int http_status) {
+} // namespace
+
+const char* error_code_of_status(int http_status) {
   switch (http_status) {
   case 404:
     return "not_found";
@@ -53,8 +55,6 @@ const char* code_of(int http_status) {
     return "bad_request";
   }
 }
-
-} // namespace
 
 std::string status_json(const node_status& status, const error& waits_for) {
   json out{{"schema", schema_name("status")}};
@@ -93,8 +93,9 @@ std::string error_json(const error& x) {
 }
 
 std::string error_json(int http_status, const std::string& message) {
-  return written(json{{"schema", schema_name("error")},
-                      {"error", {{"code", code_of(http_status)}, {"message", message}}}});
+  return written(
+    json{{"schema", schema_name("error")},
+         {"error", {{"code", error_code_of_status(http_status)}, {"message", message}}}});
 }
 
 } // namespace quorate::service

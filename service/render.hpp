@@ -24,5 +24,7 @@ std::string nodes_json(const nodes_view& nodes);
 std::string error_json(const error& x);
 /// Likewise, where HTTP itself is the trouble.
 std::string error_json(int http_status, const std::string& message);
+/// Returns the `error.code` of such a response.
+const char* error_code_of_status(int http_status);
 
 } // namespace quorate::service

@@ -1,6 +1,8 @@
 // Tracks whether a process is starting, serving or stopping, for its probes and its HTTP ports.
 #pragma once
 
+#include "service/json_api/ingress.hpp"
+#include "service/json_api/request_metrics.hpp"
 #include "service/readiness.hpp"
 
 #include <atomic>
@@ -17,6 +19,11 @@ public:
   static constexpr std::chrono::minutes unused_after{1};
   /// After this time without a leader, which is longer than an election, the quorum counts as lost.
   static constexpr std::chrono::seconds quorum_lost_after{3};
+
+  // The JSON APIs of a process share these. The settings must not change once a port listens.
+  ingress_rules ingress;
+  bool has_access_log = false;
+  request_metrics requests;
 
   void set_ready(bool is_ready) noexcept {
     is_ready_ = is_ready;

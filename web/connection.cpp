@@ -1,5 +1,6 @@
 #include "web/connection.hpp"
 
+#include "platform/sockets.hpp"
 #include "web/client_protocol.hpp"
 #include "web/exchange.hpp"
 #include "web/http2_handoff.hpp"
@@ -213,13 +214,15 @@ void connection::read_request() {
   }
 }
 
-/// Charges the whole body to the request budget. Returns false if the request must wait, or has
-/// been refused.
+/// Charges a large head, and then the whole body, to the request budget. Returns false if the
+/// request must wait, or has been refused.
 bool connection::reserve_body() {
-  const auto bytes = reader_->expected_body_bytes();
-  if (bytes <= unbudgeted_body_bytes_max || body_reservation_ != nullptr)
+  const auto bytes = reader_->budgeted_bytes(input_.size());
+  if (bytes <= reserved_bytes_)
     return true;
+  reserved_bytes_ = bytes;
   body_progress_.restart();
+  body_reservation_ = nullptr;
   body_reservation_ = context_.memory->try_reserve_request(bytes);
   if (body_reservation_ != nullptr)
     return true;
@@ -241,6 +244,7 @@ void connection::on_body_reserved(byte_reservation reserved) {
 
 void connection::discard_partial_request() {
   reader_.reset();
+  reserved_bytes_ = 0;
   body_reservation_ = nullptr;
   budget_wait_ = nullptr;
 }
@@ -250,10 +254,13 @@ void connection::dispatch_request() {
   keeps_alive_ = reader_->keeps_alive() && context_.options.limits.idle_timeout.count() > 0;
   framing_ = reader_->supports_chunks() ? body_framing::by_chunks
                                         : body_framing::by_connection_close;
+  const auto bytes = reader_->budgeted_bytes(0); // The size of a chunked body is known only now.
   auto request = reader_->take_request();
-  // The size of a chunked body is known only now.
-  if (request.body.size() > unbudgeted_body_bytes_max)
-    request.body_reservation = context_.memory->requests().reserve(request.body.size());
+  if (bytes != 0)
+    request.body_reservation = context_.memory->requests().reserve(bytes);
+  if (client_host_.empty())
+    client_host_ = platform::peer_host(socket_.get());
+  request.client_host = client_host_;
   discard_partial_request();
   sends_response_body_ = request.method != "HEAD";
   is_streaming_ = false;

@@ -81,6 +81,8 @@ private:
   // The state of the current request.
   std::optional<request_reader> reader_;
   byte_reservation body_reservation_;
+  std::size_t reserved_bytes_ = 0; ///< The size of that reservation, also while it is awaited.
+  std::string client_host_;
   port_memory::wait_ticket budget_wait_; ///< While set, the socket isn't read.
   transfer_progress body_progress_;
   std::uint64_t request_number_ = 0;

@@ -22,6 +22,9 @@ class port_memory;
 /// always served. Like its read buffer, such a body is part of the fixed cost of a connection.
 inline constexpr std::size_t unbudgeted_body_bytes_max = std::size_t{16} << 10;
 
+/// Returns the first header with this case-insensitive name, or an empty string.
+std::string_view find_header(const headers& fields, std::string_view name) noexcept;
+
 struct request {
   std::string method;
   std::string path;  ///< The percent-decoded part before `?`.
@@ -29,10 +32,12 @@ struct request {
   headers fields;
   std::string body;
   peer from;
-  platform::byte_reservation body_reservation{}; ///< The body's share of the request budget.
+  platform::byte_reservation body_reservation{}; ///< Its share of the request budget.
+  std::string client_host{};                     ///< The IP address of the connection's peer.
 
-  /// Returns the first header with this case-insensitive name, or an empty string.
-  std::string_view field(std::string_view name) const noexcept;
+  std::string_view field(std::string_view name) const noexcept {
+    return find_header(fields, name);
+  }
 };
 
 /// A request and its response. Respond once: with `respond`, or with `begin_stream`, any number of

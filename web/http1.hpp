@@ -30,9 +30,10 @@ public:
 
   progress state() const noexcept;
 
-  /// Returns the size of the body, or 0 before the end of the headers. A chunked body that has
-  /// outgrown `unbudgeted_body_bytes_max` is expected to have the maximum size.
-  std::size_t expected_body_bytes() const;
+  /// Returns the bytes to charge to the request budget, given that `unconsumed` bytes are waiting.
+  /// A head or a body is free up to `unbudgeted_body_bytes_max`. Beyond that, an incomplete head or
+  /// a chunked body is expected to have the maximum size.
+  std::size_t budgeted_bytes(std::size_t unconsumed) const;
 
   /// Returns true, once, if the client waits for `100 Continue` before it sends the body.
   bool should_send_100_continue();

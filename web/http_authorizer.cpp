@@ -1,7 +1,7 @@
 #include "web/http_authorizer.hpp"
 
+#include "platform/base64.hpp"
 #include "web/ascii.hpp"
-#include "web/base64.hpp"
 
 #include <quorate/error_kind.hpp>
 
@@ -9,8 +9,9 @@ namespace quorate::web {
 
 namespace {
 
-/// The capacity of the login cache. A node is not expected to have this many HTTP users.
-constexpr std::size_t login_cache_capacity = 256;
+/// The capacity of each cache of logins, and the longest header that is cached.
+constexpr std::size_t login_cache_capacity = 4'096;
+constexpr std::size_t cached_login_bytes_max = 1'024;
 
 constexpr std::chrono::seconds login_timeout{3};
 constexpr std::chrono::seconds login_backoff{1};
@@ -19,7 +20,23 @@ bool is_access_denial(const error& failure) {
   return kind_of(failure.code) == error_kind::unauthorised;
 }
 
+/// Returns an empty text unless the request uses Basic authentication.
+std::string_view basic_authorization_of(const request& incoming) {
+  const auto header = incoming.field("Authorization");
+  return starts_with_ignoring_case(header, "Basic ") ? header : std::string_view{};
+}
+
+/// Returns `USER:PASSWORD`.
+std::string decode_credentials(std::string_view authorization) {
+  return platform::from_base64(authorization.substr(authorization.rfind(' ') + 1));
+}
+
 } // namespace
+
+std::string claimed_user(const request& incoming) {
+  const auto credentials = decode_credentials(basic_authorization_of(incoming));
+  return credentials.substr(0, credentials.find(':'));
+}
 
 client with_login_timeout(const client& store) {
   call_limits limits;
@@ -45,14 +62,23 @@ std::optional<response> http_authorizer::check_access(const request& incoming, c
 
 result<principal> http_authorizer::authorize(const request& incoming, clearance needed) {
   auto identity = principal_of(incoming.from);
-  if (const auto authorization = incoming.field("Authorization");
-      starts_with_ignoring_case(authorization, "Basic "))
+  if (const auto authorization = basic_authorization_of(incoming); !authorization.empty())
     return authorize_by_password(std::string{authorization}, identity.needs_rights, needed);
   if (identity.by == proof::trusted)
     return identity;
   if (const auto admitted = admit(identity, needed); !admitted)
     return admitted.error();
   return identity;
+}
+
+principal http_authorizer::presumed_identity(const request& incoming) {
+  auto certified = principal_of(incoming.from);
+  const auto authorization = basic_authorization_of(incoming);
+  if (authorization.empty())
+    return certified;
+  auto out = find_cached_login(std::string{authorization}).value_or(principal{proof::invalid});
+  out.needs_rights = certified.needs_rights;
+  return out;
 }
 
 result<principal> http_authorizer::authorize_by_password(const std::string& authorization,
@@ -73,7 +99,7 @@ result<principal> http_authorizer::authorize_by_password(const std::string& auth
   if (!auth)
     return auth.error();
   if (auth->enabled) {
-    auto user = log_in(authorization);
+    auto user = log_in(authorization, auth->revision);
     if (user)
       identity = {user->by, std::move(user->user), user->revision, needs_rights};
     else if (user.error().code != errc::rights_disabled)
@@ -118,15 +144,20 @@ std::optional<principal> http_authorizer::find_cached_login(const std::string& a
   return found != login_cache_.end() ? std::optional{found->second} : std::nullopt;
 }
 
-result<principal> http_authorizer::log_in(const std::string& authorization) {
-  const auto credentials = from_base64(
-    std::string_view{authorization}.substr(authorization.rfind(' ') + 1));
+result<principal> http_authorizer::log_in(const std::string& authorization,
+                                          std::uint64_t auth_revision) {
+  const auto credentials = decode_credentials(authorization);
   const auto colon = credentials.find(':');
   if (colon == std::string::npos)
     return make_error(errc::wrong_password);
   std::unique_lock lock{mutex_};
   if (std::chrono::steady_clock::now() < logins_fail_until_)
     return login_failure_;
+  if (std::exchange(refused_logins_revision_, auth_revision) != auth_revision
+      || refused_logins_.size() >= login_cache_capacity)
+    refused_logins_.clear();
+  if (refused_logins_.count(authorization) != 0)
+    return make_error(errc::wrong_password);
   std::promise<result<principal>> outcome;
   if (const auto [login, is_first] = logins_in_flight_.emplace(authorization, outcome.get_future());
       !is_first) {
@@ -140,10 +171,15 @@ result<principal> http_authorizer::log_in(const std::string& authorization) {
   lock.lock();
   outcome.set_value(identity);
   logins_in_flight_.erase(authorization);
+  const bool may_cache = authorization.size() <= cached_login_bytes_max;
   if (identity) {
     if (login_cache_.size() >= login_cache_capacity)
       login_cache_.clear();
-    login_cache_.emplace(authorization, *identity);
+    if (may_cache)
+      login_cache_.emplace(authorization, *identity);
+  } else if (identity.error().code == errc::wrong_password) {
+    if (may_cache && refused_logins_revision_ == auth_revision)
+      refused_logins_.insert(authorization);
   } else if (const auto kind = kind_of(identity.error().code);
              kind == error_kind::unreachable || kind == error_kind::undecided) {
     logins_fail_until_ = std::chrono::steady_clock::now() + login_backoff;

@@ -13,6 +13,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -21,6 +22,9 @@ namespace quorate::web {
 /// Returns a client whose requests time out early enough for a login to get status 503 before
 /// monitoring systems give up. The timeout outlasts a typical election.
 client with_login_timeout(const client& store);
+
+/// Returns the user name of Basic authentication, which may be false, or an empty string.
+std::string claimed_user(const request& incoming);
 
 /// Returns the response for a failed authorization: 401, 403 or 503.
 response access_error_response(const error& failure);
@@ -37,6 +41,9 @@ public:
 
   /// Returns the identity of an admitted request. The store still has to authorize each operation.
   result<principal> authorize(const request& incoming, clearance needed);
+  /// Returns the identity that `authorize` would check without a login. Doesn't block, and verifies
+  /// nothing.
+  principal presumed_identity(const request& incoming);
   /// Returns the error response, or nullopt if access is allowed.
   std::optional<response> check_access(const request& incoming, clearance needed);
 
@@ -56,7 +63,7 @@ private:
                                           clearance needed);
   result<access_status> admit(const principal& identity, clearance needed);
   std::optional<principal> find_cached_login(const std::string& authorization);
-  result<principal> log_in(const std::string& authorization);
+  result<principal> log_in(const std::string& authorization, std::uint64_t auth_revision);
 
   const access_control auth_;
   std::atomic<bool> has_cluster_{true};
@@ -67,6 +74,9 @@ private:
   /// Caches successful logins, keyed by the Authorization header, because browsers send the
   /// password with every request and hashing it is slow.
   std::map<std::string, principal> login_cache_;
+  /// The headers whose passwords were wrong at `refused_logins_revision_` of the auth state.
+  std::set<std::string> refused_logins_;
+  std::uint64_t refused_logins_revision_ = 0;
   /// Concurrent requests with the same Authorization header share one login.
   std::map<std::string, std::shared_future<result<principal>>> logins_in_flight_;
   /// After a login has timed out, others fail immediately until this time, so that they don't

@@ -1,6 +1,7 @@
 #include "quorate/access_control.hpp"
 
 #include "messages/auth.hpp"
+#include "api/auth/call_permits.hpp"
 #include "api/auth/secrets.hpp"
 #include "api/facade.hpp"
 #include "api/records.hpp"
@@ -55,7 +56,10 @@ bool is_auth_denial(errc code) {
 
 class access_control::state {
 public:
-  explicit state(client from) : store_client(std::move(from)) {
+  explicit state(client from)
+    : store_client(std::move(from)),
+      permits(std::make_shared<api::call_permits>(store_client,
+                                                  api::call_permits::on_interruption::revoke)) {
     // nop
   }
 
@@ -105,6 +109,7 @@ public:
   }
 
   const client store_client;
+  const std::shared_ptr<api::call_permits> permits;
 
 private:
   std::atomic<bool> auth_was_enabled_{false};
@@ -258,6 +263,16 @@ void access_control::admit(principal requester, clearance needed, read_level lev
   };
   handle.submit(kv::store_request{query}, api::make_reply_callback(std::move(done), to_verdict),
                 level == read_level::local ? local_ms_max : actors::never);
+}
+
+void access_control::admit_calls(const principal& user, const std::string& set,
+                                 callback<void> done) const {
+  constexpr std::size_t callback_bytes = 1'024;
+  state_->permits->authorize(user, set, callback_bytes, std::move(done));
+}
+
+bool access_control::has_admitted_calls(const principal& user, const std::string& set) const {
+  return state_->permits->has_permit(user, set);
 }
 
 result<access_status> access_control::admit(principal requester, clearance needed,

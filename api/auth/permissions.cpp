@@ -38,6 +38,31 @@ std::vector<permission> permissions_for_durable_entities(std::string_view name) 
   return out;
 }
 
+/// Omits the shared permissions, because granting one would replace the role's write access.
+std::vector<permission> read_only(std::vector<permission> permissions) {
+  permissions.erase(std::remove_if(permissions.begin(), permissions.end(), is_shared_permission),
+                    permissions.end());
+  for (auto& each : permissions)
+    each.allows = access_mode::read;
+  return permissions;
+}
+
+bool may_read_but_not_call(const std::vector<permission>& role) {
+  const auto sets = prefix(std::string{kv::shard_set_keys});
+  const auto ends_before = [](const key_range& keys, const std::string& key) {
+    return !keys.to.empty() && keys.to < key;
+  };
+  return std::any_of(role.begin(), role.end(), [&](const permission& reader) {
+    const auto from = std::max(reader.keys.from, sets.from);
+    const auto to = ends_before(reader.keys, sets.to) ? reader.keys.to : sets.to;
+    const auto is_writer = [&](const permission& x) {
+      return x.allows != access_mode::read && x.keys.from <= from && !ends_before(x.keys, to);
+    };
+    return reader.allows == access_mode::read && from < to
+           && std::none_of(role.begin(), role.end(), is_writer);
+  });
+}
+
 bool is_shared_permission(const permission& granted) {
   const auto shared = permissions_for_shards({});
   return has_same_range(granted, shared[0]) || has_same_range(granted, shared[1]);

@@ -1,5 +1,6 @@
 #include "api/callbacks/problem_log.hpp"
 
+#include "quorate/trace.hpp"
 #include "api/callbacks/callback_queue.hpp"
 #include "api/process/single_line.hpp"
 
@@ -22,6 +23,8 @@ void problem_log::write(const handler_problem& problem) {
   auto line = (problem.is_of_queue ? "quorate: job " : "quorate: durable entity ")
               + escape_to_single_line(problem.name + '/' + problem.key) + ": "
               + escape_to_single_line(to_string(problem.reason));
+  if (!problem.traceparent.empty())
+    line.append(" (trace ").append(trace_id_of(problem.traceparent)) += ')';
   if (problem.left_out != 0)
     line += " (" + std::to_string(problem.left_out) + " earlier problems omitted)";
   std::cerr << line + '\n';

@@ -3,6 +3,8 @@
 
 #include "api/durable/database.hpp"
 #include "api/durable/durable_host.hpp"
+#include "api/durable/hosted_messages.hpp"
+#include "api/durable/json_input.hpp"
 #include "api/sharding/calls/call_host.hpp"
 #include "api/sharding/sharding_host.hpp"
 #include "api/sharding/shards.hpp"
@@ -112,13 +114,13 @@ result<json_reply> to_json_reply(const result<std::string>& response) {
 class idempotent_request : public std::enable_shared_from_this<idempotent_request> {
 public:
   idempotent_request(const durable_entities::state& target, std::string key, std::string input,
-                     shared_bytes metadata, std::uint64_t timeout_ms,
+                     api::call_attributes attributes, std::uint64_t timeout_ms,
                      client::callback<std::string> done)
     : set_(target.set),
       timers_(target.process->sharding().shard_call_host()),
       key_(std::move(key)),
       input_(std::move(input)),
-      metadata_(std::move(metadata)),
+      attributes_(std::move(attributes)),
       deadline_ms_(actors::boottime_ms() + timeout_ms),
       done_(std::move(done)) {
     // nop
@@ -137,7 +139,7 @@ public:
       set->call_shard_owner(
         key_, input_, std::chrono::milliseconds{left_ms},
         [self = shared_from_this()](const result<std::string>& reply) { self->on_reply(reply); },
-        metadata_);
+        attributes_);
   }
 
 private:
@@ -164,7 +166,7 @@ private:
   const std::shared_ptr<api::call_host> timers_;
   const std::string key_;
   const std::string input_;
-  const shared_bytes metadata_;
+  const api::call_attributes attributes_;
   const std::uint64_t deadline_ms_;
   client::callback<std::string> done_;
   durable::request_retry retry_;
@@ -190,15 +192,17 @@ void start_request(const durable_entities::state& target, std::string key,
   api::report_request_in_handler(target.name());
   auto input = durable::write_record(
     durable::request_record{options.idempotency_key, std::move(*message)});
+  api::call_attributes attributes{metadata, parse_traceparent(options.traceparent),
+                                  durable::error_in_reply};
   if (options.idempotency_key.empty())
     return target.set->call_shard_owner(std::move(key), std::move(input), options.timeout,
-                                        std::move(done), metadata);
+                                        std::move(done), std::move(attributes));
   const auto timeout = options.timeout.count() > 0
                          ? options.timeout
                          : target.process->sharding().options().request_timeout;
-  std::make_shared<idempotent_request>(target, std::move(key), std::move(input), metadata,
-                                       static_cast<std::uint64_t>(clamp_timeout(timeout).count()),
-                                       std::move(done))
+  std::make_shared<idempotent_request>(
+    target, std::move(key), std::move(input), std::move(attributes),
+    static_cast<std::uint64_t>(clamp_timeout(timeout).count()), std::move(done))
     ->attempt();
 }
 
@@ -289,6 +293,8 @@ result<durable_entities> durable_entities::join_program(const client& store,
   durable_entities out{std::make_shared<state>(store, host, *set)};
   if (const auto joined = (*set)->join(); !joined)
     return joined.error();
+  if (host != nullptr)
+    host->publish_exposed_messages(**set);
   return out;
 }
 
@@ -369,8 +375,26 @@ result<json_reply> durable_entities::request_json(const std::string& key,
 }
 
 std::vector<exposed_message> durable_entities::exposed_messages() const {
-  return state_->host != nullptr ? state_->host->handlers().exposed_messages()
+  return state_->host != nullptr ? state_->host->handlers().exposed().describe()
                                  : std::vector<exposed_message>{};
+}
+
+result<std::optional<std::vector<std::string>>> durable_entities::hosted_messages() const {
+  const auto hosts = api::hosted_messages::read(client{state_->process}, name());
+  return hosts ? result<std::optional<std::vector<std::string>>>{hosts->names()} : hosts.error();
+}
+
+result<bool> durable_entities::is_accepted_by_another_host(const std::string& key,
+                                                           const std::string& message,
+                                                           std::string_view json,
+                                                           const error& failure) const {
+  if (failure.code != errc::malformed && !api::is_field_error(failure))
+    return false;
+  const auto hosts = api::hosted_messages::read(client{state_->process}, name());
+  if (!hosts)
+    return hosts.error();
+  const auto owner = sharding().owner(sharding().shard_of(key));
+  return hosts->is_accepted_by_other_release(owner ? owner->process : "", message, json);
 }
 
 const std::string& durable_entities::name() const noexcept {

@@ -51,6 +51,8 @@ durable_host::durable_host(std::shared_ptr<client::state> store, const std::stri
     handlers_(set, std::move(program)),
     handler_threads_max_(options.shards.handler_threads_max),
     on_problem_(options.on_problem),
+    tracer_(options.on_committed_call ? std::make_shared<call_tracer>(options.on_committed_call)
+                                      : nullptr),
     callbacks_(store_->handle().make_callback_queue()),
     crash_reporter_(store_->sharding().shared_crash_reporter()),
     database_(options.database),
@@ -147,6 +149,10 @@ void durable_host::perform_effects(std::unique_lock<std::mutex>& lock, std::uint
     replied[i].call->answer(reply ? handlers_.messages().reply_in(replied[i].form, reply->view())
                                   : reply.error());
   }
+  if (!effects.committed_calls.empty()
+      && !tracer_->publish(std::move(effects.committed_calls), *callbacks_))
+    effects.problems.push_back(
+      {{}, make_error(errc::overloaded, "on_committed_call is too slow, so calls are dropped.")});
   for (auto& problem : effects.problems)
     report(std::move(problem), now_ms);
 }
@@ -203,9 +209,10 @@ void durable_host::report(durable::problem problem, std::uint64_t now_ms) {
                     problem.reason.message);
   constexpr std::size_t queued_max = 1'024;
   if (!on_problem_)
-    return store_->sharding().problems().report(
-      {false, handlers_.set(), std::move(problem.key), std::move(problem.reason)}, *callbacks_,
-      now_ms);
+    return store_->sharding().problems().report({false, handlers_.set(), std::move(problem.key),
+                                                 std::move(problem.reason), 0,
+                                                 std::move(problem.traceparent)},
+                                                *callbacks_, now_ms);
   if (queued_problems_ >= queued_max)
     return;
   ++queued_problems_;
@@ -230,6 +237,7 @@ void durable_host::on_call(incoming_call call) {
       });
     return call.answer(request.error());
   }
+  request->traceparent = parse_traceparent(incoming_call::state::traceparent(call));
   const auto pending = std::make_shared<incoming_call>(std::move(call));
   std::optional<durable::invocation> started;
   bool accepts_more = false;
@@ -278,12 +286,15 @@ void durable_host::run_handlers() {
   }
 }
 
-durable::handler_result durable_host::run_handler(const durable::invocation& input) {
+durable::handler_result durable_host::run_handler(durable::invocation& input) {
   std::optional<durable::handler_result> out;
   std::optional<crash_reporter::scope> on_crash;
   if (input.call) // The `crash_guard` finds a reminder or message that crashes.
     on_crash.emplace(*crash_reporter_, [this, &input] { fail_crashed_request(input); });
-  callbacks_->invoke_unless_closed(callback_kind::may_block, [&] { out = handlers_.run(input); });
+  callbacks_->invoke_unless_closed(callback_kind::may_block, [&] {
+    const auto run = [&] { return handlers_.run(input); };
+    out = tracer_ != nullptr ? call_tracer::trace(handlers_.set(), input, run) : run();
+  });
   return out ? std::move(*out) : durable::handler_result{make_error(errc::handler_failed)};
 }
 
@@ -298,7 +309,8 @@ void durable_host::fail_crashed_request(const durable::invocation& input) {
     is_crashing_ = true;
     engine_.finished(input.activation, {reason});
   });
-  store_->sharding().problems().write({false, handlers_.set(), input.key, reason});
+  store_->sharding().problems().write(
+    {false, handlers_.set(), input.key, reason, 0, input.traceparent});
   bool is_pending = true;
   for (auto left = crash_reporter::timeout; is_pending && left > flush_time; left -= flush_time) {
     update([&] { is_pending = calls_.count(input.call) != 0; });
@@ -307,6 +319,11 @@ void durable_host::fail_crashed_request(const durable::invocation& input) {
 }
 
 // -- monitoring -----------------------------------------------------------------------------------
+
+void durable_host::publish_exposed_messages(const shard_set_listener& set) {
+  store_->sharding().send_if_started(report_health{&set, sharding::shard_key_kind::exposed_messages,
+                                                   handlers_.exposed().to_record()});
+}
 
 void durable_host::start_health_reports(const std::weak_ptr<const shard_set_listener>& set) {
   if (database_ != nullptr)

@@ -5,6 +5,7 @@
 #include "quorate/durable.hpp"
 #include "quorate/status.hpp"
 #include "api/callbacks/callback_queue.hpp"
+#include "api/durable/call_tracer.hpp"
 #include "api/durable/crash_reporter.hpp"
 #include "api/durable/handler_table.hpp"
 #include "api/durable/turn_queue.hpp"
@@ -45,6 +46,8 @@ public:
   /// Keeps the refused partitions of the database, if any, published for the health check, as long
   /// as this host and `set` exist. Call it once.
   void start_health_reports(const std::weak_ptr<const shard_set_listener>& set);
+  /// Publishes the record for `hosted_messages`, for as long as the process is in the set.
+  void publish_exposed_messages(const shard_set_listener& set);
   /// Fails the remaining requests, and waits for running handlers. Call it after the hand-off.
   void close();
 
@@ -63,7 +66,7 @@ private:
   void submit_to_database(durable::request_id id, durable::database_request request);
   void set_timer(std::uint64_t now_ms);
   void on_call(incoming_call call);
-  durable::handler_result run_handler(const durable::invocation& input);
+  durable::handler_result run_handler(durable::invocation& input);
   void run_handlers();
   bool may_start_handler() const noexcept {
     return handler_threads_ < handler_threads_max_ && !is_crashing_;
@@ -77,6 +80,7 @@ private:
   handler_table handlers_;
   const std::size_t handler_threads_max_;
   const std::function<void(const std::string&, const error&)> on_problem_;
+  const std::shared_ptr<call_tracer> tracer_; ///< Null without `on_committed_call`.
   const std::shared_ptr<callback_queue> callbacks_;
   const std::shared_ptr<crash_reporter> crash_reporter_;
   const std::shared_ptr<entity_database> database_;

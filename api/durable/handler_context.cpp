@@ -21,6 +21,10 @@ const std::string& durable_context::sender_set() const noexcept {
   return call_.input.envelope.sender_set;
 }
 
+const std::string& durable_context::traceparent() const noexcept {
+  return call_.input.traceparent;
+}
+
 std::chrono::system_clock::time_point durable_context::now() const noexcept {
   return std::chrono::system_clock::time_point{std::chrono::milliseconds{call_.input.wall_ms}};
 }
@@ -81,7 +85,10 @@ void durable_context::add_message(std::optional<std::string> set, std::string re
 
 void durable_context::enqueue(const std::string& queue_name, const std::string& job_name,
                               const std::string& value, const job_options& options) {
-  if (auto block = api::make_enqueue_block(queue_name, job_name, value, options,
+  auto traced = options;
+  if (traced.traceparent.empty())
+    traced.traceparent = traceparent();
+  if (auto block = api::make_enqueue_block(queue_name, job_name, value, traced,
                                            call_.output.jobs.size());
       call_.accept(block))
     call_.output.jobs.push_back(std::move(*block));

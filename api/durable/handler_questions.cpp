@@ -47,7 +47,9 @@ void durable_context::add_question(std::string_view queue_name, const std::strin
                        0,
                        0,
                        job_name,
-                       record.is_strict});
+                       record.is_strict,
+                       false,
+                       traceparent()});
     call_.asked_outputs.emplace(job_name, output.jobs.size() - 1);
   } else {
     const auto [host, call_number] = call_.input.unique_id;

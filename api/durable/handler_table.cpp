@@ -309,6 +309,7 @@ result<std::string> handler_table::convert_state(const shared_bytes& stored) con
 durable::handler_result handler_table::run(const durable::invocation& input) const {
   const auto kind = input.envelope.kind;
   durable_context::call current{*this, input};
+  current.output.traceparent = input.traceparent;
   if (kind == kv::envelope_kind::expiry) {
     current.output.erases = true;
     current.output.state.emplace();

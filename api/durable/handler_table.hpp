@@ -65,8 +65,8 @@ public:
   result<std::vector<error>> use_local_types();
   /// Returns this process's layout of a state or message, or an empty string.
   std::string layout_of(std::string_view stored) const;
-  std::vector<exposed_message> exposed_messages() const {
-    return json_.describe();
+  const json_messages& exposed() const noexcept {
+    return json_;
   }
   std::optional<std::size_t> find_reply_handler(std::string_view tag,
                                                 detail::reply_handler_kind kind) const;

@@ -52,27 +52,42 @@ result<durable_set_info> count_durable_keys(client& store, const std::string& se
   return out;
 }
 
-} // namespace
-
-result<std::vector<durable_set_info>> list_durable_sets(client store) {
-  std::vector<durable_set_info> out;
-  for (auto rest = kv::prefix_range(kv::entity_keys);;) {
+/// Returns the sets that have a folder below `parent`, with one request for each.
+result<std::vector<std::string>> list_set_folders(const client& store, std::string_view parent) {
+  std::vector<std::string> out;
+  for (auto rest = kv::prefix_range(parent);;) {
     const auto first = read_durable_page(store, rest, 1);
     if (!first)
       return first.error();
     if (first->range.records.empty())
       return out;
     const auto& key = first->range.records.front().key;
-    const auto slash = key.find('/', kv::entity_keys.size());
+    const auto slash = key.find('/', parent.size());
     rest.from = slash != key.npos ? kv::prefix_range(key.substr(0, slash + 1)).to : key + '\0';
-    const auto name = kv::unescape_name(key.substr(0, slash).substr(kv::entity_keys.size()));
-    if (!name || slash == key.npos)
-      continue;
-    auto counted = count_durable_keys(store, *name);
+    if (auto name = kv::unescape_name(key.substr(0, slash).substr(parent.size()));
+        name && slash != key.npos)
+      out.push_back(std::move(*name));
+  }
+}
+
+} // namespace
+
+result<std::vector<durable_set_info>> list_durable_sets(client store) {
+  const auto names = list_set_folders(store, kv::entity_keys);
+  if (!names)
+    return names.error();
+  std::vector<durable_set_info> out;
+  for (const auto& name : *names) {
+    auto counted = count_durable_keys(store, name);
     if (!counted)
       return counted.error();
     out.push_back(std::move(*counted));
   }
+  return out;
+}
+
+result<std::vector<std::string>> list_durable_set_names(const client& store) {
+  return list_set_folders(store, kv::commit_marker_keys); // The recorded types are there.
 }
 
 result<durable_page> list_durable_items(client store, const std::string& set,

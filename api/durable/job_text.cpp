@@ -1,6 +1,7 @@
 #include "api/durable/job_text.hpp"
 
 #include "api/durable/json_input.hpp"
+#include "platform/json_text.hpp"
 #include "runtime/schema/job_types.hpp"
 #include "runtime/schema/layout_json.hpp"
 
@@ -72,7 +73,7 @@ result<std::string> api::read_job_result(const detail::json_type& reply, std::st
     return make_error(errc::malformed, "The job was added without a reply type.");
   const auto form = durable::job_result_layout(*reply.description, record);
   if (form && form->kind == durable::layout_kind::structure && !form->members.empty()
-      && trim_json(text).empty())
+      && platform::is_empty_json_body(text))
     return make_error(errc::malformed, "It is empty, but must be a JSON object.");
   return read_job_text(reply, form, text);
 }

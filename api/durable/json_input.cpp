@@ -1,9 +1,10 @@
 #include "api/durable/json_input.hpp"
 
+#include "platform/base64.hpp"
+#include "platform/json_text.hpp"
 #include "runtime/schema/conversion.hpp"
 #include "runtime/schema/layout_json.hpp"
-
-#include <nlohmann/json.hpp>
+#include "runtime/schema/text_forms.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -16,161 +17,107 @@ namespace quorate::api {
 
 namespace {
 
-using json_value = nlohmann::json;
 using durable::layout_cursor;
 using durable::layout_kind;
+using platform::json_parts;
 
-constexpr std::size_t json_levels_max = 128;
+/// A checked JSON value.
+using json_text = std::string_view;
+
 constexpr std::size_t shown_name_bytes_max = 100;
+constexpr std::string_view field_error_start = "The field '";
 
-/// Builds a document like `json_value::parse`, but bounds its nesting and its memory, and refuses a
-/// key with two values.
-class bounded_parser final : public nlohmann::json_sax<json_value> {
-public:
-  result<json_value> parse(std::string_view text) {
-    if (!json_value::sax_parse(text, this))
-      return make_error(errc::invalid_argument, "Invalid JSON: " + problem_ + '.');
-    return std::move(root_);
-  }
+bool is_json_string(json_text value) {
+  return value.front() == '"';
+}
 
-  bool null() override {
-    return add(nullptr) != nullptr;
-  }
-  bool boolean(bool value) override {
-    return add(value) != nullptr;
-  }
-  bool number_integer(number_integer_t value) override {
-    return add(value) != nullptr;
-  }
-  bool number_unsigned(number_unsigned_t value) override {
-    return add(value) != nullptr;
-  }
-  bool number_float(number_float_t value, const string_t&) override {
-    return add(value) != nullptr;
-  }
-  bool string(string_t& value) override {
-    return add(std::move(value)) != nullptr;
-  }
-  bool binary(binary_t&) override {
-    return false;
-  }
-  bool start_object(std::size_t) override {
-    return open(json_value::object());
-  }
-  bool key(string_t& name) override {
-    if (open_.back()->contains(name))
-      return fail("the field '" + name.substr(0, shown_name_bytes_max) + "' occurs twice");
-    key_ = std::move(name);
-    return true;
-  }
-  bool end_object() override {
-    open_.pop_back();
-    return true;
-  }
-  bool start_array(std::size_t) override {
-    return open(json_value::array());
-  }
-  bool end_array() override {
-    return end_object();
-  }
-  bool parse_error(std::size_t, const std::string&, const json_value::exception& cause) override {
-    std::string_view text = cause.what(); // Without the exception's id and the quoted input.
-    text = text.substr(0, std::min(text.find("; last read"), text.find(" parsing '")));
-    return fail(std::string{text.substr(text.find("] ") + 2)});
-  }
+std::string string_in(json_text value) {
+  return platform::decode_json_string(value, platform::lone_surrogate::replace);
+}
 
-private:
-  json_value* add(json_value value) {
-    // Each value takes at least one byte of a message.
-    if (++values_ > fields::durable_bytes_max)
-      return fail("more than a million values"), nullptr;
-    auto& place = open_.empty()               ? root_
-                  : open_.back()->is_object() ? (*open_.back())[key_]
-                                              : open_.back()->emplace_back();
-    return &(place = std::move(value));
-  }
-  bool open(json_value container) {
-    if (open_.size() == json_levels_max)
-      return fail("more than 128 levels of nesting");
-    return open_.emplace_back(add(std::move(container))) != nullptr;
-  }
-  bool fail(std::string problem) {
-    problem_ = std::move(problem);
-    return false;
-  }
-
-  json_value root_;
-  std::vector<json_value*> open_;
-  std::string key_;
-  std::size_t values_ = 0;
-  std::string problem_;
-};
-
-/// Accepts `5`, `5.0`, `5e0` and `"5"`, but no number that may have been rounded.
 template <class Integer>
-std::optional<Integer> integer_in(const json_value& value) {
-  constexpr double exact_max = 9'007'199'254'740'991.0;
-  std::string text;
-  if (value.is_string())
-    text = value.get<std::string>();
-  else if (value.is_number_unsigned())
-    text = std::to_string(value.get<std::uint64_t>());
-  else if (value.is_number_integer())
-    text = std::to_string(value.get<std::int64_t>());
-  else if (const auto real = value.is_number_float() ? value.get<double>() : 0.5;
-           real == std::floor(real) && std::abs(real) <= exact_max)
-    text = std::to_string(static_cast<std::int64_t>(real));
+std::optional<Integer> parse_integer(std::string_view text) {
   Integer out{};
   const auto [end, code] = std::from_chars(text.data(), text.data() + text.size(), out);
   return code == std::errc{} && end == text.data() + text.size() ? std::optional{out}
                                                                  : std::nullopt;
 }
 
-// NOLINTBEGIN(misc-no-recursion): up to `json_levels_max`, plus the optionals of a layout.
+/// Accepts `5`, `5.0`, `5e0` and `"5"`, but no number that its sender may have rounded. With
+/// `rounds_up`, also accepts a fraction.
+template <class Integer>
+std::optional<Integer> integer_in(json_text value, bool rounds_up = false) {
+  constexpr double exact_max = 9'007'199'254'740'991.0;
+  if (const auto exact = parse_integer<Integer>(is_json_string(value) ? string_in(value) : value))
+    return exact;
+  const auto real = platform::json_number_in(value);
+  if (!real || std::abs(*real) > exact_max || (!rounds_up && *real != std::ceil(*real)))
+    return std::nullopt;
+  return parse_integer<Integer>(std::to_string(static_cast<std::int64_t>(std::ceil(*real))));
+}
+
+/// Returns whether the count of a time is absurd in its unit, but plausible in milliseconds.
+bool resembles_milliseconds(long double count, const durable::time_unit& unit) {
+  const auto lowest = unit.milliseconds() < 1 ? 1e9L : 1e11L;
+  return unit.is_time && unit.milliseconds() != 1 && std::abs(count) >= lowest
+         && std::abs(count) < 1e13L;
+}
+
+// NOLINTBEGIN(misc-no-recursion): up to `layout_depth_max`.
 
 class json_encoder {
 public:
-  json_encoder(const detail::type_description& type, json_source source)
+  /// Without a `type`, a missing field is omitted from the result.
+  json_encoder(const detail::type_description* type, json_source source)
     : type_(type),
       is_job_(source == json_source::job),
-      out_(type.tag) {
+      out_(type != nullptr ? type->tag : "") {
     // nop
   }
 
-  result<std::string> encode_all(const durable::layout& fields, const json_value& value) {
-    if (encode(layout_cursor{fields}, value) && out_.size() <= fields::durable_bytes_max)
+  result<std::string> encode_all(const durable::layout& fields, std::string_view body) {
+    const auto value = platform::read_json_body(body);
+    if (!value)
+      return value.error();
+    if (encode(layout_cursor{fields}, *value) && out_.size() <= fields::durable_bytes_max)
       return std::move(out_);
     if (problem_.empty())
       return make_error(errc::value_too_large, "A durable entity's message is limited to 1 MiB.");
-    return make_error(is_job_ ? errc::malformed : errc::invalid_argument,
-                      (path_.empty() ? "The JSON value " : "The field '" + path_ + "' ") + problem_
-                        + '.');
+    return make_error(
+      is_job_ ? errc::malformed : errc::invalid_argument,
+      (path_.empty() ? "The JSON value " : std::string{field_error_start} + path_ + "' ") + problem_
+        + '.');
   }
 
 private:
-  bool encode(const layout_cursor& type, const json_value& value) {
+  bool encode(const layout_cursor& type, json_text value) {
     switch (type->kind) {
     case layout_kind::boolean:
-      return value.is_boolean() ? write(value.get<bool>()) : fail("must be true or false");
+      return value == "true" || value == "false" ? write(value == "true")
+                                                 : fail("must be true or false");
     case layout_kind::signed_byte:
     case layout_kind::signed_integer:
-      return encode_integer<std::int8_t, std::int64_t>(type, value);
+      return durable::is_timestamp(*type) && !is_json_string(value)
+               ? encode_unix_milliseconds(value)
+               : encode_integer<std::int8_t, std::int64_t>(type, value);
     case layout_kind::unsigned_byte:
     case layout_kind::unsigned_integer:
       return encode_integer<std::uint8_t, std::uint64_t>(type, value);
     case layout_kind::float32:
-      return encode_real<float>(value);
+      return encode_real<float>(type, value);
     case layout_kind::float64:
-      return encode_real<double>(value);
+      return encode_real<double>(type, value);
     case layout_kind::string:
-      return value.is_string()           ? write(value.get_ref<const std::string&>())
-             : value.is_number_integer() ? write(value.dump())
-                                         : fail("must be a string");
+      return durable::is_blob(*type) ? encode_bytes(value) : encode_string(value);
     case layout_kind::optional:
-      return write(!value.is_null()) && (value.is_null() || encode(type.member(0), value));
+      return write(value != "null") && (value == "null" || encode(type.member(0), value));
     case layout_kind::variant:
       return encode_variant(type, value);
     case layout_kind::container:
+      if (const auto& element = *type.member(0); is_json_string(value)
+                                                 && element.kind == layout_kind::unsigned_byte
+                                                 && element.members.empty())
+        return encode_bytes(value); // A string and a list of bytes have the same encoding.
       return durable::is_json_object(type) ? encode_map(type.member(0), value)
                                            : encode_array(type, value);
     case layout_kind::tuple:
@@ -185,18 +132,30 @@ private:
     return fail("has a type that JSON can't express");
   }
 
+  // -- scalars
+
   template <class Byte, class Wide>
-  bool encode_integer(const layout_cursor& type, const json_value& value) {
+  bool encode_integer(const layout_cursor& type, json_text value) {
     const auto unused_bits = 64 - std::clamp<std::uint64_t>(type->number, 8, 64);
     const Wide highest = std::numeric_limits<Wide>::max() >> unused_bits;
     const Wide lowest = std::is_signed_v<Wide> ? ~highest : 0;
-    auto number = integer_in<Wide>(value);
+    const auto unit = durable::unit_of(*type);
+    auto number = integer_in<Wide>(value, unit && unit->milliseconds() <= 1);
+    if (unit && unit->is_time && (!number || durable::is_timestamp(*type))) {
+      const auto count = is_json_string(value) ? durable::parse_rfc3339(string_in(value), *unit)
+                                               : std::nullopt;
+      number = count ? parse_integer<Wide>(std::to_string(*count)) : std::nullopt;
+      if (!number || *number < lowest || *number > highest)
+        return fail_time();
+    } else if (unit && number && !check_count(static_cast<long double>(*number), *unit, value)) {
+      return false;
+    }
     if (!type->members.empty() && !(is_job_ && number)) {
       const auto& all = type->members;
-      const auto* name = value.get_ptr<const std::string*>();
+      const auto name = is_json_string(value) ? string_in(value) : "";
       const auto found = std::find_if(all.begin(), all.end(), [&](const durable::layout& x) {
         return number ? *number == static_cast<Wide>(x.number)
-                      : name != nullptr && std::count(x.names.begin(), x.names.end(), *name) != 0;
+                      : std::count(x.names.begin(), x.names.end(), name) != 0;
       });
       if (found == all.end())
         return fail("must be one of " + names_in(type));
@@ -204,85 +163,143 @@ private:
     }
     if (!number || *number < lowest || *number > highest)
       return fail("must be an integer from " + std::to_string(lowest) + " to "
-                  + std::to_string(highest));
+                  + std::to_string(highest) + (unit ? ", in units of " + to_text(*unit) : ""));
     return unused_bits == 56 ? write(static_cast<Byte>(*number)) : write(*number);
   }
 
+  /// A number for a `timestamp` is what JavaScript's `Date.now()` returns.
+  bool encode_unix_milliseconds(json_text value) {
+    const auto ms = platform::json_number_in(value);
+    if (!ms || std::abs(*ms) >= 1e14)
+      return fail_time();
+    if (*ms >= 1e9 && *ms < 1e10)
+      return fail("seems to be in seconds; send milliseconds, or RFC 3339 text");
+    return write(static_cast<std::int64_t>(std::llround(static_cast<long double>(*ms) * 1'000)));
+  }
+
+  /// The jobs of C++ hosts have their counts as strings, which may have any value.
+  bool check_count(long double count, const durable::time_unit& unit, json_text value) {
+    return !resembles_milliseconds(count, unit) || (is_job_ && is_json_string(value))
+           || fail("counts units of " + to_text(unit)
+                   + " since 1970, but seems to be in another unit; send RFC 3339 text instead");
+  }
+
   template <class Real>
-  bool encode_real(const json_value& value) {
-    const auto* text = value.get_ptr<const std::string*>();
-    const auto parsed = text != nullptr && text->size() <= shown_name_bytes_max
-                          ? json_value::parse(*text, nullptr, false)
-                          : json_value{};
-    const auto& number = parsed.is_number() ? parsed : value;
-    if (!number.is_number())
+  bool encode_real(const layout_cursor& type, json_text value) {
+    auto number = platform::json_number_in(value);
+    if (const auto unit = durable::unit_of(*type);
+        unit && number && !is_job_ && !check_count(*number, *unit, value))
+      return false;
+    else if (unit && unit->is_time && !number && is_json_string(value))
+      if (const auto us = durable::parse_rfc3339(string_in(value), {1, 1'000'000}))
+        number = static_cast<double>(static_cast<long double>(*us) / 1'000 / unit->milliseconds());
+    if (!number)
       return fail("must be a number");
-    const auto rounded = number.get<Real>();
+    const auto rounded = static_cast<Real>(*number);
     return std::isfinite(rounded) ? write(rounded) : fail("is too large for a 32-bit float");
   }
 
-  bool encode_variant(const layout_cursor& type, const json_value& value) {
-    for (std::size_t i = 0; i < type->members.size() && value.is_object() && value.size() == 1; ++i)
-      if (const auto given = find_member(type, i, value); given != value.end())
-        return write(std::uint64_t{i}) && (encode(type.member(i), *given) || within(given.key()));
+  bool encode_string(json_text value) {
+    if (is_json_string(value))
+      return write(string_in(value));
+    return value.find_first_not_of("-0123456789") == value.npos ? write(std::string{value})
+                                                                : fail("must be a string");
+  }
+
+  bool encode_bytes(json_text value) {
+    const auto bytes = is_json_string(value) ? platform::from_lenient_base64(string_in(value))
+                                             : std::nullopt;
+    return bytes ? write(*bytes) : fail("must be base64 text");
+  }
+
+  // -- arrays and objects
+
+  bool encode_variant(const layout_cursor& type, json_text value) {
+    if (value.front() == '{' && json_parts{value}.count() == 2) {
+      json_parts parts{value};
+      const auto name = string_in(parts.next());
+      if (const auto index = find_member(type, name))
+        return write(std::uint64_t{*index})
+               && (encode(type.member(*index), parts.next()) || within(name));
+    }
     return fail("must be an object with one of the fields " + names_in(type));
   }
 
-  bool encode_map(const layout_cursor& pair, const json_value& value) {
-    if (!value.is_object())
+  bool encode_map(const layout_cursor& pair, json_text value) {
+    if (value.front() != '{')
       return fail("must be an object");
-    if (!write(std::uint64_t{value.size()}))
+    json_parts parts{value};
+    if (!write(std::uint64_t{parts.count() / 2}))
       return false;
-    for (auto next = value.begin(); next != value.end(); ++next)
-      if (!encode(pair.member(0), next.key()) || !encode(pair.member(1), next.value()))
-        return within(next.key());
+    for (auto key = parts.next(); !key.empty(); key = parts.next())
+      if (!encode(pair.member(0), key) || !encode(pair.member(1), parts.next()))
+        return within(string_in(key));
     return true;
   }
 
-  bool encode_array(const layout_cursor& type, const json_value& value) {
+  bool encode_array(const layout_cursor& type, json_text value) {
     const bool is_tuple = type->kind == layout_kind::tuple;
-    if (!value.is_array() || (is_tuple && value.size() != type->members.size()))
+    const auto size = value.front() == '[' ? json_parts{value}.count() : 0;
+    if (value.front() != '[' || (is_tuple && size != type->members.size()))
       return fail(is_tuple
                     ? "must be an array of " + std::to_string(type->members.size()) + " elements"
                     : "must be an array");
     // An empty tuple is padded with a zero.
-    if ((!is_tuple || value.empty()) && !write(std::uint64_t{value.size()}))
+    if ((!is_tuple || size == 0) && !write(std::uint64_t{size}))
       return false;
-    for (std::size_t i = 0; i < value.size(); ++i)
-      if (!encode(type.member(is_tuple ? i : 0), value[i]))
+    json_parts parts{value};
+    for (std::size_t i = 0; i < size; ++i)
+      if (!encode(type.member(is_tuple ? i : 0), parts.next()))
         return within('[' + std::to_string(i) + ']');
     return true;
   }
 
-  bool encode_struct(const layout_cursor& type, const json_value& value) {
-    if (!value.is_object())
-      return fail("must be an object");
-    std::vector<const json_value*> given(type->members.size());
+  bool encode_struct(const layout_cursor& type, json_text value) {
+    std::vector<json_text> given(type->members.size());
+    if (!collect_fields(type, value, given))
+      return false;
     for (std::size_t i = 0; i < given.size(); ++i)
-      if (const auto found = find_member(type, i, value);
-          found != value.end() && !(found->is_null() && is_null_absent(type->members[i].kind)))
-        given[i] = &*found;
-    // Next to a missing field, an unknown field may be that field under another name.
-    if (!is_job_ || std::count(given.begin(), given.end(), nullptr) != 0)
-      for (auto next = value.begin(); next != value.end(); ++next)
-        if (!next->is_null() && std::count(given.begin(), given.end(), &*next) == 0)
-          return fail(given.empty() ? "doesn't exist"
-                                    : "doesn't exist; the fields are " + names_in(type))
-                 || within(next.key());
-    for (std::size_t i = 0; i < given.size(); ++i)
-      if (given[i] == nullptr ? !write_default(type, i) : !encode(type.member(i), *given[i]))
+      if (given[i].empty() ? !write_default(type, i) : !encode(type.member(i), given[i]))
         return within(durable::json_name_of(type, i));
     return !given.empty() || write(false); // The padding.
   }
 
-  json_value::const_iterator find_member(const layout_cursor& type, std::size_t index,
-                                         const json_value& object) const {
-    auto found = object.find(durable::json_name_of(type, index));
-    if (is_job_ && found == object.end())
-      for (const auto& name : durable::json_aliases_of(type, index))
-        if (found = object.find(name); found != object.end())
-          break;
-    return found;
+  /// Sets the value of each field that the object has.
+  bool collect_fields(const layout_cursor& type, json_text object, std::vector<json_text>& given) {
+    if (object.front() != '{')
+      return fail("must be an object");
+    std::optional<std::string> unknown;
+    json_parts parts{object};
+    for (auto key = parts.next(); !key.empty(); key = parts.next()) {
+      auto name = string_in(key);
+      const auto value = parts.next();
+      const auto index = find_member(type, name);
+      if (!index && !unknown && value != "null")
+        unknown = std::move(name);
+      if (!index || (value == "null" && is_null_absent(type->members[*index].kind)))
+        continue;
+      if (!given[*index].empty() && given[*index] != value)
+        return fail("occurs twice, with different values") || within(name);
+      given[*index] = value;
+    }
+    // Next to a missing field, an unknown field may be that field under another name.
+    if (unknown && (!is_job_ || std::count(given.begin(), given.end(), json_text{}) != 0))
+      return fail(given.empty() ? "doesn't exist"
+                                : "doesn't exist; the fields are " + names_in(type))
+             || within(*unknown);
+    return true;
+  }
+
+  /// Returns the index of a field or an alternative. A job may also use a former name.
+  std::optional<std::size_t> find_member(const layout_cursor& type, const std::string& name) const {
+    for (std::size_t i = 0; i < type->members.size(); ++i)
+      if (durable::json_name_of(type, i) == name)
+        return i;
+    for (std::size_t i = 0; is_job_ && i < type->members.size(); ++i)
+      if (const auto aliases = durable::json_aliases_of(type, i);
+          std::count(aliases.begin(), aliases.end(), name) != 0)
+        return i;
+    return std::nullopt;
   }
 
   /// JavaScript and release 0.5.0 write `null` for an infinity, which isn't the field's default.
@@ -292,14 +309,18 @@ private:
   }
 
   bool write_default(const layout_cursor& type, std::size_t index) {
+    if (type_ == nullptr)
+      return true;
     const auto [known, is_new] = defaults_.try_emplace(type->detail);
     if (is_new)
-      known->second = durable::default_fields(type, type_.defaults);
-    if (index >= known->second.size())
+      known->second = durable::default_fields(type, type_->defaults);
+    if (index >= known->second.size() || (!is_job_ && is_required_field(*type_, type, index)))
       return fail("is missing");
     out_ += known->second[index];
     return out_.size() <= fields::durable_bytes_max;
   }
+
+  // -- output and errors
 
   template <class T>
   bool write(const T& value) {
@@ -318,6 +339,11 @@ private:
     return false;
   }
 
+  bool fail_time() {
+    return fail(
+      "must be a time in the range of its type, as RFC 3339 text with an offset, such as 2027-06-01T12:00:00Z");
+  }
+
   /// Prepends a step to the path of the field that has failed.
   bool within(const std::string& step) {
     path_.insert(0, step.substr(0, shown_name_bytes_max)
@@ -325,7 +351,7 @@ private:
     return false;
   }
 
-  const detail::type_description& type_;
+  const detail::type_description* const type_;
   const bool is_job_;
   std::map<std::string, std::vector<std::string>> defaults_; ///< By `layout::detail`.
   std::string out_;
@@ -337,19 +363,9 @@ private:
 
 } // namespace
 
-std::string_view trim_json(std::string_view text) {
-  return text.substr(0, text.find_last_not_of(std::string_view{"\0 \t\r\n", 5}) + 1);
-}
-
 result<std::string> from_json(const detail::json_type& type, const durable::layout& fields,
                               std::string_view text, json_source source) {
-  text = trim_json(text);
-  if (text.find('\0') != text.npos) // The parser would ignore the rest.
-    return make_error(errc::invalid_argument, "Invalid JSON: a zero byte; the text must be UTF-8.");
-  const auto document = bounded_parser{}.parse(text.empty() ? "{}" : text);
-  const auto encoded = document
-                         ? json_encoder{*type.description, source}.encode_all(fields, *document)
-                         : document.error();
+  const auto encoded = json_encoder{type.description, source}.encode_all(fields, text);
   if (!encoded)
     return encoded.error();
   auto normal = type.normalize(*encoded);
@@ -357,6 +373,33 @@ result<std::string> from_json(const detail::json_type& type, const durable::layo
     return make_error(source == json_source::job ? errc::malformed : errc::invalid_argument,
                       "A set or map has a duplicate element, or structs are nested too deeply.");
   return std::move(*normal);
+}
+
+bool fits_layout(const durable::layout& fields, std::string_view text) {
+  return json_encoder{nullptr, json_source::request}.encode_all(fields, text).has_value();
+}
+
+bool is_field_error(const error& failure) {
+  return failure.code == errc::invalid_argument && failure.message.rfind(field_error_start, 0) == 0;
+}
+
+detail::type_description::declaration declaration_of(const detail::type_description& root,
+                                                     const durable::layout& type) {
+  const auto index = parse_integer<std::size_t>(type.detail);
+  return index && *index < root.structs.size() ? root.structs[*index]
+                                               : detail::type_description::declaration{};
+}
+
+bool is_required_field(const detail::type_description& root, const durable::layout_cursor& type,
+                       std::size_t index) {
+  const auto& names = type->members[index].names;
+  for (auto rest = declaration_of(root, *type).required; !rest.empty() && !names.empty();) {
+    const auto end = std::min(rest.find_first_of(", "), rest.size());
+    if (rest.substr(0, end) == names.back())
+      return true;
+    rest.remove_prefix(std::min(end + 1, rest.size()));
+  }
+  return false;
 }
 
 } // namespace quorate::api

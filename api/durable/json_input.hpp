@@ -19,13 +19,22 @@ enum class json_source : std::uint8_t {
   job,
 };
 
-/// Removes trailing white space and zero bytes.
-std::string_view trim_json(std::string_view text);
-
 /// Returns a tagged value of `type`, whose parsed layout is `fields`. A missing field gets its
 /// default, and an empty text counts as `{}`. Errors: `invalid_argument`, which names the field;
 /// `value_too_large`.
 result<std::string> from_json(const detail::json_type& type, const durable::layout& fields,
                               std::string_view text, json_source source);
+
+/// Returns whether a host whose message has this layout would take each field of a request.
+bool fits_layout(const durable::layout& fields, std::string_view text);
+/// Returns whether an error of `from_json`, from any release, concerns a field.
+bool is_field_error(const error& failure);
+
+/// Returns whether a request must have this field of a struct within `root`.
+bool is_required_field(const detail::type_description& root, const durable::layout_cursor& type,
+                       std::size_t index);
+/// Returns the declaration of a struct within `root`.
+detail::type_description::declaration declaration_of(const detail::type_description& root,
+                                                     const durable::layout& type);
 
 } // namespace quorate::api

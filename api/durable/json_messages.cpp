@@ -18,13 +18,13 @@ result<void> json_messages::expose(const detail::json_type& message,
   if (!index)
     return invalid(", but has no handler for that message.");
   const auto& reply = handled.reply(*index);
-  entry added{message, durable::stored_type{type}, reply.local_layout(),
+  entry added{message, durable::stored_type{type}, &reply.description(),
               durable::describe_request(type, reply.description())};
   const auto is_unknown = [](const durable::layout& x) {
     return x.kind == durable::layout_kind::unknown;
   };
   if (contains(added.local.local_layout(), is_unknown)
-      || (!reply.description().tag.empty() && contains(added.reply, is_unknown)))
+      || (!reply.description().tag.empty() && contains(reply.local_layout(), is_unknown)))
     return invalid(", but a struct in that message or its reply needs a QUORATE_SCHEMA for JSON.");
   if (!by_name_.emplace(durable::split_tag(type.tag).type, std::move(added)).second)
     return invalid(", and another message of that name.");
@@ -53,9 +53,16 @@ std::vector<exposed_message> json_messages::describe() const {
   std::vector<exposed_message> out;
   out.reserve(by_name_.size());
   for (const auto& [name, each] : by_name_)
-    out.push_back(
-      {name, json_schema_of(each.local.local_layout(), false), json_schema_of(each.reply, true)});
+    out.push_back(describe_message(name, *each.message.description, *each.reply));
   return out;
+}
+
+std::string json_messages::to_record() const {
+  std::vector<exposed_layout> out;
+  out.reserve(by_name_.size());
+  for (const auto& [name, each] : by_name_)
+    out.push_back({name, each.message.description->layout});
+  return durable::write_record(out);
 }
 
 } // namespace quorate::api

@@ -12,6 +12,17 @@
 
 namespace quorate::api {
 
+/// A message in the record of `json_messages::to_record`.
+struct exposed_layout {
+  std::string name;
+  std::string layout;
+};
+
+template <class Inspector>
+inspected<Inspector, exposed_layout> inspect(Inspector& f, exposed_layout& x) {
+  return f.object(x).fields(f.field("name", x.name), f.field("layout", x.layout));
+}
+
 class json_messages {
 public:
   /// Errors: `invalid_argument`.
@@ -22,12 +33,14 @@ public:
   result<std::pair<std::string, std::string_view>> read(const kv::envelope& request) const;
 
   std::vector<exposed_message> describe() const;
+  /// Returns the record that a host publishes for `hosted_messages`.
+  std::string to_record() const;
 
 private:
   struct entry {
     detail::json_type message;
     durable::stored_type local;
-    durable::layout reply;
+    const detail::type_description* reply = nullptr;
     std::string metadata;
   };
 

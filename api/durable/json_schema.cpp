@@ -1,26 +1,31 @@
 #include "api/durable/json_schema.hpp"
 
+#include "api/durable/json_input.hpp"
+#include "runtime/schema/conversion.hpp"
 #include "runtime/schema/layout_json.hpp"
+#include "runtime/schema/text_forms.hpp"
 
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 
 namespace quorate::api {
 
 namespace {
 
 using schema_object = nlohmann::ordered_json;
+using durable::layout_cursor;
 using durable::layout_kind;
 
-schema_object integer_schema(const durable::layout& type) {
-  if (!type.members.empty()) {
-    schema_object out{{"type", "string"}};
-    for (const auto& enumerator : type.members)
-      out["enum"].push_back(enumerator.names.back());
-    return out;
-  }
+std::string schema_text(const schema_object& schema) {
+  return schema.dump(-1, ' ', false, schema_object::error_handler_t::replace);
+}
+
+schema_object number_schema(const durable::layout& type) {
+  if (type.kind == layout_kind::float32 || type.kind == layout_kind::float64)
+    return {{"type", "number"}, {"format", type.kind == layout_kind::float32 ? "float" : "double"}};
   const bool is_signed = type.kind == layout_kind::signed_integer
                          || type.kind == layout_kind::signed_byte;
   if (type.number >= 64)
@@ -32,92 +37,194 @@ schema_object integer_schema(const durable::layout& type) {
           {"maximum", end - 1}};
 }
 
-// NOLINTBEGIN(misc-no-recursion): up to `layout_depth_max`; recursive references aren't followed.
-
-schema_object schema_of(const durable::layout& type, bool is_reply);
-
-/// Describes the members from `first` up to `end` as an object.
-schema_object object_schema(const durable::layout& type, std::size_t first, std::size_t end,
-                            bool is_reply) {
-  schema_object out{{"type", "object"}, {"properties", schema_object::object()}};
-  for (auto i = first; i < end; ++i) {
-    const auto name = durable::json_name_of(durable::layout_cursor{type}, i);
-    out["properties"][name] = schema_of(type.members[i], is_reply);
-    if (is_reply || type.kind == layout_kind::variant)
-      out["required"].push_back(name);
+/// In OpenAPI 3.0, `nullable` needs a `type` beside it.
+schema_object nullable_schema(schema_object out) {
+  if (!out.contains("type")) {
+    const schema_object null{
+      {"type", "object"}, {"nullable", true}, {"enum", schema_object::array({nullptr})}};
+    return {{"anyOf", schema_object::array({std::move(out), null})}};
   }
-  if (!is_reply) // A later release may add fields to a reply.
-    out["additionalProperties"] = false;
+  if (out.contains("enum") && !out.contains("nullable"))
+    out["enum"].push_back(nullptr);
+  out["nullable"] = true;
   return out;
 }
 
-schema_object tuple_schema(const durable::layout& type, bool is_reply) {
-  auto kinds = schema_object::array();
-  for (const auto& member : type.members)
-    if (auto each = schema_of(member, is_reply);
-        std::find(kinds.begin(), kinds.end(), each) == kinds.end())
-      kinds.push_back(std::move(each));
-  return {{"type", "array"},
-          {"minItems", type.members.size()},
-          {"maxItems", type.members.size()},
-          {"items", kinds.empty()       ? schema_object::object()
-                    : kinds.size() == 1 ? kinds.front()
-                                        : schema_object{{"anyOf", kinds}}}};
-}
+// NOLINTBEGIN(misc-no-recursion): up to `layout_depth_max`; each struct is described once.
 
-schema_object schema_of(const durable::layout& type, bool is_reply) {
-  schema_object out;
-  switch (type.kind) {
-  case layout_kind::boolean:
-    return {{"type", "boolean"}};
-  case layout_kind::string:
-    return {{"type", "string"}};
-  case layout_kind::signed_byte:
-  case layout_kind::unsigned_byte:
-  case layout_kind::signed_integer:
-  case layout_kind::unsigned_integer:
-    out = integer_schema(type);
-    break;
-  case layout_kind::float32:
-  case layout_kind::float64:
-    out = {{"type", "number"}, {"format", type.kind == layout_kind::float32 ? "float" : "double"}};
-    break;
-  case layout_kind::optional:
-    out = schema_of(type.members.at(0), is_reply);
-    out["nullable"] = true;
-    if (out.contains("enum"))
-      out["enum"].push_back(nullptr);
-    return out;
-  case layout_kind::variant:
-    for (std::size_t i = 0; i < type.members.size(); ++i)
-      out["oneOf"].push_back(object_schema(type, i, i + 1, is_reply));
-    return out;
-  case layout_kind::container:
-    if (durable::is_json_object(durable::layout_cursor{type}))
-      return {{"type", "object"},
-              {"additionalProperties", schema_of(type.members.at(0).members.at(1), is_reply)}};
-    return {{"type", "array"}, {"items", schema_of(type.members.at(0), is_reply)}};
-  case layout_kind::tuple:
-    return tuple_schema(type, is_reply);
-  case layout_kind::structure:
-    return object_schema(type, 0, type.members.size(), is_reply);
-  case layout_kind::unknown: // No reply.
-  case layout_kind::recursion:
-  case layout_kind::enumerator:
+class schema_writer {
+public:
+  /// Without `components`, structs are described in place, and a recursive struct as any object.
+  schema_writer(const detail::type_description& root, bool is_reply,
+                std::map<std::string, std::string>* components)
+    : root_(root),
+      is_reply_(is_reply),
+      components_(components) {
+    // nop
+  }
+
+  std::string write_root() {
+    const auto root = durable::parse_layout(root_.layout);
+    return schema_text(write(layout_cursor{root}));
+  }
+
+private:
+  schema_object write(const layout_cursor& type) {
+    switch (type->kind) {
+    case layout_kind::boolean:
+      return {{"type", "boolean"}};
+    case layout_kind::string:
+      if (durable::is_blob(*type))
+        return {{"type", "string"}, {"format", "byte"}};
+      return {{"type", "string"}};
+    case layout_kind::signed_byte:
+    case layout_kind::unsigned_byte:
+    case layout_kind::signed_integer:
+    case layout_kind::unsigned_integer:
+      return type->members.empty() ? write_number(*type) : write_enum(type);
+    case layout_kind::float32:
+    case layout_kind::float64: // A reply has null for an infinity or NaN.
+      return is_reply_ ? nullable_schema(write_number(*type)) : write_number(*type);
+    case layout_kind::optional:
+      return nullable_schema(write(type.member(0)));
+    case layout_kind::variant:
+      return write_variant(type);
+    case layout_kind::container:
+      if (const auto element = type.member(0); durable::is_json_object(type))
+        return {{"type", "object"}, {"additionalProperties", write(element.member(1))}};
+      return {{"type", "array"}, {"items", write(type.member(0))}};
+    case layout_kind::tuple:
+      return write_tuple(type);
+    case layout_kind::structure:
+      return write_struct(type);
+    case layout_kind::unknown: // No reply.
+    case layout_kind::recursion:
+    case layout_kind::enumerator:
+      break;
+    }
     return {{"type", "object"}};
   }
-  if (const bool is_time = type.detail.rfind('@', 0) == 0; !type.detail.empty())
-    out["description"] = (is_time ? "A Unix time, in units of " : "A duration, in units of ")
-                         + type.detail.substr(is_time ? 1 : 0) + " s.";
-  return out;
-}
+
+  schema_object write_number(const durable::layout& type) const {
+    schema_object date_time{{"type", "string"}, {"format", "date-time"}};
+    if (durable::is_timestamp(type))
+      return date_time;
+    auto out = number_schema(type);
+    const auto unit = durable::unit_of(type);
+    if (!unit)
+      return out;
+    out["description"] = (unit->is_time ? "A Unix time, in units of " : "A duration, in units of ")
+                         + to_text(*unit) + '.';
+    if (!unit->is_time || is_reply_)
+      return out;
+    return {{"anyOf", schema_object::array({std::move(date_time), std::move(out)})}};
+  }
+
+  /// A reply has the number of a value that has no name.
+  schema_object write_enum(const layout_cursor& type) const {
+    schema_object names{{"type", "string"}};
+    for (std::size_t i = 0; i < type->members.size(); ++i)
+      names["enum"].push_back(durable::json_name_of(type, i));
+    if (!is_reply_)
+      return names;
+    return {{"anyOf", schema_object::array({std::move(names), number_schema(*type)})}};
+  }
+
+  schema_object write_variant(const layout_cursor& type) {
+    schema_object out;
+    for (std::size_t i = 0; i < type->members.size(); ++i)
+      out["oneOf"].push_back(write_object(type, i, i + 1));
+    return out;
+  }
+
+  schema_object write_tuple(const layout_cursor& type) {
+    auto kinds = schema_object::array();
+    for (std::size_t i = 0; i < type->members.size(); ++i)
+      if (auto each = write(type.member(i));
+          std::find(kinds.begin(), kinds.end(), each) == kinds.end())
+        kinds.push_back(std::move(each));
+    return {{"type", "array"},
+            {"minItems", type->members.size()},
+            {"maxItems", type->members.size()},
+            {"items", kinds.empty()       ? schema_object::object()
+                      : kinds.size() == 1 ? kinds.front()
+                                          : schema_object{{"anyOf", kinds}}}};
+  }
+
+  schema_object write_struct(const layout_cursor& type) {
+    const auto [known, is_new] = names_.try_emplace(type->detail);
+    if (components_ == nullptr) {
+      if (!is_new)
+        return {{"type", "object"}};
+      auto out = write_object(type, 0, type->members.size());
+      names_.erase(known);
+      return out;
+    }
+    if (is_new) {
+      known->second = reserve_name(*type);
+      (*components_)[known->second] = schema_text(write_object(type, 0, type->members.size()));
+    }
+    return {{"$ref", "#/components/schemas/" + known->second}};
+  }
+
+  std::string reserve_name(const durable::layout& type) {
+    std::string name{declaration_of(root_, type).name};
+    std::replace_if(
+      name.begin(), name.end(), [](char x) { return !detail::is_identifier_character(x); }, '_');
+    name = (name.empty() ? "struct" : name) + (is_reply_ ? "" : "_input");
+    while (!components_->try_emplace(name).second)
+      name += '2';
+    return name;
+  }
+
+  /// Describes the members from `first` up to `end` as an object.
+  schema_object write_object(const layout_cursor& type, std::size_t first, std::size_t end) {
+    const bool is_struct = type->kind == layout_kind::structure;
+    const auto defaults = is_struct && !is_reply_ ? durable::default_fields(type, root_.defaults)
+                                                  : std::vector<std::string>{};
+    schema_object out{{"type", "object"}, {"properties", schema_object::object()}};
+    for (auto i = first; i < end; ++i) {
+      const auto name = durable::json_name_of(type, i);
+      auto member = write(type.member(i));
+      if (i >= defaults.size() || is_required_field(root_, type, i))
+        out["required"].push_back(name);
+      else
+        add_default(member, type->members[i], defaults[i]);
+      out["properties"][name] = std::move(member);
+    }
+    if (!is_reply_) // A later release may add fields to a reply.
+      out["additionalProperties"] = false;
+    return out;
+  }
+
+  /// Adds the default of a scalar, unless a request can't spell it.
+  static void add_default(schema_object& schema, const durable::layout& type,
+                          const std::string& encoded) {
+    if (!schema.contains("type") || schema["type"] == "object" || schema["type"] == "array")
+      return;
+    const auto text = durable::to_api_json(type, fields::tag_of<int>() + encoded).value_or("null");
+    if (text != "null" && fits_layout(type, text))
+      schema["default"] = schema_object::parse(text);
+  }
+
+  const detail::type_description& root_;
+  const bool is_reply_;
+  std::map<std::string, std::string>* const components_;
+  /// By `layout::detail`: the names of the components, or else the enclosing structs.
+  std::map<std::string, std::string> names_;
+};
 
 // NOLINTEND(misc-no-recursion)
 
 } // namespace
 
-std::string json_schema_of(const durable::layout& type, bool is_reply) {
-  return schema_of(type, is_reply).dump(-1, ' ', false, schema_object::error_handler_t::replace);
+exposed_message describe_message(std::string name, const detail::type_description& message,
+                                 const detail::type_description& reply) {
+  exposed_message out{std::move(name), schema_writer{message, false, nullptr}.write_root(),
+                      schema_writer{reply, true, nullptr}.write_root()};
+  out.request_reference = schema_writer{message, false, &out.components}.write_root();
+  out.reply_reference = schema_writer{reply, true, &out.components}.write_root();
+  return out;
 }
 
 } // namespace quorate::api

@@ -1,13 +1,17 @@
-// Describes the JSON of durable entities' messages and replies for OpenAPI.
+// Describes the JSON of exposed messages and their replies as schema objects of OpenAPI 3.0.
+//
+// Thread safety: functions without shared state.
 #pragma once
 
-#include "runtime/schema/layout.hpp"
+#include "quorate/durable.hpp"
 
 #include <string>
 
 namespace quorate::api {
 
-/// Returns a schema object of OpenAPI 3.0. A reply has all its fields, but a message may omit any.
-std::string json_schema_of(const durable::layout& type, bool is_reply);
+/// A reply has all its fields, but a message may omit those that aren't required. So a struct has
+/// two components: `NAME` in replies, and `NAME_input` in messages.
+exposed_message describe_message(std::string name, const detail::type_description& message,
+                                 const detail::type_description& reply);
 
 } // namespace quorate::api

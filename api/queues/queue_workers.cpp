@@ -30,6 +30,7 @@ attempt_report to_report(queues::queue_worker::ended_attempt ended, std::uint32_
   auto& [claim, outcome, text] = ended.result;
   attempt_report out{std::move(claim.name), ended.attempt_number,
                      fencing_token{claim.claim_token.value}};
+  out.traceparent = std::move(ended.traceparent);
   if (!ended.is_recorded) {
     out.state = attempt_state::lost;
   } else if (outcome != kv::attempt_outcome::done) {
@@ -165,17 +166,17 @@ private:
     client_->sharding().update_job_counts(queue_name_, change);
   }
 
-  void log_problem(std::string job_name, error reason) {
+  void log_problem(std::string job_name, error reason, std::string traceparent = {}) {
     client_->sharding().problems().report(
-      {true, queue_name_, std::move(job_name), std::move(reason)}, *callback_queue_,
-      actors::boottime_ms());
+      {true, queue_name_, std::move(job_name), std::move(reason), 0, std::move(traceparent)},
+      *callback_queue_, actors::boottime_ms());
   }
 
   void log_failed_attempts(std::vector<queues::queue_worker::ended_attempt> attempts) {
     for (auto& each : attempts)
       if (each.is_recorded && !queues::completes_job(each.result)) {
         const auto report = to_report(std::move(each), options_.attempts_max);
-        log_problem(report.name, describe_failed_attempt(report));
+        log_problem(report.name, describe_failed_attempt(report), report.traceparent);
       }
   }
 
@@ -216,7 +217,8 @@ private:
     }
     std::function<void()> run = [self = shared_from_this(), started = std::move(started),
                                  validity = std::move(validity)]() mutable {
-      auto content = api::to_public(std::move(started.job), self->keys_);
+      auto content = api::to_public(std::move(started.job), std::move(started.traceparent),
+                                    self->keys_);
       content.is_wanted = [validity] {
         return api::report_ownership_check("call of job::is_wanted", validity->is_wanted());
       };

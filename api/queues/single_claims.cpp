@@ -1,14 +1,12 @@
-// Claims, renews and completes jobs without a long-lived worker. Each call that claims jobs gets
-// its own lease, so the leader treats the call as a worker, and the client process keeps no state.
+// The blocking calls of a worker that keeps no state in this process. Each claim has its own lease
+// (claim_requests.cpp), so any process can renew or complete the claim.
 #include "quorate/queue.hpp"
 #include "actors/lease_signals.hpp"
 #include "api/queues/queue_requests.hpp"
-#include "api/sharding/sharding_host.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/client/queues/queue_worker.hpp"
 
 #include <algorithm>
-#include <iterator>
 #include <map>
 #include <utility>
 
@@ -45,51 +43,6 @@ result<bool> renew_lease(client& store, lease_id lease) {
   const auto renewed = store.keep_alive({lease});
   return renewed ? result<bool>{!renewed->empty() && renewed->front().ttl.count() > 0}
                  : renewed.error();
-}
-
-/// Polls until jobs arrive or the wait is over.
-result<kv::poll_reply> await_jobs(client& store, kv::poll_request& poll,
-                                  const claim_options& options) {
-  const auto until_ms = actors::boottime_ms() + api::clamp_job_duration_ms(options.wait);
-  const auto wait_ms_max = api::long_poll_wait_ms(
-    std::min(std::max(options.ttl, std::chrono::milliseconds{limits::lease_ttl_ms_min}),
-             client::state::state_of(store)->sharding().options().request_timeout));
-  for (;;) {
-    ++poll.sequence;
-    poll.wait_ms = static_cast<std::uint32_t>(
-      std::min<std::uint64_t>(wait_ms_max, until_ms - std::min(until_ms, actors::boottime_ms())));
-    auto reply = send_poll(store, poll);
-    if (!reply)
-      return reply.error();
-    const bool is_last = actors::boottime_ms() >= until_ms
-                         || (options.keep_waiting && !options.keep_waiting());
-    if (reply->jobs.empty() && is_last)
-      return reply;
-    const auto is_alive = renew_lease(store, poll.lease);
-    if (!is_alive || !*is_alive)
-      return is_alive ? make_error(errc::lease_unknown) : is_alive.error();
-    if (!reply->jobs.empty())
-      return reply;
-  }
-}
-
-/// Returns all jobs that the leader assigns to the lease of `poll`.
-result<std::vector<kv::assigned_job>> receive_jobs(client& store, kv::poll_request poll,
-                                                   const claim_options& options) {
-  std::vector<kv::assigned_job> out;
-  for (auto reply = await_jobs(store, poll, options);; reply = send_poll(store, poll)) {
-    if (!reply)
-      return reply.error();
-    std::move(reply->jobs.begin(), reply->jobs.end(), std::back_inserter(out));
-    if (reply->jobs.empty() || out.size() >= poll.free_slots)
-      return out;
-    // The leader may have proposed further claims before it replied.
-    ++poll.sequence;
-    poll.last_received_token = reply->last_received_token;
-    poll.held_claim_count = static_cast<std::uint32_t>(out.size());
-    poll.wait_ms = 0;
-    poll.is_draining = true;
-  }
 }
 
 /// A result for a claim, and where the caller expects its status.
@@ -143,46 +96,37 @@ void record_results(client& store, kv::poll_request poll, std::vector<unrecorded
   }
 }
 
-claimed_job to_claimed_job(kv::assigned_job assigned, const kv::poll_request& poll) {
-  auto content = api::to_public(std::move(assigned), queues::queue_keys{poll.queue});
-  claim_handle handle{content.name, content.token, poll.lease, poll.worker, 0};
-  if (content.timeout.count() != 0)
-    handle.deadline_ms = actors::unix_time_ms() + api::clamp_job_duration_ms(content.timeout);
-  return {std::move(content), std::move(handle)};
+/// Returns claimed jobs to their queue. If that fails, the lease's revocation frees the jobs.
+void release_claims(client& store, const std::string& queue, const std::vector<claimed_job>& jobs) {
+  auto poll = make_claim_poll(queue, jobs.front().handle, {});
+  poll.sequence = result_poll_sequence;
+  for (const auto& each : jobs)
+    poll.results.push_back(
+      {{each.handle.name, revision{each.handle.token.value}}, kv::attempt_outcome::released, {}});
+  static_cast<void>(send_poll(store, poll));
+  store.revoke(poll.lease, {});
 }
 
 } // namespace
 
 result<std::vector<claimed_job>> queue::claim_batch(std::size_t count_max,
                                                     const claim_options& options) {
-  if (auto valid = api::check_queue_name(name_); !valid)
-    return valid.error();
-  if (count_max == 0 || count_max > limits::jobs_per_batch_max)
-    return make_error(errc::invalid_argument, "A batch of claims must have 1 to 1,000 jobs.");
-  const auto lease = client_.grant(options.ttl, lease_id{});
-  if (!lease)
-    return lease.error();
-  auto poll = make_claim_poll(name_, {{}, {}, lease->id, options.worker, 0},
-                              options.timeout_policy);
-  poll.policy.crashes_max = options.crashes_max;
-  poll.free_slots = static_cast<std::uint32_t>(count_max);
-  auto assigned = receive_jobs(client_, poll, options);
-  std::vector<claimed_job> out;
-  if (assigned && !assigned->empty() && options.keep_waiting && !options.keep_waiting()) {
-    // The caller has cancelled. If the release fails, revoking the lease frees the jobs.
-    poll.sequence = result_poll_sequence;
-    poll.free_slots = 0;
-    for (auto& each : std::exchange(*assigned, {}))
-      poll.results.push_back({std::move(each.claim), kv::attempt_outcome::released, {}});
-    static_cast<void>(send_poll(client_, poll));
-  }
-  if (!assigned || assigned->empty())
-    client_.revoke(lease->id, {});
-  if (!assigned)
-    return assigned.error();
-  for (auto& each : *assigned)
-    out.push_back(to_claimed_job(std::move(each), poll));
-  return out;
+  constexpr std::chrono::milliseconds check_interval{250};
+  if (const auto may = api::check_may_block(); !may)
+    return may.error();
+  const auto is_cancelled = [&options] { return options.keep_waiting && !options.keep_waiting(); };
+  std::function<void()> cancel;
+  auto outcome = api::call_async<std::vector<claimed_job>>(
+    [&](auto done) { cancel = claim_batch(count_max, options, std::move(done)); });
+  while (options.keep_waiting && outcome.wait_for(check_interval) != std::future_status::ready)
+    if (is_cancelled()) {
+      cancel();
+      break;
+    }
+  auto claimed = outcome.get();
+  if (claimed && !claimed->empty() && is_cancelled())
+    release_claims(client_, name_, std::exchange(*claimed, {}));
+  return claimed;
 }
 
 result<std::optional<claimed_job>> queue::claim(const claim_options& options) {

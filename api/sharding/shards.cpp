@@ -267,13 +267,14 @@ std::optional<shard_holder> shards::state::owner_of(std::uint32_t number) {
 
 void shards::state::call_shard_owner(std::string key, std::string input,
                                      std::chrono::milliseconds requested_timeout,
-                                     client::callback<std::string> done, shared_bytes metadata) {
+                                     client::callback<std::string> done,
+                                     api::call_attributes attributes) {
   subscribe_to_owners();
   const auto timeout = requested_timeout.count() > 0
                          ? requested_timeout
                          : client_->sharding().options().request_timeout;
   shard_calls_->start_call(std::move(key), std::move(input), clamp_timeout(timeout),
-                           std::move(done), std::move(metadata));
+                           std::move(done), std::move(attributes));
 }
 
 void shards::state::on_request_failed(errc code) {

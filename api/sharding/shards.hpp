@@ -66,7 +66,7 @@ public:
   /// May call `done` before it returns, unless the caller holds the scope from `enter_request`.
   void call_shard_owner(std::string key, std::string input,
                         std::chrono::milliseconds requested_timeout,
-                        client::callback<std::string> done, shared_bytes metadata = {});
+                        client::callback<std::string> done, api::call_attributes attributes = {});
   /// Records the final error of a request to a fenced set, for the health check.
   void on_request_failed(errc code);
   std::vector<shard> owned_shards() const;

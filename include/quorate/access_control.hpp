@@ -38,6 +38,11 @@ QUORATE_EXPORT std::vector<permission> permissions_for_queue(std::string_view na
 /// Returns the permissions to host or inspect a set of durable entities. A process that only sends
 /// requests needs just `permissions_for_shards`.
 QUORATE_EXPORT std::vector<permission> permissions_for_durable_entities(std::string_view name);
+/// Returns the read-only form of one of those lists. It permits inspection, but no calls.
+QUORATE_EXPORT std::vector<permission> read_only(std::vector<permission> permissions);
+/// Returns whether a role with these permissions may read the keys of a shard set that it may not
+/// write. Up to release 0.5.0, such a role could call that set.
+QUORATE_EXPORT bool may_read_but_not_call(const std::vector<permission>& role);
 /// Returns whether all shard sets and queues share this permission. Keep such a permission when you
 /// revoke access to one set or queue.
 QUORATE_EXPORT bool is_shared_permission(const permission& granted);
@@ -159,6 +164,12 @@ public:
   void admit(principal user, clearance needed, read_level level,
              callback<access_status> done) const;
   result<access_status> admit(principal user, clearance needed, read_level level) const;
+
+  /// Decides whether `user` may call a shard set or its entities. This object and its copies
+  /// remember a permission until it is revoked; `done` is then called before the method returns.
+  void admit_calls(const principal& user, const std::string& set, callback<void> done) const;
+  /// Returns whether that permission is remembered. Makes no request.
+  bool has_admitted_calls(const principal& user, const std::string& set) const;
 
 private:
   class QUORATE_LOCAL state;

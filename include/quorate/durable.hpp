@@ -15,12 +15,15 @@
 #include <quorate/export.hpp>
 #include <quorate/result.hpp>
 #include <quorate/shards.hpp>
+#include <quorate/trace.hpp>
 
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -64,6 +67,10 @@ struct durable_options {
   std::chrono::milliseconds evict_after = std::chrono::minutes{10};
   /// The age of the oldest backup of the store to which the database can be rolled back.
   std::chrono::milliseconds database_retention = std::chrono::hours{7 * 24};
+  /// Called once for each handler call whose outcome is durable, for example to export a span.
+  /// Each call then gets its own span id. May block, but calls beyond 10,000 waiting calls are
+  /// dropped, which is reported as a problem.
+  std::function<void(const committed_call&)> on_committed_call{};
 };
 
 /// Options of `durable_entities::request`.
@@ -72,6 +79,7 @@ struct request_options {
   /// error. Such a request is retried automatically until its timeout. Empty: at-most-once.
   std::string idempotency_key{};
   std::chrono::milliseconds timeout{}; ///< Zero: the client's request timeout.
+  std::string traceparent{};           ///< See quorate/trace.hpp. An invalid value is ignored.
 };
 
 /// A handler's answer to `durable_entities::request_json`.
@@ -85,6 +93,10 @@ struct exposed_message {
   std::string name{};
   std::string request_schema{}; ///< A schema object of OpenAPI 3.0, as JSON text.
   std::string reply_schema{};
+  /// The same schemas, but with a `$ref` to `#/components/schemas/NAME` for each struct.
+  std::string request_reference{};
+  std::string reply_reference{};
+  std::map<std::string, std::string> components{}; ///< The schemas of those structs, by name.
 };
 
 /// A set of durable entities. All processes that join under the same name share the keys, and each
@@ -170,6 +182,14 @@ public:
                     const request_options& options, client::callback<json_reply> done) const;
   /// Returns the messages that this host's behavior exposes; none after `connect`.
   std::vector<exposed_message> exposed_messages() const;
+
+  /// Returns the names of the messages that any running host exposes, or nothing if no host has
+  /// published its messages, as those of release 0.5.0 don't. Blocks.
+  result<std::optional<std::vector<std::string>>> hosted_messages() const;
+  /// Returns whether `request_json` has failed with `failure` only because the entity's owner runs
+  /// another release than some other host, as in a rolling upgrade. Blocks.
+  result<bool> is_accepted_by_another_host(const std::string& key, const std::string& message,
+                                           std::string_view json, const error& failure) const;
 
   /// Returns the set's name.
   const std::string& name() const noexcept;

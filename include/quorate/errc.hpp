@@ -77,6 +77,7 @@ enum class errc : std::uint16_t {
   /// An entity's state may be evicted, and the set's database is down, slow, behind or the wrong
   /// one.
   database_unavailable = 72,
+  not_found = 73, ///< A durable entity's refusal: what the message names doesn't exist.
 
   // -- 100 to 149: identity -----------------------------------------------------------------------
   storage_not_empty = 100,    ///< Provisioning needs empty storage.

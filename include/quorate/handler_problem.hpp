@@ -16,6 +16,7 @@ struct handler_problem {
   error reason{};
   /// How many problems of the set or queue the rate limit has omitted since the previous problem.
   std::uint64_t left_out = 0;
+  std::string traceparent{}; ///< That of the failed call or job, if it has one.
 };
 
 } // namespace quorate

@@ -201,6 +201,13 @@ struct process_options {
   /// The queue port's own certificate and key, from any CA, instead of the node's. The optional
   /// `ca_file` verifies client certificates, whose common name is the user name.
   tls_options queue_http_tls_files{};
+  /// The origins, such as `https://shop.example`, whose pages may call the HTTP APIs of entities
+  /// and queues; `*` allows all. If the list isn't empty, requests from other origins are refused.
+  std::vector<std::string> allowed_origins{};
+  /// If not empty, the JSON APIs refuse a `Host` that isn't listed, `localhost` or an IP address.
+  std::vector<std::string> allowed_hosts{};
+  /// Log each request to the JSON APIs.
+  bool access_log = false;
 
   /// `invalid_argument`, naming the option and what is allowed.
   QUORATE_EXPORT result<void> validate() const;

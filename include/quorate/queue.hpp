@@ -48,6 +48,7 @@ struct job {
   /// Returns false once the job is cancelled or has timed out, or this process's lease has expired.
   std::function<bool()> is_wanted{};
   std::chrono::milliseconds timeout{}; ///< The time limit of this attempt; zero: none.
+  std::string traceparent{};           ///< See `job_options::traceparent`.
 };
 
 /// Options of `queue::add`.
@@ -59,6 +60,9 @@ struct job_options {
   std::chrono::milliseconds timeout{};
   /// The earliest time at which the job may run. `delay` is added to this time.
   std::optional<std::chrono::system_clock::time_point> run_at{};
+  /// The W3C trace context that the job's workers get (quorate/trace.hpp). An invalid value is
+  /// ignored. The jobs of a durable entity have that of their handler call by default.
+  std::string traceparent{};
 };
 
 /// A job in `queue::add_batch`.
@@ -95,6 +99,7 @@ struct attempt_report {
   bool is_dead_letter = false; ///< The failure has moved the job to the failed list.
   bool is_refused = false;     ///< The handler has refused the job; `cause` is the reason.
   bool is_postponed = false;   ///< The job will run again with the same attempt number.
+  std::string traceparent{};   ///< That of the job.
 };
 
 /// The retry policy of a worker.
@@ -376,6 +381,10 @@ public:
   /// job. The claims share one lease, so a heartbeat for any of them renews all. A batch of
   /// large values has fewer jobs.
   result<std::vector<claimed_job>> claim_batch(std::size_t count_max, const claim_options& options);
+  /// Calls `done` instead of blocking, and ignores `options.keep_waiting`. The returned function
+  /// ends the wait early; `done` then gets no jobs, unless it has already been called.
+  std::function<void()> claim_batch(std::size_t count_max, const claim_options& options,
+                                    client::callback<std::vector<claimed_job>> done);
   /// Renews the claim's lease. Returns false if the job was cancelled, has timed out or is lost.
   result<bool> heartbeat(const claim_handle& claim, const work_options& options = {});
   /// Records the job's result or error. Returns false if the claim has ended without that

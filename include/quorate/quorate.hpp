@@ -49,6 +49,7 @@
 #include <quorate/shards.hpp>
 #include <quorate/status.hpp>
 #include <quorate/tls.hpp>
+#include <quorate/trace.hpp>
 #include <quorate/txn.hpp>
 #include <quorate/types.hpp>
 #include <quorate/watch.hpp>

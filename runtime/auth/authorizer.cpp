@@ -143,6 +143,13 @@ result<void> authorizer::check_key_access(mode access, const std::string& name) 
 
 /// Checks access to every key attached to the lease, with one lookup for all keys within the same
 /// permitted range. The error names no key, because the user may not be allowed to see the key.
+result<void> authorizer::check_watch(const kv::key_range& range) const {
+  auto readable = check_range_access(mode::read, range);
+  if (!readable || !kv::is_single_key(range) || !kv::is_call_key(range.from))
+    return readable;
+  return check_range_access(mode::write, range);
+}
+
 result<void> authorizer::check_lease_keys_access(mode access, lease_id lease) const {
   const auto* lease_state = user_ != nullptr ? leases_.find(lease) : nullptr;
   if (lease_state == nullptr)

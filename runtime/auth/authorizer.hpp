@@ -5,6 +5,7 @@
 // | request | required permission |
 // |---|---|
 // | read, range, comparison, watch | read on its keys |
+// | watch of a shard set's call key | read and write on that key |
 // | put, delete | write; also read if it is conditional or returns the previous value |
 // | put with a lease, keep-alive, revocation | write on all keys attached to the lease |
 // | keys of a lease, list of leases | read on all attached keys |
@@ -51,6 +52,7 @@ public:
   /// Checks access to every key in the range. `access` must be `read` or `write`.
   result<void> check_range_access(mode access, const kv::key_range& range) const;
   result<void> check_key_access(mode access, const std::string& name) const;
+  result<void> check_watch(const kv::key_range& range) const;
   result<void> check_lease_keys_access(mode access, lease_id lease) const;
 
   result<void> check_command(const kv::command& command) const;

@@ -29,6 +29,7 @@ struct task {
   std::string idempotency_key;
   std::uint64_t request_hash = 0;
   std::optional<std::size_t> type_index; ///< See `incoming_request`.
+  std::string traceparent; ///< That of a request. A message has its own in its envelope.
   std::string inbox_key;
   std::uint64_t sent_ms = 0; ///< The wall time at which a message was sent; zero if it is unknown.
   revision stored_at{};      ///< The revision at which a message was stored.
@@ -42,8 +43,9 @@ struct task {
   // Set when the task is staged:
   bool has_changes = false;
   shared_bytes reply;
-  std::optional<error> failure; ///< The cause, if the changes record a failed attempt.
-  bool is_dead = false;         ///< That attempt was the last.
+  std::optional<error> failure;           ///< The cause, if the changes record a failed attempt.
+  bool is_dead = false;                   ///< That attempt was the last.
+  std::shared_ptr<committed_call> report; ///< See `handler_result`.
 
   /// Identifies a reminder or message among those of its entity. Never zero. A reminder that
   /// replaces another has the same name, so its message counts, too.

@@ -7,6 +7,7 @@
 #include "runtime/durable/handler.hpp"
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -29,6 +30,7 @@ struct problem {
   std::string key; ///< Empty if the failure concerns no single entity.
   error reason;
   bool is_dead_letter = false;
+  std::string traceparent{};
 };
 
 struct effects {
@@ -40,6 +42,7 @@ struct effects {
   /// An encoded `reply_record`, or an error that didn't come from a handler.
   std::vector<std::pair<call_id, result<shared_bytes>>> replies;
   std::vector<problem> problems;
+  std::vector<std::shared_ptr<committed_call>> committed_calls;
   /// The sets of a process take turns to run a delivery that is suspected of crashing it. The host
   /// handles `ends_turn` first, and answers `requests_turn` with `engine::grant_turn`.
   bool ends_turn = false;

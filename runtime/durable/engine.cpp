@@ -136,6 +136,7 @@ bool engine::request(call_id call, std::string key, incoming_request content,
   added.idempotency_key = std::move(content.idempotency_key);
   added.request_hash = content.hash;
   added.type_index = content.type_index;
+  added.traceparent = std::move(content.traceparent);
   const auto size = request_size(entity, added);
   request_bytes_ += size;
   if (!added.idempotency_key.empty())
@@ -149,6 +150,8 @@ bool engine::request(call_id call, std::string key, incoming_request content,
 /// Removes the first of `tasks`, and sends `reply` if that task is a request.
 void engine::complete(activation& entity, std::list<task>& tasks, result<shared_bytes> reply) {
   const auto& done = tasks.front();
+  if (reply && done.report != nullptr)
+    effects_.committed_calls.push_back(done.report);
   if (done.origin != task::source::request) {
     --entity.wakeup->tasks;
   } else {
@@ -316,8 +319,10 @@ void engine::report(std::string key, errc code, std::string message) {
   effects_.problems.push_back({std::move(key), error{code, std::move(message)}});
 }
 
-void engine::report(const activation& entity, const std::string& context, const error& reason) {
+void engine::report(const activation& entity, const std::string& context, const error& reason,
+                    std::string traceparent) {
   report(entity.location.second, reason.code, context + ": " + reason.message);
+  effects_.problems.back().traceparent = std::move(traceparent);
 }
 
 effects engine::take_effects() {

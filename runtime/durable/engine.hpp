@@ -150,7 +150,8 @@ private:
   void leave_cache(activation& entity);
   void passivate(activation& entity);
   void complete(activation& entity, std::list<task>& tasks, result<shared_bytes> reply);
-  void report(const activation& entity, const std::string& context, const error& reason);
+  void report(const activation& entity, const std::string& context, const error& reason,
+              std::string traceparent = {});
   entity_reader::callbacks reader_callbacks();
   void end_load(activation& entity, const result<void>& outcome);
   void on_inbox(activation& entity, const result<kv::range_reply>& page);
@@ -168,7 +169,7 @@ private:
   void finish_delivery(activation& entity, const handler_result& outcome,
                        result<change_set> changes);
   void add_reply(const activation& entity, const result<shared_bytes>& reply,
-                 const std::string& layout, change_set& changes);
+                 const handler_result& outcome, change_set& changes);
   key_write inbox_write(const std::string& set, const std::string& key, kv::envelope message);
   result<change_set> apply(activation& entity, handler_result& outcome);
   void stage(activation& entity, change_set changes);

@@ -67,7 +67,7 @@ void engine::on_committed(activation& entity) {
       guard_.on_dead_letter(entity.location, done.delivery_hash());
     }
     report(entity, describe_delivery(done, done.is_dead ? "was dead-lettered" : "will be retried"),
-           *done.failure);
+           *done.failure, done.content.open().traceparent);
     effects_.problems.back().is_dead_letter = done.is_dead;
   }
   do
@@ -107,6 +107,7 @@ void engine::roll_back(activation& entity) {
     auto& last = entity.staged.back();
     request_bytes_ -= std::exchange(last.reply, {}).size();
     last.failure.reset();
+    last.report = nullptr;
     last.is_dead = false;
     auto& queue = last.origin == task::source::request ? entity.mailbox : entity.wakeup->deliveries;
     queue.splice(queue.begin(), entity.staged, std::prev(entity.staged.end()));

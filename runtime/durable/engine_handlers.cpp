@@ -64,10 +64,21 @@ std::optional<invocation> engine::next_invocation() {
       const auto& next = entity->mailbox.front();
       auto envelope = takes_delivery ? next.content.open() : kv::envelope{};
       auto message = takes_delivery ? envelope.content : next.content.message;
-      return invocation{
-        entity->id,         entity->location.second,  entity->token, entity->state,
-        std::move(message), next.idempotency_key,     now().wall_ms, std::move(envelope),
-        next.type_index,    writer_.next_unique_id(), next.call,     view_questions(*entity)};
+      auto traceparent = takes_delivery ? envelope.traceparent : next.traceparent;
+      return invocation{entity->id,
+                        entity->location.second,
+                        entity->token,
+                        entity->state,
+                        std::move(message),
+                        next.idempotency_key,
+                        now().wall_ms,
+                        std::move(envelope),
+                        next.type_index,
+                        writer_.next_unique_id(),
+                        next.call,
+                        view_questions(*entity),
+                        std::move(traceparent),
+                        next.origin == task::source::reminder};
     }
     advance(*entity);
   }
@@ -150,7 +161,8 @@ void engine::finished(activation_id id, handler_result outcome) {
   if (std::exchange(entity->is_delivering, false))
     guard_.leave(entity->location, true);
   for (auto& each : outcome.problems)
-    report(entity->location.second, each.code, std::move(each.message));
+    effects_.problems.push_back(
+      {entity->location.second, std::move(each), false, outcome.traceparent});
   if (std::exchange(entity->is_result_stale, false))
     return advance(*entity);
   auto changes = apply(*entity, outcome);
@@ -159,6 +171,10 @@ void engine::finished(activation_id id, handler_result outcome) {
     failure.message.resize(
       queues::truncate_utf8(failure.message, limits::job_error_text_bytes_max).size());
     changes = std::move(failure);
+  }
+  if (outcome.report != nullptr && outcome.kind != failure_kind::unknown_type) {
+    outcome.report->failure = changes ? error{} : changes.error();
+    entity->mailbox.front().report = outcome.report;
   }
   if (entity->mailbox.front().origin == task::source::request)
     finish_request(*entity, outcome, std::move(changes));
@@ -171,7 +187,7 @@ void engine::finish_request(activation& entity, const handler_result& outcome,
                             result<change_set> changes) {
   const auto failure = changes ? error{} : changes.error();
   if (outcome.kind != failure_kind::attempt || failure.code == errc::handler_failed)
-    report(entity, "A request failed", failure);
+    report(entity, "A request failed", failure, outcome.traceparent);
   if (outcome.kind != failure_kind::attempt)
     return complete(entity, entity.mailbox, failure);
   auto& handled = entity.mailbox.front();
@@ -190,10 +206,11 @@ void engine::finish_request(activation& entity, const handler_result& outcome,
 void engine::finish_delivery(activation& entity, const handler_result& outcome,
                              result<change_set> changes) {
   const auto reply = changes ? result<shared_bytes>{outcome.reply} : changes.error();
-  if (handler_result nothing; !changes && changes.error().code == errc::refused)
+  const auto code = changes ? errc::none : changes.error().code;
+  if (handler_result nothing; code == errc::refused || code == errc::not_found)
     changes = apply(entity, nothing);
   if (changes) {
-    add_reply(entity, reply, outcome.reply_layout, *changes);
+    add_reply(entity, reply, outcome, *changes);
     return stage(entity, std::move(*changes));
   }
   const auto kind = outcome.kind;
@@ -201,19 +218,22 @@ void engine::finish_delivery(activation& entity, const handler_result& outcome,
     return stage_failed_attempt(entity, changes.error(), kind == failure_kind::permanent);
   const auto& waiting = entity.mailbox.front();
   report(entity, describe_delivery(waiting, "waits for a process that can handle it"),
-         changes.error());
+         changes.error(), outcome.traceparent);
   wakeups_.postpone(entity, waiting, options_.unknown_type_retry_ms);
   complete(entity, entity.mailbox, shared_bytes{});
 }
 
 /// Adds the outcome of the first task to the inbox of its sender, if the task is a question.
 void engine::add_reply(const activation& entity, const result<shared_bytes>& reply,
-                       const std::string& layout, change_set& changes) {
-  if (const auto question = entity.mailbox.front().content.open();
-      question.kind == kv::envelope_kind::question)
-    changes.writes.push_back(
-      inbox_write(question.sender_set, question.sender,
-                  reply_envelope(question, options_.set, entity.location.second, reply, layout)));
+                       const handler_result& outcome, change_set& changes) {
+  const auto question = entity.mailbox.front().content.open();
+  if (question.kind != kv::envelope_kind::question)
+    return;
+  auto answer = reply_envelope(question, options_.set, entity.location.second, reply,
+                               outcome.reply_layout);
+  if (!outcome.traceparent.empty())
+    answer.traceparent = outcome.traceparent;
+  changes.writes.push_back(inbox_write(question.sender_set, question.sender, std::move(answer)));
 }
 
 key_write engine::inbox_write(const std::string& set, const std::string& key,
@@ -236,7 +256,7 @@ result<change_set> engine::apply(activation& entity, handler_result& outcome) {
       each.set, each.key,
       {each.question_tag.empty() ? kv::envelope_kind::message : kv::envelope_kind::question,
        options_.set, entity.location.second, each.layout, each.message, each.question_tag, 0, 0,
-       each.question_id, each.is_strict}));
+       each.question_id, each.is_strict, false, outcome.traceparent}));
   if (changes.bytes() > limits::durable_output_bytes_max)
     return make_error(errc::value_too_large,
                       "The messages and jobs of a handler call are limited to 4 MiB together.");

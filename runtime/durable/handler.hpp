@@ -3,6 +3,7 @@
 
 #include "quorate/bytes.hpp"
 #include "quorate/result.hpp"
+#include "quorate/trace.hpp"
 #include "messages/txn.hpp"
 #include "runtime/durable/records.hpp"
 
@@ -28,6 +29,7 @@ struct incoming_request {
   shared_bytes message;
   std::uint64_t hash = 0; ///< Detects the reuse of an idempotency key. Zero matches every hash.
   std::optional<std::size_t> type_index{}; ///< In `message_types`, unless the type is unknown.
+  std::string traceparent{};
 };
 
 /// The ids of an entity's open questions, by their names.
@@ -59,6 +61,8 @@ struct invocation {
   std::pair<std::uint64_t, std::uint64_t> unique_id{};
   call_id call{}; ///< Zero for a reminder or message.
   question_view questions{};
+  std::string traceparent{};
+  bool is_reminder = false;
 };
 
 struct outgoing_message {
@@ -87,8 +91,8 @@ enum class failure_kind : std::uint8_t {
 };
 
 struct handler_result {
-  /// If set, all other members except `kind` and `problems` are ignored. `errc::refused` ends a
-  /// delivery without another attempt.
+  /// If set, nothing is changed. `errc::refused` and `errc::not_found` end a delivery without
+  /// another attempt.
   error failure{};
   failure_kind kind = failure_kind::attempt;
   shared_bytes reply{};
@@ -104,6 +108,9 @@ struct handler_result {
   bool forces_export = false;
   std::vector<outgoing_question> questions{};     ///< In call order.
   std::vector<std::string> cancelled_questions{}; ///< The ids of questions from earlier calls.
+  std::string traceparent{};                      ///< For the call's messages and its reply.
+  /// Comes back in `effects::committed_calls` if the call's outcome becomes durable. May be null.
+  std::shared_ptr<committed_call> report{};
 
   std::size_t output_count() const noexcept {
     return messages.size() + jobs.size() + cancelled_questions.size();

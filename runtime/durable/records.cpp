@@ -5,11 +5,11 @@ namespace quorate::durable {
 namespace {
 
 /// The content of the envelope in an annotation is a list of these strings, which release 0.5.0
-/// ignores. Readers accept any length, so further attributes, such as a trace context, can be
-/// appended.
+/// ignores. Readers accept any length, so further attributes can be appended.
 enum envelope_attribute : std::size_t {
   question_id_attribute,
   dead_lettered_attribute,
+  traceparent_attribute,
   attribute_count
 };
 
@@ -26,15 +26,20 @@ kv::envelope delivery::open() const {
     attributes->resize(attribute_count);
     out.question_id = std::move(attributes->at(question_id_attribute));
     out.was_dead_lettered = !attributes->at(dead_lettered_attribute).empty();
+    if (out.traceparent.empty())
+      out.traceparent = parse_traceparent(attributes->at(traceparent_attribute));
   }
   return out;
 }
 
 delivery seal(kv::envelope message) {
-  shared_bytes attributes;
-  if ((!message.question_id.empty() && !message.is_strict) || message.was_dead_lettered)
-    attributes = base::encode(
-      std::vector<std::string>{message.question_id, message.was_dead_lettered ? "1" : ""});
+  std::vector<std::string> values;
+  if ((!message.question_id.empty() && !message.is_strict) || message.was_dead_lettered
+      || !message.traceparent.empty())
+    values = {message.question_id, message.was_dead_lettered ? "1" : ""};
+  if (!message.traceparent.empty())
+    values.push_back(message.traceparent);
+  const shared_bytes attributes = values.empty() ? std::string{} : base::encode(values);
   if (message.kind == kv::envelope_kind::message) {
     auto content = std::exchange(message.content, attributes);
     return {{}, 0, 0, std::move(content), make_notes({}, kv::write_envelope(std::move(message)))};
@@ -61,7 +66,17 @@ kv::envelope reply_envelope(const kv::envelope& question, const std::string& set
           static_cast<std::uint16_t>(outcome ? errc::none : outcome.error().code),
           wall_ms,
           question.question_id,
-          question.is_strict};
+          question.is_strict,
+          false,
+          question.traceparent};
+}
+
+errc error_in_reply(std::string_view record) {
+  reply_record start;
+  base::decoder f{record.substr(std::min<std::size_t>(1, record.size()))};
+  f.value(start.request_hash);
+  f.value(start.code);
+  return static_cast<errc>(start.code);
 }
 
 } // namespace quorate::durable

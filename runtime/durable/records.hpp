@@ -132,6 +132,9 @@ struct reply_record {
   shared_bytes content;           ///< The reply, or the error's message.
 };
 
+/// Returns the code of an encoded `reply_record`, without decoding its content.
+errc error_in_reply(std::string_view record);
+
 /// The value of an erased entity's state key, until the eviction deletes that key.
 inline constexpr std::string_view tombstone{"\0\0erased", 8};
 

@@ -8,6 +8,7 @@
 #pragma once
 
 #include "quorate/bytes.hpp"
+#include "quorate/trace.hpp"
 #include "messages/enum_bounds.hpp"
 #include "messages/inspect.hpp"
 #include "runtime/base/codec.hpp"
@@ -16,6 +17,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace quorate::kv {
 
@@ -49,6 +51,7 @@ struct envelope {
   /// Set for a question whose asker has been told of that failure, and for a reply to a recorded
   /// question.
   bool was_dead_lettered = false;
+  std::string traceparent{}; ///< A `job_reply`, which the leader copies, stores it as its `layout`.
 
   bool is_reply() const noexcept {
     return kind == envelope_kind::entity_reply || kind == envelope_kind::job_reply;
@@ -86,6 +89,8 @@ inline constexpr std::string_view question_id_mark{"\0#", 2};
 inline std::string write_envelope(envelope x) {
   if (x.is_strict)
     x.subject.append(question_id_mark).append(x.question_id);
+  if (x.kind == envelope_kind::job_reply)
+    x.layout = std::move(x.traceparent);
   return std::string{envelope_tag} + base::encode(x);
 }
 
@@ -104,6 +109,8 @@ inline std::optional<envelope> read_envelope(std::string_view bytes) {
   } else if (out->kind == envelope_kind::job_reply) {
     out->question_id = out->sender;
   }
+  if (out->kind == envelope_kind::job_reply)
+    out->traceparent = parse_traceparent(std::exchange(out->layout, {}));
   return std::move(*out);
 }
 

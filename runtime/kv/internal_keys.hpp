@@ -35,6 +35,19 @@ inline constexpr std::string_view announcement_key_suffix = "/announced";
 /// `process_key_prefix` (runtime/auth/process_owners.hpp).
 inline constexpr std::string_view confined_role_marker_key = "_quorate/1/own-processes-only";
 
+/// The key prefix of all shard sets.
+inline constexpr std::string_view shard_set_keys = "_quorate/1/shards/";
+
+/// A shard set's prefix plus this suffix is the set's *call key*, which is never written. A user
+/// may call the set while it can watch that key, which needs both read and write access.
+inline constexpr std::string_view call_key_suffix = "call";
+
+constexpr bool is_call_key(std::string_view key) noexcept {
+  const auto slash = key.find('/', shard_set_keys.size());
+  return key.substr(0, shard_set_keys.size()) == shard_set_keys && slash != std::string_view::npos
+         && key.substr(slash + 1) == call_key_suffix;
+}
+
 constexpr bool is_process_key(std::string_view key) noexcept {
   return key.substr(0, process_key_prefix.size()) == process_key_prefix;
 }

@@ -47,6 +47,27 @@ void add_monitoring_options(process_option_specs& out) {
     });
 }
 
+void add_http_api_options(process_option_specs& out) {
+  constexpr std::uint64_t allowed_names_max = 64;
+  add_option_group(
+    out, "HTTP APIs",
+    {
+      option<&process_options::allowed_origins>(
+        {"allowed-origins", "allowed_origins",
+         "The origins, such as https://shop.example, whose pages may call entities and queues "
+         "(docs/http.md); * allows all. If any is given, other origins are refused."},
+        text_list_rule(0, allowed_names_max, text_syntax::any)),
+      option<&process_options::allowed_hosts>(
+        {"allowed-hosts", "allowed_hosts",
+         "The host names by which the HTTP APIs are reached, besides localhost and IP addresses. "
+         "If any is given, other names are refused."},
+        text_list_rule(0, allowed_names_max, text_syntax::any)),
+      option<&process_options::access_log>(
+        {"access-log", "access_log", "Log each request to the HTTP APIs, with its trace id."},
+        boolean_rule()),
+    });
+}
+
 void add_etcd_options(process_option_specs& out) {
   add_option_group(
     out, "etcd clients",
@@ -116,6 +137,7 @@ void add_etcd_options(process_option_specs& out) {
 process_option_specs all_process_options() {
   process_option_specs out;
   add_monitoring_options(out);
+  add_http_api_options(out);
   add_etcd_options(out);
   add_option_group(
     out, "Job queues",
@@ -140,6 +162,25 @@ process_option_specs all_process_options() {
         path_rule()),
     });
   return out;
+}
+
+/// Requests are compared with these lists as text, so any other form would never match.
+result<void> check_allowed_names(const process_options& options,
+                                 const option_name_formatter& name_of) {
+  for (const auto& origin : options.allowed_origins) {
+    const auto scheme_end = origin.find("://");
+    if (origin != "*"
+        && (scheme_end == origin.npos || scheme_end + 3 == origin.size()
+            || origin.find_first_of("/*? ", scheme_end + 3) != origin.npos))
+      return conflict_error(
+        name_of("allowed-origins") + " has " + quote_for_message(origin)
+        + "; give *, or an origin without a path, such as https://shop.example.");
+  }
+  for (const auto& host : options.allowed_hosts)
+    if (host.empty() || host.find_first_of(":/* ") != host.npos)
+      return conflict_error(name_of("allowed-hosts") + " has " + quote_for_message(host)
+                            + "; give a name without a port, such as api.shop.example.");
+  return {};
 }
 
 result<void> check_etcd_tls(const process_options& options, const option_name_formatter& name_of) {
@@ -172,8 +213,8 @@ const std::vector<option_spec<process_options>>& table() {
 
 result<void> check_consistency(const process_options& options,
                                const option_name_formatter& name_of) {
-  if (options.etcd == "off")
-    return {};
+  if (auto valid = check_allowed_names(options, name_of); !valid || options.etcd == "off")
+    return valid;
   if (auto valid = check_etcd_tls(options, name_of); !valid)
     return valid;
   const auto listen = parse_endpoint(options.etcd);

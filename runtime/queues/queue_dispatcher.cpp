@@ -305,6 +305,7 @@ void queue_dispatcher::add_new_claims_to_reply(const kv::poll_request& request,
                                                kv::poll_reply& reply) const {
   const auto& claims = state_.index().claims_of(request.lease);
   std::size_t bytes = 0;
+  bool is_traced = false;
   for (auto next = claims.lower_bound({revision{request.last_received_token.value + 1}, {}});
        next != claims.end()
        && (bytes < limits::job_batch_bytes || next->first == reply.last_received_token);
@@ -316,12 +317,16 @@ void queue_dispatcher::add_new_claims_to_reply(const kv::poll_request& request,
     if (!job)
       continue;
     bytes += name.size() + job->record.value.size();
+    is_traced = is_traced || !job->details.traceparent.empty();
     reply.jobs.push_back({{std::move(name), next->first},
                           shared_bytes::copy_of(job->record.value),
                           job->record.failed_attempts,
                           job->details.timeout_ms});
   }
   state_.index().sort_by_start_order(reply.jobs);
+  if (is_traced)
+    for (const auto& each : reply.jobs)
+      reply.traceparents.emplace_back(state_.find_job(store, each.claim.name)->details.traceparent);
 }
 
 // -- observers ------------------------------------------------------------------------------------

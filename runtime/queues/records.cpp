@@ -1,5 +1,6 @@
 #include "runtime/queues/records.hpp"
 
+#include "quorate/trace.hpp"
 #include "runtime/queues/outcome_marks.hpp"
 
 #include <algorithm>
@@ -87,9 +88,12 @@ failed_job_record parse_failed_job_record(std::string_view text) {
 }
 
 std::string to_text(const job_details& details) {
+  std::string worker{details.worker};
+  if (!details.traceparent.empty())
+    worker.append(1, '\0').append(details.traceparent);
   auto out = join_numbers(details.timeout_ms, details.crashes, details.last_failure_ms,
-                          details.expires_ms, details.worker.size());
-  out.append(details.worker).append(details.failure_cause);
+                          details.expires_ms, worker.size());
+  out.append(worker).append(details.failure_cause);
   return out;
 }
 
@@ -102,6 +106,11 @@ job_details parse_job_details(std::string_view text) {
     return {};
   out.worker = text.substr(0, worker_bytes);
   out.failure_cause = text.substr(worker_bytes);
+  if (const auto end = out.worker.rfind('\0');
+      end != std::string_view::npos && out.worker.size() - end == 1 + traceparent_size) {
+    out.traceparent = out.worker.substr(end + 1);
+    out.worker = out.worker.substr(0, end);
+  }
   return out;
 }
 

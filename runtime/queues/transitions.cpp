@@ -205,7 +205,7 @@ kv::txn_block cancel_job(const queue_keys& keys, std::string_view name) {
 }
 
 kv::txn_block add_job(const queue_keys& keys, std::string_view name, const job_record& record,
-                      std::uint64_t timeout_ms) {
+                      std::uint64_t timeout_ms, std::string_view traceparent) {
   auto waiting = keys.waiting_key(name);
   kv::txn_block out;
   out.conditions.reserve(3);
@@ -213,9 +213,10 @@ kv::txn_block add_job(const queue_keys& keys, std::string_view name, const job_r
   out.conditions.push_back(mod_revision_equals(keys.done_key(name), {}));
   out.conditions.push_back(mod_revision_equals(keys.failed_key(name), {}));
   out.then.push_back(put(std::move(waiting), to_text(record)));
-  if (timeout_ms != 0) {
+  if (timeout_ms != 0 || !traceparent.empty()) {
     job_details details;
     details.timeout_ms = timeout_ms;
+    details.traceparent = traceparent;
     out.then.push_back(put(keys.details_key(name), to_text(details)));
   }
   return out;

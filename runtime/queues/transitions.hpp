@@ -107,7 +107,7 @@ kv::txn_block cancel_job(const queue_keys& keys, std::string_view name);
 
 /// Adds a job, unless a job of that name is waiting, failed or recently done.
 kv::txn_block add_job(const queue_keys& keys, std::string_view name, const job_record& record,
-                      std::uint64_t timeout_ms);
+                      std::uint64_t timeout_ms, std::string_view traceparent = {});
 
 /// Makes a block from `add_job` also write `key`, an `asked_key`. `reply` lacks only the outcome,
 /// and its content is the path of the asker's inbox within the set's inboxes. The job's name must

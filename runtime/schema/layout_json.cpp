@@ -2,6 +2,7 @@
 
 #include "runtime/base/utf8.hpp"
 #include "runtime/schema/stored_type.hpp"
+#include "runtime/schema/text_forms.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -70,7 +71,7 @@ private:
     case layout_kind::float64:
       return print_number<double>();
     case layout_kind::string:
-      return in_.text(text) && append_quoted(text);
+      return in_.text(text) && append_quoted(is_blob(*type) ? encode_base64(text) : text);
     case layout_kind::optional:
       return in_.number(number) && (number == 0 ? append("null") : print_present(type.member(0)));
     case layout_kind::variant:
@@ -157,6 +158,8 @@ private:
     Integer value{};
     if (!fields::visit(in_, value))
       return false;
+    if (is_timestamp(*type))
+      return append_quoted(format_rfc3339(static_cast<std::int64_t>(value)));
     for (std::size_t i = 0; names_enumerators_ && i < type->members.size(); ++i)
       if (static_cast<Integer>(type->members[i].number) == value
           && !(is_for_job_ && type->members[i].is_absent))
@@ -181,7 +184,7 @@ private:
     constexpr const char* hex = "0123456789abcdef";
     const bool is_text = base::is_utf8(text);
     if (is_for_job_ && !is_text)
-      return fail("isn't UTF-8, which JSON requires. Encode binary data, for example as base64.");
+      return fail("isn't UTF-8, which JSON requires. Use quorate::blob for binary data.");
     out_ += '"';
     for (const char each : text) {
       const auto byte = static_cast<unsigned char>(each);

@@ -69,7 +69,7 @@ std::string key_of_announcement(std::string_view name) {
 // -- shards ---------------------------------------------------------------------------------------
 
 shard_keys::shard_keys(std::string_view name)
-  : prefix_(std::string{kv::internal_keys_v1_prefix} + "shards/" + escape_name(name) + '/') {
+  : prefix_(std::string{kv::shard_set_keys} + escape_name(name) + '/') {
   // nop
 }
 

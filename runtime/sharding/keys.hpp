@@ -49,13 +49,15 @@ enum class shard_key_kind : std::uint8_t {
   liveness_check,     ///< A fenced host must delete this key, or its lease is revoked.
   failing_requests,   ///< A caller's requests keep failing. The value is the error's name.
   refused_partitions, ///< A host refuses partitions of its database. The value is their number.
+  exposed_messages,   ///< The messages that a host of durable entities accepts as JSON.
 };
 
-/// The kinds of keys by which a member reports a problem to the health checks, with their folders.
+/// The kinds of keys by which a member reports a problem or its abilities, with their folders.
 /// Each key is attached to the member's lease.
 inline constexpr std::array health_report_folders{
   std::pair{shard_key_kind::failing_requests, "failing/"},
-  std::pair{shard_key_kind::refused_partitions, "refused/"}};
+  std::pair{shard_key_kind::refused_partitions, "refused/"},
+  std::pair{shard_key_kind::exposed_messages, "exposes/"}};
 
 struct shard_key {
   shard_key_kind kind{};

@@ -2,123 +2,130 @@
 
 #include "platform/signal_blocker.hpp"
 #include "service/durable/openapi.hpp"
-#include "service/json.hpp"
-#include "service/render.hpp"
-
-#include <quorate/error_kind.hpp>
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 namespace quorate::service {
 
 namespace {
 
-/// The values of `error.retry`.
-constexpr const char* retry_never = "never";
-constexpr const char* retry_safe = "safe";
-constexpr const char* retry_with_key = "with_key";
+constexpr std::size_t entity_connections_max = 2'048;
+/// Only the service's authorizer, unknown paths and refused requests need a thread.
+constexpr platform::task_pool::limits entity_thread_limits{64, 32, entity_connections_max,
+                                                           entity_connections_max};
 
-web::response entity_error_response(int status, const std::string& body, const char* retry) {
-  auto extended = json::parse(body);
-  extended["error"]["retry"] = retry;
-  return {status, "application/json", written(extended)};
+web::response unknown_route_response() {
+  return protocol_error_response(
+    404, "A request is POST /SET/KEY/MESSAGE; GET /openapi.json lists the messages.");
 }
 
-/// The server may also refuse a response, after its request has taken effect.
-web::response entity_protocol_error(int status, const std::string& message) {
-  return entity_error_response(status, error_json(status, message),
-                               status < 500 ? retry_never : retry_with_key);
+/// Returns false if the running hosts have published their messages, and `message` isn't among
+/// them.
+bool may_be_hosted(const std::optional<std::vector<std::string>>& names,
+                   const std::string& message) {
+  return !names || std::count(names->begin(), names->end(), message) != 0;
 }
 
-web::response entity_access_error(const error& failure) {
-  auto denial = web::access_error_response(failure);
-  auto out = entity_error_response(denial.status, error_json(failure),
-                                   denial.status == 503 ? retry_safe : retry_never);
-  out.fields = std::move(denial.fields);
-  return out;
-}
-
-web::response response_to(result<json_reply> reply) {
-  if (reply && reply->failure.code == errc::none)
-    return {200, "application/json", std::move(reply->json) + '\n'};
-  const auto& failure = reply ? reply->failure : reply.error();
-  const auto code = failure.code;
-  // A handler may return any code. Its error is stored under the idempotency key.
-  if (reply)
-    return entity_error_response(code == errc::handler_failed     ? 500
-                                 : code == errc::invalid_argument ? 400
-                                                                  : 409,
-                                 error_json(failure), retry_never);
-  if (kind_of(code) == error_kind::outcome_unknown)
-    return entity_error_response(504, error_json(failure), retry_with_key);
-  if (code == errc::response_lost || code == errc::response_too_large)
-    return entity_error_response(500, error_json(failure), retry_never);
-  // `malformed`: the entity's owner runs another release, as during a rolling upgrade.
-  const auto status = code == errc::malformed ? 503 : http_status_of(failure);
-  return entity_error_response(status, error_json(failure),
-                               status == 503 ? retry_safe : retry_never);
+/// Returns the response to a request that the entity's owner couldn't read. Blocks.
+web::response explain_unreadable_request(const json_call& call, const durable_entities& set,
+                                         const std::string& message, error failure) {
+  const auto is_temporary = set.is_accepted_by_another_host(call.key, message, call.request().body,
+                                                            failure);
+  if (!is_temporary)
+    return unavailable_response(is_temporary.error());
+  if (*is_temporary) {
+    failure
+      .message += " Another host accepts the request, so it may succeed after the rolling upgrade.";
+    return unavailable_response(failure);
+  }
+  if (failure.code == errc::malformed)
+    if (const auto names = set.hosted_messages(); names && !may_be_hosted(*names, message))
+      return unknown_route_response();
+  return failure_response(failure, repetition::needs_key);
 }
 
 } // namespace
 
-entity_server::entity_server(const client& store, const std::vector<const durable_entities*>& sets)
-  : openapi_document_(openapi_document(sets)),
-    permits_(store) {
+entity_server::entity_server(json_api api, const client& store,
+                             const std::vector<const durable_entities*>& sets,
+                             entity_authorizer authorizer)
+  : directory_(store, sets),
+    router_(std::move(api), store, entity_thread_limits, std::move(authorizer)) {
   for (const auto* set : sets)
     for (const auto& each : set->exposed_messages())
-      routes_.push_back({set, each.name, '/' + set->name() + '/', '/' + each.name});
-  // A set `a/b` takes precedence over the keys `b/...` of a set `a`.
-  std::stable_sort(routes_.begin(), routes_.end(), [](const route& a, const route& b) {
-    return std::pair{a.prefix.size(), a.suffix.size()}
-           > std::pair{b.prefix.size(), b.suffix.size()};
-  });
+      router_.add(route_to(*set, each.name));
+  router_.add(json_route::openapi(openapi_document(sets)));
+  json_route unknown;
+  unknown.accepts = json_route::method::any;
+  unknown.runs = json_route::execution::blocking;
+  unknown.handle = [this](const json_call_ptr& call) { discover_route(call); };
+  router_.add(std::move(unknown));
 }
 
 result<std::unique_ptr<entity_server>> entity_server::start(
-  json_port_options port, const client& store, const std::vector<const durable_entities*>& sets) {
+  json_port_options port, const client& store, const std::vector<const durable_entities*>& sets,
+  entity_authorizer authorizer) {
   const platform::signal_blocker held;
-  auto out = std::make_unique<entity_server>(store, sets);
-  port.server.make_error_response = entity_protocol_error;
-  const auto listening = out->port_.listen(
-    std::move(port), [self = out.get()](const web::exchange_ptr& x) { self->accept(x); });
-  if (!listening)
+  auto out = std::make_unique<entity_server>(make_json_api("entities", repetition::needs_key, port),
+                                             store, sets, std::move(authorizer));
+  if (const auto listening = out->port_.listen(std::move(port), out->router_,
+                                               entity_connections_max);
+      !listening)
     return listening.error();
   return out;
 }
 
-void entity_server::accept(const web::exchange_ptr& exchange) {
-  const std::string_view path = exchange->request().path;
-  const auto found = std::find_if(routes_.begin(), routes_.end(), [path](const route& x) {
-    return path.size() > x.prefix.size() + x.suffix.size()
-           && path.substr(0, x.prefix.size()) == x.prefix
-           && path.substr(path.size() - x.suffix.size()) == x.suffix;
-  });
-  if (found == routes_.end())
-    return permits_.authorize(exchange, {}, [this, exchange](const result<void>& admitted) {
-      exchange->respond(admitted ? response_without_route(exchange->request())
-                                 : entity_access_error(admitted.error()));
-    });
-  if (auto refusal = check_json_post(exchange->request(), entity_protocol_error))
-    return exchange->respond(std::move(*refusal));
-  permits_.authorize(
-    exchange, found->set->name(), [exchange, &to = *found](const result<void>& permitted) {
-      if (!permitted)
-        return exchange->respond(entity_access_error(permitted.error()));
-      const auto& request = exchange->request();
-      to.set->request_json(
-        request.path.substr(to.prefix.size(),
-                            request.path.size() - to.prefix.size() - to.suffix.size()),
-        to.message, request.body, {std::string{request.field("Idempotency-Key")}},
-        [exchange](result<json_reply> reply) { exchange->respond(response_to(std::move(reply))); });
-    });
+json_route entity_server::route_to(const durable_entities& set, const std::string& message) {
+  auto out = json_route::of_entities(set.name(), message);
+  out.handle = [this, &set, message](const json_call_ptr& call) { send(call, set, message); };
+  return out;
 }
 
-web::response entity_server::response_without_route(const web::request& request) const {
-  if (request.path == "/openapi.json" && (request.method == "GET" || request.method == "HEAD"))
-    return {200, "application/json", openapi_document_};
-  return entity_protocol_error(
-    404, "A request is POST /SET/KEY/MESSAGE; GET /openapi.json lists the messages.");
+void entity_server::send(const json_call_ptr& call, const durable_entities& set,
+                         const std::string& message) {
+  const auto& request = call->request();
+  set.request_json(call->key, message, request.body,
+                   {std::string{request.field("Idempotency-Key")}, {}, call->traceparent()},
+                   [this, gate = router_.gate(), call, &set](result<json_reply> reply) {
+                     if (reply && reply->failure.code != errc::none)
+                       return call->respond(handler_error_response(reply->failure));
+                     if (reply)
+                       return call->respond_with(std::move(reply->json) + '\n');
+                     if (const auto code = reply.error().code;
+                         code != errc::malformed && code != errc::invalid_argument)
+                       return call->respond_with(reply.error());
+                     gate->pass([&] {
+                       router_.run_blocking(call, [call, &set, failure = reply.error()] {
+                         call->respond(explain_unreadable_request(
+                           *call, set, call->route->suffix.substr(1), failure));
+                       });
+                     });
+                   });
+}
+
+/// Serves a set or a message that only other processes have. Blocks.
+void entity_server::discover_route(const json_call_ptr& call) {
+  const auto& path = call->request().path;
+  const auto key_end = path.rfind('/');
+  if (call->request().method != "POST" || std::count(path.begin(), path.end(), '/') < 3)
+    return call->respond(unknown_route_response());
+  const auto set = directory_.find(std::string_view{path}.substr(0, key_end - 1));
+  if (set && *set == nullptr)
+    return call->respond(unknown_route_response());
+  const auto names = set ? (*set)->hosted_messages() : set.error();
+  if (!names)
+    return call->respond(unavailable_response(names.error()));
+  const auto message = path.substr(key_end + 1);
+  if (!may_be_hosted(*names, message))
+    return call->respond(unknown_route_response());
+  auto route = route_to(**set, message);
+  if (*names)
+    router_.add(route);
+  else
+    route.message.clear(); // The name may be anything, so it mustn't become a label.
+  router_.redirect(call, std::move(route));
 }
 
 } // namespace quorate::service

@@ -1,8 +1,8 @@
 // The HTTP port at which programs in any language call durable entities (docs/durable-http.md).
 #pragma once
 
-#include "service/durable/set_permits.hpp"
-#include "service/json_port.hpp"
+#include "service/durable/set_directory.hpp"
+#include "service/json_api/json_port.hpp"
 
 #include <quorate/client.hpp>
 #include <quorate/durable.hpp>
@@ -19,13 +19,15 @@ namespace quorate::service {
 /// Thread safety: `address` may be called from any thread.
 class entity_server {
 public:
-  /// Serves the messages that the hosts `sets` expose; the hosts must outlive the server. `store`
-  /// must be a client obtained from a node. Errors: `invalid_argument`, `address_unusable`,
-  /// `tls_unusable`.
+  /// Serves the exposed messages of all sets. `sets` are this process's hosts, which must outlive
+  /// the server. `store` must be a client obtained from a node. Errors: `invalid_argument`,
+  /// `address_unusable`, `tls_unusable`.
   static result<std::unique_ptr<entity_server>> start(
-    json_port_options port, const client& store, const std::vector<const durable_entities*>& sets);
+    json_port_options port, const client& store, const std::vector<const durable_entities*>& sets,
+    entity_authorizer authorizer = {});
 
-  entity_server(const client& store, const std::vector<const durable_entities*>& sets);
+  entity_server(json_api api, const client& store, const std::vector<const durable_entities*>& sets,
+                entity_authorizer authorizer);
   entity_server(const entity_server&) = delete;
   entity_server& operator=(const entity_server&) = delete;
   /// Stops listening, and waits for the responses to the requests in progress.
@@ -37,20 +39,12 @@ public:
   }
 
 private:
-  /// The path `/SET/KEY/MESSAGE`, whose key may contain slashes.
-  struct route {
-    const durable_entities* set;
-    std::string message;
-    std::string prefix;
-    std::string suffix;
-  };
+  json_route route_to(const durable_entities& set, const std::string& message);
+  void send(const json_call_ptr& call, const durable_entities& set, const std::string& message);
+  void discover_route(const json_call_ptr& call);
 
-  void accept(const web::exchange_ptr& exchange);
-  web::response response_without_route(const web::request& request) const;
-
-  std::vector<route> routes_;
-  const std::string openapi_document_;
-  set_permits permits_;
+  set_directory directory_;
+  json_router router_;
   json_port port_; ///< Declared last, because its requests use the other members.
 };
 

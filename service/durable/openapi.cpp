@@ -1,48 +1,25 @@
 #include "service/durable/openapi.hpp"
 
 #include "platform/hex_digits.hpp"
-#include "service/json.hpp"
+#include "service/json_api/openapi_frame.hpp"
 
 #include <algorithm>
 #include <cctype>
-#include <set>
+#include <map>
+#include <string_view>
 
 namespace quorate::service {
 
 namespace {
 
-constexpr const char* openapi_frame = R"({
-  "openapi": "3.0.3",
-  "info": {"title": "Durable entities", "version": "1"},
-  "security": [{}, {"password": []}],
-  "paths": {},
-  "components": {
-    "securitySchemes": {"password": {"type": "http", "scheme": "basic"}},
-    "parameters": {
-      "key": {
-        "name": "key", "in": "path", "required": true, "schema": {"type": "string"},
-        "description": "The entity's key."
-      },
-      "idempotency_key": {
-        "name": "Idempotency-Key", "in": "header", "schema": {"type": "string"},
-        "description": "Requests to one entity with this key take effect once."
-      }
-    },
-    "schemas": {
-      "error": {
-        "type": "object", "required": ["error"],
-        "properties": {
-          "error": {
-            "type": "object", "required": ["code", "message", "retry"],
-            "properties": {
-              "code": {"type": "string"},
-              "message": {"type": "string"},
-              "retry": {"type": "string", "enum": ["never", "safe", "with_key"]}
-            }
-          }
-        }
-      }
-    }
+constexpr const char* entity_parameters = R"({
+  "key": {
+    "name": "key", "in": "path", "required": true, "schema": {"type": "string"},
+    "description": "The entity's key."
+  },
+  "idempotency_key": {
+    "name": "Idempotency-Key", "in": "header", "schema": {"type": "string"},
+    "description": "Requests to one entity with this key take effect once."
   }
 })";
 
@@ -59,39 +36,50 @@ std::string to_path_segment(const std::string& name) {
   return out;
 }
 
-json json_content(const std::string& schema_name) {
-  return {{"application/json", {{"schema", {{"$ref", "#/components/schemas/" + schema_name}}}}}};
+/// Parses a schema, and prepends `prefix` to the names that it refers to.
+json parse_schema(std::string text, const std::string& prefix) {
+  constexpr std::string_view reference = R"({"$ref":"#/components/schemas/)";
+  for (auto at = text.find(reference); at != text.npos; at = text.find(reference, at + 1))
+    text.insert(at + reference.size(), prefix);
+  return json::parse(text);
 }
 
-json operation_object(const std::string& id) {
-  json out{{"operationId", id}};
-  for (const std::string name : {"key", "idempotency_key"})
-    out["parameters"].push_back({{"$ref", "#/components/parameters/" + name}});
-  out["requestBody"] = {{"required", true}, {"content", json_content(id + "_request")}};
-  out["responses"]["200"] = {{"description", "The handler's changes are durable."},
-                             {"content", json_content(id + "_reply")}};
-  out["responses"]["default"] = {{"description", "A refusal or another error."},
-                                 {"content", json_content("error")}};
-  return out;
+/// If another struct has taken the name of one of the message's structs, they all get a prefix.
+void add_schemas(json& schemas, const std::string& id, const exposed_message& message) {
+  const auto& structs = message.components;
+  const bool has_conflict = std::any_of(structs.begin(), structs.end(), [&](const auto& x) {
+    return schemas.contains(x.first) && schemas[x.first] != json::parse(x.second);
+  });
+  const auto prefix = has_conflict ? id + '.' : "";
+  for (const auto& [name, text] : structs)
+    schemas[prefix + name] = parse_schema(text, prefix);
+  schemas[id + "_request"] = parse_schema(message.request_reference, prefix);
+  schemas[id + "_reply"] = parse_schema(message.reply_reference, prefix);
 }
 
 } // namespace
 
 std::string openapi_document(const std::vector<const durable_entities*>& sets) {
-  auto out = json::parse(openapi_frame);
-  std::set<std::string> ids;
+  auto out = make_openapi_frame("Durable entities");
+  out["components"]["parameters"] = json::parse(entity_parameters);
+  std::map<std::string, exposed_message> by_id;
   for (const auto* set : sets)
     for (const auto& message : set->exposed_messages()) {
       auto id = set->name() + '_' + message.name;
       std::replace_if(
         id.begin(), id.end(), [](char x) { return !is_ascii_word_character(x); }, '_');
-      while (!ids.insert(id).second)
+      while (!by_id.emplace(id, message).second)
         id += '2';
+      auto operation = make_openapi_operation(id, "The handler's changes are durable.");
+      for (const std::string name : {"key", "idempotency_key"})
+        operation["parameters"].push_back({{"$ref", "#/components/parameters/" + name}});
       out["paths"]['/' + to_path_segment(set->name()) + "/{key}/" + to_path_segment(message.name)]
-         ["post"] = operation_object(id);
-      out["components"]["schemas"][id + "_request"] = json::parse(message.request_schema);
-      out["components"]["schemas"][id + "_reply"] = json::parse(message.reply_schema);
+         ["post"] = std::move(operation);
+      for (const auto* reserved : {"_request", "_reply"})
+        out["components"]["schemas"][id + reserved] = nullptr;
     }
+  for (const auto& [id, message] : by_id)
+    add_schemas(out["components"]["schemas"], id, message);
   return written(out);
 }
 

@@ -1,9 +1,9 @@
-#include "service/queues/field_reader.hpp"
+#include "service/json_api/field_reader.hpp"
 
+#include "platform/base64.hpp"
+#include "platform/json_text.hpp"
 #include "service/json.hpp"
-#include "service/queues/json_text.hpp"
 #include "web/ascii.hpp"
-#include "web/base64.hpp"
 
 #include <cmath>
 #include <limits>
@@ -21,30 +21,16 @@ bool starts_as_json_number(std::string_view text) {
   return !text.empty() && (text.front() == '-' || (text.front() >= '0' && text.front() <= '9'));
 }
 
-/// Accepts both alphabets of RFC 4648, whitespace, and missing padding.
-std::optional<std::string> decode_lenient_base64(std::string_view text) {
-  std::string standard;
-  for (const char c : text)
-    if (c != ' ' && c != '\t' && c != '\r' && c != '\n')
-      standard += c == '-' ? '+' : c == '_' ? '/' : c;
-  standard.append((4 - standard.size() % 4) % 4, '=');
-  auto bytes = web::from_base64(standard);
-  return web::to_base64(bytes) == standard ? std::optional{std::move(bytes)} : std::nullopt;
-}
-
 } // namespace
 
 field_reader::field_reader(std::string_view body) {
-  constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
-  if (body.substr(0, byte_order_mark.size()) == byte_order_mark)
-    body.remove_prefix(byte_order_mark.size());
-  body = body.substr(0, body.find_last_not_of('\0') + 1); // C programs may send the terminator.
-  const auto object = trim_json_text(body);
-  first_error_ = object.substr(0, 1) == "{"
-                   ? check_json_text(body)
-                   : make_error(errc::invalid_argument, "The body must be a JSON object in UTF-8.");
-  if (first_error_)
-    index_fields(object);
+  const auto object = platform::read_json_body(body);
+  if (!object)
+    first_error_ = object.error();
+  else if (object->front() != '{')
+    first_error_ = make_error(errc::invalid_argument, "The body must be a JSON object in UTF-8.");
+  else
+    index_fields(*object);
 }
 
 field_reader::field_reader(std::string_view object, std::string prefix)
@@ -53,12 +39,14 @@ field_reader::field_reader(std::string_view object, std::string prefix)
 }
 
 void field_reader::index_fields(std::string_view object) {
-  const auto parts = split_json_text(object, 2 * (object_fields_max + 1));
-  for (std::size_t i = 0; i < parts.size(); i += 2) {
-    const auto field = unread_fields_.emplace(decode_json_string(parts[i]), parts[i + 1]).first;
-    if (field->second != parts[i + 1])
+  platform::json_parts parts{object};
+  std::size_t count = 0;
+  for (auto key = parts.next(); !key.empty() && first_error_; key = parts.next()) {
+    const auto value = parts.next();
+    const auto field = unread_fields_.emplace(platform::decode_json_string(key), value).first;
+    if (field->second != value)
       fail(field->first, "occurs twice, with different values");
-    if (i == 2 * object_fields_max)
+    if (++count > object_fields_max)
       fail(field->first, "exceeds the limit of " + std::to_string(object_fields_max) + " fields");
   }
 }
@@ -79,7 +67,7 @@ std::string_view field_reader::take(const std::string& name) {
 std::string field_reader::read_text(const std::string& name, const fallback_text& fallback) {
   const auto text = take(name);
   if (text.substr(0, 1) == "\"")
-    return decode_json_string(text);
+    return platform::decode_json_string(text);
   if (starts_as_json_number(text))
     return text_of(text);
   if (!text.empty() || !fallback)
@@ -108,7 +96,7 @@ std::string field_reader::decode(const std::string& name, std::string text,
     return text;
   if (!web::equals_ignoring_case(encoding, "base64"))
     fail(name + "_encoding", "must be utf-8 or base64, or json for a value, a result or an error");
-  auto bytes = decode_lenient_base64(text);
+  auto bytes = platform::from_lenient_base64(text);
   if (!bytes)
     fail(name, "isn't valid base64");
   return std::move(bytes).value_or("");
@@ -117,13 +105,10 @@ std::string field_reader::decode(const std::string& name, std::string text,
 // -- numbers and booleans -------------------------------------------------------------------------
 
 double field_reader::take_number(const std::string& name, std::int64_t fallback) {
-  auto text = take(name);
+  const auto text = take(name);
   if (text.empty())
     return static_cast<double>(fallback);
-  if (text.front() == '"')
-    text = text.substr(1, text.size() - 2);
-  const auto number = starts_as_json_number(text) ? json::parse(text, nullptr, false) : json{};
-  return number.is_number() ? number.get<double>() : std::numeric_limits<double>::quiet_NaN();
+  return platform::json_number_in(text).value_or(std::numeric_limits<double>::quiet_NaN());
 }
 
 std::int64_t field_reader::check_range(const std::string& name, double number, std::int64_t lowest,
@@ -162,14 +147,15 @@ bool field_reader::read_bool(const std::string& name) {
 void field_reader::read_objects(const std::string& name, std::size_t count_max,
                                 const std::function<void(field_reader&)>& read) {
   const auto array = take(name);
-  const auto elements = split_json_text(array, count_max + 1);
-  if (array.substr(0, 1) != "[" || elements.size() > count_max)
+  if (array.substr(0, 1) != "[" || platform::json_parts{array}.count() > count_max)
     return fail(name, "must be an array of up to " + std::to_string(count_max) + " objects");
-  for (std::size_t i = 0; i < elements.size() && first_error_; ++i) {
-    const auto path = name + '[' + std::to_string(i) + ']';
-    if (elements[i].front() != '{')
+  platform::json_parts elements{array};
+  std::size_t index = 0;
+  for (auto text = elements.next(); !text.empty() && first_error_; text = elements.next()) {
+    const auto path = name + '[' + std::to_string(index++) + ']';
+    if (text.front() != '{')
       return fail(path, "must be an object");
-    field_reader element{elements[i], prefix_ + path + '.'};
+    field_reader element{text, prefix_ + path + '.'};
     read(element);
     first_error_ = element.finish();
   }

@@ -1,4 +1,4 @@
-// Reads the fields of a JSON request to the queues' HTTP API (docs/queues-http.md).
+// Reads the fields of a request to the queues' API or the console, by their names.
 #pragma once
 
 #include <quorate/result.hpp>

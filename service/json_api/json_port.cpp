@@ -1,12 +1,8 @@
-#include "service/json_port.hpp"
+#include "service/json_api/json_port.hpp"
 
-#include "service/render.hpp"
 #include "service/serving_state.hpp"
-#include "web/ascii.hpp"
-#include "web/http_authorizer.hpp"
 
 #include <quorate/endpoint.hpp>
-#include <quorate/error_kind.hpp>
 #include <quorate/secure_server.hpp>
 
 #include <utility>
@@ -72,27 +68,39 @@ json_port_options make_port_options(const std::string& name, const port_settings
   return out;
 }
 
-result<void> json_port::listen(json_port_options port,
-                               std::function<void(const web::exchange_ptr&)> on_request) {
+json_api make_json_api(std::string name, repetition retry_rule, const json_port_options& port) {
+  json_api out{std::move(name), retry_rule};
+  if (port.services != nullptr) {
+    out.serving = &port.services->serving();
+    out.log = &port.services->log();
+  }
+  return out;
+}
+
+result<void> json_port::listen(json_port_options port, json_router& router,
+                               std::size_t connections_max) {
   drain_timeout_ = port.request_timeout + drain_margin;
   auto options = std::move(port.server);
   options.listen = std::move(port.address);
   options.allows_anonymous = true;
-  options.limits.connections_max = 2 * json_requests_max;
-  options.limits.body_bytes_max = std::size_t{7} << 20; // 1 MiB, even if JSON escapes every byte.
+  options.limits.connections_max = connections_max;
+  options.limits.head_bytes_max = std::size_t{64} << 10; // Cookies and tokens may be large.
+  options.limits.body_bytes_max = std::size_t{7} << 20;  // 1 MiB, even if JSON escapes every byte.
   options.limits.request_timeout = std::chrono::seconds{30};
-  options.on_request = std::move(on_request);
+  options.on_request = [&router](const web::exchange_ptr& exchange) { router.accept(exchange); };
+  options.make_error_response = [&router](int status, const std::string& message) {
+    return router.refuse(status, message);
+  };
   if (auto* services = port.services) {
     options.is_draining = [services] { return services->serving().is_stopping(); };
     options.should_abort_drain = [services] { return services->serving().lacks_quorum(); };
-    options.on_request = [this, services,
-                          handle = options.on_request](const web::exchange_ptr& exchange) {
+    options.on_request = [this, services, &router](const web::exchange_ptr& exchange) {
       const auto& request = exchange->request();
       if (request.path == "/readyz" && (request.method == "GET" || request.method == "HEAD"))
         return probe_thread_.run(
           [services, exchange] { exchange->respond(probe_response(services->is_ready())); });
       services->serving().record_use();
-      handle(exchange);
+      router.accept(exchange);
     };
   }
   auto started = web::server::start(std::move(options));
@@ -105,39 +113,6 @@ result<void> json_port::listen(json_port_options port,
 void json_port::stop() {
   if (server_)
     server_->stop(drain_timeout_);
-}
-
-web::response json_error_response(int status, const std::string& message) {
-  return {status, "application/json", error_json(status, message), {}};
-}
-
-web::response json_access_error(const error& failure) {
-  auto out = web::access_error_response(failure);
-  out.content_type = "application/json";
-  out.body = error_json(failure);
-  return out;
-}
-
-int http_status_of(const error& failure) {
-  const auto kind = kind_of(failure.code);
-  return failure.code == errc::value_too_large       ? 413
-         : failure.code == errc::precondition_failed ? 409
-         : kind == error_kind::invalid_request       ? 400
-         : kind == error_kind::unauthorised          ? 403
-                                                     : 503;
-}
-
-std::optional<web::response> check_json_post(const web::request& request,
-                                             web::response (*make_response)(int,
-                                                                            const std::string&)) {
-  if (request.method != "POST") {
-    auto out = make_response(405, "Only POST is supported.");
-    out.fields.emplace_back("Allow", "POST");
-    return out;
-  }
-  if (!web::starts_with_ignoring_case(request.field("Content-Type"), "application/json"))
-    return make_response(415, "Send Content-Type: application/json.");
-  return std::nullopt;
 }
 
 result<void> check_port_security(const port_settings& port, const node_options& node) {

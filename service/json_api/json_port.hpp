@@ -1,9 +1,10 @@
-// The shared parts of the HTTP APIs of queues, durable entities and the dashboard.
+// The port of a JSON API: its options, its TLS, and its server.
 //
 // Thread safety: functions without shared state.
 #pragma once
 
 #include "platform/task_thread.hpp"
+#include "service/json_api/json_router.hpp"
 #include "service/node_service.hpp"
 #include "web/server.hpp"
 
@@ -12,14 +13,10 @@
 
 #include <chrono>
 #include <cstddef>
-#include <functional>
 #include <optional>
 #include <string>
 
 namespace quorate::service {
-
-/// The maximum number of concurrent requests that wait for a thread, or have one.
-inline constexpr std::size_t json_requests_max = 1'024;
 
 /// A port as the process's options define it.
 struct port_settings {
@@ -41,6 +38,9 @@ struct json_port_options {
   node_service* services = nullptr;
 };
 
+/// Returns the settings of the API that the metrics call `name`, for the router of this port.
+json_api make_json_api(std::string name, repetition retry_rule, const json_port_options& port);
+
 /// Returns the options of a port that the log and the metrics call `name`.
 json_port_options make_port_options(const std::string& name, const port_settings& port,
                                     const node_options& settings, node& self,
@@ -58,9 +58,9 @@ public:
     stop();
   }
 
-  /// Call once. Errors: `invalid_argument`, `address_unusable`, `tls_unusable`.
-  result<void> listen(json_port_options port,
-                      std::function<void(const web::exchange_ptr&)> on_request);
+  /// Call once. `router` must outlive the port. Errors: `invalid_argument`, `address_unusable`,
+  /// `tls_unusable`.
+  result<void> listen(json_port_options port, json_router& router, std::size_t connections_max);
   /// Stops listening, and blocks until every admitted request has its response. Idempotent.
   void stop();
 
@@ -74,18 +74,6 @@ private:
   platform::task_thread probe_thread_;
   std::optional<web::server> server_;
 };
-
-web::response json_error_response(int status, const std::string& message);
-/// Returns the response for a failed authorization: 401, 403 or 503.
-web::response json_access_error(const error& failure);
-/// Returns the status for an error of the store: 400, 403, 409, 413 or 503.
-int http_status_of(const error& failure);
-
-/// Returns the response for a request that isn't a POST of JSON. That prevents cross-site request
-/// forgery, because a web page of another origin can't send this content type.
-std::optional<web::response> check_json_post(
-  const web::request& request,
-  web::response (*make_response)(int, const std::string&) = json_error_response);
 
 /// Fails unless the port is off, is on loopback, has TLS, or may be insecure. Also loads its own
 /// certificate. Errors: `invalid_argument`.

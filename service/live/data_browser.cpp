@@ -1,10 +1,8 @@
 #include "service/live/data_browser.hpp"
 
+#include "platform/base64.hpp"
 #include "service/json.hpp"
-#include "service/json_port.hpp"
-#include "service/queues/field_reader.hpp"
-#include "service/render.hpp"
-#include "web/base64.hpp"
+#include "service/json_api/field_reader.hpp"
 
 #include <quorate/durable/database.hpp>
 #include <quorate/durable/inspection.hpp>
@@ -17,22 +15,16 @@ namespace quorate::service {
 
 namespace {
 
-constexpr std::size_t data_requests_max = 32;
+/// Each route has one thread, so that a slow listing delays no change.
+constexpr platform::task_pool::limits data_thread_limits{3, 1, 96, 32};
 constexpr std::size_t data_page_rows_max = 50;
 /// A listing shortens each value to this size, unless it is of a single entity or job.
 constexpr std::size_t listed_value_bytes_max = 4'096;
 
-/// Returns whether a `Host` header is `localhost` or a numeric address. Another site can point any
-/// other name at this port, and its scripts then count as of the same origin (DNS rebinding).
-bool is_literal_host(std::string_view host) {
-  const auto name = host.substr(0, host.find(':'));
-  return host.substr(0, 1) == "[" || name == "localhost"
-         || (!name.empty() && name.find_first_not_of("0123456789.") == name.npos);
-}
-
 /// Returns UTF-8 as it is, and other bytes in base64.
 std::string shown_value(std::string_view bytes, bool is_complete) {
-  const auto text = fits_json_string(bytes) ? text_of(bytes) : "base64:" + web::to_base64(bytes);
+  const auto text = fits_json_string(bytes) ? text_of(bytes)
+                                            : "base64:" + platform::to_base64(bytes);
   return is_complete || text.size() <= listed_value_bytes_max
            ? text
            : text.substr(0, listed_value_bytes_max) + "…";
@@ -70,7 +62,7 @@ json row_of(const job_info& job, bool is_complete) {
 
 template <class Item>
 json page_of(const std::vector<Item>& items, const std::string& next, bool is_complete) {
-  json out{{"rows", json::array()}, {"next", web::to_base64(next)}};
+  json out{{"rows", json::array()}, {"next", platform::to_base64(next)}};
   for (const auto& each : items)
     out["rows"].push_back(row_of(each, is_complete));
   return out;
@@ -85,7 +77,7 @@ result<json> list_data(const client& store, field_reader& fields) {
   const auto kind = fields.read_text("kind");
   const auto name = fields.read_name("name");
   const auto key = fields.read_name("key", "");
-  const auto cursor = web::from_base64(fields.read_text("cursor", ""));
+  const auto cursor = platform::from_base64(fields.read_text("cursor", ""));
   if (const auto valid = fields.finish(); !valid)
     return valid.error();
   if (const auto found = item_kinds.find(kind); found != item_kinds.end()) {
@@ -182,45 +174,22 @@ result<json> change_data(const client& store, const std::string& user, field_rea
 
 } // namespace
 
-data_browser::data_browser(client store, web::http_authorizer& authorizer, service_log* log)
-  : store_(std::move(store)),
-    authorizer_(authorizer),
-    log_(log) {
-  // nop
-}
-
-void data_browser::accept(const web::exchange_ptr& exchange) {
-  const auto& request = exchange->request();
-  if (auto refusal = check_json_post(request))
-    return exchange->respond(std::move(*refusal));
-  if (const auto site = request.field("Sec-Fetch-Site"); !site.empty() && site != "same-origin")
-    return exchange->respond(json_error_response(403, "Requests of other sites are refused."));
-  if (unfinished_requests_ >= data_requests_max)
-    return exchange->respond(json_error_response(503, "Too many requests are in progress."));
-  ++unfinished_requests_;
-  threads_[request.path == "/data/change" ? 1 : 0].run([this, exchange] {
-    auto response = handle(exchange->request());
-    response.fields.emplace_back("Cache-Control", "no-store");
-    --unfinished_requests_;
-    exchange->respond(std::move(response));
-  });
-}
-
-web::response data_browser::handle(const web::request& request) {
-  const auto viewer = authorizer_.authorize(request, clearance::any_user);
-  if (!viewer)
-    return json_access_error(viewer.error());
-  if (viewer->by != proof::password && !is_literal_host(request.field("Host")))
-    return json_error_response(
-      403, "Without auth, open this page by the node's IP address or as localhost.");
-  const auto store = store_.on_behalf_of(*viewer);
-  field_reader fields{request.body};
-  const auto body = request.path == "/data/names"  ? result<json>{list_data_names(store)}
-                    : request.path == "/data/list" ? list_data(store, fields)
-                                                   : change_data(store, viewer->user, fields, log_);
-  if (!body)
-    return {http_status_of(body.error()), "application/json", error_json(body.error())};
-  return {200, "application/json", written(*body)};
+data_browser::data_browser(const client& store, serving_state* serving, service_log* log)
+  : router_({"console", repetition::is_safe, true, serving, log}, store, data_thread_limits) {
+  for (const std::string_view path : paths) {
+    auto route = json_route::at(std::string{path});
+    route.runs = json_route::execution::blocking;
+    route.handle = [store, log, path](const json_call_ptr& call) {
+      const auto as_viewer = store.on_behalf_of(call->user);
+      field_reader fields{call->request().body};
+      const auto body = path == "/data/names" ? result<json>{list_data_names(as_viewer)}
+                        : path == "/data/list"
+                          ? list_data(as_viewer, fields)
+                          : change_data(as_viewer, call->user.user, fields, log);
+      call->respond_with(body ? result<std::string>{written(*body)} : body.error());
+    };
+    router_.add(std::move(route));
+  }
 }
 
 } // namespace quorate::service

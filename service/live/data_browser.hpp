@@ -2,15 +2,11 @@
 // with the viewer's permissions (docs/monitoring.md).
 #pragma once
 
-#include "platform/task_thread.hpp"
+#include "service/json_api/json_router.hpp"
 #include "service/log.hpp"
-#include "web/http_authorizer.hpp"
+#include "service/serving_state.hpp"
 
 #include <quorate/client.hpp>
-
-#include <array>
-#include <atomic>
-#include <cstddef>
 
 namespace quorate::service {
 
@@ -19,20 +15,19 @@ namespace quorate::service {
 /// Thread safety: `accept` may be called from any thread.
 class data_browser {
 public:
-  /// `store` must be a client obtained from a node. `log` receives each change, unless it is null.
-  data_browser(client store, web::http_authorizer& authorizer, service_log* log);
+  static constexpr const char* paths[] = {"/data/names", "/data/list", "/data/change"};
 
-  /// Handles a request to `/data/list`, `/data/names` or `/data/change`. Doesn't block.
-  void accept(const web::exchange_ptr& exchange);
+  /// `store` must be a client obtained from a node. `log` receives each change. The pointers may be
+  /// null; otherwise they must outlive this object.
+  data_browser(const client& store, serving_state* serving, service_log* log);
+
+  /// Handles a request to one of the `paths`. Doesn't block.
+  void accept(const web::exchange_ptr& exchange) {
+    router_.accept(exchange);
+  }
 
 private:
-  web::response handle(const web::request& request);
-
-  const client store_;
-  web::http_authorizer& authorizer_;
-  service_log* const log_;
-  std::atomic<std::size_t> unfinished_requests_{0};
-  std::array<platform::task_thread, 2> threads_; ///< For reads, and for changes.
+  json_router router_;
 };
 
 } // namespace quorate::service

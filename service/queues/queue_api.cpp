@@ -1,11 +1,10 @@
 #include "service/queues/queue_api.hpp"
 
+#include "platform/base64.hpp"
+#include "platform/json_text.hpp"
 #include "service/json.hpp"
-#include "service/json_port.hpp"
-#include "service/queues/field_reader.hpp"
-#include "service/queues/json_text.hpp"
-#include "service/render.hpp"
-#include "web/base64.hpp"
+#include "service/json_api/field_reader.hpp"
+#include "service/queues/queue_openapi.hpp"
 
 #include <quorate/queue.hpp>
 
@@ -16,7 +15,6 @@
 #include <optional>
 #include <set>
 #include <sstream>
-#include <thread>
 #include <utility>
 
 namespace quorate::service {
@@ -34,13 +32,14 @@ constexpr std::size_t new_job_name_bytes_max = 255;
 constexpr std::size_t job_payload_bytes_max = std::size_t{1} << 20;
 
 struct queue_request {
-  const client& store;
-  const std::string& path;
-  const std::function<bool()>& keep_waiting;
+  queue_api& api;
+  const json_call_ptr& call;
+  client store; ///< With the caller's permissions.
   field_reader fields;
 };
 
-/// The JSON text of a response with status 200, or the error.
+/// The JSON text of a response with status 200, or the error. A handler that responds later returns
+/// an empty text.
 using queue_response = result<std::string>;
 
 // -- claims ---------------------------------------------------------------------------------------
@@ -55,8 +54,8 @@ struct queue_claim {
 std::string encode_claim(const queue_claim& claim) {
   const auto& handle = claim.handle;
   return std::to_string(handle.lease.value) + '.' + std::to_string(handle.token.value) + '.'
-         + std::to_string(handle.deadline_ms) + '.' + web::to_base64(claim.queue) + '.'
-         + web::to_base64(handle.name) + '.' + web::to_base64(handle.worker);
+         + std::to_string(handle.deadline_ms) + '.' + platform::to_base64(claim.queue) + '.'
+         + platform::to_base64(handle.name) + '.' + platform::to_base64(handle.worker);
 }
 
 queue_claim read_claim(field_reader& fields) {
@@ -68,7 +67,7 @@ queue_claim read_claim(field_reader& fields) {
     >> dot;
   for (auto* part : {&out.queue, &out.handle.name, &out.handle.worker}) {
     std::getline(in, *part, '.');
-    *part = web::from_base64(*part);
+    *part = platform::from_base64(*part);
   }
   if (encode_claim(out) != text)
     fields.fail("claim", "must be the string that /v1/claim has returned");
@@ -164,7 +163,7 @@ queue queue_for_batch(const client& store, const std::string& name) {
 std::string job_json_text(json job, bool parse_json) {
   const std::string name = job.contains("result") ? "result" : "value";
   if (!parse_json || job.value(name + "_encoding", "") != "utf-8"
-      || !check_json_text(job[name].get_ref<const std::string&>()))
+      || !platform::check_json_text(job[name].get_ref<const std::string&>()))
     return written(job);
   const auto member = ",\"" + name + "\":" + job[name].get_ref<const std::string&>();
   job.erase(name);
@@ -191,8 +190,54 @@ json claimed_job_object(const std::string& queue_name, const claimed_job& claime
   out["attempt"] = claimed.content.attempt;
   out["token"] = claimed.content.token.value;
   out["timeout_ms"] = claimed.content.timeout.count();
+  if (!claimed.content.traceparent.empty())
+    out["traceparent"] = claimed.content.traceparent;
   out["claim"] = encode_claim({queue_name, claimed.handle});
   return out;
+}
+
+// -- long polls -----------------------------------------------------------------------------------
+
+result<std::shared_ptr<long_poll>> start_long_poll(const queue_request& request) {
+  auto poll = request.api.polls->start();
+  if (poll == nullptr)
+    return make_error(errc::overloaded, "Too many requests wait for jobs at this node.");
+  request.call->exchange()->on_disconnect([weak = std::weak_ptr{poll}] {
+    if (const auto open = weak.lock())
+      open->cancel();
+  });
+  return poll;
+}
+
+struct job_status_wait {
+  queue target;
+  std::string name;
+  std::chrono::steady_clock::time_point until;
+  bool parse_json = false;
+  std::shared_ptr<long_poll> poll{};
+  std::chrono::milliseconds backoff{10};
+};
+
+/// Responds if the job has ended or the wait is over. Otherwise checks again later. Blocks.
+void check_job_status(queue_api& api, const json_call_ptr& call, job_status_wait wait) {
+  constexpr std::chrono::milliseconds backoff_max{1'000};
+  const auto found = wait.target.find(wait.name);
+  if (!found || !*found)
+    return call->respond_with(found ? queue_response{single_job_json_text("null")} : found.error());
+  const auto state = (*found)->state;
+  const auto left = std::chrono::ceil<std::chrono::milliseconds>(
+    wait.until - std::chrono::steady_clock::now());
+  if (state == job_state::done || state == job_state::failed || left.count() <= 0
+      || wait.poll->is_cancelled()) {
+    auto job = job_object(**found);
+    job["state"] = job_state_name(state);
+    return call->respond_with(single_job_json_text(job_json_text(std::move(job), wait.parse_json)));
+  }
+  const auto delay = std::min(left,
+                              std::exchange(wait.backoff, std::min(2 * wait.backoff, backoff_max)));
+  api.timer.run_after(delay, [&api, call, wait] {
+    api.router.run_blocking(call, [&api, call, wait] { check_job_status(api, call, wait); });
+  });
 }
 
 // -- requests of producers ------------------------------------------------------------------------
@@ -200,8 +245,9 @@ json claimed_job_object(const std::string& queue_name, const claimed_job& claime
 queue_response handle_enqueue(queue_request& request) {
   auto target = queue_for_batch(request.store, request.fields.read_name("queue"));
   std::vector<new_job> jobs;
-  const bool is_batch = read_one_or_batch(
-    request.fields, [&](field_reader& fields) { jobs.push_back(read_new_job(fields)); });
+  const bool is_batch = read_one_or_batch(request.fields, [&](field_reader& fields) {
+    jobs.emplace_back(read_new_job(fields)).options.traceparent = request.call->traceparent();
+  });
   if (const auto valid = request.fields.finish(); !valid)
     return valid.error();
   const auto added = target.add_batch(jobs);
@@ -215,30 +261,17 @@ queue_response handle_enqueue(queue_request& request) {
 
 queue_response handle_job_status(queue_request& request) {
   auto& fields = request.fields;
-  queue target{request.store, fields.read_name("queue")};
-  const auto name = fields.read_name("name");
-  const auto until = std::chrono::steady_clock::now()
-                     + fields.read_duration("wait_ms", {}, {}, long_poll_wait_max);
-  const bool parse_json = fields.read_bool("parse_json");
-  if (const auto valid = fields.finish(); !valid)
-    return valid.error();
-  constexpr std::chrono::milliseconds backoff_max{1'000};
-  for (std::chrono::milliseconds backoff{10};; backoff = std::min(2 * backoff, backoff_max)) {
-    const auto found = target.find(name);
-    if (!found)
-      return found.error();
-    if (!*found)
-      return single_job_json_text("null");
-    const auto state = (*found)->state;
-    const auto now = std::chrono::steady_clock::now();
-    if (state == job_state::done || state == job_state::failed || now >= until
-        || !request.keep_waiting()) {
-      auto job = job_object(**found);
-      job["state"] = job_state_name(state);
-      return single_job_json_text(job_json_text(std::move(job), parse_json));
-    }
-    std::this_thread::sleep_until(std::min(until, now + backoff));
-  }
+  job_status_wait wait{queue{request.store, fields.read_name("queue")}, fields.read_name("name"),
+                       std::chrono::steady_clock::now()
+                         + fields.read_duration("wait_ms", {}, {}, long_poll_wait_max),
+                       fields.read_bool("parse_json")};
+  const auto valid = fields.finish();
+  const auto poll = valid ? start_long_poll(request) : valid.error();
+  if (!poll)
+    return poll.error();
+  wait.poll = *poll;
+  check_job_status(request.api, request.call, std::move(wait));
+  return std::string{};
 }
 
 queue_response handle_cancel(queue_request& request) {
@@ -262,21 +295,26 @@ queue_response handle_claim(queue_request& request) {
   options.wait = fields.read_duration("wait_ms", {}, {}, long_poll_wait_max);
   options.crashes_max = read_retry_limit(fields, "crashes", options.crashes_max);
   options.timeout_policy = read_retry_policy(fields);
-  options.keep_waiting = request.keep_waiting;
   const bool is_batch = fields.has("max_jobs");
   const auto count_max = fields.read_integer("max_jobs", 1, 1, job_batch_size_max);
   const bool parse_json = fields.read_bool("parse_json");
-  if (const auto valid = fields.finish(); !valid)
-    return valid.error();
-  const auto claimed = queue{request.store, name}.claim_batch(static_cast<std::size_t>(count_max),
-                                                              options);
-  if (!claimed)
-    return claimed.error();
-  std::vector<std::string> jobs;
-  for (const auto& each : *claimed)
-    jobs.push_back(job_json_text(claimed_job_object(name, each), parse_json));
-  return is_batch ? batch_json_text(jobs)
-                  : single_job_json_text(jobs.empty() ? "null" : jobs.front());
+  const auto valid = fields.finish();
+  const auto poll = valid ? start_long_poll(request) : valid.error();
+  if (!poll)
+    return poll.error();
+  auto respond = [call = request.call, open = *poll, name, is_batch,
+                  parse_json](const result<std::vector<claimed_job>>& claimed) {
+    if (!claimed)
+      return call->respond_with(claimed.error());
+    std::vector<std::string> jobs;
+    for (const auto& each : *claimed)
+      jobs.push_back(job_json_text(claimed_job_object(name, each), parse_json));
+    call->respond_with(is_batch ? batch_json_text(jobs)
+                                : single_job_json_text(jobs.empty() ? "null" : jobs.front()));
+  };
+  (*poll)->on_cancel(queue{request.store, name}.claim_batch(static_cast<std::size_t>(count_max),
+                                                            options, std::move(respond)));
+  return std::string{};
 }
 
 queue_response handle_heartbeat(queue_request& request) {
@@ -330,7 +368,8 @@ queue_response handle_outcomes(queue_request& request) {
     if (!seen_claims.insert(encode_claim(claim)).second)
       fields.fail("claim", "repeats an earlier claim of the batch");
     queue_name = std::move(claim.queue);
-    outcomes.push_back({std::move(claim.handle), read_attempt_outcome(fields, request.path)});
+    outcomes.push_back(
+      {std::move(claim.handle), read_attempt_outcome(fields, request.call->request().path)});
   });
   auto options = read_retry_policy(request.fields);
   if (const auto valid = request.fields.finish(); !valid)
@@ -359,26 +398,27 @@ constexpr std::pair<std::string_view, queue_response (*)(queue_request&)> queue_
 
 } // namespace
 
-bool is_long_poll_path(const std::string& path) {
-  return path == "/v1/claim" || path == "/v1/job";
-}
-
-web::response handle_queue_request(const client& store, const std::string& path,
-                                   const std::string& body,
-                                   const std::function<bool()>& keep_waiting) {
-  std::string other_paths;
-  for (const auto& [route, handle] : queue_routes) {
-    if (route != path) {
-      other_paths.append(other_paths.empty() ? "" : ", ").append(route);
-      continue;
-    }
-    queue_request request{store, path, keep_waiting, field_reader{body}};
-    auto response = handle(request);
-    if (!response)
-      return {http_status_of(response.error()), "application/json", error_json(response.error())};
-    return {200, "application/json", std::move(*response)};
+void add_queue_routes(queue_api& api) {
+  std::string paths;
+  for (const auto& [path, handler] : queue_routes) {
+    paths.append(paths.empty() ? "" : ", ").append(path);
+    auto route = json_route::at(std::string{path});
+    route.runs = handler == handle_claim ? json_route::execution::parsing
+                                         : json_route::execution::blocking;
+    route.handle = [&api, handle = handler](const json_call_ptr& call) {
+      queue_request request{api, call, api.store.on_behalf_of(call->user),
+                            field_reader{call->request().body}};
+      if (auto response = handle(request); !response || !response->empty())
+        call->respond_with(std::move(response));
+    };
+    api.router.add(std::move(route));
   }
-  return {404, "application/json", error_json(404, "The paths are " + other_paths + '.')};
+  api.router.add(json_route::openapi(queue_openapi_document()));
+  json_route unknown;
+  unknown.handle = [paths](const json_call_ptr& call) {
+    call->respond(protocol_error_response(404, "The paths are " + paths + '.'));
+  };
+  api.router.add(std::move(unknown));
 }
 
 } // namespace quorate::service

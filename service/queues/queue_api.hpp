@@ -1,24 +1,24 @@
-// Handles the JSON requests of queue workers in other languages (docs/queues-http.md).
-//
-// Thread safety: the functions may be called from any thread that may block.
+// The routes of producers and workers in other languages (docs/queues-http.md).
 #pragma once
 
-#include "web/http_types.hpp"
+#include "platform/task_thread.hpp"
+#include "service/json_api/json_router.hpp"
+#include "service/queues/long_polls.hpp"
 
 #include <quorate/client.hpp>
 
-#include <functional>
-#include <string>
+#include <memory>
 
 namespace quorate::service {
 
-/// Returns whether a request to this path may wait for a job.
-bool is_long_poll_path(const std::string& path);
+/// What the routes use. It must outlive the router's `stop`.
+struct queue_api {
+  client store; ///< A client obtained from a node.
+  json_router& router;
+  std::shared_ptr<long_polls> polls = std::make_shared<long_polls>();
+  platform::task_thread timer{};
+};
 
-/// Executes one queue request with the permissions of the client `store`. A long poll waits only
-/// while `keep_waiting` returns true.
-web::response handle_queue_request(const client& store, const std::string& path,
-                                   const std::string& body,
-                                   const std::function<bool()>& keep_waiting);
+void add_queue_routes(queue_api& api);
 
 } // namespace quorate::service

@@ -1,50 +1,42 @@
 #include "service/queues/queue_server.hpp"
 
 #include "platform/signal_blocker.hpp"
-#include "service/json_port.hpp"
 #include "service/queues/queue_api.hpp"
-#include "service/render.hpp"
-#include "web/http_authorizer.hpp"
-#include "web/server.hpp"
 
-#include <atomic>
-#include <future>
-#include <list>
-#include <system_error>
 #include <utility>
 
 namespace quorate::service {
 
 namespace {
 
-/// Each request has a thread. Long polls have a lower limit than other requests, so that they can't
-/// crowd out the heartbeats and results of running jobs.
-constexpr std::size_t queue_long_polls_max = 768;
-
-web::response unavailable_response(errc code, const std::string& message) {
-  return {503, "application/json", error_json(make_error(code, message)), {}};
-}
+/// Long polls can't crowd out the heartbeats and results of running jobs.
+constexpr std::size_t queue_connections_max = long_polls::count_max + 1'024;
+constexpr platform::task_pool::limits queue_thread_limits{128, 64, queue_connections_max,
+                                                          long_polls::count_max};
 
 } // namespace
 
 class queue_server::state {
 public:
-  explicit state(client store) : store_(std::move(store)), authorizer_(access_control{store_}) {}
+  state(json_api api, client store)
+    : router_(std::move(api), store, queue_thread_limits),
+      api_{std::move(store), router_} {
+    add_queue_routes(api_);
+  }
   state(const state&) = delete;
   state& operator=(const state&) = delete;
   ~state() {
     stop();
-    requests_.clear(); // Waits for the threads.
+    router_.stop();
   }
 
   void stop() {
-    is_stopping_ = true;
+    api_.polls->cancel_all();
     port_.stop();
   }
 
   result<void> listen(json_port_options port) {
-    port.server.make_error_response = json_error_response;
-    return port_.listen(std::move(port), [this](const web::exchange_ptr& x) { accept(x); });
+    return port_.listen(std::move(port), router_, queue_connections_max);
   }
 
   const std::string& address() const noexcept {
@@ -52,50 +44,15 @@ public:
   }
 
 private:
-  /// Runs on the server's thread.
-  void accept(const web::exchange_ptr& exchange) {
-    const auto& request = exchange->request();
-    if (auto refusal = check_json_post(request))
-      return exchange->respond(std::move(*refusal));
-    requests_.remove_if([](const std::future<void>& each) {
-      return each.wait_for(std::chrono::seconds{0}) == std::future_status::ready;
-    });
-    if (requests_.size()
-        >= (is_long_poll_path(request.path) ? queue_long_polls_max : json_requests_max))
-      return exchange->respond(
-        unavailable_response(errc::overloaded, "Too many requests are in progress at this node."));
-    try {
-      requests_.push_back(std::async(std::launch::async, [this, held = exchange]() mutable {
-        handle(std::exchange(held, {}));
-      }));
-    } catch (const std::system_error&) {
-      exchange->respond(
-        unavailable_response(errc::overloaded, "The node can't start a thread for the request."));
-    }
-  }
-
-  void handle(const web::exchange_ptr& exchange) {
-    const auto& request = exchange->request();
-    auto identity = authorizer_.authorize(request, clearance::any_user);
-    if (!identity)
-      return exchange->respond(json_access_error(identity.error()));
-    const auto is_disconnected = std::make_shared<std::atomic<bool>>(false);
-    exchange->on_disconnect([is_disconnected] { *is_disconnected = true; });
-    exchange->respond(handle_queue_request(store_.on_behalf_of(std::move(*identity)), request.path,
-                                           request.body,
-                                           [&] { return !*is_disconnected && !is_stopping_; }));
-  }
-
-  const client store_;
-  web::http_authorizer authorizer_;
-  std::atomic<bool> is_stopping_{false};
-  std::list<std::future<void>> requests_; ///< Used only by the server's thread, until it exits.
+  json_router router_;
+  queue_api api_;
   json_port port_;
 };
 
 result<queue_server> queue_server::start(json_port_options port, client store) {
   const platform::signal_blocker held;
-  auto started = std::make_unique<state>(std::move(store));
+  auto started = std::make_unique<state>(make_json_api("queues", repetition::is_safe, port),
+                                         std::move(store));
   if (auto listening = started->listen(std::move(port)); !listening)
     return listening.error();
   return queue_server{std::move(started)};

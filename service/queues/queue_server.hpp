@@ -2,7 +2,7 @@
 // separate from the monitoring port, which has no TLS.
 #pragma once
 
-#include "service/json_port.hpp"
+#include "service/json_api/json_port.hpp"
 
 #include <quorate/client.hpp>
 #include <quorate/result.hpp>

@@ -1,6 +1,6 @@
 #include "apps/quorate/command/words.hpp"
 
-#include "web/base64.hpp"
+#include "platform/base64.hpp"
 #include "apps/quorate/verbs/nodes.hpp"
 
 #include <gmock/gmock.h>
@@ -43,12 +43,12 @@ TEST(utf8, is_told_from_other_bytes) {
 }
 
 TEST(base64, is_that_of_rfc_4648) {
-  EXPECT_EQ(web::to_base64(""), "");
-  EXPECT_EQ(web::to_base64("f"), "Zg==");
-  EXPECT_EQ(web::to_base64("fo"), "Zm8=");
-  EXPECT_EQ(web::to_base64("foo"), "Zm9v");
-  EXPECT_EQ(web::to_base64("foobar"), "Zm9vYmFy");
-  EXPECT_EQ(web::to_base64("\xff\xfe"), "//4=");
+  EXPECT_EQ(platform::to_base64(""), "");
+  EXPECT_EQ(platform::to_base64("f"), "Zg==");
+  EXPECT_EQ(platform::to_base64("fo"), "Zm8=");
+  EXPECT_EQ(platform::to_base64("foo"), "Zm9v");
+  EXPECT_EQ(platform::to_base64("foobar"), "Zm9vYmFy");
+  EXPECT_EQ(platform::to_base64("\xff\xfe"), "//4=");
 }
 
 TEST(words_for_a_shell, are_one_word_again) {

@@ -142,6 +142,8 @@ bool may_include_library(const std::string& path, std::string_view header) {
   if (module == "runtime")
     return (header == "xxhash.h" && path == "runtime/base/hash.hpp")
            || (header == "cctz/time_zone.h" && path == "runtime/queues/time_zone.hpp")
+           || ((header == "cctz/time_zone.h" || header == "openssl/evp.h")
+               && path == "runtime/schema/text_forms.cpp")
            // Advice about memory, which decides nothing.
            || (header == "sys/mman.h" && path == "runtime/base/large_pages.cpp")
            || (starts_with(header, "openssl/") && starts_with(path, "runtime/tls/"));

@@ -3,8 +3,8 @@
 
 #include "quorate/access_control.hpp"
 #include "quorate/local_cluster.hpp"
+#include "platform/base64.hpp"
 #include "service/json.hpp"
-#include "web/base64.hpp"
 #include "tests/durable/json_sample.hpp"
 #include "tests/support/http_client.hpp"
 #include "tests/support/wait_until.hpp"
@@ -76,7 +76,7 @@ protected:
                               const std::string& body = {}, web::headers fields = {}) const {
     fields.emplace_back("Content-Type", "application/json; charset=utf-8");
     if (!login.empty())
-      fields.emplace_back("Authorization", "Basic " + web::to_base64(login));
+      fields.emplace_back("Authorization", "Basic " + platform::to_base64(login));
     return web::http_client{address}
       .send_request(method, path, body, fields)
       .value_or(web::received_response{});

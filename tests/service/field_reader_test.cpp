@@ -1,7 +1,7 @@
 // Tests how the queues' HTTP API reads JSON.
-#include "service/queues/field_reader.hpp"
+#include "service/json_api/field_reader.hpp"
 
-#include "service/queues/json_text.hpp"
+#include "platform/json_text.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

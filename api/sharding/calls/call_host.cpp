@@ -229,7 +229,7 @@ void call_host::on_requests(calls::caller_id sender, std::vector<wire::call<call
     const auto to = std::find_if(from, all.end(), [&](const auto& x) {
       return x.content.shard_set_name != from->content.shard_set_name;
     });
-    call_permits::request_batch for_set{std::make_move_iterator(from), std::make_move_iterator(to)};
+    request_batch for_set{std::make_move_iterator(from), std::make_move_iterator(to)};
     from = to;
     if (!peer.is_client || find_shard_set(for_set.front().content.shard_set_name) == nullptr) {
       dispatch_requests(sender, std::move(for_set),
@@ -237,9 +237,16 @@ void call_host::on_requests(calls::caller_id sender, std::vector<wire::call<call
                                        : result<void>{});
       continue;
     }
+    std::size_t bytes = 0;
+    for (const auto& each : for_set)
+      bytes += sizeof each + each.content.key.size() + each.content.input.size()
+               + each.content.metadata.size() + each.content.traceparent.size();
+    const auto set = for_set.front().content.shard_set_name;
     settings_.authorizer->authorize(
-      sender, peer.name, std::move(for_set),
-      [weak = weak_from_this(), sender](auto checked, const result<void>& permitted) {
+      settings_.has_tls ? principal{proof::certificate, peer.name} : principal{proof::none}, set,
+      bytes,
+      [weak = weak_from_this(), sender,
+       checked = std::move(for_set)](const result<void>& permitted) mutable {
         if (const auto self = weak.lock())
           self->dispatch_requests(sender, std::move(checked), permitted);
       });
@@ -248,7 +255,7 @@ void call_host::on_requests(calls::caller_id sender, std::vector<wire::call<call
 
 /// Delivers requests that all belong to one shard set. If the set isn't joined, refuses them so
 /// that the caller retries at the next owner. Unauthorized requests fail permanently.
-void call_host::dispatch_requests(calls::caller_id sender, call_permits::request_batch batch,
+void call_host::dispatch_requests(calls::caller_id sender, request_batch batch,
                                   const result<void>& permitted) {
   const auto set = find_shard_set(batch.front().content.shard_set_name);
   if (set != nullptr && permitted)
@@ -275,8 +282,6 @@ void call_host::on_caller_disconnected(calls::caller_id sender) {
     const std::lock_guard guard{mutex_};
     callers_.erase(sender);
   }
-  if (settings_.authorizer != nullptr)
-    settings_.authorizer->remove_caller(sender);
   update_all_sets([sender](auto& state, std::uint64_t) { state.on_disconnect(sender); });
 }
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "quorate/status.hpp"
-#include "api/sharding/calls/call_permits.hpp"
+#include "api/auth/call_permits.hpp"
 #include "api/sharding/calls/shard_set_calls.hpp"
 #include "network/calls/call_connection.hpp"
 #include "platform/task_thread.hpp"
@@ -57,6 +57,7 @@ public:
     std::shared_ptr<network::call_transport> transport;
     std::weak_ptr<platform::task_thread> timer; ///< Owned by `api::system`.
     std::shared_ptr<call_permits> authorizer;   ///< Null if callers need no authorization.
+    bool has_tls = false; ///< Without TLS, names can't be verified, so all callers are anonymous.
   };
 
   explicit call_host(settings config) noexcept : settings_(std::move(config)) {
@@ -131,7 +132,8 @@ public:
 private:
   std::shared_ptr<shard_set_calls> find_shard_set(wire::call_id id) const;
   void notify_observers(const std::string& address, sharding::connection_event event) const;
-  void dispatch_requests(calls::caller_id sender, call_permits::request_batch batch,
+  using request_batch = std::vector<wire::call<calls::request>>;
+  void dispatch_requests(calls::caller_id sender, request_batch batch,
                          const result<void>& permitted);
 
   const settings settings_;

@@ -31,6 +31,10 @@ public:
   static const shared_bytes& metadata(const incoming_call& call) noexcept {
     return call.state_->request_.metadata;
   }
+  /// The caller's text, which may be invalid.
+  static const std::string& traceparent(const incoming_call& call) noexcept {
+    return call.state_->request_.traceparent;
+  }
   const calls::request& request() const noexcept {
     return request_;
   }

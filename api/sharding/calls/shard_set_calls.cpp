@@ -143,8 +143,10 @@ void shard_set_calls::run_deferred(deferred_effects deferred) {
       each->flush();
   for (auto& [call, answer] : deferred.completed_calls) {
     const auto took = std::chrono::steady_clock::now() - call.started_at;
-    host_->call_metrics().add(answer ? errc::none : answer.error().code,
-                              std::chrono::duration_cast<std::chrono::microseconds>(took));
+    const auto outcome = !answer                          ? answer.error().code
+                         : call.error_in_reply != nullptr ? call.error_in_reply(answer->view())
+                                                          : errc::none;
+    host_->call_metrics().add(outcome, std::chrono::duration_cast<std::chrono::microseconds>(took));
     deliver_reply(call.done, std::move(answer));
   }
   if (deferred.should_wake_handler && options().has_entities)
@@ -175,7 +177,7 @@ void shard_set_calls::set_timer(std::uint64_t now_ms) {
 
 void shard_set_calls::start_call(std::string key, std::string input,
                                  std::chrono::milliseconds timeout, reply_callback done,
-                                 shared_bytes metadata) {
+                                 call_attributes attributes) {
   const auto since = std::chrono::steady_clock::now();
   const bool is_too_long = key.size() > limits::key_bytes_max
                            || input.size() + key.size() > limits::shard_call_bytes_max;
@@ -198,12 +200,14 @@ void shard_set_calls::start_call(std::string key, std::string input,
     request.shard_number = shard_of(key);
     request.key = std::move(key);
     request.input = std::move(input);
-    request.metadata = std::move(metadata);
+    request.metadata = std::move(attributes.metadata);
+    request.traceparent = std::move(attributes.traceparent);
     request.deadline_ms = now
                           + static_cast<std::uint64_t>(std::max<std::int64_t>(timeout.count(), 0));
     const auto id = state.outbound().start(std::move(request), now);
     if (id)
-      pending_calls_.emplace(id->value, pending_call{std::exchange(done, nullptr), since});
+      pending_calls_.emplace(
+        id->value, pending_call{std::exchange(done, nullptr), since, attributes.error_in_reply});
     else
       refused = id.error();
   });

@@ -7,6 +7,7 @@
 #include "actors/lease_signals.hpp"
 #include "api/callbacks/callback_queue.hpp"
 #include "api/callbacks/wait_group.hpp"
+#include "api/sharding/calls/call_attributes.hpp"
 #include "api/sharding/calls/call_origin.hpp"
 #include "network/calls/call_connection.hpp"
 #include "runtime/sharding/calls/shard_calls.hpp"
@@ -70,7 +71,7 @@ public:
   }
 
   void start_call(std::string key, std::string input, std::chrono::milliseconds timeout,
-                  reply_callback done, shared_bytes metadata);
+                  reply_callback done, call_attributes attributes);
   void complete_call(calls::started_call_id id, result<std::string> reply);
   void unblock_key(calls::started_call_id id);
 
@@ -124,6 +125,7 @@ private:
   struct pending_call {
     reply_callback done;
     std::chrono::steady_clock::time_point started_at;
+    errc (*error_in_reply)(std::string_view) = nullptr; ///< See `call_attributes`.
   };
   /// Effects that are collected under the lock and performed after it is released.
   struct deferred_effects {

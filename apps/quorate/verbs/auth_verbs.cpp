@@ -58,19 +58,32 @@ const std::string& operand(const call& context, std::size_t number) {
 
 // -- auth -----------------------------------------------------------------------------------------
 
-/// Returns the roles that may change other users' presence entries (the keys that list running
-/// processes). Returns an empty list if the current user isn't allowed to list roles.
-result<std::vector<std::string>> overly_broad_roles(const access_control& auth) {
+/// A kind of role that `auth status` warns about.
+struct role_warning {
+  const char* field;
+  bool (*applies)(const std::vector<permission>&);
+  const char* message;
+};
+
+constexpr role_warning role_warnings[] = {
+  {"too_wide_roles", may_change_other_processes,
+   " is too wide: it may change the presence entries of other users. Grant its --shards or --queue again.\n"},
+  {"read_only_roles", may_read_but_not_call,
+   " may read shards or entities, but not call them, as it could up to release 0.5.0. If it needs calls, grant it --shards.\n"}};
+
+/// Returns the permissions of each role. Returns no roles if the current user may not list them.
+result<std::map<std::string, std::vector<permission>>> permissions_by_role(
+  const access_control& auth) {
   const auto roles = auth.roles();
-  std::vector<std::string> out;
+  std::map<std::string, std::vector<permission>> out;
   if (!roles)
     return roles.error().code == errc::not_authorised ? result<decltype(out)>{out} : roles.error();
   for (const auto& role : *roles) {
-    const auto permissions = auth.permissions_of(role);
+    auto permissions = auth.permissions_of(role);
     if (!permissions && permissions.error().code != errc::unknown_role)
       return permissions.error();
-    if (permissions && may_change_other_processes(*permissions))
-      out.push_back(role);
+    if (permissions)
+      out.emplace(role, std::move(*permissions));
   }
   return out;
 }
@@ -78,24 +91,20 @@ result<std::vector<std::string>> overly_broad_roles(const access_control& auth) 
 int show_auth_status(call& context) {
   return with_access_control(context, [&](const access_control& auth) {
     const auto found = auth.status();
-    if (!found)
-      return context.fail(found.error());
-    const auto too_wide = overly_broad_roles(auth);
-    if (!too_wide)
-      return context.fail(too_wide.error());
+    const auto roles = found ? permissions_by_role(auth) : found.error();
+    if (!roles)
+      return context.fail(roles.error());
     std::string text = found->enabled ? "auth is enabled.\n" : "auth is disabled.\n";
-    auto names = json_object::array();
-    for (const auto& role : *too_wide) {
-      set_bytes_field(names.emplace_back(), "name", role);
-      text += "role " + printable(role)
-              + " is too wide: it may change the presence entries of other users. Grant its "
-                "--shards or --queue again.\n";
+    json_object body{{"enabled", found->enabled}, {"revision", found->revision}};
+    for (const auto& warning : role_warnings) {
+      auto& names = body[warning.field] = json_object::array();
+      for (const auto& [role, permissions] : *roles)
+        if (warning.applies(permissions)) {
+          set_bytes_field(names.emplace_back(), "name", role);
+          text += "role " + printable(role) + warning.message;
+        }
     }
-    return context.answer("cli-auth-status",
-                          {{"enabled", found->enabled},
-                           {"revision", found->revision},
-                           {"too_wide_roles", std::move(names)}},
-                          text);
+    return context.answer("cli-auth-status", std::move(body), text);
   });
 }
 
@@ -192,13 +201,16 @@ result<std::vector<permission>> parse_permissions(const invocation& given) {
   const auto entities = given.value("entities");
   const bool has_key = given.operands.size() > 1;
   if ((shards ? 1 : 0) + (queue ? 1 : 0) + (entities ? 1 : 0) + (has_key ? 1 : 0) != 1
-      || (!has_key
-          && (has_range_option(given) || given.has("read-only") || given.has("write-only"))))
+      || (!has_key && has_range_option(given)))
     return make_error(errc::invalid_argument, "give a key, --entities, --shards or --queue.");
-  if (entities)
-    return permissions_for_durable_entities(*entities);
-  if (!has_key)
-    return shards ? permissions_for_shards(*shards) : permissions_for_queue(*queue);
+  if (!has_key && given.has("write-only"))
+    return make_error(errc::invalid_argument, "--write-only needs a key.");
+  if (!has_key) {
+    auto all = entities ? permissions_for_durable_entities(*entities)
+               : shards ? permissions_for_shards(*shards)
+                        : permissions_for_queue(*queue);
+    return given.has("read-only") ? read_only(std::move(all)) : std::move(all);
+  }
   if (given.has("read-only") && given.has("write-only"))
     return make_error(errc::invalid_argument,
                       "--read-only and --write-only are mutually exclusive.");
@@ -429,7 +441,8 @@ void add_role_subcommands(verb_table& table) {
      "of its name.\n",
      {{"role grant shop shop/ --prefix", "all keys with this prefix"},
       {"role grant shop prices --read-only", "one key, read-only"},
-      {"role grant shop --queue mails", "enqueue and run jobs"}},
+      {"role grant shop --queue mails", "enqueue and run jobs"},
+      {"role grant support --entities orders --read-only", "inspect, but neither call nor change"}},
      with_connection(concat_options(scope_options,
                                     {with_value("read-only", "", "allow reads and watches only"),
                                      with_value("write-only", "", "allow puts and deletes only")})),

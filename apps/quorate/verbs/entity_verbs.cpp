@@ -4,7 +4,7 @@
 #include "quorate/durable.hpp"
 #include "quorate/durable/database.hpp"
 #include "quorate/durable/inspection.hpp"
-#include "web/base64.hpp"
+#include "platform/base64.hpp"
 #include "apps/quorate/command/call.hpp"
 #include "apps/quorate/command/options.hpp"
 #include "apps/quorate/command/text.hpp"
@@ -47,7 +47,7 @@ json_object object_of_item(const item_category& category, const durable_item& it
   set_bytes_field(out, "type", item.type);
   out["version"] = item.version;
   out["fields"] = fields_of(item);
-  out["base64"] = web::to_base64(item.bytes);
+  out["base64"] = platform::to_base64(item.bytes);
   if (category.kind == durable_item_kind::state)
     return out;
   set_bytes_field(out, "reminder", item.reminder);

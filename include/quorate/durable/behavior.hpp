@@ -22,6 +22,11 @@
 
 namespace quorate {
 
+/// Returns a refusal like `refuse`, but with the code `not_found`, which is status 404 in HTTP.
+inline error not_found(std::string reason) {
+  return {errc::not_found, std::move(reason)};
+}
+
 /// The actions of a handler. They are committed together with the state if the handler succeeds. An
 /// invalid argument, or an exceeded limit, fails the whole handler call.
 ///
@@ -44,6 +49,8 @@ public:
   const std::string& sender() const noexcept;
   /// Returns the set of the `sender`, or the job's queue.
   const std::string& sender_set() const noexcept;
+  /// Returns the `traceparent` that this call's messages and jobs carry, or an empty string.
+  const std::string& traceparent() const noexcept;
   /// Returns the time at which the handler call started.
   std::chrono::system_clock::time_point now() const noexcept;
 

@@ -33,6 +33,13 @@ struct type_description {
   std::vector<std::function<std::string()>> defaults{};
   /// The names of the schemas that omit a member of their struct.
   std::vector<std::string> incomplete_schemas{};
+
+  /// The parts of a struct that only its JSON needs.
+  struct declaration {
+    std::string_view name{};
+    std::string_view required{}; ///< The arguments of `QUORATE_REQUIRED`.
+  };
+  std::vector<declaration> structs{}; ///< With the indexes of `defaults`.
 };
 
 // -- names, from the compiler's signature of a function -------------------------------------------
@@ -204,6 +211,10 @@ public:
       return fields::layout_of<T>() + to_string(sizeof(T) * CHAR_BIT);
     } else if constexpr (std::is_same_v<T, std::string>) {
       return "s";
+    } else if constexpr (std::is_same_v<T, blob>) {
+      return "s{" + std::string{fields::blob_detail} + '}';
+    } else if constexpr (std::is_same_v<T, timestamp>) {
+      return layout<typename T::rep>() + '{' + std::string{fields::timestamp_detail} + '}';
     } else if constexpr (fields::is_duration<T>::value || fields::is_system_time<T>::value) {
       return layout<typename T::rep>() + (fields::is_duration<T>::value ? "{" : "{@")
              + to_string(T::period::num) + '/' + to_string(T::period::den) + '}';
@@ -298,8 +309,10 @@ private:
       return '^' + std::to_string(outer - enclosing_.rbegin());
     const auto [known, is_new] = default_indexes_.emplace(&identity<T>, out_.defaults.size());
     const auto index = '{' + std::to_string(known->second) + '}';
-    if (is_new)
+    if (is_new) {
       out_.defaults.emplace_back(encode_default<T>);
+      out_.structs.push_back({name_of<T>(), fields::required_fields_of<T>});
+    }
     enclosing_.push_back(&identity<T>);
     std::string out;
     if constexpr (fields::has_schema<T>::value) {

@@ -30,6 +30,9 @@ struct durable_set_info {
 /// Returns all sets. The leader counts their keys, in O(keys).
 QUORATE_EXPORT result<std::vector<durable_set_info>> list_durable_sets(client store);
 
+/// Returns the names of the sets that a host has ever joined, without counting their keys.
+QUORATE_EXPORT result<std::vector<std::string>> list_durable_set_names(const client& store);
+
 /// The kinds of `durable_item`.
 enum class durable_item_kind : std::uint8_t { state, reminder, message, dead_letter, question };
 

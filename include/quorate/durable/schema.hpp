@@ -8,6 +8,7 @@
 // quorate/entities/fields.hpp lists the supported field types.
 #pragma once
 
+#include <quorate/durable/json_types.hpp>
 #include <quorate/entities/fields.hpp>
 #include <quorate/result.hpp>
 
@@ -92,7 +93,7 @@ std::string layout_of() {
     return std::is_signed_v<T> ? "i" : "u";
   } else if constexpr (std::is_floating_point_v<T>) {
     return std::is_same_v<T, float> ? "f" : "d";
-  } else if constexpr (std::is_same_v<T, std::string>) {
+  } else if constexpr (is_text<T>::value) {
     return "s";
   } else if constexpr (is_duration<T>::value || is_system_time<T>::value) {
     return layout_of<typename T::rep>();

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstddef>
 #include <optional>
+#include <string>
 #include <tuple>
 #include <type_traits>
 #include <utility>
@@ -61,6 +62,9 @@ template <class T, bool = std::is_class_v<T>>
 struct is_annotation : std::false_type {};
 template <class T>
 struct is_annotation<T, true> : std::is_base_of<caf::meta::annotation, T> {};
+
+template <class T>
+struct is_text : std::is_same<T, std::string> {};
 
 template <class T>
 struct is_duration : std::false_type {};

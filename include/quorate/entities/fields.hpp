@@ -190,7 +190,7 @@ bool visit(Inspector& f, T& object) {
     return visit_integer(f, value);
   } else if constexpr (std::is_floating_point_v<type>) {
     return visit_floating(f, value);
-  } else if constexpr (std::is_same_v<type, std::string>) {
+  } else if constexpr (is_text<type>::value) {
     return f.text(value);
   } else if constexpr (is_duration<type>::value) {
     auto count = value.count();

@@ -18,13 +18,13 @@ bool job_batch::has_room() const noexcept {
 }
 
 void job_batch::add(const queue_keys& keys, const std::string& name, job_record record,
-                    std::uint64_t timeout_ms) {
+                    std::uint64_t timeout_ms, std::string_view traceparent) {
   record.position = static_cast<std::uint8_t>(names_.size());
   const bool is_new = names_.insert(name).second;
   block_indexes_.push_back(is_new ? names_.size() : 0);
   if (!is_new)
     return;
-  transaction_.add(add_job(keys, name, record, timeout_ms));
+  transaction_.add(add_job(keys, name, record, timeout_ms, traceparent));
   value_bytes_ += record.value.size();
 }
 

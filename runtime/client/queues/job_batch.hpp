@@ -19,7 +19,7 @@ public:
   bool has_room() const noexcept;
   /// Appends a job, and sets its position.
   void add(const queue_keys& keys, const std::string& name, job_record record,
-           std::uint64_t timeout_ms);
+           std::uint64_t timeout_ms, std::string_view traceparent = {});
 
   kv::txn take_transaction();
   /// Returns whether the transaction has added the job that was appended as number `index`.

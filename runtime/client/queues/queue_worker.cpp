@@ -1,5 +1,6 @@
 #include "runtime/client/queues/queue_worker.hpp"
 
+#include "quorate/trace.hpp"
 #include "runtime/base/check.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
@@ -95,6 +96,11 @@ void queue_worker::set_lease(lease_id lease) {
   newest_claim_token_ = {};
 }
 
+void queue_worker::release_unstarted_jobs() {
+  for (; !running_attempts_.empty(); --running_handler_count_)
+    release_claim(take_attempt(running_attempts_.begin()).claim);
+}
+
 void queue_worker::close() {
   set_lease({});
   unsent_commits_.clear();
@@ -102,7 +108,8 @@ void queue_worker::close() {
     end_attempt(std::move(commit.done), false);
 }
 
-void queue_worker::start_attempt(kv::assigned_job job, std::uint64_t now_ms) {
+void queue_worker::start_attempt(kv::assigned_job job, std::string traceparent,
+                                 std::uint64_t now_ms) {
   if (is_draining_ || running_handler_count_ >= options_.concurrency)
     return release_claim(std::move(job.claim));
   const attempt_id id{++last_attempt_id_};
@@ -110,12 +117,12 @@ void queue_worker::start_attempt(kv::assigned_job job, std::uint64_t now_ms) {
     job.timeout_ms = options_.default_job_timeout_ms;
   job.timeout_ms = std::min(job.timeout_ms, limits::job_duration_ms_max);
   const attempt started{job.claim, std::max(job.failed_attempts + 1, 1U), job.timeout_ms,
-                        now_ms + job.timeout_ms};
+                        now_ms + job.timeout_ms, traceparent};
   if (job.timeout_ms != 0)
     attempt_deadlines_.emplace(started.deadline_ms, id);
   running_attempts_.emplace_hint(running_attempts_.end(), id, started);
   ++running_handler_count_;
-  effects_.jobs_to_start.push_back({id, std::move(job)});
+  effects_.jobs_to_start.push_back({id, std::move(job), std::move(traceparent)});
 }
 
 void queue_worker::release_claim(kv::job_claim claim) {
@@ -125,8 +132,8 @@ void queue_worker::release_claim(kv::job_claim claim) {
 void queue_worker::end_attempt(pending_result ended, bool is_recorded) {
   const bool is_released = ended.content.outcome == kv::attempt_outcome::released;
   if (ended.attempt_number != 0)
-    effects_.ended_attempts.push_back(
-      {std::move(ended.content), ended.attempt_number, is_recorded && !is_released});
+    effects_.ended_attempts.push_back({std::move(ended.content), ended.attempt_number,
+                                       is_recorded && !is_released, std::move(ended.traceparent)});
 }
 
 queue_worker::attempt queue_worker::take_attempt(attempt_map::iterator running) {
@@ -138,7 +145,10 @@ queue_worker::attempt queue_worker::take_attempt(attempt_map::iterator running) 
 void queue_worker::abandon_attempt(attempt_map::iterator running) {
   effects_.lost_attempts.push_back(running->first);
   auto lost = take_attempt(running);
-  end_attempt({{std::move(lost.claim), kv::attempt_outcome::released, {}}, lost.number}, false);
+  end_attempt({{std::move(lost.claim), kv::attempt_outcome::released, {}},
+               lost.number,
+               std::move(lost.traceparent)},
+              false);
 }
 
 void queue_worker::on_handler_returned(attempt_id id, result<std::string> returned,
@@ -150,7 +160,7 @@ void queue_worker::on_handler_returned(attempt_id id, result<std::string> return
     return;
   auto ended = take_attempt(found);
   pending_result pending{to_attempt_result(std::move(ended.claim), std::move(returned)),
-                         ended.number};
+                         ended.number, std::move(ended.traceparent)};
   if (pending.content.outcome == kv::attempt_outcome::done && !writes.blocks.empty())
     start_commit(id, std::move(pending), std::move(writes));
   else
@@ -162,8 +172,8 @@ void queue_worker::expire_attempts(std::uint64_t now_ms) {
     const auto id = attempt_deadlines_.begin()->second;
     auto expired = take_attempt(running_attempts_.find(id));
     effects_.lost_attempts.push_back(id);
-    unsent_results_.push_back(
-      {timed_out_result(std::move(expired.claim), expired.timeout_ms), expired.number});
+    unsent_results_.push_back({timed_out_result(std::move(expired.claim), expired.timeout_ms),
+                               expired.number, std::move(expired.traceparent)});
   }
 }
 
@@ -178,6 +188,12 @@ bool queue_worker::is_drained() const noexcept {
   const bool is_refused = backoff_.has_failed() && !sharding::is_transient(last_poll_error().code);
   return is_draining_ && running_handler_count_ == 0 && commits_.empty() && unsent_results_.empty()
          && polls_in_flight_.empty() && (is_drain_confirmed_ || !lease_ || is_refused);
+}
+
+bool queue_worker::is_settled() const noexcept {
+  return is_drain_confirmed_ && unsent_results_.empty()
+         && std::all_of(polls_in_flight_.begin(), polls_in_flight_.end(),
+                        [](const auto& x) { return x.second.results.empty(); });
 }
 
 bool queue_worker::should_poll() const {
@@ -289,7 +305,7 @@ void queue_worker::on_poll_completed(request_id id, result<kv::poll_reply> reply
   auto& poll = entry.mapped();
   if (reply && reply->results.size() != poll.results.size())
     reply = make_error(errc::malformed, "The response doesn't match the poll.");
-  const bool is_latest = id.value + 1 == next_sequence_;
+  const bool is_latest = is_latest_poll(id);
   if (reply) {
     // Only a reply without new claims confirms the drain, because a reply with claims may have been
     // truncated.
@@ -320,10 +336,11 @@ void queue_worker::on_reply(sent_poll& poll, kv::poll_reply reply, std::uint64_t
   }
   if (reply.has_claim_list)
     reconcile_claims(poll, reply.claims);
-  for (auto& job : reply.jobs)
-    if (job.claim.claim_token > newest_claim_token_) // Otherwise another reply has delivered the
-                                                     // job.
-      start_attempt(std::move(job), now_ms);
+  reply.traceparents.resize(reply.jobs.size());
+  for (std::size_t i = 0; i < reply.jobs.size(); ++i)
+    // Otherwise another reply has delivered the job.
+    if (reply.jobs[i].claim.claim_token > newest_claim_token_)
+      start_attempt(std::move(reply.jobs[i]), parse_traceparent(reply.traceparents[i]), now_ms);
   newest_claim_token_ = std::max(newest_claim_token_, reply.last_received_token);
   if (reply.jobs.size() > 1 && reply.jobs.size() >= poll.free_slots) // The queue has a backlog.
     batch_results_until_ms_ = now_ms + result_batching_delay_ms;

@@ -68,6 +68,8 @@ public:
   void drain() noexcept {
     is_draining_ = true;
   }
+  /// Returns the running jobs to the queue, without using an attempt. No handler may have started.
+  void release_unstarted_jobs();
   /// Reports all remaining attempts as lost. No further event may follow.
   void close();
   /// Records a handler's result, and the writes to commit with it. Must be called once for every
@@ -81,11 +83,13 @@ public:
     attempt_id id{};
     /// Its `timeout_ms` is the job's own timeout, or else the worker's default.
     kv::assigned_job job;
+    std::string traceparent{};
   };
   struct ended_attempt {
     kv::attempt_result result;
     std::uint32_t attempt_number = 0; ///< Starts at 1.
     bool is_recorded = false;         ///< The cluster has confirmed `result`.
+    std::string traceparent{};
   };
   struct effects {
     std::vector<std::pair<request_id, sharding::request>> requests;
@@ -114,6 +118,13 @@ public:
   std::size_t free_slots() const noexcept;
   /// Returns whether the drain is complete: no handler is running, and the worker holds no claims.
   bool is_drained() const noexcept;
+  /// Returns whether a draining worker gets no further claims, and holds only those of its running
+  /// jobs.
+  bool is_settled() const noexcept;
+  /// Returns whether no later poll has superseded this request.
+  bool is_latest_poll(request_id id) const noexcept {
+    return id.value + 1 == next_sequence_;
+  }
 
 private:
   struct attempt {
@@ -121,10 +132,12 @@ private:
     std::uint32_t number = 0;
     std::uint64_t timeout_ms = 0;
     std::uint64_t deadline_ms = 0;
+    std::string traceparent{};
   };
   struct pending_result {
     kv::attempt_result content;
     std::uint32_t attempt_number = 0; ///< Zero if the claim's job was never started.
+    std::string traceparent{};
     /// After a batch with this result was refused: half of that batch's size.
     std::optional<std::size_t> retry_batch_size{};
   };
@@ -156,7 +169,7 @@ private:
   void on_refusal(sent_poll& poll, const error& reason, std::uint64_t now_ms);
   void handle_refused_results(std::vector<pending_result>& results, const error& reason);
   void reconcile_claims(const sent_poll& poll, const std::vector<kv::job_claim>& listed);
-  void start_attempt(kv::assigned_job job, std::uint64_t now_ms);
+  void start_attempt(kv::assigned_job job, std::string traceparent, std::uint64_t now_ms);
   void release_claim(kv::job_claim claim);
   void end_attempt(pending_result ended, bool is_recorded);
 

@@ -68,9 +68,7 @@ void watch_service::start(const kv::pending_watch& pending) {
 }
 
 result<void> watch_service::authorize(const kv::watch_begin& request) const {
-  return node_.state()
-    .authorizer_for(request.caller)
-    .check_range_access(auth::mode::read, request.keys);
+  return node_.state().authorizer_for(request.caller).check_watch(request.keys);
 }
 
 void watch_service::cancel_unauthorized() {

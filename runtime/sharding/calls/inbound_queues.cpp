@@ -15,7 +15,8 @@ constexpr std::uint64_t expiry_sweep_interval_ms = 1'000;
 constexpr std::uint64_t drain_stall_divisor = 10;
 
 std::size_t bytes_of(const request& content) {
-  return content.key.size() + content.input.size() + content.metadata.size();
+  return content.key.size() + content.input.size() + content.metadata.size()
+         + content.traceparent.size();
 }
 
 } // namespace

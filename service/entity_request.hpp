@@ -1,0 +1,32 @@
+// The argument of the hook by which a service authorizes HTTP requests to its entities.
+#pragma once
+
+#include "web/http_types.hpp"
+
+#include <quorate/result.hpp>
+
+#include <functional>
+#include <string_view>
+
+namespace quorate::service {
+
+/// Valid only during the hook's call.
+struct entity_request {
+  /// These three are empty for `/openapi.json`.
+  std::string_view set;
+  std::string_view key;
+  std::string_view message;
+  const web::headers& headers;
+  /// The name in the client's verified certificate, if it has shown one.
+  std::string_view certificate_name;
+
+  /// Returns the first header with this case-insensitive name, or an empty string.
+  std::string_view header(std::string_view name) const noexcept;
+};
+
+/// Returns success to admit a request. `permission_denied` is status 403, `invalid_token` and the
+/// other errors of credentials are 401, and any other error is 503. An exception is 500. May block,
+/// and is called on several threads at a time.
+using entity_authorizer = std::function<result<void>(const entity_request&)>;
+
+} // namespace quorate::service

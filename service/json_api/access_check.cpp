@@ -1,0 +1,65 @@
+#include "service/json_api/access_check.hpp"
+
+#include <chrono>
+#include <utility>
+
+namespace quorate::service {
+
+namespace {
+
+/// Each user has a lane with one thread. So only the user's first request hashes its password, and
+/// a user's wrong passwords delay no other user.
+constexpr platform::task_pool::limits login_limits{4, 1, 8'192, 4'096};
+constexpr std::chrono::seconds login_wait_max{5};
+
+error login_overload_error() {
+  return make_error(errc::overloaded, "Too many requests wait for their login.");
+}
+
+} // namespace
+
+access_check::access_check(const client& store, std::shared_ptr<callback_gate> gate)
+  : auth_(web::with_login_timeout(store)),
+    authorizer_(auth_),
+    gate_(std::move(gate)),
+    logins_(login_limits) {
+  // nop
+}
+
+void access_check::authorize(const web::exchange_ptr& exchange, const std::string& set,
+                             decision_callback done) {
+  auto user = authorizer_.presumed_identity(exchange->request());
+  if (set.empty() ? user.by == proof::trusted : auth_.has_admitted_calls(user, set))
+    return done(std::move(user));
+  if (!set.empty())
+    return log_in(exchange, set, done);
+  auth_.admit(user, clearance::any_user, read_level::local,
+              [this, gate = gate_, exchange, user,
+               done = std::move(done)](const result<access_status>& admitted) {
+                gate->pass([&] { admitted ? done(user) : log_in(exchange, {}, done); });
+              });
+}
+
+void access_check::log_in(const web::exchange_ptr& exchange, const std::string& set,
+                          const decision_callback& done) {
+  const auto& request = exchange->request();
+  const auto task = [this, exchange, set, done,
+                     deadline = std::chrono::steady_clock::now() + login_wait_max] {
+    if (auto presumed = authorizer_.presumed_identity(exchange->request());
+        auth_.has_admitted_calls(presumed, set))
+      return done(std::move(presumed));
+    auto user = std::chrono::steady_clock::now() > deadline
+                  ? login_overload_error()
+                  : authorizer_.authorize(exchange->request(), clearance::any_user);
+    if (!user || set.empty())
+      return done(std::move(user));
+    auth_.admit_calls(*user, set, [gate = gate_, user, done](const result<void>& permitted) {
+      gate->pass([&] { done(permitted ? user : permitted.error()); });
+    });
+  };
+  const auto lane = web::claimed_user(request) + '/' + request.from.name;
+  if (!logins_.run(lane, [gate = gate_, task] { gate->pass(task); }))
+    done(login_overload_error());
+}
+
+} // namespace quorate::service

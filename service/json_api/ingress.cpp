@@ -1,0 +1,80 @@
+#include "service/json_api/ingress.hpp"
+
+#include "service/json_api/responses.hpp"
+#include "web/ascii.hpp"
+
+#include <algorithm>
+#include <string_view>
+
+namespace quorate::service {
+
+namespace {
+
+bool is_listed_name(const std::vector<std::string>& names, std::string_view name) {
+  return std::any_of(names.begin(), names.end(),
+                     [name](const std::string& x) { return web::equals_ignoring_case(x, name); });
+}
+
+bool is_allowed_origin(const ingress_rules& rules, std::string_view origin) {
+  return !origin.empty()
+         && (is_listed_name(rules.allowed_origins, origin)
+             || is_listed_name(rules.allowed_origins, "*"));
+}
+
+bool is_same_origin(const web::request& request) {
+  const auto origin = request.field("Origin");
+  const auto scheme_end = origin.find("://");
+  return origin.empty()
+         || (scheme_end != origin.npos
+             && web::equals_ignoring_case(origin.substr(scheme_end + 3), request.field("Host")));
+}
+
+} // namespace
+
+bool is_trusted_host(const ingress_rules& rules, const web::request& request) {
+  const auto host = request.field("Host");
+  const auto name = host.substr(0, host.find(':'));
+  return host.substr(0, 1) == "[" || name == "localhost"
+         || is_listed_name(rules.allowed_hosts, name)
+         || (!name.empty() && name.find_first_not_of("0123456789.") == name.npos);
+}
+
+std::optional<web::response> check_ingress(const ingress_rules& rules,
+                                           const web::request& request) {
+  if (!rules.allowed_hosts.empty() && !is_trusted_host(rules, request))
+    return protocol_error_response(403, "The request's Host isn't among --allowed-hosts.");
+  if (!is_allowed_origin(rules, request.field("Origin"))) {
+    if (rules.allowed_origins.empty() || is_same_origin(request))
+      return std::nullopt;
+    return protocol_error_response(403, "The request's Origin isn't among --allowed-origins.");
+  }
+  if (request.method != "OPTIONS")
+    return std::nullopt;
+  web::response out{
+    204,
+    {},
+    {},
+    {{"Access-Control-Allow-Methods", "GET, POST"}, {"Access-Control-Max-Age", "600"}}};
+  if (const auto wanted = request.field("Access-Control-Request-Headers"); !wanted.empty())
+    out.fields.emplace_back("Access-Control-Allow-Headers", wanted);
+  return out;
+}
+
+void add_cors_headers(const ingress_rules& rules, const web::request& request,
+                      web::response& response) {
+  if (rules.allowed_origins.empty())
+    return;
+  auto& fields = response.fields;
+  fields.emplace_back("Vary", "Origin");
+  const auto origin = request.field("Origin");
+  if (!is_allowed_origin(rules, origin))
+    return;
+  // A page that only `*` allows must not use the browser's stored credentials.
+  const bool is_named = is_listed_name(rules.allowed_origins, origin);
+  fields.emplace_back("Access-Control-Allow-Origin", is_named ? origin : "*");
+  if (is_named)
+    fields.emplace_back("Access-Control-Allow-Credentials", "true");
+  fields.emplace_back("Access-Control-Expose-Headers", "Retry-After, traceresponse");
+}
+
+} // namespace quorate::service

@@ -1,0 +1,104 @@
+// A request to a JSON API, from its routing to its response.
+#pragma once
+
+#include "service/json_api/callback_gate.hpp"
+#include "service/json_api/responses.hpp"
+#include "service/log.hpp"
+#include "service/serving_state.hpp"
+#include "web/exchange.hpp"
+
+#include <quorate/principal.hpp>
+#include <quorate/result.hpp>
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+namespace quorate::service {
+
+class json_call;
+using json_call_ptr = std::shared_ptr<json_call>;
+
+struct json_route {
+  enum class method : std::uint8_t { post, get, any };
+  /// Where `handle` runs. Apart from the router's threads, it must not block.
+  enum class execution : std::uint8_t {
+    immediate,
+    parsing,  ///< On a thread of the router if the body is large.
+    blocking, ///< On a thread of the router.
+  };
+
+  static json_route at(std::string path);
+  /// Returns the route `/SET/KEY/MESSAGE`, whose key may contain slashes.
+  static json_route of_entities(std::string set, std::string message);
+  /// Returns the complete route of `GET /openapi.json`.
+  static json_route openapi(std::string document);
+
+  std::string prefix{};
+  std::string suffix{};
+  std::string set{};     ///< The caller must be permitted to call this set. Also a label.
+  std::string message{}; ///< A label of the metrics.
+  method accepts = method::post;
+  execution runs = execution::immediate;
+  std::function<void(const json_call_ptr&)> handle{};
+};
+
+/// The settings of one JSON API, which its calls share.
+struct json_api {
+  std::string name; ///< The label `api` of the metrics and the access log.
+  repetition retry_rule = repetition::is_safe;
+  /// Refuses pages of other origins, whatever `ingress_rules` allows. Without a password, also
+  /// refuses an untrusted `Host`.
+  bool is_same_origin_only = false;
+  /// These may be null. Otherwise they must outlive the API's router.
+  serving_state* serving = nullptr;
+  service_log* log = nullptr;
+  /// Closes when the router stops.
+  std::shared_ptr<callback_gate> gate = std::make_shared<callback_gate>();
+};
+
+/// Respond once. A call that is destroyed without a response gets status 500.
+///
+/// Thread safety: one thread at a time may use a call, which may outlive its router.
+class json_call {
+public:
+  json_call(std::shared_ptr<const json_api> api, web::exchange_ptr exchange);
+  json_call(const json_call&) = delete;
+  json_call& operator=(const json_call&) = delete;
+  ~json_call();
+
+  const web::exchange_ptr& exchange() const noexcept {
+    return exchange_;
+  }
+  const web::request& request() const noexcept {
+    return exchange_->request();
+  }
+  /// Returns the caller's trace context. Without one, the access log starts a trace.
+  const std::string& traceparent() const noexcept {
+    return traceparent_;
+  }
+  std::chrono::steady_clock::duration age() const {
+    return std::chrono::steady_clock::now() - start_;
+  }
+
+  /// Sends the response, counts it, and writes the access log.
+  void respond(web::response response);
+  /// Responds with JSON text and status 200, or with the error.
+  void respond_with(result<std::string> body);
+
+  // Set by the router:
+  std::shared_ptr<const json_route> route;
+  std::string key; ///< The entity's key.
+  principal user{proof::invalid};
+
+private:
+  const std::shared_ptr<const json_api> api_;
+  const web::exchange_ptr exchange_;
+  const std::chrono::steady_clock::time_point start_ = std::chrono::steady_clock::now();
+  std::string traceparent_;
+  bool has_responded_ = false;
+};
+
+} // namespace quorate::service

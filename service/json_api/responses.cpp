@@ -1,0 +1,85 @@
+#include "service/json_api/responses.hpp"
+
+#include "service/json.hpp"
+#include "service/render.hpp"
+#include "web/http_authorizer.hpp"
+
+#include <quorate/error_kind.hpp>
+
+#include <utility>
+
+namespace quorate::service {
+
+namespace {
+
+/// The values of `error.retry`.
+constexpr const char* retry_never = "never";
+constexpr const char* retry_safe = "safe";
+constexpr const char* retry_with_key = "with_key";
+
+web::response make_json_error(int status, json details, const char* retry) {
+  details["retry"] = retry;
+  web::response out{status, "application/json",
+                    written({{"schema", schema_name("error")}, {"error", std::move(details)}})};
+  if (status == 503)
+    out.fields.emplace_back("Retry-After", "1");
+  return out;
+}
+
+/// For a request that had no effect.
+web::response make_json_error(int status, const error& failure) {
+  return make_json_error(status, error_object(failure), status == 503 ? retry_safe : retry_never);
+}
+
+} // namespace
+
+int http_status_of(const error& failure) {
+  const auto kind = kind_of(failure.code);
+  return failure.code == errc::value_too_large       ? 413
+         : failure.code == errc::precondition_failed ? 409
+         : kind == error_kind::invalid_request       ? 400
+         : kind == error_kind::unauthorised          ? 403
+                                                     : 503;
+}
+
+web::response failure_response(const error& failure, repetition rule) {
+  const auto code = failure.code;
+  if (rule == repetition::needs_key) {
+    if (kind_of(code) == error_kind::outcome_unknown)
+      return make_json_error(504, error_object(failure), retry_with_key);
+    if (code == errc::response_lost || code == errc::response_too_large)
+      return make_json_error(500, failure);
+    if (code == errc::malformed) // The entity's owner runs another release.
+      return unavailable_response(failure);
+  }
+  return make_json_error(http_status_of(failure), failure);
+}
+
+/// A handler may return any code. Its error is stored under the idempotency key.
+web::response handler_error_response(const error& failure) {
+  return make_json_error(failure.code == errc::handler_failed     ? 500
+                         : failure.code == errc::invalid_argument ? 400
+                         : failure.code == errc::not_found        ? 404
+                                                                  : 409,
+                         failure);
+}
+
+web::response denial_response(const error& failure) {
+  const auto plain = web::access_error_response(failure);
+  auto out = make_json_error(plain.status, failure);
+  out.fields.insert(out.fields.end(), plain.fields.begin(), plain.fields.end());
+  return out;
+}
+
+web::response protocol_error_response(int status, const std::string& message, repetition rule) {
+  return make_json_error(status, {{"code", error_code_of_status(status)}, {"message", message}},
+                         status < 500                  ? retry_never
+                         : rule == repetition::is_safe ? retry_safe
+                                                       : retry_with_key);
+}
+
+web::response unavailable_response(const error& cause) {
+  return make_json_error(503, cause);
+}
+
+} // namespace quorate::service
