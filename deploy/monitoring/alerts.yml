@@ -230,6 +230,25 @@ groups:
         annotations:
           summary: Requests to durable entities keep failing
           description: "quorate status names the caller and the error (docs/troubleshooting.md#requests-keep-failing)."
+      - alert: QuorateServerErrors
+        # The window is shorter than `for`, so that one burst, as in a failover, doesn't fire the alert.
+        expr: >-
+          sum by (job, api, set) (rate(quorate_http_requests_total{status=~"5.."}[2m]))
+          / sum by (job, api, set) (rate(quorate_http_requests_total[2m])) > 0.05
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: Over 5 % of the HTTP requests get a server error
+          description: "Run `quorate status`, and find the message and the status in the Grafana panel `HTTP errors`."
+      - alert: QuorateHandlerExceptions
+        # Each route exports this series from its start, so its first exception is an increase.
+        expr: sum by (job, api, set, message) (increase(quorate_http_requests_total{status="500"}[15m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: An HTTP request got status 500
+          description: "A handler has thrown an exception, or its reply was too large. Read the hosts' logs."
       - alert: QuorateQueueWithoutWorkers
         expr: max by (job, queue) (quorate_health_unserved_jobs) > 0
         for: 5m

@@ -102,3 +102,61 @@ tests:
             exp_annotations:
               summary: An index or constraint of a set's database refuses states
               description: The hosts' logs name the keys (docs/troubleshooting.md#rows-are-refused).
+  - name: lasting server errors page once per set or API, and refusals, a burst, a small share and an idle route don't
+    interval: 1m
+    input_series:
+      - series: 'quorate_http_requests_total{job="quorate", instance="a", api="entities", set="orders", message="place", status="200"}'
+        values: 0+90x12
+      - series: 'quorate_http_requests_total{job="quorate", instance="a", api="entities", set="orders", message="place", status="503"}'
+        values: 0+4x12
+      - series: 'quorate_http_requests_total{job="quorate", instance="b", api="entities", set="orders", message="show", status="504"}'
+        values: 0+4x12
+      - series: 'quorate_http_requests_total{job="quorate", instance="a", api="queues", set="", message="claim", status="503"}'
+        values: 0+1x12
+      - series: 'quorate_http_requests_total{job="quorate", instance="a", api="entities", set="refusing", message="place", status="409"}'
+        values: 0+100x12
+      - series: 'quorate_http_requests_total{job="quorate", instance="a", api="entities", set="refusing", message="place", status="503"}'
+        values: 0+0x12
+      - series: 'quorate_http_requests_total{job="quorate", instance="a", api="entities", set="burst", message="place", status="200"}'
+        values: 0+10x12
+      - series: 'quorate_http_requests_total{job="quorate", instance="a", api="entities", set="burst", message="place", status="503"}'
+        values: 0 0 500+0x10
+      - series: 'quorate_http_requests_total{job="quorate", instance="a", api="entities", set="small", message="place", status="200"}'
+        values: 0+99x12
+      - series: 'quorate_http_requests_total{job="quorate", instance="a", api="entities", set="small", message="place", status="503"}'
+        values: 0+1x12
+      - series: 'quorate_http_requests_total{job="quorate", instance="a", api="entities", set="idle", message="place", status="503"}'
+        values: 0+0x12
+    alert_rule_test:
+      - {eval_time: 4m, alertname: QuorateServerErrors, exp_alerts: []}
+      - eval_time: 7m
+        alertname: QuorateServerErrors
+        exp_alerts:
+          - exp_labels: {job: quorate, api: entities, set: orders, severity: critical}
+            exp_annotations: &server_errors
+              summary: Over 5 % of the HTTP requests get a server error
+              description: Run `quorate status`, and find the message and the status in the Grafana panel `HTTP errors`.
+          - exp_labels: {job: quorate, api: queues, severity: critical}
+            exp_annotations: *server_errors
+      - {eval_time: 7m, alertname: QuorateHandlerExceptions, exp_alerts: []}
+  - name: one exception among many requests is reported for 15 minutes, and a restart isn't
+    interval: 1m
+    input_series:
+      - series: 'quorate_http_requests_total{job="quorate", instance="a", api="entities", set="orders", message="place", status="200"}'
+        values: 0+100000x20
+      - series: 'quorate_http_requests_total{job="quorate", instance="a", api="entities", set="orders", message="place", status="500"}'
+        values: 0 0 0 1+0x17
+      - series: 'quorate_http_requests_total{job="quorate", instance="b", api="entities", set="orders", message="show", status="500"}'
+        values: 7 7 7 0+0x17
+    alert_rule_test:
+      - {eval_time: 2m, alertname: QuorateHandlerExceptions, exp_alerts: []}
+      - eval_time: 3m
+        alertname: QuorateHandlerExceptions
+        exp_alerts: &exception
+          - exp_labels: {job: quorate, api: entities, set: orders, message: place, severity: warning}
+            exp_annotations:
+              summary: An HTTP request got status 500
+              description: A handler has thrown an exception, or its reply was too large. Read the hosts' logs.
+      - {eval_time: 16m, alertname: QuorateHandlerExceptions, exp_alerts: *exception}
+      - {eval_time: 19m, alertname: QuorateHandlerExceptions, exp_alerts: []}
+      - {eval_time: 9m, alertname: QuorateServerErrors, exp_alerts: []}
