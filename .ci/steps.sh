@@ -140,7 +140,6 @@ step_etcd_clients() {
 }
 step_ledger() { long_tests_of ledger; }
 step_saga() {
-  scripts/install-packages haproxy
   command -v npm >/dev/null || scripts/install-packages nodejs npm
   quietly npm install --prefix build/openapi --no-audit --no-fund swagger-typescript-api@13.2.7 @apidevtools/swagger-cli@4.0.4
   QUORATE_NPM_TOOLS=$PWD/build/openapi/node_modules long_tests_of saga
@@ -170,7 +169,6 @@ step_soak() {
 }
 
 step_availability() {
-  scripts/install-packages haproxy
   bench/availability/availability.py build/unity/apps/quorate/quorate build/unity/examples/saga \
     --logs build/availability --json build/availability.json
 }

@@ -2,6 +2,7 @@
 
 import http.client
 import json
+import re
 import shutil
 import signal
 import subprocess
@@ -90,11 +91,12 @@ def answers_its_requests_when_it_stops_without_a_quorum(service: Service) -> Non
 
 
 def fails_no_request_in_a_rolling_restart(service: Service) -> None:
-    """Uses default options, and the manual's configuration of haproxy. Callers never retry."""
-    config = MANUAL.read_text().split("```haproxy\n")[1].split("```")[0]
+    """Uses default options, and the manual's haproxy.cfg for entities, without TLS. Callers never retry."""
+    config = MANUAL.read_text().split("```haproxy\n")[1].split("listen queues")[0]
+    config = re.sub(r"(\n  default-server)? ssl .*", "", config)
     for node in NODES:
         config = config.replace(f"app{node}:8080", f"127.0.0.1:{API_PORT + node}")
-    (service.directory / "haproxy.cfg").write_text(config.replace("bind :8080", f"bind 127.0.0.1:{API_PORT}"))
+    (service.directory / "haproxy.cfg").write_text(config.replace("bind :443", f"bind 127.0.0.1:{API_PORT}"))
     service.start_all()
     service.spawn(shutil.which("haproxy") or "/usr/sbin/haproxy", "-n", "200", "-f", "haproxy.cfg")
     wait_until(lambda: fetch(API_PORT, "/readyz")[0] == 200, "haproxy serves")

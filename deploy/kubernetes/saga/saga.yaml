@@ -6,8 +6,8 @@ metadata:
 spec:
   selector: {app: saga}
   ports:
-    - {name: api, port: 8080}
-    - {name: queues, port: 7402}
+    - {name: api, port: 8080, appProtocol: https}
+    - {name: queues, port: 7402, appProtocol: https}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -64,6 +64,8 @@ spec:
             - --advertise=$(POD_IP):7400 # With IPv6, put the address in brackets.
             - --http=:7401
             - --metrics-without-auth
+            - --log-format=json
+            - --access-log
             - --shutdown-delay=5s # Replaces a preStop hook that sleeps.
             - --api=:8080
             - --api-ca=/etc/quorate/api/ca.crt

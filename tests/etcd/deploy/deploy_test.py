@@ -1,20 +1,20 @@
 """Runs what the files of deploy/ specify: deploy_test.py QUORATE TEST [SAGA]."""
-import contextlib
 import json
 import os
 import re
 import shlex
 import shutil
 import sys
-import tempfile
+import time
 from pathlib import Path
 
 import yaml
-from hosts import Network, isolate, shell, skip
+from hosts import Network, run_test, shell, skip
 
 PROJECT = Path(__file__).resolve().parents[3]
-CREATE_FILES, APPLY, UPDATE, APPLY_SAGA, CALL_SAGA = re.findall(
+CREATE_FILES, APPLY, UPDATE, APPLY_SAGA, CALL_SAGA, ENABLE_AUTH = re.findall(
     r"```sh\n(.*?)```", (PROJECT / "docs/kubernetes.md").read_text(), re.S)
+POST = CALL_SAGA.splitlines(keepends=True)[0]  # Defines the shell function `post`.
 DOMAIN = ".quorate-peers.default.svc"
 
 
@@ -36,8 +36,10 @@ def compose_forms_a_cluster(network):
 
 
 class Pod:
-    def __init__(self, network, workload, name):
+    def __init__(self, network, workload, name, image_files=None):
+        self.name, self.labels = name, workload["spec"]["template"]["metadata"]["labels"]
         self.container = workload["spec"]["template"]["spec"]["containers"][0]
+        self.ports = {port["name"]: port["containerPort"] for port in self.container.get("ports", ())}
         self.address = network.add(name + DOMAIN)
         fields = {"metadata.name": name, "metadata.namespace": "default", "status.podIP": self.address}
         variables = {}
@@ -53,13 +55,13 @@ class Pod:
         mounts = {mount["mountPath"]: name if mount["name"] == "data" else secrets[mount["name"]]
                   for mount in self.container["volumeMounts"] if mount["mountPath"] != "/tmp"}
         command = [expand(word) for word in self.container["command"] + self.container["args"]]
-        self.process = network.start(name + DOMAIN, command, variables, mounts)
+        assert "--insecure" not in command
+        self.process = network.start(name + DOMAIN, command, variables, mounts | (image_files or {}))
 
     def wait_until_ready(self):
-        ports = {port["name"]: port["containerPort"] for port in self.container["ports"]}
         for probe in "startupProbe", "livenessProbe", "readinessProbe":
             request = self.container[probe]["httpGet"]
-            shell(f"curl -sf http://{self.address}:{ports[request['port']]}{request['path']}", 60)
+            shell(f"curl -sf http://{self.address}:{self.ports[request['port']]}{request['path']}", 60)
 
 
 def create_secrets(script):
@@ -72,13 +74,110 @@ def create_secrets(script):
             os.symlink(f"../{file}", f"{secret}/{key}")
 
 
-def a_durable_service_serves(network):
+def copy_files_of_image(target: str) -> dict[str, str]:
+    """Copies the files of a target of the Containerfile, and returns their mount."""
+    stage = (PROJECT / "deploy/Containerfile").read_text().split(f" AS {target}\n")[1]
+    *sources, destination = re.findall(r"^COPY (.*)", stage, re.M)[0].split()
+    os.mkdir(target)
+    for source in sources:
+        shutil.copy(PROJECT / source, target)
+    return {destination.rstrip("/"): target}
+
+
+def panel_queries() -> list[tuple[str, str]]:
+    """Returns the title and the expression of each query of the Grafana dashboard."""
+    panels = json.loads((PROJECT / "deploy/monitoring/grafana.json").read_text())["panels"]
+    return [(panel["title"], target["expr"].replace("$job", "quorate").replace("$__rate_interval", "10m"))
+            for panel in panels for target in panel["targets"]]
+
+
+def panels_have_valid_queries(_: Network) -> None:
+    rules = [{"record": f"panel:{i}", "expr": query} for i, (_title, query) in enumerate(panel_queries())]
+    Path("rules.yml").write_text(yaml.safe_dump({"groups": [{"name": "panels", "rules": rules}]}))
+    shell("promtool check rules rules.yml")
+
+
+def start_prometheus(network: Network, pods: list[Pod]) -> None:
+    """Runs the scrape job, with the targets that Kubernetes' discovery would report: one for each port."""
+    config = load("monitoring/kubernetes.yml")[0]
+    job = config["scrape_configs"][0]
+    del job["kubernetes_sd_configs"]
+    meta = "__meta_kubernetes_pod_"
+    job["static_configs"] = [
+        {"targets": [f"{pod.address}:{number}"],
+         "labels": {meta + "name": pod.name, meta + "label_app": pod.labels["app"], meta + "container_port_name": port}}
+        for pod in pods for port, number in pod.ports.items()]
+    config["global"] = {"scrape_interval": "2s"}
+    Path("prometheus.yml").write_text(yaml.safe_dump(config))
+    network.spawn("""prometheus --config.file prometheus.yml --storage.tsdb.path series --log.level warn
+        --web.listen-address 127.0.0.1:9090""".split())
+
+
+def query_labels(expression: str, label: str) -> set[str]:
+    """Returns the values of a label in the result of a query."""
+    found = shell(f"promtool query instant -o json http://127.0.0.1:9090 {shlex.quote(expression)}", 60)
+    return {series["metric"].get(label, "") for series in json.loads(found)}
+
+
+def wait_for_labels(expression: str, label: str, expected: set[str], traffic: str = ":") -> None:
+    deadline = time.monotonic() + 120
+    while (found := query_labels(expression, label)) != expected:
+        assert time.monotonic() < deadline, f"{expression}: {found}"
+        shell(traffic)
+        time.sleep(0.5)
+
+
+def start_saga(network: Network) -> tuple[list[Pod], Pod]:
+    """Returns the pods with a node, and the payment worker. The Service's name resolves to the last of the former."""
     create_secrets(CREATE_FILES + APPLY + APPLY_SAGA)
-    for i in range(3):
-        Pod(network, load("kubernetes/servers.yaml")[-1], f"quorate-{i}")
-    pod = Pod(network, load("kubernetes/saga/saga.yaml")[-1], "saga-a")
-    pod.wait_until_ready()
-    assert '"available":5' in shell(f"{CALL_SAGA.strip()} --resolve saga.default.svc:8080:{pod.address}")
+    service, budget, saga = load("kubernetes/saga/saga.yaml")
+    pods = [Pod(network, load("kubernetes/servers.yaml")[-1], f"quorate-{i}") for i in range(3)]
+    pods += [Pod(network, saga, f"saga-{i}") for i in range(saga["spec"]["replicas"])]
+    for pod in pods:
+        pod.wait_until_ready()
+    assert service["spec"]["selector"] == budget["spec"]["selector"]["matchLabels"] == pods[-1].labels
+    assert all(pods[-1].ports[port["name"]] == port["port"] for port in service["spec"]["ports"])
+    network.resolve("saga.default.svc", pods[-1].address)
+    return pods, Pod(network, load("kubernetes/saga/payments.yaml")[0], "payments-0", copy_files_of_image("payments"))
+
+
+def a_durable_service_serves(network: Network) -> None:
+    pods, payments = start_saga(network)
+    assert '"available":5' in shell(CALL_SAGA)
+    shell(POST + "post orders/17/show {} | grep confirmed", 60)
+
+    shell(network.on("quorate-0" + DOMAIN, f"env QUORATE_TLS_SECRET=cluster.secret sh -ec {shlex.quote(ENABLE_AUTH)}"))
+    shell(POST.replace("app.", "payments.") + "post orders/17/show {} 2>&1 | grep 403", 60)
+    pods[3].process.terminate()
+    assert pods[3].process.wait() == 0
+    pods[-1].wait_until_ready()
+    shell(CALL_SAGA.replace("/17/", "/18/"))
+    shell(POST + "post orders/18/show {} | grep confirmed", 60)
+    shell(f"curl -sf http://{pods[-1].address}:{pods[-1].ports['http']}/metrics | grep ^quorate_http_requests_total")
+    payments.process.terminate()
+    assert payments.process.wait() == 0
+
+
+def prometheus_scrapes_a_durable_service(network: Network) -> None:
+    pods, _ = start_saga(network)
+    start_prometheus(network, pods)
+    shell(CALL_SAGA)
+    wait_for_labels("up == 1", "instance", {pod.name for pod in pods})
+    assert not query_labels("up == 0", "instance")
+
+    refusal = POST + "! post orders/19/place {}"
+    (_, requests), (_, errors), (_, share), (_, latency), _, (_, queue_latency), _ = (
+        each for each in panel_queries() if each[0].startswith("HTTP"))
+    wait_for_labels(errors, "status", {"409"}, refusal)
+    assert "place" in query_labels(requests, "message") & query_labels(f"({latency}) > 0", "message")
+    assert "refused" in query_labels("quorate_calls_total", "code")
+    assert {"orders"} <= query_labels(f"({share}) == 0", "set")
+    wait_for_labels('rate(quorate_http_request_duration_seconds_count{api="queues"}[10m])', "message",
+                    {"claim", "complete"})
+    assert query_labels(queue_latency, "message") == {"complete"}
+
+    check = re.findall(r"```sh\n(.*promtool check metrics)\n", (PROJECT / "docs/metrics.md").read_text())[0]
+    shell("set -o pipefail; " + check.replace("localhost", pods[-1].address))
 
 
 def pods_form_a_cluster(network):
@@ -118,7 +217,7 @@ def apply_manifests(network, *programs):
 
 
 def api_server_accepts_the_manifests(network):
-    assert apply_manifests(network).count(" created\n") == 11
+    assert apply_manifests(network).count(" created\n") == 13
 
 
 def update_waits_for_unready_servers(network):
@@ -147,12 +246,4 @@ def update_waits_for_unready_servers(network):
 
 
 if __name__ == "__main__":
-    isolate()
-    programs = [sys.argv[1], *sys.argv[3:]]
-    search_path = ":".join([*(str(Path(each).resolve().parent) for each in programs), os.environ["PATH"]])
-    with tempfile.TemporaryDirectory() as directory:
-        os.environ.clear()
-        os.environ.update(PATH=search_path, HOME=directory)
-        os.chdir(directory)
-        with contextlib.closing(Network()) as test_network:
-            globals()[sys.argv[2]](test_network)
+    run_test(globals()[sys.argv[2]], [sys.argv[1], *sys.argv[3:]])

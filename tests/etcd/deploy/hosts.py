@@ -1,9 +1,12 @@
 """Hosts as network namespaces on a private bridge, with a private /etc/hosts."""
+import contextlib
 import os
 import subprocess
 import sys
+import tempfile
 import time
 from pathlib import Path
+from typing import Callable
 
 BRIDGE = """mount -t tmpfs none /run && ip link set lo up && ip link add hub type bridge &&
 ip address add 192.0.2.1/24 dev hub && ip link set hub up"""
@@ -51,8 +54,12 @@ class Network:
             ip link add v{self.last} type veth peer name eth0 netns {address}
             ip link set v{self.last} master hub up""")
         shell(self.on(name, f"sh -ec 'ip address add {address}/24 dev eth0; ip link set eth0 up; ip link set lo up'"))
-        Path("/run/hosts").write_text("".join(f"{ip} {host}\n" for host, ip in self.addresses.items()))
+        self.resolve(name, address)
         return address
+
+    def resolve(self, name: str, address: str) -> None:
+        self.addresses[name] = address
+        Path("/run/hosts").write_text("".join(f"{ip} {host}\n" for host, ip in self.addresses.items()))
 
     def on(self, name, command=""):
         return f"nsenter --net=/run/netns/{self.addresses[name]} {command}"
@@ -76,3 +83,15 @@ class Network:
         for process in self.processes:
             process.kill()
             process.wait()
+
+
+def run_test(test: Callable[[Network], None], programs: list[str]) -> None:
+    """Runs a test in a new network and a temporary directory, with `programs` in the PATH."""
+    isolate()
+    search_path = [*(str(Path(each).resolve().parent) for each in programs), os.environ["PATH"], "/usr/sbin"]
+    with tempfile.TemporaryDirectory() as directory:
+        os.environ.clear()
+        os.environ.update(PATH=":".join(search_path), HOME=directory)
+        os.chdir(directory)
+        with contextlib.closing(Network()) as network:
+            test(network)
