@@ -16,23 +16,26 @@ from urllib.request import Request, urlopen
 CARD_LIMIT_CENTS = 100_000
 
 
-def post(path: str, **fields: Any) -> Any:
+def post(path: str, traceparent: str = "", **fields: Any) -> Any:
     url = f"{random.choice(sys.argv[2:])}/v1/{path}"
-    with urlopen(Request(url, json.dumps(fields).encode(), {"Content-Type": "application/json"}), timeout=10) as reply:
+    headers = {"Content-Type": "application/json", **({"traceparent": traceparent} if traceparent else {})}
+    with urlopen(Request(url, json.dumps(fields).encode(), headers), timeout=10) as reply:
         return json.load(reply)
 
 
 def run(provider: sqlite3.Connection, job: dict[str, Any]) -> None:
     order, cents = job["value"]["order"], job["value"].get("cents", 0)
     payment = job["value"].get("payment") or order  # The jobs of release 0.5.0 have no payment id.
+    if traceparent := job.get("traceparent", ""):  # VERSION-TRACE-SPAN-FLAGS
+        print(f"event=job name={json.dumps(job['name'])} trace_id={traceparent.split('-')[1]}", file=sys.stderr)
     if job["name"].startswith("refund/"):
         provider.execute("REPLACE INTO charges VALUES (?, 0)", [payment])
     elif cents > CARD_LIMIT_CENTS:
-        post("refuse", claim=job["claim"], reason="The card was declined.")
+        post("refuse", traceparent, claim=job["claim"], reason="The card was declined.")
         return
     else:
         provider.execute("INSERT OR IGNORE INTO charges VALUES (?, ?)", [payment, cents])
-    post("complete", claim=job["claim"], result=f"receipt for {order}")
+    post("complete", traceparent, claim=job["claim"], result=f"receipt for {order}")
 
 
 def main() -> None:
