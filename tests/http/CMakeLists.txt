@@ -1,0 +1,47 @@
+# The JSON APIs of entities, queues and the console, with real processes.
+find_package(Python3 COMPONENTS Interpreter)
+if(NOT TARGET quorate_ledger OR NOT TARGET quorate_app OR NOT QUORATE_BUILD_ROCKSDB OR NOT Python3_FOUND)
+  return()
+endif()
+
+# Declares a test for each of the named functions of a script.
+function(quorate_http_tests python script)
+  foreach(name IN LISTS ARGN)
+    quorate_add_test(NAME http.${name} FIXED_PORTS
+                     COMMAND "${python}" -B "${CMAKE_CURRENT_SOURCE_DIR}/${script}" $<TARGET_FILE:quorate_app>
+                             $<TARGET_FILE:quorate_ledger> $<TARGET_FILE:quorate_saga> ${name})
+    set_tests_properties(
+      http.${name} PROPERTIES TIMEOUT 600
+                              ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/durable:${PROJECT_SOURCE_DIR}/tests/page")
+  endforeach()
+endfunction()
+
+quorate_http_tests("${Python3_EXECUTABLE}" grant_matrix_test.py
+                   each_grant_permits_only_its_routes
+                   each_grant_permits_only_its_commands)
+quorate_http_tests("${Python3_EXECUTABLE}" access_test.py
+                   auth_status_names_the_roles_that_may_read_but_not_call
+                   a_command_without_credentials_is_refused
+                   a_read_only_grant_ends_the_access_of_an_established_caller
+                   removing_a_user_ends_the_access_of_an_established_caller
+                   a_new_password_ends_the_access_of_an_established_caller
+                   a_waiting_worker_gets_no_job_after_losing_its_grant
+                   a_wrong_password_works_as_soon_as_it_becomes_right
+                   a_flood_of_wrong_passwords_delays_no_other_user)
+quorate_http_tests("${Python3_EXECUTABLE}" trace_test.py
+                   one_trace_spans_the_order_the_stock_and_the_worker
+                   the_saga_logs_no_trace_by_default)
+quorate_http_tests("${Python3_EXECUTABLE}" ingress_test.py
+                   only_allowed_hosts_are_served
+                   headers_are_limited_to_64_kib
+                   a_port_with_its_own_certificate_accepts_tls_1_2
+                   bad_origins_and_hosts_are_refused_at_the_start)
+quorate_http_tests("${Python3_EXECUTABLE}" idle_workers_test.py
+                   two_thousand_idle_workers_are_served_without_threads
+                   workers_that_disconnect_leave_no_claim_and_no_lease
+                   polls_that_time_out_leave_no_lease)
+quorate_http_tests("${Python3_EXECUTABLE}" routing_test.py
+                   any_process_accepts_any_set
+                   a_mistyped_path_creates_no_set_and_no_label)
+# Selenium is a package of the system's Python, as in tests/page.
+quorate_http_tests(/usr/bin/python3 browser_test.py only_pages_of_allowed_origins_call_entities)
