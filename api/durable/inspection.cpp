@@ -18,6 +18,10 @@ namespace quorate {
 namespace {
 
 constexpr std::size_t durable_page_keys_max = 1'000;
+/// The number of keys that a search checks in a folder that isn't sorted by entity.
+constexpr std::size_t searched_keys_max = 10'000;
+/// Such a search reads no further value once it has this many bytes.
+constexpr std::size_t searched_bytes_target = std::size_t{1} << 20;
 
 /// Reads one response, which the store limits to about 1 MiB.
 result<kv::range_reply> read_durable_page(const client& store, kv::key_range keys,
@@ -70,6 +74,77 @@ result<std::vector<std::string>> list_set_folders(const client& store, std::stri
   }
 }
 
+struct item_records {
+  std::vector<kv::record> records;
+  std::string next; ///< The cursor of the next page.
+};
+
+result<item_records> read_item_records(const client& store, kv::key_range range,
+                                       const std::string& cursor, std::size_t limit) {
+  range.from = std::max(range.from, cursor);
+  auto page = read_durable_page(store, std::move(range),
+                                std::clamp<std::size_t>(limit, 1, durable_page_keys_max));
+  if (!page)
+    return page.error();
+  auto& records = page->range.records;
+  auto next = page->range.has_more && !records.empty() ? records.back().key + '\0' : "";
+  return item_records{std::move(records), std::move(next)};
+}
+
+/// Reads a page of the folder's keys, and then the values of the matching entities.
+result<item_records> scan_item_records(const client& store, const durable::set_keys& keys,
+                                       durable::folder listed, const std::string& key_prefix,
+                                       const std::string& cursor, std::size_t limit) {
+  auto query = txns::keys_only_query(durable::range_of(keys, listed, {}));
+  query.keys.from = std::max(query.keys.from, cursor);
+  query.limit = searched_keys_max;
+  const auto scanned = api::request_and_wait<kv::range_reply>(
+    store, kv::store_request{kv::range_request{std::move(query)}});
+  if (!scanned)
+    return scanned.error();
+  item_records out;
+  std::size_t bytes = 0;
+  auto reads_left = std::clamp<std::size_t>(limit, 1, durable_page_keys_max);
+  for (const auto& each : scanned->range.records) {
+    if (keys.entity_of(listed, each.key).value_or("").rfind(key_prefix, 0) != 0)
+      continue;
+    if (reads_left-- == 0 || bytes >= searched_bytes_target) {
+      out.next = each.key;
+      return out;
+    }
+    auto found = read_durable_page(store, kv::single_key(each.key), 1);
+    if (!found)
+      return found.error();
+    for (auto& record : found->range.records) {
+      bytes += record.value.size();
+      out.records.push_back(std::move(record));
+    }
+  }
+  if (scanned->range.has_more && !scanned->range.records.empty())
+    out.next = scanned->range.records.back().key + '\0';
+  return out;
+}
+
+result<durable_page> to_durable_page(client store, const std::string& set, durable::folder listed,
+                                     const std::string& cursor, item_records page) {
+  const durable::set_keys keys{set};
+  auto& records = page.records;
+  // A page that starts within an entity's questions needs the record that precedes them.
+  if (const auto entity = keys.entity_of(listed, cursor);
+      entity && listed == durable::folder::open) {
+    const auto asker = read_durable_page(store, kv::single_key(keys.asker(*entity)), 1);
+    if (!asker)
+      return asker.error();
+    records.insert(records.begin(), asker->range.records.begin(), asker->range.records.end());
+  }
+  const auto types = api::type_registry::read(std::move(store), set);
+  if (!types)
+    return types.error();
+  return durable_page{
+    api::items_in(records, keys, listed, [&](std::string_view x) { return types->layout_of(x); }),
+    std::move(page.next)};
+}
+
 } // namespace
 
 result<std::vector<durable_set_info>> list_durable_sets(client store) {
@@ -100,29 +175,24 @@ result<durable_page> list_durable_items(client store, const std::string& set,
                                         durable_item_kind kind, const std::string& key,
                                         const std::string& cursor, std::size_t limit) {
   const auto listed = api::folder_of(kind);
+  auto range = durable::range_of(durable::set_keys{set}, listed, key);
+  auto page = read_item_records(store, std::move(range), cursor, limit);
+  return page ? to_durable_page(std::move(store), set, listed, cursor, std::move(*page))
+              : page.error();
+}
+
+result<durable_page> search_durable_items(const client& store, const std::string& set,
+                                          durable_item_kind kind, const std::string& key_prefix,
+                                          const std::string& cursor, std::size_t limit) {
+  const auto listed = api::folder_of(kind);
   const durable::set_keys keys{set};
-  auto range = durable::range_of(keys, listed, key);
-  range.from = std::max(range.from, cursor);
-  const auto page = read_durable_page(store, std::move(range),
-                                      std::clamp<std::size_t>(limit, 1, durable_page_keys_max));
-  if (!page)
-    return page.error();
-  const auto& records = page->range.records;
-  auto converted = records;
-  // A page that starts within an entity's questions needs the record that precedes them.
-  if (const auto entity = keys.entity_of(listed, cursor);
-      entity && listed == durable::folder::open) {
-    const auto asker = read_durable_page(store, kv::single_key(keys.asker(*entity)), 1);
-    if (!asker)
-      return asker.error();
-    converted.insert(converted.begin(), asker->range.records.begin(), asker->range.records.end());
-  }
-  const auto types = api::type_registry::read(std::move(store), set);
-  if (!types)
-    return types.error();
-  return durable_page{
-    api::items_in(converted, keys, listed, [&](std::string_view x) { return types->layout_of(x); }),
-    page->range.has_more && !records.empty() ? records.back().key + '\0' : ""};
+  const bool is_hashed = listed == durable::folder::reminders || listed == durable::folder::inbox;
+  auto page = is_hashed && !key_prefix.empty()
+                ? scan_item_records(store, keys, listed, key_prefix, cursor, limit)
+                : read_item_records(
+                  store, kv::prefix_range(keys.prefix(listed) + kv::escape_name(key_prefix)),
+                  cursor, limit);
+  return page ? to_durable_page(store, set, listed, cursor, std::move(*page)) : page.error();
 }
 
 } // namespace quorate

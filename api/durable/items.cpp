@@ -1,5 +1,6 @@
 #include "api/durable/items.hpp"
 
+#include "runtime/durable/listed_items.hpp"
 #include "runtime/durable/records.hpp"
 #include "runtime/schema/layout_json.hpp"
 #include "runtime/schema/stored_type.hpp"
@@ -76,6 +77,9 @@ std::vector<durable_item> questions_in(const std::vector<kv::record>& records,
                    note,
                    json(durable::json_form::api),
                    json(durable::json_form::display)});
+    out.back().receiver_set = x.receiver_set;
+    out.back().receiver = x.receiver;
+    out.back().awaits_job = x.is_job;
   }
   return out;
 }
@@ -119,6 +123,8 @@ std::vector<durable_item> items_in(const std::vector<kv::record>& records,
                      std::string{has_id ? durable::id_in(record.key) : ""}, note_of(opened),
                      json(durable::json_form::api), json(durable::json_form::display),
                      opened.is_answered()});
+      if (listed != durable::folder::state)
+        out.back().stamp = has_id ? durable::stamp_of(record) : durable::stamp_of(each);
     }
   }
   return out;

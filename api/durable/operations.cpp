@@ -1,11 +1,13 @@
 // The functions of quorate/durable/inspection.hpp that change a set.
 #include "quorate/durable/inspection.hpp"
 #include "api/durable/database.hpp"
+#include "api/durable/items.hpp"
 #include "api/queues/queue_requests.hpp"
 #include "api/real_clock.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/durable/edits.hpp"
 #include "runtime/durable/engine.hpp"
+#include "runtime/durable/listed_items.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
 
@@ -420,6 +422,34 @@ result<void> remove_durable_message(const client& store, const std::string& set,
     "The entity has no pending message with that id.");
 }
 
+result<bool> remove_durable_item(const client& store, const std::string& set,
+                                 durable_item_kind kind, const durable_item& item) {
+  if (kind == durable_item_kind::state || kind == durable_item_kind::question)
+    return make_error(errc::invalid_argument,
+                      "Only a reminder, a message or a dead letter can be removed as an item.");
+  if (auto valid = durable::check_request_keys(item.key, {}); !valid)
+    return valid.error();
+  const durable::set_keys keys{set};
+  const auto listed = api::folder_of(kind);
+  const bool is_reminder = kind == durable_item_kind::reminder;
+  const auto key = is_reminder ? keys.key(listed, item.key)
+                               : keys.key(listed, item.key, {}) + item.id;
+  set_operation operation{store, set};
+  if (kind == durable_item_kind::dead_letter)
+    operation.accept_legacy_owners();
+  const auto changed = operation.apply(
+    {txns::key_value_query(kv::single_key(key))},
+    [&](const durable::set_editor& editor, const auto& found) -> result<durable::edit> {
+      if (found.empty() || (!is_reminder && durable::stamp_of(found[0]) != item.stamp))
+        return durable::edit{};
+      if (is_reminder)
+        return durable::erase_listed_reminder(editor, item.key, found[0], item.reminder,
+                                              item.stamp);
+      return durable::erase_listed_record(editor, listed, item.key, found[0]);
+    });
+  return changed ? result<bool>{changed->has_value()} : changed.error();
+}
+
 result<std::uint64_t> remove_durable_messages(const client& store, const std::string& set,
                                               const std::string& key) {
   return clear_folder(store, set, durable::folder::inbox, key);
@@ -486,6 +516,39 @@ result<dead_letter_counts> redeliver_dead_letters(const client& store, const std
                       "limit or unreadable: "
                         + std::to_string(kept) + " kept, " + std::to_string(retried) + " retried.");
   return dead_letter_counts{retried, skipped};
+}
+
+result<bool> retry_dead_letter(const client& store, const std::string& set,
+                               const durable_item& letter) {
+  if (auto valid = durable::check_request_keys(letter.key, {}); !valid)
+    return valid.error();
+  const durable::set_keys keys{set};
+  set_operation operation{store, set};
+  operation.accept_legacy_owners();
+  const auto plan = [&](const durable::set_editor& editor,
+                        const std::vector<kv::record>& found) -> result<durable::edit> {
+    if (found.empty() || durable::stamp_of(found[0]) != letter.stamp)
+      return durable::edit{};
+    durable::letter_index index;
+    index.includes_answered = true;
+    index.add(found[0]);
+    if (!durable::reminder_of(found[0]).empty()) // A newer letter of the reminder supersedes it.
+      if (const auto scanned = operation.for_each(keys.dead_reminders(letter.key),
+                                                  [&](const kv::record& x) { index.add(x); });
+          !scanned)
+        return scanned.error();
+    const auto lists = read_reminder_lists(operation, keys, found);
+    if (!lists)
+      return lists.error();
+    const auto edit = editor.retry(found, *lists, index);
+    if (edit.kept != 0)
+      return make_error(errc::too_many_keys, "The dead letter stays, because its entity's "
+                                             "reminders are at their limit or unreadable.");
+    return durable::edit{edit.transaction, edit.announcement, edit.legacy_token};
+  };
+  const auto key = keys.key(durable::folder::dead, letter.key, {}) + letter.id;
+  const auto changed = operation.apply({txns::key_value_query(kv::single_key(key))}, plan);
+  return changed ? result<bool>{changed->has_value()} : changed.error();
 }
 
 result<std::uint64_t> discard_dead_letters(client store, const std::string& set,

@@ -4,6 +4,7 @@
 #include "runtime/kv/envelope.hpp"
 #include "runtime/kv/internal_keys.hpp"
 #include "runtime/kv/key_names.hpp"
+#include "runtime/queues/listed_jobs.hpp"
 #include "runtime/queues/outcome_marks.hpp"
 #include "runtime/queues/records.hpp"
 
@@ -15,9 +16,13 @@ namespace quorate {
 namespace {
 
 constexpr std::size_t jobs_per_page_max = 1'000;
+/// A listing reads no further range once it has this many bytes of values.
+constexpr std::size_t job_page_bytes_target = std::size_t{1} << 20;
 
-job_info parse_job_info(job_state state, std::string name, const std::string& text) {
+job_info parse_job_info(job_state state, std::string name, const key_value& entry) {
+  const auto& text = entry.value;
   job_info out;
+  out.modified = entry.modified;
   out.name = std::move(name);
   out.state = state;
   if (state == job_state::running) {
@@ -75,6 +80,78 @@ result<void> load_failure_details(client& store, const queues::queue_keys& keys,
   return {};
 }
 
+void mark_running(job_info& job, const key_value& claim) {
+  job.state = job_state::running;
+  job.process = claim.value;
+  job.modified = claim.modified;
+}
+
+result<void> load_job_claims(client& store, const queues::queue_keys& keys,
+                             std::vector<job_info>& listed) {
+  std::vector<std::string> claim_keys;
+  claim_keys.reserve(listed.size());
+  for (const auto& each : listed)
+    claim_keys.push_back(keys.claim_key(each.name));
+  const auto found = api::read_keys(store, claim_keys);
+  if (!found)
+    return found.error();
+  for (std::size_t i = 0; i < found->size(); ++i)
+    if ((*found)[i])
+      mark_running(listed[i], *(*found)[i]);
+  return {};
+}
+
+/// Reads one page from the ascending `spans`.
+result<range_result> read_job_keys(client& store, const std::vector<kv::key_range>& spans,
+                                   const std::string& cursor, std::size_t limit) {
+  range_result out;
+  std::size_t bytes = 0;
+  for (const auto& span : spans) {
+    if (span.to <= cursor)
+      continue;
+    out.more = out.more || out.entries.size() >= limit || bytes >= job_page_bytes_target;
+    if (out.more)
+      break;
+    range_options options;
+    options.limit = limit - out.entries.size();
+    auto found = store.range({std::max(span.from, cursor), span.to}, options);
+    if (!found)
+      return found.error();
+    out.more = found->more;
+    for (auto& entry : found->entries) {
+      bytes += entry.value.size();
+      out.entries.push_back(std::move(entry));
+    }
+  }
+  return out;
+}
+
+result<job_page> read_job_page(client& store, const queues::queue_keys& keys, job_state state,
+                               const std::vector<kv::key_range>& spans, const std::string& cursor,
+                               std::size_t limit) {
+  const auto found = read_job_keys(store, spans, cursor,
+                                   std::clamp<std::size_t>(limit, 1, jobs_per_page_max));
+  if (!found)
+    return found.error();
+  job_page out;
+  std::vector<revision> created;
+  for (const auto& entry : found->entries) {
+    auto key = queues::parse_key(entry.key);
+    const bool is_schedule = key && key->kind == queues::key_kind::schedule;
+    if (found->more) // If this is a schedule, the next page skips the shard's other schedules.
+      out.next = is_schedule ? prefix(entry.key.substr(0, entry.key.rfind('/') + 1)).to
+                             : entry.key + '\0';
+    if (!key || is_schedule)
+      continue;
+    out.jobs.push_back(parse_job_info(state, std::move(key->name), entry));
+    created.push_back(entry.created);
+  }
+  if (state == job_state::waiting || state == job_state::failed)
+    if (auto added = load_failure_details(store, keys, out.jobs, created); !added)
+      return added.error();
+  return out;
+}
+
 /// Reads the value of a `queues::asked_key`, whose content starts with `POSITION/KEY/`.
 std::optional<asking_entity> parse_asker(std::string_view escaped_set, const std::string& record) {
   const auto reply = kv::read_envelope(record);
@@ -103,13 +180,11 @@ result<std::optional<job_info>> queue::find(const std::string& name) {
   const auto& done = found->at(2);
   const auto& claim = found->at(3);
   if (!job)
-    return done ? std::optional{parse_job_info(job_state::done, name, done->value)} : std::nullopt;
-  auto out = parse_job_info(waiting ? job_state::waiting : job_state::failed, name, job->value);
+    return done ? std::optional{parse_job_info(job_state::done, name, *done)} : std::nullopt;
+  auto out = parse_job_info(waiting ? job_state::waiting : job_state::failed, name, *job);
   add_failure_details(out, job->created, found->at(4));
-  if (waiting && claim) {
-    out.state = job_state::running;
-    out.process = claim->value;
-  }
+  if (waiting && claim)
+    mark_running(out, *claim);
   return std::optional{std::move(out)};
 }
 
@@ -149,29 +224,24 @@ result<job_page> queue::list(job_state state, const std::string& cursor) {
 
 result<job_page> queue::list(job_state state, const std::string& cursor, std::size_t limit) {
   const queues::queue_keys keys{name_};
-  const auto span = api::key_range_of(state, keys);
-  range_options options;
-  options.limit = std::clamp<std::size_t>(limit, 1, jobs_per_page_max);
-  const auto found = client_.range({std::max(span.from, cursor), span.to}, options);
-  if (!found)
-    return found.error();
-  job_page out;
-  std::vector<revision> created;
-  for (const auto& entry : found->entries) {
-    auto key = queues::parse_key(entry.key);
-    const bool is_schedule = key && key->kind == queues::key_kind::schedule;
-    if (found->more) // If this is a schedule, the next page skips the shard's other schedules.
-      out.next = is_schedule ? prefix(entry.key.substr(0, entry.key.rfind('/') + 1)).to
-                             : entry.key + '\0';
-    if (!key || is_schedule)
-      continue;
-    out.jobs.push_back(parse_job_info(state, std::move(key->name), entry.value));
-    created.push_back(entry.created);
-  }
-  if (state == job_state::waiting || state == job_state::failed)
-    if (auto added = load_failure_details(client_, keys, out.jobs, created); !added)
-      return added.error();
-  return out;
+  return read_job_page(client_, keys, state, {api::key_range_of(state, keys)}, cursor, limit);
+}
+
+result<job_page> queue::list(job_state state, const std::string& cursor, std::size_t limit,
+                             const std::string& name_prefix) {
+  const queues::queue_keys keys{name_};
+  const auto kind = state == job_state::waiting   ? queues::key_kind::waiting
+                    : state == job_state::running ? queues::key_kind::claim
+                    : state == job_state::done    ? queues::key_kind::done
+                                                  : queues::key_kind::failed;
+  auto page = name_prefix.empty()
+                ? list(state, cursor, limit)
+                : read_job_page(client_, keys, state,
+                                queues::name_prefix_ranges(keys, kind, name_prefix), cursor, limit);
+  if (page && state == job_state::waiting)
+    if (auto loaded = load_job_claims(client_, keys, page->jobs); !loaded)
+      return loaded.error();
+  return page;
 }
 
 result<std::vector<queue_info>> list_queues(const client& cluster) {

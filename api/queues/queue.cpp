@@ -5,6 +5,7 @@
 #include "runtime/base/limits.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
+#include "runtime/queues/listed_jobs.hpp"
 #include "runtime/queues/transitions.hpp"
 
 #include <algorithm>
@@ -38,13 +39,13 @@ result<std::uint64_t> sum_over_job_pages(const client& store, kv::key_range keys
 
 result<bool> retry_failed_job(client& store, const queues::queue_keys& keys,
                               const std::string& name, const job_retry_options& options,
-                              std::uint64_t& skipped) {
+                              std::uint64_t& skipped, std::optional<revision> modified = {}) {
   const auto found = api::read_keys(store, {keys.failed_key(name), keys.details_key(name)});
   if (!found)
     return found.error();
   const auto& failed = found->at(0);
   const auto& details = found->at(1);
-  if (!failed)
+  if (!failed || (modified && failed->modified != *modified))
     return false;
   auto record = queues::parse_failed_job_record(failed->value).job;
   if (record.is_answered && !options.include_answered) {
@@ -92,6 +93,19 @@ result<bool> queue::cancel(const std::string& name) {
   });
 }
 
+result<bool> queue::cancel(const std::string& name, job_state state, revision modified) {
+  if (auto valid = api::check_job_name(name_, name); !valid)
+    return valid.error();
+  if (state == job_state::done || !modified) // A zero revision would match an absent key.
+    return false;
+  const auto kind = state == job_state::running  ? queues::key_kind::claim
+                    : state == job_state::failed ? queues::key_kind::failed
+                                                 : queues::key_kind::waiting;
+  const auto written = api::write_and_wait(
+    client_, {{queues::cancel_listed_job(queues::queue_keys{name_}, name, kind, modified)}});
+  return written ? result<bool>{written->blocks.at(0).succeeded} : written.error();
+}
+
 result<std::uint64_t> queue::clear(job_state state) {
   if (auto valid = api::check_queue_name(name_); !valid)
     return valid.error();
@@ -126,6 +140,13 @@ result<bool> queue::retry(const std::string& name) {
   const queues::queue_keys keys{name_};
   std::uint64_t skipped = 0;
   return retry_failed_job(client_, keys, name, {true}, skipped);
+}
+
+result<bool> queue::retry(const std::string& name, revision modified) {
+  if (auto valid = api::check_job_name(name_, name); !valid)
+    return valid.error();
+  std::uint64_t skipped = 0;
+  return retry_failed_job(client_, queues::queue_keys{name_}, name, {true}, skipped, modified);
 }
 
 result<std::uint64_t> queue::retry_all() {

@@ -152,6 +152,7 @@ struct job_info {
   bool is_result_dropped = false;
   bool is_refused = false;  ///< The job is done without a result; `cause` is its worker's reason.
   bool is_answered = false; ///< The entity that asked for the job was told that it has failed.
+  revision modified{};      ///< When the job was last written or, if it runs, claimed.
 };
 
 /// The durable entity that waits for a job's outcome.
@@ -315,8 +316,14 @@ public:
 
   /// Removes a waiting, running or failed job. Returns false if there is no such job.
   result<bool> cancel(const std::string& name);
+  /// Removes a job only if its `job_info` still has this `state` and `modified`, atomically.
+  /// Returns false otherwise.
+  result<bool> cancel(const std::string& name, job_state state, revision modified);
   /// Moves a failed job back to the waiting list. Returns false if there is no such job.
   result<bool> retry(const std::string& name);
+  /// Retries a failed job only if its `job_info` still has this `modified`, atomically. Returns
+  /// false otherwise.
+  result<bool> retry(const std::string& name, revision modified);
   /// Retries the failed jobs, and returns their number. Skips the jobs with
   /// `job_info::is_answered`, because their askers may have compensated for the failure.
   result<std::uint64_t> retry_all();
@@ -329,6 +336,10 @@ public:
   /// Returns one page of up to `limit` jobs (1 to 1,000). A page may be empty even if more pages
   /// follow.
   result<job_page> list(job_state state, const std::string& cursor, std::size_t limit);
+  /// Likewise, for the jobs whose names start with `name_prefix`. Unlike the other overloads, it
+  /// reports a running job in the `waiting` list as `running`.
+  result<job_page> list(job_state state, const std::string& cursor, std::size_t limit,
+                        const std::string& name_prefix);
 
   /// Stops starting jobs. Running jobs finish, and new jobs are accepted. Workers of 0.3.0 ignore
   /// the pause. Returns false if the queue was already paused.

@@ -109,6 +109,53 @@ TEST_F(durable_operations, remove_only_the_named_items) {
               testing::Each(1U));
 }
 
+TEST_F(durable_operations, search_each_list_by_prefix_in_pages) {
+  for (const auto* entity : {"a", "a/1", "a/2", "a%2F", "b/1"}) {
+    put(keys.key(folder::state, entity), "state");
+    set_reminders(entity, {"x"});
+    add(folder::inbox, entity);
+    add(folder::dead, entity);
+  }
+  for (const auto kind : {durable_item_kind::state, durable_item_kind::reminder,
+                          durable_item_kind::message, durable_item_kind::dead_letter}) {
+    std::vector<std::string> found;
+    durable_page page;
+    do {
+      page = search_durable_items(store(), "s", kind, "a/", page.next, 1).value();
+      for (const auto& item : page.items)
+        found.push_back(item.key);
+    } while (!page.next.empty());
+    EXPECT_THAT(found, testing::UnorderedElementsAre("a/1", "a/2"));
+  }
+}
+
+TEST_F(durable_operations, change_a_listed_letter_only_until_it_is_replaced) {
+  constexpr auto dead = durable_item_kind::dead_letter;
+  add(folder::dead, "a");
+  add(folder::dead, "a", "x");
+  const auto listed = items(dead);
+  EXPECT_TRUE(retry_dead_letter(store(), "s", listed.at(0)).value());
+  EXPECT_EQ(info().messages, 1U);
+  put(keys.key(folder::dead, "a", listed[0].id), "failed again");
+  EXPECT_FALSE(retry_dead_letter(store(), "s", listed[0]).value());
+  EXPECT_FALSE(remove_durable_item(store(), "s", dead, listed[0]).value());
+  EXPECT_TRUE(remove_durable_item(store(), "s", dead, items(dead).at(0)).value());
+  EXPECT_TRUE(retry_dead_letter(store(), "s", listed.at(1)).value());
+  EXPECT_EQ(items(durable_item_kind::reminder).at(0).reminder, "x");
+  EXPECT_EQ(info().dead_letters, 0U);
+}
+
+TEST_F(durable_operations, remove_a_listed_reminder_only_until_it_is_set_again) {
+  constexpr auto kind = durable_item_kind::reminder;
+  set_reminders("a", {"x", "y"});
+  const auto listed = items(kind);
+  put(keys.key(folder::reminders, "a"),
+      write_record(reminder_list{{"x", 1, 0, "message"}, {"y", 2, 0, "message"}}));
+  EXPECT_TRUE(remove_durable_item(store(), "s", kind, listed.at(0)).value());
+  EXPECT_FALSE(remove_durable_item(store(), "s", kind, listed.at(1)).value());
+  EXPECT_EQ(items(kind).at(0).reminder, "y");
+}
+
 TEST_F(durable_operations, remove_an_entity_with_more_keys_than_a_transaction_may_delete) {
   put(keys.key(folder::state, "a"), "state");
   while (added <= limits::keys_per_change_max) {

@@ -208,6 +208,16 @@ TEST_F(open_questions, are_answered_when_an_operator_removes_them) {
   EXPECT_EQ(final_text(), "key_absent;key_absent;key_absent;");
 }
 
+TEST_F(open_questions, name_their_receiver_and_are_answered_when_removed_as_listed_items) {
+  run([](asker& self) { self.ask(helpers["h"], wash{}); });
+  const auto question = items(item::question).at(0);
+  EXPECT_EQ(question.receiver_set + '/' + question.receiver, "helpers/h");
+  const auto pending = items(item::message, "helpers").at(0);
+  EXPECT_TRUE(remove_durable_item(store, "helpers", item::message, pending).value());
+  EXPECT_FALSE(remove_durable_item(store, "helpers", item::message, pending).value());
+  EXPECT_EQ(final_text(), "key_absent;");
+}
+
 TEST_F(open_questions, are_all_answered_when_they_arrive_during_removals) {
   constexpr int count = 300;
   script = [](asker& self) { self.ask(helpers["h"], wash{}); };

@@ -260,6 +260,61 @@ TEST_F(queue_of_jobs, dead_letters_rejected_jobs_and_retries_them_all) {
             std::make_tuple("mails", 2U, 0U, 1U));
 }
 
+TEST_F(queue_of_jobs, lists_the_jobs_with_a_prefix_from_all_shards) {
+  auto mails = open_queue();
+  std::vector<new_job> jobs{{"a"}, {"a%2F"}, {"b/1"}};
+  std::multiset<std::string> expected;
+  for (int i = 0; i < 300; ++i)
+    jobs.push_back({*expected.insert("a/" + std::to_string(i))});
+  ASSERT_TRUE(mails.add_batch(jobs));
+  ASSERT_TRUE(mails.schedule("a/schedule", "@yearly", ""));
+  ASSERT_FALSE(mails.claim_batch(1'000, {"worker", 1h, 60s}).value().empty());
+  const auto names_in = [&](job_state state, const std::string& name_prefix) {
+    std::multiset<std::string> out;
+    job_page page;
+    do {
+      page = mails.list(state, page.next, 7, name_prefix).value();
+      for (const auto& each : page.jobs)
+        if (each.name.rfind("a/", 0) == 0 || !name_prefix.empty())
+          out.insert(each.name);
+    } while (!page.next.empty());
+    return out;
+  };
+  EXPECT_EQ(names_in(job_state::waiting, "a/"), expected);
+  EXPECT_EQ(names_in(job_state::running, "a/"), names_in(job_state::running, ""));
+}
+
+TEST_F(queue_of_jobs, changes_a_listed_job_only_while_it_is_as_listed) {
+  auto mails = open_queue();
+  const auto listed = [&](job_state state) {
+    return mails.list(state, "", 1, "j").value().jobs.at(0);
+  };
+  const auto cancel = [&](const job_info& x) {
+    return mails.cancel(x.name, x.state, x.modified).value();
+  };
+  const auto claim = [&] { return mails.claim({"worker", 1h, 60s}).value().value().handle; };
+  const auto rejection = make_error(errc::job_rejected, "no");
+  ASSERT_TRUE(mails.add("job", ""));
+  const auto waiting = listed(job_state::waiting);
+  auto handle = claim();
+  EXPECT_FALSE(cancel(waiting));
+  const auto running = listed(job_state::waiting);
+  EXPECT_EQ(running.state, job_state::running);
+  ASSERT_TRUE(mails.complete(handle, rejection).value());
+  const auto failed = listed(job_state::failed);
+  EXPECT_TRUE(mails.retry("job", failed.modified).value());
+  handle = claim();
+  EXPECT_FALSE(cancel(failed));
+  EXPECT_FALSE(cancel(running));
+  EXPECT_FALSE(mails.cancel("job", job_state::failed, {}).value());
+  ASSERT_TRUE(mails.complete(handle, rejection).value());
+  EXPECT_FALSE(mails.retry("job", failed.modified).value());
+  EXPECT_TRUE(mails.retry("job").value());
+  handle = claim();
+  EXPECT_TRUE(cancel(listed(job_state::running)));
+  EXPECT_FALSE(mails.find("job").value());
+}
+
 TEST_F(queue_of_jobs, has_one_worker_per_process_at_a_time) {
   const auto store = cluster_->client();
   queue mails{store, "mails"};

@@ -60,6 +60,11 @@ struct durable_item {
   std::string display_json{}; ///< Like `json`, but with the names of enumerators.
   bool is_answered = false;   ///< The message was a question, and its asker has been told of a
                               ///< failure.
+  /// Distinguishes a reminder, a message or a dead letter from a later item with its name or id.
+  std::uint64_t stamp = 0;
+  std::string receiver_set{}; ///< The set, or the queue, to which a question was sent.
+  std::string receiver{};     ///< The entity's key, or the job's name.
+  bool awaits_job = false;    ///< The question's receiver is a job.
 };
 
 /// A part of a listing.
@@ -80,6 +85,12 @@ QUORATE_EXPORT result<durable_page> list_durable_items(client store, const std::
                                                        const std::string& key,
                                                        const std::string& cursor,
                                                        std::size_t limit);
+/// Likewise, for the entities whose keys start with `key_prefix`. Reminders and messages are stored
+/// in the order of a hash, so a call checks up to 10,000 of their keys. A page may be empty even if
+/// more pages follow.
+QUORATE_EXPORT result<durable_page> search_durable_items(
+  const client& store, const std::string& set, durable_item_kind kind,
+  const std::string& key_prefix, const std::string& cursor, std::size_t limit);
 
 /// Gives the dead letters of the entity `key`, or of all entities if `key` is empty, all attempts
 /// again, and returns their number. A message precedes the messages that wait in its inbox. A
@@ -105,6 +116,10 @@ QUORATE_EXPORT result<dead_letter_counts> redeliver_dead_letters(const client& s
                                                                  const std::string& set,
                                                                  const std::string& key,
                                                                  bool includes_answered);
+/// Like `redeliver_dead_letters`, for one listed letter, even an answered question. Uses its `key`,
+/// `id` and `stamp`. Returns false, and changes nothing, if that letter no longer exists.
+QUORATE_EXPORT result<bool> retry_dead_letter(const client& store, const std::string& set,
+                                              const durable_item& letter);
 /// Deletes the dead letters of the entity `key`, or of all entities if `key` is empty. Returns
 /// their number.
 QUORATE_EXPORT result<std::uint64_t> discard_dead_letters(client store, const std::string& set,
@@ -140,6 +155,11 @@ QUORATE_EXPORT result<void> remove_durable_reminder(const client& store, const s
 /// Deletes the pending message with this `durable_item::id`. Errors: `key_absent`.
 QUORATE_EXPORT result<void> remove_durable_message(const client& store, const std::string& set,
                                                    const std::string& key, const std::string& id);
+/// Deletes one listed reminder, message or dead letter. Uses its `key`, its `stamp`, and a
+/// reminder's name or else the `id`. A reminder's dead letters stay. Returns false, and changes
+/// nothing, if that item no longer exists.
+QUORATE_EXPORT result<bool> remove_durable_item(const client& store, const std::string& set,
+                                                durable_item_kind kind, const durable_item& item);
 /// Deletes the pending messages of the entity `key`, or of all entities if `key` is empty, in
 /// batches. Returns their number.
 QUORATE_EXPORT result<std::uint64_t> remove_durable_messages(const client& store,
