@@ -8,7 +8,10 @@
 #include <quorate/durable/inspection.hpp>
 #include <quorate/queue.hpp>
 
+#include <charconv>
+#include <chrono>
 #include <map>
+#include <optional>
 #include <utility>
 
 namespace quorate::service {
@@ -20,6 +23,29 @@ constexpr platform::task_pool::limits data_thread_limits{3, 1, 96, 32};
 constexpr std::size_t data_page_rows_max = 50;
 /// A listing shortens each value to this size, unless it is of a single entity or job.
 constexpr std::size_t listed_value_bytes_max = 4'096;
+/// After this time, a search or a bulk change takes no further step, and returns what it has.
+constexpr std::chrono::seconds data_request_time_budget{2};
+
+class data_budget {
+public:
+  bool is_spent() const {
+    return std::chrono::steady_clock::now() >= deadline_;
+  }
+
+private:
+  std::chrono::steady_clock::time_point deadline_ = std::chrono::steady_clock::now()
+                                                    + data_request_time_budget;
+};
+
+// -- listing --------------------------------------------------------------------------------------
+
+std::optional<job_state> job_state_named(std::string_view name) {
+  for (const auto state :
+       {job_state::waiting, job_state::running, job_state::done, job_state::failed})
+    if (name == job_state_name(state))
+      return state;
+  return std::nullopt;
+}
 
 /// Returns UTF-8 as it is, and other bytes in base64.
 std::string shown_value(std::string_view bytes, bool is_complete) {
@@ -41,6 +67,13 @@ json row_of(const durable_item& item, bool is_complete) {
   out["time_ms"] = item.time_ms;
   out["attempts"] = item.attempts;
   out["error"] = item.cause;
+  out["stamp"] = std::to_string(item.stamp);
+  out["is_answered"] = item.is_answered;
+  if (!item.receiver_set.empty()) {
+    set_bytes_field(out, "receiver_set", item.receiver_set);
+    set_bytes_field(out, "receiver", item.receiver);
+    out["awaits_job"] = item.awaits_job;
+  }
   return out;
 }
 
@@ -57,6 +90,8 @@ json row_of(const job_info& job, bool is_complete) {
   out["time_ms"] = job.state == job_state::failed ? job.failed_ms : job.due_ms;
   out["attempts"] = job.attempts;
   out["error"] = job.cause;
+  out["stamp"] = text_of(job_state_name(job.state)) + ':' + std::to_string(job.modified.value);
+  out["is_answered"] = job.is_answered;
   return out;
 }
 
@@ -68,41 +103,110 @@ json page_of(const std::vector<Item>& items, const std::string& next, bool is_co
   return out;
 }
 
+struct data_query {
+  std::string name;
+  std::string key;
+  std::optional<std::string> prefix;
+  std::string cursor;
+  bool with_asker = false;
+};
+
+/// Adds the job that each question awaits. The viewer may lack the permission for its queue.
+void add_awaited_jobs(const client& store, const std::vector<durable_item>& questions, json& rows) {
+  const data_budget budget;
+  for (std::size_t i = 0; i < questions.size(); ++i) {
+    if (!questions[i].awaits_job)
+      continue;
+    if (budget.is_spent()) {
+      rows[i]["job_error"] = "The job wasn't read, because the store responds slowly.";
+      continue;
+    }
+    const auto job = queue{store, questions[i].receiver_set}.find(questions[i].receiver);
+    if (!job)
+      rows[i]["job_error"] = "The job can't be read: " + to_string(job.error());
+    else
+      rows[i]["job"] = *job ? row_of(**job, false) : json(nullptr);
+  }
+}
+
+/// Continues a search until the page is full, so that sparse matches don't yield empty pages.
+result<durable_page> search_data_items(const client& store, durable_item_kind kind,
+                                       const data_query& query) {
+  const data_budget budget;
+  durable_page out{{}, query.cursor};
+  std::size_t bytes = 0;
+  do {
+    auto page = search_durable_items(store, query.name, kind, *query.prefix, out.next,
+                                     data_page_rows_max - out.items.size());
+    if (!page)
+      return page;
+    for (auto& item : page->items) {
+      bytes += item.bytes.size();
+      out.items.push_back(std::move(item));
+    }
+    out.next = std::move(page->next);
+  } while (!out.next.empty() && out.items.size() < data_page_rows_max
+           && bytes < data_page_rows_max * listed_value_bytes_max && !budget.is_spent());
+  return out;
+}
+
+result<json> list_data_items(const client& store, durable_item_kind kind, const data_query& query) {
+  const auto page = query.prefix ? search_data_items(store, kind, query)
+                                 : list_durable_items(store, query.name, kind, query.key,
+                                                      query.cursor, data_page_rows_max);
+  if (!page)
+    return page.error();
+  auto out = page_of(page->items, page->next, !query.key.empty());
+  out["omits_evicted"] = kind == durable_item_kind::state
+                         && has_durable_database(store, query.name).value_or(false);
+  add_awaited_jobs(store, page->items, out["rows"]);
+  return out;
+}
+
+result<json> find_data_job(const client& store, const data_query& query) {
+  queue jobs{store, query.name};
+  const auto job = jobs.find(query.key);
+  if (!job)
+    return job.error();
+  auto out = page_of(*job ? std::vector{**job} : std::vector<job_info>{}, {}, true);
+  if (!*job || !query.with_asker)
+    return out;
+  // A viewer who may not read all sets gets the job without its asker.
+  if (const auto askers = jobs.find_askers({query.key}); askers && askers->front()) {
+    set_bytes_field(out["rows"][0], "asker_set", askers->front()->set);
+    set_bytes_field(out["rows"][0], "asker", askers->front()->key);
+  }
+  return out;
+}
+
 result<json> list_data(const client& store, field_reader& fields) {
   const std::map<std::string, durable_item_kind> item_kinds{
     {"states", durable_item_kind::state},
     {"reminders", durable_item_kind::reminder},
     {"messages", durable_item_kind::message},
-    {"dead", durable_item_kind::dead_letter}};
+    {"dead", durable_item_kind::dead_letter},
+    {"questions", durable_item_kind::question}};
   const auto kind = fields.read_text("kind");
-  const auto name = fields.read_name("name");
-  const auto key = fields.read_name("key", "");
-  const auto cursor = platform::from_base64(fields.read_text("cursor", ""));
+  const data_query query{
+    fields.read_name("name"), fields.read_name("key", ""),
+    fields.has("prefix") ? std::optional{fields.read_name("prefix")} : std::nullopt,
+    platform::from_base64(fields.read_text("cursor", "")), fields.read_bool("with_asker")};
+  if (query.prefix && !query.key.empty())
+    fields.fail("prefix", "can't be combined with 'key'");
   if (const auto valid = fields.finish(); !valid)
     return valid.error();
-  if (const auto found = item_kinds.find(kind); found != item_kinds.end()) {
-    const auto page = list_durable_items(store, name, found->second, key, cursor,
-                                         data_page_rows_max);
-    if (!page)
-      return page.error();
-    auto out = page_of(page->items, page->next, !key.empty());
-    out["omits_evicted"] = found->second == durable_item_kind::state
-                           && has_durable_database(store, name).value_or(false);
-    return out;
-  }
-  if (!key.empty()) {
-    const auto job = queue{store, name}.find(key);
-    if (!job)
-      return job.error();
-    return page_of(*job ? std::vector{**job} : std::vector<job_info>{}, {}, true);
-  }
-  for (const auto state :
-       {job_state::waiting, job_state::running, job_state::done, job_state::failed})
-    if (kind == job_state_name(state)) {
-      const auto page = queue{store, name}.list(state, cursor, data_page_rows_max);
-      return page ? result<json>{page_of(page->jobs, page->next, false)} : page.error();
-    }
-  return make_error(errc::invalid_argument, "The field 'kind' names no list.");
+  if (const auto found = item_kinds.find(kind); found != item_kinds.end())
+    return list_data_items(store, found->second, query);
+  if (!query.key.empty())
+    return find_data_job(store, query);
+  const auto state = job_state_named(kind);
+  if (!state)
+    return make_error(errc::invalid_argument, "The field 'kind' names no list.");
+  queue jobs{store, query.name};
+  const auto page = query.prefix
+                      ? jobs.list(*state, query.cursor, data_page_rows_max, *query.prefix)
+                      : jobs.list(*state, query.cursor, data_page_rows_max);
+  return page ? result<json>{page_of(page->jobs, page->next, false)} : page.error();
 }
 
 /// A viewer who may read only some sets can't list them, but can still enter a name.
@@ -130,6 +234,8 @@ json list_data_names(const client& store) {
   return out;
 }
 
+// -- changing -------------------------------------------------------------------------------------
+
 result<std::uint64_t> count_of(const result<bool>& changed) {
   return changed ? result<std::uint64_t>{*changed ? 1U : 0U} : changed.error();
 }
@@ -143,6 +249,14 @@ result<std::uint64_t> count_of(const result<void>& removed) {
 /// Returns the number of changed items.
 result<std::uint64_t> apply_change(const client& store, const dashboard_change& change) {
   const auto& [user, action, name, key, item] = change;
+  if (action == "pause_queue")
+    return count_of(queue{store, name}.pause());
+  if (action == "resume_queue")
+    return count_of(queue{store, name}.resume());
+  if (action == "pause_set")
+    return count_of(pause_durable_set(store, name));
+  if (action == "resume_set")
+    return count_of(resume_durable_set(store, name));
   if (key.empty()) // The functions below would take that for all entities.
     return make_error(errc::invalid_argument, "The field 'key' must not be empty.");
   if (action == "retry_job")
@@ -157,13 +271,123 @@ result<std::uint64_t> apply_change(const client& store, const dashboard_change& 
     return count_of(remove_durable_reminder(store, name, key, item));
   if (action == "discard_message")
     return count_of(remove_durable_message(store, name, key, item));
+  if (action == "retry_dead_letter" || action == "discard_dead_letter")
+    return make_error(errc::invalid_argument, "The field 'stamp' is missing.");
   return make_error(errc::invalid_argument, "The field 'action' names no action.");
+}
+
+/// A row's field `stamp`: a number, which for a job follows its state and a colon.
+struct row_stamp {
+  std::optional<job_state> state;
+  std::uint64_t number = 0;
+};
+
+/// A change of a row, which applies only if the row is still as it was listed.
+struct row_change {
+  dashboard_change change;
+  row_stamp stamp;
+};
+
+row_change read_row_change(dashboard_change change, field_reader& fields) {
+  change.key = fields.read_name("key");
+  change.item = fields.read_name("item", "");
+  const auto text = fields.read_text("stamp");
+  const auto colon = text.find(':');
+  const bool is_job = change.action == "retry_job" || change.action == "cancel_job";
+  row_stamp stamp{job_state_named(std::string_view{text}.substr(0, colon))};
+  const char* const end = text.data() + text.size();
+  const auto parsed = std::from_chars(
+    text.data() + (stamp.state && colon != text.npos ? colon + 1 : 0), end, stamp.number);
+  if (parsed.ec != std::errc{} || parsed.ptr != end || is_job != stamp.state.has_value())
+    fields.fail("stamp", "must be the stamp of a listed row that this action applies to");
+  return {std::move(change), stamp};
+}
+
+/// Returns false if the row is stale.
+result<bool> apply_row_change(const client& store, const row_change& row) {
+  const auto& [user, action, name, key, id] = row.change;
+  const revision modified{row.stamp.number};
+  if (action == "retry_job")
+    return queue{store, name}.retry(key, modified);
+  if (action == "cancel_job")
+    return queue{store, name}.cancel(key, *row.stamp.state, modified);
+  durable_item item{key};
+  item.reminder = item.id = id;
+  item.stamp = row.stamp.number;
+  if (action == "retry_dead_letter")
+    return retry_dead_letter(store, name, item);
+  if (action == "discard_dead_letter")
+    return remove_durable_item(store, name, durable_item_kind::dead_letter, item);
+  if (action == "cancel_reminder")
+    return remove_durable_item(store, name, durable_item_kind::reminder, item);
+  if (action == "discard_message")
+    return remove_durable_item(store, name, durable_item_kind::message, item);
+  return make_error(errc::invalid_argument, "The field 'action' names no action on a single row.");
+}
+
+error stale_row_error() {
+  return make_error(errc::precondition_failed,
+                    "The item has changed or was removed since it was listed, so nothing was "
+                    "changed. Check its current state, and try again.");
+}
+
+/// Applies and audits the change. Returns false if the row is stale.
+result<bool> change_row(const client& store, const row_change& row, service_log* log) {
+  auto changed = apply_row_change(store, row);
+  if (log != nullptr)
+    log->dashboard_changed(row.change,
+                           changed && !*changed ? stale_row_error() : count_of(changed));
+  return changed;
+}
+
+/// Changes the rows in their order, and skips the stale ones. Stops at an error, or when the time
+/// is up; `remaining` then counts the last rows, which the caller may send again.
+result<json> change_rows(const client& store, const std::vector<row_change>& rows,
+                         service_log* log) {
+  const data_budget budget;
+  std::size_t count = 0;
+  std::size_t skipped = 0;
+  json failure;
+  for (const auto& row : rows) {
+    const auto changed = change_row(store, row, log);
+    if (!changed && count + skipped == 0)
+      return changed.error();
+    if (!changed) {
+      failure = error_object(changed.error());
+      break;
+    }
+    ++(*changed ? count : skipped);
+    if (budget.is_spent())
+      break;
+  }
+  return json{{"count", count},
+              {"skipped", skipped},
+              {"remaining", rows.size() - count - skipped},
+              {"error", std::move(failure)}};
 }
 
 result<json> change_data(const client& store, const std::string& user, field_reader& fields,
                          service_log* log) {
-  const dashboard_change change{user, fields.read_text("action"), fields.read_name("name"),
-                                fields.read_name("key"), fields.read_name("item", "")};
+  dashboard_change change{user, fields.read_text("action"), fields.read_name("name"), {}, {}};
+  if (fields.has("rows")) {
+    std::vector<row_change> rows;
+    fields.read_objects("rows", data_page_rows_max,
+                        [&](field_reader& row) { rows.push_back(read_row_change(change, row)); });
+    const auto valid = fields.finish();
+    return valid ? change_rows(store, rows, log) : valid.error();
+  }
+  if (fields.has("stamp")) {
+    const auto row = read_row_change(std::move(change), fields);
+    const auto valid = fields.finish();
+    const auto changed = valid ? change_row(store, row, log) : valid.error();
+    if (!changed)
+      return changed.error();
+    return *changed ? result<json>{json{{"count", 1}}} : stale_row_error();
+  }
+  if (change.action.rfind("pause_", 0) != 0 && change.action.rfind("resume_", 0) != 0) {
+    change.key = fields.read_name("key");
+    change.item = fields.read_name("item", "");
+  }
   if (const auto valid = fields.finish(); !valid)
     return valid.error();
   const auto count = apply_change(store, change);

@@ -11,5 +11,5 @@ endforeach()
 if(TARGET quorate_saga)
   quorate_add_test(NAME page.finds_and_fixes_data COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/finds_and_fixes_data_case"
                                                           $<TARGET_FILE:quorate_app> $<TARGET_FILE:quorate_saga>)
-  set_tests_properties(page.finds_and_fixes_data PROPERTIES TIMEOUT 300)
+  set_tests_properties(page.finds_and_fixes_data PROPERTIES TIMEOUT 600)
 endif()

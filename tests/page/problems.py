@@ -19,6 +19,7 @@ def main(url: str, *messages: str) -> None:
         within(60, "n4 is a worker", lambda: texts(".lane.workers .node b") == ["n4"])
         assert not texts(".lane.waiting .node"), "a worker is shown as a spare"
         assert not texts("#problems b"), "a name has become HTML"
+        assert not texts("#problems a"), "a problem links to a console that isn't served"
         errors = [x["message"] for x in page.get_log("browser") if x["level"] == "SEVERE"]
         assert not errors, errors
     finally:

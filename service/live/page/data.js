@@ -2,61 +2,145 @@
 // @ts-check
 
 import { at, make, say } from "./dom.js";
-import { count, many } from "./words.js";
+import { count } from "./words.js";
 
 /**
  * A name as the node sends it: bytes that aren't UTF-8 are in base64.
  * @typedef {{text: string, encoding: string}} Name
- * @typedef {{kind: string, name: Name, key: string, cursors: string[]}} View The last cursor is of the shown page.
+ * @typedef {object} View What the URL's fragment selects.
+ * @property {string} kind A list, `entity` or `job`.
+ * @property {Name} name The set or the queue.
+ * @property {Name} [key] Selects one entity or job.
+ * @property {string} [prefix]
+ * @property {number} [page]
+ * @property {string[]} [cursors] Of the latest pages, up to the shown page.
  * @typedef {{name: string, name_encoding: string, counts: (number | null)[], paused: boolean, has_database?: boolean}} Summary
- * @typedef {object} Row
+ * @typedef {object} Row Each name has a further field `NAME_encoding`.
  * @property {string} key
- * @property {string} key_encoding
+ * @property {string} stamp Makes a change fail if the row is stale.
  * @property {string} value
  * @property {string} note
  * @property {string} error
  * @property {number} time_ms
  * @property {number} attempts
- * @property {string} [state] Only a job has a state, and only an entity's item has the other fields.
+ * @property {boolean} is_answered
+ * @property {string} [state] Only a job has a state and an asker, and only an entity's item has the other fields.
+ * @property {string} [asker]
  * @property {string} [type]
  * @property {string} [reminder]
- * @property {string} [reminder_encoding]
  * @property {string} [id]
- * @property {string} [id_encoding]
- * @typedef {{label: string, action: string, question: string, item?: "reminder" | "id"}} Action
+ * @property {string} [receiver]
+ * @property {boolean} [awaits_job]
+ * @property {Row | null} [job]
+ * @property {string} [job_error]
+ * @typedef {{rows: Row[], next: string, omits_evicted?: boolean}} Page
+ * @typedef {{label: string, past: string, action: string, item?: "reminder" | "id"}} Action
+ * @typedef {{changed: number, stale: number, answered: number, running: number}} Tally
  */
 
-const SET_LISTS = ["states", "reminders", "messages", "dead"];
+const SET_LISTS = ["states", "reminders", "messages", "dead", "questions"];
 const QUEUE_LISTS = ["waiting", "running", "done", "failed"];
 const TIMEOUT_MS = 60_000;
+const REFRESH_MS = 5_000;
+/** The node's limit for one request. */
+const ROWS_PER_CHANGE = 50;
+const CURSORS_MAX = 20;
+const FORMATTED_LENGTH_MAX = 256 * 1_024;
+const INDENT_LEVELS_MAX = 16;
+
+/** What each list contains. @type {Record<string, string>} */
+const NOUNS = {
+  states: "state",
+  reminders: "reminder",
+  messages: "message",
+  dead: "dead letter",
+  questions: "question",
+  waiting: "unfinished job",
+  running: "running job",
+  done: "done job",
+  failed: "failed job",
+  job: "job",
+};
 
 /** @type {Action} */
-const CANCEL_JOB = { label: "Cancel", action: "cancel_job", question: "Cancel the job" };
+const CANCEL_JOB = { label: "Cancel", past: "Cancelled", action: "cancel_job" };
 
 /** The actions for a list of items, or for a job's state. @type {Record<string, Action[]>} */
 const ACTIONS = {
-  reminders: [{ label: "Cancel", action: "cancel_reminder", question: "Cancel this reminder of", item: "reminder" }],
-  messages: [{ label: "Discard", action: "discard_message", question: "Discard this message to", item: "id" }],
+  reminders: [{ label: "Cancel", past: "Cancelled", action: "cancel_reminder", item: "reminder" }],
+  messages: [{ label: "Discard", past: "Discarded", action: "discard_message", item: "id" }],
   dead: [
-    { label: "Retry", action: "retry_dead_letters", question: "Retry all dead letters of" },
-    { label: "Discard", action: "discard_dead_letters", question: "Discard all dead letters of" },
+    { label: "Retry", past: "Retried", action: "retry_dead_letter", item: "id" },
+    { label: "Discard", past: "Discarded", action: "discard_dead_letter", item: "id" },
   ],
   waiting: [CANCEL_JOB],
   running: [CANCEL_JOB],
   failed: [
-    { label: "Retry", action: "retry_job", question: "Retry the job" },
-    { label: "Discard", action: "cancel_job", question: "Discard the job" },
+    { label: "Retry", past: "Retried", action: "retry_job" },
+    { label: "Discard", past: "Discarded", action: "cancel_job" },
   ],
 };
 
-/** The view of the latest request; earlier responses are ignored. @type {View | null} */
-let latest = null;
+/** @type {List[]} */
+let lists = [];
+let isChanging = false;
+let isStopRequested = false;
+/** Numbers the requests for names, so that a late response is ignored. */
+let namesRequest = 0;
+
+// -- names, values and requests ---------------------------------------------------------------------
 
 /** @param {string} id */
 const input = (id) => /** @type {HTMLInputElement} */ (at(id));
 
-/** @param {string} text @param {string} encoding */
-const shown = (text, encoding) => (encoding === "base64" ? `base64:${text}` : text);
+/** @param {Name} name */
+const shown = (name) => (name.encoding === "base64" ? `base64:${name.text}` : name.text);
+
+/** @param {string} text */
+const capitalized = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+
+/** @param {unknown} failure */
+const messageOf = (failure) => (failure instanceof Error ? failure.message : String(failure));
+
+/** Unlike `many`, doesn't round. @param {number} number @param {string} noun */
+const counted = (number, noun) => `${number} ${noun}${number === 1 ? "" : "s"}`;
+
+/** @param {object} object @param {string} field @returns {Name} */
+function nameIn(object, field) {
+  const fields = /** @type {Record<string, string>} */ (object);
+  return { text: fields[field] ?? "", encoding: fields[`${field}_encoding`] ?? "utf-8" };
+}
+
+/** @param {string} field @param {Name} name @returns {Record<string, string>} */
+function fieldsOf(field, name) {
+  return { [field]: name.text, ...(name.encoding === "base64" && { [`${field}_encoding`]: name.encoding }) };
+}
+
+/** Indents JSON, and returns other text as it is. Copies the tokens, because parsing rounds numbers. @param {string} text */
+function formatted(text) {
+  if (text.length > FORMATTED_LENGTH_MAX || !/^\s*[[{]/.test(text)) return text;
+  try {
+    JSON.parse(text);
+  } catch {
+    return text;
+  }
+  let depth = 0;
+  const newLine = () => `\n${"  ".repeat(Math.min(depth, INDENT_LEVELS_MAX))}`;
+  return text.replace(/"(?:[^"\\]|\\.)*"|[[{]\s*[\]}]|[[\]{},:]|\s+/g, (token) => {
+    if (token.startsWith('"')) return token;
+    if (token === ":") return ": ";
+    if (token === ",") return `,${newLine()}`;
+    if (token === "[" || token === "{") {
+      depth += 1;
+      return token + newLine();
+    }
+    if (token === "]" || token === "}") {
+      depth -= 1;
+      return newLine() + token;
+    }
+    return token.replace(/\s/g, "");
+  });
+}
 
 /** Throws the node's error. @param {string} path @param {object} fields */
 async function post(path, fields) {
@@ -65,119 +149,444 @@ async function post(path, fields) {
     headers: { "Content-Type": "application/json" },
     body: JSON.stringify(fields),
     signal: AbortSignal.timeout(TIMEOUT_MS),
+  }).catch(() => {
+    throw new Error(`The node doesn't respond.${path === "change" ? " The last change may have been applied." : ""}`);
   });
   const body = await response.json().catch(() => null);
   if (!response.ok || !body) throw new Error(body?.error?.message ?? `The node responds with status ${response.status}.`);
   return body;
 }
 
-/** @param {unknown} outcome A text, or an error. */
-function report(outcome) {
-  at("status").className = outcome instanceof Error ? "failed" : "";
-  say(at("status"), outcome instanceof Error ? outcome.message : String(outcome));
+// -- the view in the URL ----------------------------------------------------------------------------
+
+/** The view is in the fragment, which keeps keys out of the logs of proxies. @param {View} view */
+function urlOf(view) {
+  const query = new URLSearchParams({ kind: view.kind, ...fieldsOf("name", view.name), ...(view.key && fieldsOf("key", view.key)) });
+  if (view.prefix) query.set("prefix", view.prefix);
+  if (view.cursors?.length) query.set("page", String(view.page));
+  for (const cursor of view.cursors?.slice(-CURSORS_MAX) ?? []) query.append("cursor", cursor);
+  return `#${query}`;
 }
+
+/** @returns {View | null} */
+function viewInUrl() {
+  const query = new URLSearchParams(location.hash.slice(1));
+  const fields = Object.fromEntries(query);
+  const kind = fields.kind ?? "";
+  const isKnown = kind === "entity" || kind === "job" ? Boolean(fields.key) : Object.hasOwn(NOUNS, kind);
+  if (!isKnown || !fields.name) return null;
+  const selection = fields.key ? { key: nameIn(fields, "key") } : { prefix: fields.prefix ?? "" };
+  return { kind, name: nameIn(fields, "name"), ...selection, page: Number(fields.page) || 1, cursors: query.getAll("cursor") };
+}
+
+/** @param {View} view */
+function navigate(view) {
+  const before = location.hash;
+  location.hash = urlOf(view);
+  if (location.hash === before) refresh();
+}
+
+// -- elements ---------------------------------------------------------------------------------------
 
 /** @param {string} label @param {() => unknown} onClick */
 function button(label, onClick) {
-  const out = make("button", "", label);
+  const out = /** @type {HTMLButtonElement} */ (make("button", "", label));
   out.addEventListener("click", onClick);
   return out;
 }
 
-/** @param {View} view @param {Row} row @param {Action} chosen */
-async function change(view, row, chosen) {
-  if (!confirm(`${chosen.question} ${shown(row.key, row.key_encoding)}?`)) return;
-  let outcome;
-  try {
-    const changed = await post("change", {
-      action: chosen.action,
-      name: view.name.text,
-      name_encoding: view.name.encoding,
-      key: row.key,
-      key_encoding: row.key_encoding,
-      ...(chosen.item && { item: row[chosen.item], item_encoding: row[`${chosen.item}_encoding`] }),
-    });
-    outcome = changed.count ? `${chosen.label}: ${many(changed.count, "item")} changed.` : "Nothing was changed; the item is gone.";
-  } catch (failure) {
-    outcome = failure;
-  }
-  await Promise.all([showNames(), showList(view)]);
-  report(outcome);
+/** @param {string} label @param {() => unknown} onChange */
+function checkbox(label, onChange) {
+  const out = document.createElement("input");
+  out.type = "checkbox";
+  out.setAttribute("aria-label", label);
+  out.addEventListener("change", onChange);
+  return out;
 }
 
-/** @param {View} view @param {Row} row */
-function rowElement(view, row) {
-  const list = row.state ?? view.kind;
-  const hasFailed = list === "dead" || list === "failed";
+/** @param {string} label @param {View} view */
+function link(label, view) {
+  const out = make("a", "", label);
+  out.setAttribute("href", urlOf(view));
+  return out;
+}
+
+/** Moves as few children as possible, because a move loses focus, scrolling and selected text.
+ * @param {HTMLElement} parent @param {HTMLElement[]} children */
+function updateChildren(parent, children) {
+  /** @type {Set<Element>} */
+  const kept = new Set(children);
+  for (const child of [...parent.children]) if (!kept.has(child)) child.remove();
+  let next = parent.firstElementChild;
+  for (const child of children) {
+    if (child === next) next = child.nextElementSibling;
+    else parent.insertBefore(child, next);
+  }
+}
+
+/** @param {string} text @param {boolean} [hasFailed] */
+function report(text, hasFailed = false) {
+  at("outcome").hidden = text === "";
+  at("outcome").className = hasFailed ? "failed" : "";
+  say(at("status"), text);
+}
+
+/** @param {Row} row @param {string} kind */
+function factsElement(row, kind) {
+  const list = row.state ?? kind;
+  const event = list === "dead" || list === "failed" ? "last attempt" : list === "questions" ? "times out" : "due";
   const facts = [
     row.state ?? row.type,
-    row.reminder && `reminder ${shown(row.reminder, row.reminder_encoding ?? "")}`,
+    row.reminder && `reminder ${shown(nameIn(row, "reminder"))}`,
     row.note,
-    row.time_ms && `${hasFailed ? "last attempt" : "due"} ${new Date(row.time_ms).toLocaleString()}`,
-    row.attempts && many(row.attempts, "failed attempt"),
+    row.is_answered && !row.state && "its asker was told of the failure",
+    row.time_ms && `${event} ${new Date(row.time_ms).toLocaleString()}`,
+    row.attempts && counted(row.attempts, "failed attempt"),
   ];
-  const buttons = (ACTIONS[list] ?? []).map((each) => button(each.label, () => change(view, row, each)));
-  return make(
-    "li",
-    "",
-    make("header", "", make("b", "", shown(row.key, row.key_encoding)), make("small", "", facts.filter(Boolean).join(" · ")), make("span", "", ...buttons)),
-    ...(row.value ? [make("pre", "", row.value)] : []),
-    ...(row.error ? [make("pre", "error", row.error)] : []),
-  );
+  return make("small", "", facts.filter(Boolean).join(" · "));
+}
+
+/** @param {Row} row */
+function contentElements(row) {
+  return [...(row.value ? [make("pre", "", formatted(row.value))] : []), ...(row.error ? [make("pre", "error", row.error)] : [])];
+}
+
+/** @param {Name} name @param {Row} row @param {string} kind */
+function actionsElement(name, row, kind) {
+  const list = row.state ?? kind;
+  return make("span", "", ...(ACTIONS[list] ?? []).map((each) => button(each.label, () => changeRow(name, row, list, each))));
+}
+
+/** Returns a job's asker, or a question's receiver. @param {Row} row */
+function relatedElements(row) {
+  const field = row.asker ? "asker" : "receiver";
+  if (!row[field]) return [];
+  const [name, key] = [nameIn(row, `${field}_set`), nameIn(row, field)];
+  const target = link(`${shown(name)} ${shown(key)}`, { kind: row.awaits_job ? "job" : "entity", name, key });
+  const header = make("header", "", make("span", "", row.asker ? "Asked by " : row.awaits_job ? "Job " : "Sent to ", target));
+  if (row.job) header.append(factsElement(row.job, "job"), actionsElement(name, row.job, "job"));
+  else if (row.awaits_job) header.append(make("small", "", row.job_error ?? "The job no longer exists."));
+  return [make("div", "related", header, ...(row.job ? contentElements(row.job) : []))];
+}
+
+// -- changes ----------------------------------------------------------------------------------------
+
+/** Runs one change at a time, and then shows its outcome with fresh data. @param {() => Promise<string>} change */
+async function runChange(change) {
+  isChanging = true;
+  isStopRequested = false;
+  at("lists").inert = at("names").inert = true;
+  report("Working …");
+  const outcome = await change().catch((failure) => new Error(messageOf(failure)));
+  at("stop").hidden = true;
+  await refresh();
+  isChanging = at("lists").inert = at("names").inert = false;
+  report(messageOf(outcome), outcome instanceof Error);
+}
+
+/** @param {Row} row @param {Action} chosen */
+function targetOf(row, chosen) {
+  return { ...fieldsOf("key", nameIn(row, "key")), ...(chosen.item && fieldsOf("item", nameIn(row, chosen.item))), stamp: row.stamp };
+}
+
+/** @param {Name} name @param {Row} row @param {string} list @param {Action} chosen */
+async function changeRow(name, row, list, chosen) {
+  const subject = `the ${NOUNS[list]} ${row.state ? "" : "of "}${shown(nameIn(row, "key"))}`;
+  const warning = chosen.label === "Retry" && row.is_answered ? " Its asker was told of the failure, and gets no second reply." : "";
+  if (!confirm(`${chosen.label} ${subject}?${warning}`)) return;
+  await runChange(async () => {
+    await post("change", { action: chosen.action, ...fieldsOf("name", name), ...targetOf(row, chosen) });
+    return `${chosen.past} ${subject}.`;
+  });
+}
+
+/** @param {Tally} tally @param {Action} chosen @param {string} noun */
+function describeTally(tally, chosen, noun) {
+  const reasons = [
+    tally.stale && `${tally.stale} changed meanwhile`,
+    tally.answered && `${tally.answered} already reported to the asker as failed`,
+    tally.running && `${tally.running} running`,
+  ].filter(Boolean);
+  const skipped = tally.stale + tally.answered + tally.running;
+  return `${chosen.past} ${counted(tally.changed, noun)}, skipped ${skipped}${skipped ? ` (${reasons.join(", ")})` : ""}.`;
+}
+
+/** Changes the rows of `pages`, until they end, a change fails, or the operator stops it.
+ * @param {View} view @param {Action} chosen @param {Iterable<Row[]> | AsyncIterable<Row[]>} pages @param {boolean} sparesRunning */
+async function changeRows(view, chosen, pages, sparesRunning) {
+  const tally = { changed: 0, stale: 0, answered: 0, running: 0 };
+  const progress = () => describeTally(tally, chosen, NOUNS[view.kind] ?? "");
+  at("stop").hidden = false;
+  try {
+    for await (const rows of pages) {
+      const targets = [];
+      for (const row of rows) {
+        // The asker may have compensated for the failure, so such a retry needs its own confirmation.
+        if (chosen.label === "Retry" && row.is_answered) tally.answered += 1;
+        else if (sparesRunning && row.state === "running") tally.running += 1;
+        else targets.push(targetOf(row, chosen));
+      }
+      while (targets.length > 0 && !isStopRequested) {
+        const done = await post("change", { action: chosen.action, ...fieldsOf("name", view.name), rows: targets.slice(0, ROWS_PER_CHANGE) });
+        tally.changed += done.count;
+        tally.stale += done.skipped;
+        if (done.error) throw new Error(done.error.message);
+        targets.splice(0, done.count + done.skipped);
+        report(`Working … ${progress()}`);
+      }
+      if (isStopRequested) return `Stopped. ${progress()}`;
+    }
+  } catch (failure) {
+    throw new Error(`${progress()} Stopped by an error: ${messageOf(failure)}`, { cause: failure });
+  }
+  return progress();
+}
+
+// -- lists ------------------------------------------------------------------------------------------
+
+/** @param {View} view @param {string} cursor @returns {Promise<Page>} */
+function readPage(view, cursor) {
+  const selection = view.key ? { ...fieldsOf("key", view.key), with_asker: true } : { prefix: view.prefix ?? "" };
+  return post("list", { kind: view.kind, ...fieldsOf("name", view.name), ...selection, cursor });
 }
 
 /** @param {View} view */
-async function showList(view) {
-  latest = view;
-  input("kind").value = view.kind;
-  input("name").value = shown(view.name.text, view.name.encoding);
-  input("key").value = view.key;
-  report("Loading …");
-  /** @type {{rows: Row[], next: string, omits_evicted?: boolean, failure?: unknown}} */
-  const page = await post("list", {
-    kind: view.kind,
-    name: view.name.text,
-    name_encoding: view.name.encoding,
-    key: view.key,
-    cursor: view.cursors.at(-1),
-  }).catch((failure) => ({ rows: [], next: "", failure }));
-  if (latest !== view) return;
-  const evicted = page.omits_evicted ? " Evicted states aren't shown; query the view quorate_entities in the set's database." : "";
-  report(page.failure ?? `${many(page.rows.length, "item")}${page.next ? ", and more on the next page" : ""}.${evicted}`);
-  at("rows").replaceChildren(...page.rows.map((row) => rowElement(view, row)));
-  at("pages").hidden = view.cursors.length === 1 && !page.next;
-  say(at("page"), `Page ${view.cursors.length}`);
-  input("previous").disabled = view.cursors.length === 1;
-  input("next").disabled = !page.next;
-  at("previous").onclick = () => showList({ ...view, cursors: view.cursors.slice(0, -1) });
-  at("next").onclick = () => showList({ ...view, cursors: [...view.cursors, page.next] });
+async function* allPages(view) {
+  let cursor = "";
+  do {
+    const page = await readPage(view, cursor);
+    yield page.rows;
+    cursor = page.next;
+  } while (cursor);
 }
 
-/** @param {Summary} summary @param {string[]} lists */
-function summaryElement(summary, lists) {
-  const name = { text: summary.name, encoding: summary.name_encoding };
-  const cells = lists.map((kind, i) => {
-    const number = summary.counts[i];
-    return make("td", "", button(typeof number === "number" ? count(number) : "show", () => showList({ kind, name, key: "", cursors: [""] })));
+/** Returns which items a view has, such as ` in mails that start with "a"`. @param {View} view */
+function scopeOf(view) {
+  const names = QUEUE_LISTS.includes(view.kind) ? "names" : "keys";
+  return `${view.key ? ` of ${shown(view.key)}` : ""} in ${shown(view.name)}${view.prefix ? ` whose ${names} start with “${view.prefix}”` : ""}`;
+}
+
+/** One page of a list, with its selection and its bulk actions. */
+class List {
+  /** The shown rows, by their identity and stamp. @type {Map<string, {row: Row, json: string, element: HTMLElement, box: HTMLInputElement}>} */
+  #entries = new Map();
+  #request = 0;
+  #pageSummary = "Loading …";
+  #summary = make("p", "summary", this.#pageSummary);
+  #rows = make("ol", "");
+  #pages = make("nav", "");
+  #selectAll = checkbox("Select page", () => {
+    for (const { box } of this.#entries.values()) box.checked = this.#selectAll.checked;
+    this.#showSelection();
+  });
+
+  /** @param {View} view @param {string} heading */
+  constructor(view, heading) {
+    this.view = view;
+    this.noun = NOUNS[view.kind] ?? "";
+    this.actions = ACTIONS[view.kind] ?? [];
+    this.selectionButtons = this.actions.map((each) => button(`${each.label} selected`, () => this.#changeSelected(each)));
+    const allButtons = this.actions.map((each) => button(`${each.label} all`, () => this.#changeAll(each)));
+    this.tools = make("div", "tools", make("label", "", this.#selectAll, " Select page"), make("span", "", ...this.selectionButtons), make("span", "", ...allButtons));
+    this.tools.hidden = this.#pages.hidden = true;
+    const header = make("header", "", ...(heading ? [make("h3", "", heading)] : []), this.#summary);
+    this.element = make("section", view.key ? "list whole" : "list", header, this.tools, this.#rows, this.#pages);
+    this.element.dataset.kind = view.kind;
+  }
+
+  #selected() {
+    return [...this.#entries.values()].filter(({ box }) => box.checked).map(({ row }) => row);
+  }
+
+  #hasSelection() {
+    const text = getSelection();
+    return this.#selected().length > 0 || Boolean(text && !text.isCollapsed && text.containsNode(this.#rows, true));
+  }
+
+  /** A periodic load leaves a list with a selection as it is. @param {boolean} isPeriodic */
+  async load(isPeriodic) {
+    if (isPeriodic && this.#hasSelection()) return;
+    const request = ++this.#request;
+    try {
+      const page = await readPage(this.view, this.view.cursors?.at(-1) ?? "");
+      if (request === this.#request && !(isPeriodic && this.#hasSelection())) this.#show(page);
+    } catch (failure) {
+      if (request !== this.#request) return;
+      this.#summary.classList.add("failed");
+      say(this.#summary, `${messageOf(failure)}${this.#entries.size > 0 ? " These rows may be stale." : ""}`);
+    }
+  }
+
+  /** @param {Page} page */
+  #show(page) {
+    const previous = this.#entries;
+    this.#entries = new Map();
+    for (const row of page.rows) {
+      const id = JSON.stringify([nameIn(row, "key"), row.reminder, row.id, row.stamp]);
+      const old = previous.get(id);
+      const json = JSON.stringify(row);
+      const entry = old?.json === json ? old : { row, json, ...this.#makeRow(row) };
+      entry.box.checked = old?.box.checked ?? false;
+      this.#entries.set(id, entry);
+    }
+    updateChildren(this.#rows, [...this.#entries.values()].map(({ element }) => element));
+    const more = !page.next ? "" : page.rows.length > 0 ? ", and more on the next page" : " so far; the next page continues the search";
+    const evicted = page.omits_evicted ? " Evicted states aren't shown; query the view quorate_entities in the set's database." : "";
+    this.#pageSummary = `${counted(page.rows.length, this.noun)}${more}.${evicted}`;
+    this.#summary.classList.remove("failed");
+    this.tools.hidden = this.actions.length === 0 || (page.rows.length === 0 && !page.next);
+    this.#showSelection();
+    this.#showPages(page.next);
+  }
+
+  #showSelection() {
+    const selected = this.#selected().length;
+    this.#selectAll.checked = selected > 0 && selected === this.#entries.size;
+    this.#selectAll.indeterminate = selected > 0 && selected < this.#entries.size;
+    for (const each of this.selectionButtons) each.disabled = selected === 0;
+    say(this.#summary, `${this.#pageSummary}${selected ? ` ${selected} selected; auto-refresh skips this list.` : ""}`);
+  }
+
+  /** @param {string} next */
+  #showPages(next) {
+    if (this.#pages.dataset.next === next) return;
+    this.#pages.dataset.next = next;
+    const { cursors = [], page = 1 } = this.view;
+    this.#pages.hidden = cursors.length === 0 && !next;
+    // The URL has only the latest cursors, so the page before them is the first page.
+    const back = link(cursors.length === 1 && page > 2 ? "First" : "Previous", { ...this.view, page: page - 1, cursors: cursors.slice(0, -1) });
+    const forward = link("Next", { ...this.view, page: page + 1, cursors: [...cursors, next] });
+    this.#pages.replaceChildren(...(cursors.length > 0 ? [back] : []), make("span", "", `Page ${page}`), ...(next ? [forward] : []));
+  }
+
+  /** @param {Row} row */
+  #makeRow(row) {
+    const { kind, name } = this.view;
+    const key = nameIn(row, "key");
+    const box = checkbox(`Select ${shown(key)}`, () => this.#showSelection());
+    const title = make("b", "", link(shown(key), { kind: row.state ? "job" : "entity", name, key }));
+    const header = make("header", "", ...(this.actions.length > 0 ? [box] : []), title, factsElement(row, kind), actionsElement(name, row, kind));
+    return { box, element: make("li", "", header, ...contentElements(row), ...relatedElements(row)) };
+  }
+
+  /** @param {Action} chosen */
+  async #changeSelected(chosen) {
+    const rows = this.#selected();
+    const running = rows.filter((row) => row.state === "running").length;
+    if (!confirm(`${chosen.label} ${counted(rows.length, this.noun)}${running ? `, including ${running} running` : ""}?`)) return;
+    await runChange(() => changeRows(this.view, chosen, [rows], false));
+  }
+
+  /** @param {Action} chosen */
+  async #changeAll(chosen) {
+    const sparesRunning = this.view.kind === "waiting";
+    if (!confirm(`${chosen.label} all ${this.noun}s${scopeOf(this.view)}, on all pages?${sparesRunning ? " Running jobs are skipped." : ""}`)) return;
+    await runChange(() => changeRows(this.view, chosen, allPages(this.view), sparesRunning));
+  }
+}
+
+// -- the page ---------------------------------------------------------------------------------------
+
+/** @param {Summary} summary @param {"set" | "queue"} owner */
+function summaryElement(summary, owner) {
+  const name = nameIn(summary, "name");
+  const cells = summary.counts.map((number, i) => {
+    const kind = (owner === "set" ? SET_LISTS : QUEUE_LISTS)[i] ?? "";
+    return make("td", "", link(number === null ? "show" : count(number), { kind, name }));
+  });
+  const verb = summary.paused ? "resume" : "pause";
+  const toggle = button(capitalized(verb), async () => {
+    if (!confirm(`${capitalized(verb)} the ${owner} ${shown(name)}?`)) return;
+    await runChange(async () => {
+      await post("change", { action: `${verb}_${owner}`, ...fieldsOf("name", name) });
+      return `${capitalized(verb)}d the ${owner} ${shown(name)}.`;
+    });
   });
   const notes = [summary.paused && "Paused.", summary.has_database && "Evicted states are in its database."].filter(Boolean).join(" ");
-  return make("tr", "", make("th", "", shown(name.text, name.encoding), ...(notes ? [make("small", "", notes)] : [])), ...cells);
+  return make("tr", "", make("th", "", make("span", "", shown(name)), toggle, ...(notes ? [make("small", "", notes)] : [])), ...cells);
+}
+
+/** @param {"set" | "queue"} owner @param {Summary[]} summaries */
+function showSummaries(owner, summaries) {
+  const table = at(`${owner}-rows`);
+  const previous = new Map([...table.querySelectorAll("tr")].map((row) => [row.dataset.json, row]));
+  const rows = summaries.map((summary) => {
+    const json = JSON.stringify(summary);
+    const row = previous.get(json) ?? summaryElement(summary, owner);
+    row.dataset.json = json;
+    return row;
+  });
+  updateChildren(table, rows);
 }
 
 async function showNames() {
-  /** @type {{sets: Summary[], queues: Summary[], errors: string[]}} */
-  const names = await post("names", {}).catch((failure) => ({ sets: [], queues: [], errors: [failure.message] }));
-  at("set-rows").replaceChildren(...names.sets.map((set) => summaryElement(set, SET_LISTS)));
-  at("queue-rows").replaceChildren(...names.queues.map((queue) => summaryElement(queue, QUEUE_LISTS)));
-  say(at("name-errors"), names.errors.join(" "));
+  const request = ++namesRequest;
+  try {
+    /** @type {{sets: Summary[], queues: Summary[], errors: string[]}} */
+    const names = await post("names", {});
+    if (request !== namesRequest) return;
+    showSummaries("set", names.sets);
+    showSummaries("queue", names.queues);
+    say(at("name-errors"), names.errors.join(" "));
+    say(at("updated"), `Updated ${new Date().toLocaleTimeString()}`);
+  } catch (failure) {
+    if (request === namesRequest) say(at("name-errors"), messageOf(failure));
+  }
+}
+
+function refresh(isPeriodic = false) {
+  return Promise.all([showNames(), ...lists.map((list) => list.load(isPeriodic))]);
+}
+
+/** Counting a large set takes the leader's time, so a slow refresh delays the next one. */
+async function refreshPeriodically() {
+  const start = performance.now();
+  if (input("periodic").checked && !document.hidden && !isChanging) await refresh(true);
+  setTimeout(refreshPeriodically, Math.min(TIMEOUT_MS, Math.max(REFRESH_MS, 10 * (performance.now() - start))));
+}
+
+function showView() {
+  const view = viewInUrl();
+  let title = "";
+  lists = [];
+  if (view) {
+    const isSingle = view.kind === "entity" || view.kind === "job";
+    input("kind").value = view.kind === "entity" ? "states" : view.kind === "job" ? "waiting" : view.kind;
+    input("name").value = shown(view.name);
+    input("key").value = view.key ? shown(view.key) : (view.prefix ?? "");
+    title = capitalized(isSingle && view.key ? `${view.kind} ${shown(view.key)} in ${shown(view.name)}` : `${NOUNS[view.kind]}s${scopeOf(view)}`);
+    lists =
+      view.kind === "entity"
+        ? SET_LISTS.map((kind) => new List({ kind, name: view.name, key: view.key }, capitalized(kind === "states" ? "state" : `${NOUNS[kind]}s`)))
+        : [new List(view, "")];
+  }
+  say(at("title"), title);
+  document.title = `${title || "Jobs and entities"} – quorate`;
+  if (!isChanging) report("");
+  at("lists").replaceChildren(...lists.map((list) => list.element));
+  refresh();
+}
+
+/** Keeps the encoding of a name that the operator hasn't edited. @param {string} id @param {Name | undefined} current @returns {Name} */
+function typedName(id, current) {
+  const text = input(id).value;
+  return current && text === shown(current) ? current : { text, encoding: "utf-8" };
 }
 
 at("search").addEventListener("submit", (event) => {
   event.preventDefault();
-  const typed = input("name").value;
-  const name = latest && typed === shown(latest.name.text, latest.name.encoding) ? latest.name : { text: typed, encoding: "utf-8" };
-  showNames();
-  showList({ kind: input("kind").value, name, key: input("key").value, cursors: [""] });
+  const current = viewInUrl();
+  const [kind, name, key] = [input("kind").value, typedName("name", current?.name), typedName("key", current?.key)];
+  if (event.submitter === at("open") && key.text) navigate({ kind: SET_LISTS.includes(kind) ? "entity" : "job", name, key });
+  else navigate({ kind, name, prefix: input("key").value });
 });
+at("refresh").addEventListener("click", () => refresh());
+at("stop").addEventListener("click", () => (isStopRequested = true));
+addEventListener("hashchange", () => {
+  showView();
+  if (at("title").getBoundingClientRect().top < 0) at("search").scrollIntoView();
+});
+addEventListener("beforeunload", (event) => isChanging && event.preventDefault());
 
-showNames();
+showView();
+setTimeout(refreshPeriodically, REFRESH_MS);

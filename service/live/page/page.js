@@ -13,6 +13,8 @@ import { count, many, span } from "./words.js";
 const HISTORY_MAX = 30;
 const PROBLEMS_MAX = 20;
 const CERTIFICATES_MAX = 12;
+/** The console's list for each health check. @type {Record<string, string>} */
+const PROBLEM_LISTS = { failed_jobs: "failed", unserved_jobs: "waiting", dead_letters: "dead" };
 
 /** @type {Live | null} */
 let newest = null;
@@ -57,12 +59,21 @@ function showHistory(x) {
   );
 }
 
+/** Links to the items behind a problem, if the node serves the console. @param {Live["problems"][number]} problem */
+function describeProblem(problem) {
+  const kind = PROBLEM_LISTS[problem.check];
+  if (!kind || at("console").hidden) return problem.message;
+  const link = make("a", "", problem.message);
+  link.setAttribute("href", `data#${new URLSearchParams({ kind, name: problem.name })}`);
+  return link;
+}
+
 /** @param {Live} state */
 function showProblems(state) {
   const shown = state.problems.slice(0, PROBLEMS_MAX);
   const hidden = state.problems.length - shown.length + state.unlisted_problems;
   const items = [
-    ...shown.map((problem) => make("li", problem.outage ? "bad" : "warn", problem.message)),
+    ...shown.map((problem) => make("li", problem.outage ? "bad" : "warn", describeProblem(problem))),
     ...(hidden > 0 ? [make("li", "warn", `${many(hidden, "more problem")}; see quorate status.`)] : []),
     ...state.unknown.map((gap) => make("li", "", gap.message)),
   ];
