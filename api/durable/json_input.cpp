@@ -269,11 +269,13 @@ private:
     if (object.front() != '{')
       return fail("must be an object");
     std::optional<std::string> unknown;
+    std::size_t expected = 0;
     json_parts parts{object};
     for (auto key = parts.next(); !key.empty(); key = parts.next()) {
       auto name = string_in(key);
       const auto value = parts.next();
-      const auto index = find_member(type, name);
+      const auto index = find_member(type, name, expected);
+      expected = index.value_or(expected) + 1;
       if (!index && !unknown && value != "null")
         unknown = std::move(name);
       if (!index || (value == "null" && is_null_absent(type->members[*index].kind)))
@@ -290,11 +292,14 @@ private:
     return true;
   }
 
-  /// Returns the index of a field or an alternative. A job may also use a former name.
-  std::optional<std::size_t> find_member(const layout_cursor& type, const std::string& name) const {
+  /// Returns the index of a field or an alternative, and searches from the index `first` on. A job
+  /// may also use a former name.
+  std::optional<std::size_t> find_member(const layout_cursor& type, const std::string& name,
+                                         std::size_t first = 0) const {
     for (std::size_t i = 0; i < type->members.size(); ++i)
-      if (durable::json_name_of(type, i) == name)
-        return i;
+      if (const auto index = (first + i) % type->members.size();
+          durable::json_name_of(type, index) == name)
+        return index;
     for (std::size_t i = 0; is_job_ && i < type->members.size(); ++i)
       if (const auto aliases = durable::json_aliases_of(type, i);
           std::count(aliases.begin(), aliases.end(), name) != 0)

@@ -18,7 +18,7 @@ namespace quorate {
 
 namespace {
 
-/// Its requests in flight keep it alive.
+/// Its requests in flight keep it alive, or else its timer.
 ///
 /// Thread safety: all methods may be called from any thread.
 class claim_request : public std::enable_shared_from_this<claim_request> {
@@ -47,14 +47,18 @@ public:
     const auto now_ms = actors::boottime_ms();
     event(claimer_, now_ms);
     auto effects = claimer_.take_effects(now_ms);
-    const auto due_ms = claimer_.due_ms();
-    const bool sets_timer = due_ms != sharding::never
-                            && (due_ms < timer_ms_ || timer_ms_ <= now_ms);
+    requests_in_flight_ += effects.requests.size();
+    // Timers can't be cancelled, so distant timers would pile up.
+    constexpr std::uint64_t delay_ms_max = 1'000;
+    const auto due_ms = std::clamp(claimer_.due_ms(), now_ms, now_ms + delay_ms_max);
+    const bool is_idle = requests_in_flight_ == 0;
+    const bool sets_timer = claimer_.due_ms() != sharding::never
+                            && (is_idle || due_ms < timer_ms_ || timer_ms_ <= now_ms);
     timer_ms_ = sets_timer ? due_ms : timer_ms_;
     lock.unlock();
     perform(std::move(effects));
     if (sets_timer)
-      set_timer(due_ms - std::min(due_ms, now_ms));
+      set_timer(due_ms - now_ms, is_idle ? shared_from_this() : nullptr);
   }
 
 private:
@@ -65,6 +69,7 @@ private:
                    request.content),
         [self = shared_from_this(), sent = id](client_side::client_reply reply) {
           self->update([&](auto& claimer, std::uint64_t now_ms) {
+            --self->requests_in_flight_;
             claimer.on_reply(sent, api::extract_store_reply(std::move(reply)), now_ms);
           });
         });
@@ -73,12 +78,12 @@ private:
                                                     to_claimed_jobs(std::move(*effects.outcome)));
   }
 
-  void set_timer(std::uint64_t delay_ms) {
-    store_->sharding().shard_call_host()->run_after(std::chrono::milliseconds{delay_ms + 1},
-                                                    [weak = weak_from_this()] {
-                                                      if (const auto self = weak.lock())
-                                                        self->update([](auto&, std::uint64_t) {});
-                                                    });
+  void set_timer(std::uint64_t delay_ms, std::shared_ptr<claim_request> owner) {
+    store_->sharding().shard_call_host()->run_after(
+      std::chrono::milliseconds{delay_ms + 1}, [weak = weak_from_this(), kept = std::move(owner)] {
+        if (const auto self = weak.lock())
+          self->update([](auto&, std::uint64_t) {});
+      });
   }
 
   result<std::vector<claimed_job>> to_claimed_jobs(
@@ -100,8 +105,9 @@ private:
   const queues::queue_keys keys_;
   const std::string worker_;
   const lease_id lease_;
-  std::mutex mutex_; ///< Guards the next two members.
+  std::mutex mutex_; ///< Guards the next three members.
   queues::job_claimer claimer_;
+  std::size_t requests_in_flight_ = 0;
   std::uint64_t timer_ms_ = sharding::never;
   client::callback<std::vector<claimed_job>> done_;
 };

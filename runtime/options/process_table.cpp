@@ -170,7 +170,7 @@ result<void> check_allowed_names(const process_options& options,
   for (const auto& origin : options.allowed_origins) {
     const auto scheme_end = origin.find("://");
     if (origin != "*"
-        && (scheme_end == origin.npos || scheme_end + 3 == origin.size()
+        && (scheme_end == 0 || scheme_end == origin.npos || scheme_end + 3 == origin.size()
             || origin.find_first_of("/*? ", scheme_end + 3) != origin.npos))
       return conflict_error(
         name_of("allowed-origins") + " has " + quote_for_message(origin)

@@ -39,18 +39,15 @@ std::string format_rfc3339(std::int64_t unix_us) {
   return cctz::format("%E4Y-%m-%dT%H:%M:%E*SZ", time, cctz::utc_time_zone());
 }
 
-std::optional<std::int64_t> parse_rfc3339(const std::string& text, const time_unit& unit) {
-  // The library would also take a year of two digits.
-  const auto year_end = text.find('-', 1);
-  if (text.size() > 64 || year_end < 4 || year_end == std::string::npos
-      || year_end + 6 >= text.size())
-    return std::nullopt;
-  const char separator = text[year_end + 6];
+std::optional<std::int64_t> parse_rfc3339(std::string text, const time_unit& unit) {
+  for (auto& each : text)
+    each = each == ' ' || each == 't' ? 'T' : each == 'z' ? 'Z' : each;
   cctz::time_point<cctz::seconds> seconds;
   cctz::detail::femtoseconds fraction;
-  if ((separator != 'T' && separator != 't' && separator != ' ')
-      || !cctz::detail::parse(std::string{"%Y-%m-%d"} + separator + "%H:%M:%E*S%Ez", text,
-                              cctz::utc_time_zone(), &seconds, &fraction))
+  // The library would also take a year of two digits.
+  if (text.size() > 64 || text.find('-', 1) < 4
+      || !cctz::detail::parse("%Y-%m-%dT%H:%M:%E*S%Ez", text, cctz::utc_time_zone(), &seconds,
+                              &fraction))
     return std::nullopt;
   __extension__ using wide = __int128;
   const auto units = wide{seconds.time_since_epoch().count()} * unit.denominator

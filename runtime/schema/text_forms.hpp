@@ -34,7 +34,7 @@ bool is_blob(const layout& type) noexcept;
 std::string format_rfc3339(std::int64_t unix_us);
 /// Returns the count of `unit`, rounded down. Also accepts a space in place of the `T`. Returns
 /// nothing for other text, such as a time without an offset, and if the count exceeds 64 bits.
-std::optional<std::int64_t> parse_rfc3339(const std::string& text, const time_unit& unit);
+std::optional<std::int64_t> parse_rfc3339(std::string text, const time_unit& unit);
 
 std::string encode_base64(std::string_view bytes);
 

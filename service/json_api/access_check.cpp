@@ -31,7 +31,7 @@ void access_check::authorize(const web::exchange_ptr& exchange, const std::strin
   auto user = authorizer_.presumed_identity(exchange->request());
   if (set.empty() ? user.by == proof::trusted : auth_.has_admitted_calls(user, set))
     return done(std::move(user));
-  if (!set.empty())
+  if (!set.empty() || user.by == proof::invalid) // The audit log would record a false denial.
     return log_in(exchange, set, done);
   auth_.admit(user, clearance::any_user, read_level::local,
               [this, gate = gate_, exchange, user,

@@ -2,7 +2,8 @@ quorate_test(NAME durable_tests SOURCES crash_test.cpp delivery_test.cpp edits_t
                                         evolution_test.cpp format_test.cpp ordering_test.cpp rewriter_test.cpp
                                         unknown_fields_test.cpp)
 quorate_test(NAME durable_api_tests SOURCES backlog_test.cpp changed_types_test.cpp connect_test.cpp
-                                            durable_api_test.cpp operations_test.cpp questions_test.cpp replies_test.cpp ACTORS)
+                                            durable_api_test.cpp operations_test.cpp questions_test.cpp replies_test.cpp
+                                            trace_test.cpp ACTORS)
 quorate_test(NAME typed_jobs_tests SOURCES transport_evolution_test.cpp typed_jobs_test.cpp ACTORS
              LIBRARIES nlohmann_json::nlohmann_json)
 # A program of its own, because `quorate::testing` would hide GoogleTest's namespace from the other tests.

@@ -43,6 +43,20 @@ struct sample { // NOLINT(misc-no-recursion)
                  items, sizes, grid, ports, payment, parts)
 };
 
+/// A message with the types whose JSON is text, and with required fields.
+struct upload {
+  using reply = upload;
+  std::string name{};
+  blob content{};
+  timestamp taken{};
+  std::chrono::system_clock::time_point seen{};
+  std::chrono::time_point<std::chrono::system_clock, std::chrono::seconds> day{};
+  std::vector<std::uint8_t> digest{};
+  std::optional<int> owner{};
+  QUORATE_SCHEMA("upload", 1, name, content, taken, seen, day, digest, owner)
+  QUORATE_REQUIRED(name, owner)
+};
+
 /// Has no default value, in the form that the conversion writes.
 inline constexpr const char* full_sample_json =
   R"({"count":-2,"id":"-9223372036854775808","mask":"18446744073709551615","tiny":-128,)"

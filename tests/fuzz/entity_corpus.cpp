@@ -17,7 +17,9 @@ std::vector<std::string> fields_corpus() {
 
 std::vector<std::string> json_corpus() {
   const std::string full = json_tests::full_sample_json;
-  return {"{}", full, R"({"parts":[)" + full + R"(,{"count":5e0,"box":5,"text":"\ud83d\ude00"}]})"};
+  return {
+    "{}", full, R"({"parts":[)" + full + R"(,{"count":5e0,"box":5,"text":"\ud83d\ude00"}]})",
+    R"({"name":"n","owner":1,"content":"/wA=","taken":"2027-06-01T12:00:00.5+02:00","seen":"2027-06-01 12:00:00Z","day":1811851200,"digest":"_wA"})"};
 }
 
 } // namespace quorate::fuzz

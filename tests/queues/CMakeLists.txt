@@ -1,5 +1,5 @@
-quorate_test(NAME queue_tests SOURCES dispatcher_test.cpp job_replies_test.cpp job_outcomes_test.cpp queue_worker_test.cpp
-                                      schedule_firing_test.cpp schedule_rule_test.cpp)
+quorate_test(NAME queue_tests SOURCES dispatcher_test.cpp job_claimer_test.cpp job_replies_test.cpp job_outcomes_test.cpp
+                                      queue_worker_test.cpp schedule_firing_test.cpp schedule_rule_test.cpp)
 quorate_test(NAME queue_api_tests SOURCES queue_api_test.cpp queue_batches_test.cpp ACTORS)
 
 # The remaining tests pause, kill and restart real processes.

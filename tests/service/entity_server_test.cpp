@@ -19,6 +19,7 @@ namespace quorate::service::entity_server_test {
 namespace {
 
 using json_tests::sample;
+using json_tests::upload;
 using testing::HasSubstr;
 
 struct total {
@@ -45,6 +46,8 @@ result<total> add_amount(durable_entity<total>& self, const add& x) {
     throw std::runtime_error{"broken"};
   if (x.amount == -3)
     return make_error(errc::overloaded);
+  if (x.amount == -4)
+    return not_found("no_such_total");
   return self.state() = {self.key(), self->value + x.amount};
 }
 
@@ -59,12 +62,13 @@ protected:
     return durable_behavior<total>{}
       .on<add>(add_amount)
       .on<sample>([](auto&, const sample& x) { return x; })
+      .on<upload>([](auto&, const upload& x) { return x; })
       .on<hold>([this](auto&, const hold&) {
         entered.set_value();
         released.get_future().wait();
       })
       .on<hidden>([](auto&, const hidden&) {})
-      .expose<add, sample, hold>();
+      .expose<add, sample, upload, hold>();
   }
   result<durable_entities> join(const durable_behavior<total>& handlers) {
     durable_options options;
@@ -128,6 +132,8 @@ TEST_F(entity_http, accepts_bodies_as_people_send_them) {
     {R"({"weight": "1.5"})", R"("weight":1.5,)"},
     {R"({"text": 17})", R"("text":"17",)"},
     {R"({"text": "\ud83d\ude00"})", R"("text":"😀",)"},
+    {R"({"text": "cut \ud83d"})", "\"text\":\"cut \xEF\xBF\xBD\","},
+    {R"({"delay": 1500.25})", R"("delay":"1501",)"},
     {R"({"box": 5})", R"("box":"large",)"},
     {R"({"ports": [2, 1]})", R"("ports":[1,2],)"},
     {R"({"payment": {"0": 4}})", R"("payment":{"0":4},)"},
@@ -164,13 +170,77 @@ TEST_F(entity_http, names_the_field_that_is_wrong) {
     {"{'count': 1}", "line 1, column 2"},
     {"{\n\"count\": 1,}", "line 2"},
     {"{\"text\": \"\xE9\"}", "UTF-8"},
-    {R"({"count": 1e999})", "number overflow"},
-    {std::string{"{\0}\0", 4}, "must be UTF-8"},
+    {R"({"count": 1e999})", "a number exceeds"},
+    {std::string{"{\0}\0", 4}, "line 1, column 2"},
     {std::string(1'000'000, '['), "128 levels"}};
   for (const auto& [body, expected] : cases)
     EXPECT_THAT(post("k/sample", body),
                 testing::AllOf(HasSubstr("400 invalid_argument never"), HasSubstr(expected)));
   EXPECT_THAT(post("k/sample", recursive), HasSubstr(R"({"count":1,)"));
+}
+
+TEST_F(entity_http, takes_times_and_bytes_as_web_clients_send_them) {
+  const std::vector<std::pair<std::string, std::string>> cases{
+    {R"("taken": "2027-06-01T12:00:00.000Z")", R"("taken":"2027-06-01T12:00:00Z")"},
+    {R"("taken": "2027-06-01 14:00:00.1234567+02:00")", R"("taken":"2027-06-01T12:00:00.123456Z")"},
+    {R"("taken": "1965-01-01t00:00:00.5z")", R"("taken":"1965-01-01T00:00:00.5Z")"},
+    {R"("taken": 1811851200250)", R"("taken":"2027-06-01T12:00:00.25Z")"},
+    {R"("taken": 1811851200)", "'taken' seems to be in seconds"},
+    {R"("taken": "1811851200000")", "'taken' must be a time"},
+    {R"("taken": "2027-06-01T12:00:00")", "with an offset"},
+    {R"("taken": "2027-02-30T12:00:00Z")", "'taken' must be a time"},
+    {R"("taken": "27-06-01T12:00:00Z")", "'taken' must be a time"},
+    {R"("seen": "2027-06-01T12:00:00.000000001Z")", R"("seen":"1811851200000000001")"},
+    {R"("seen": "1811851200000000001")", R"("seen":"1811851200000000001")"},
+    {R"("seen": 1811851200000)", "'seen' counts units of 1/1000000000 s"},
+    {R"("seen": "1811851200000")", "seems to be in another unit"},
+    {R"("seen": -157766400000)", "seems to be in another unit"},
+    {R"("seen": "2300-01-01T00:00:00Z")", "in the range of its type"},
+    {R"("day": "1969-12-31T23:59:59.5Z")", R"("day":"-1")"},
+    {R"("day": 1811851200)", R"("day":"1811851200")"},
+    {R"("day": 1811851200000)", "seems to be in another unit"},
+    {R"("content": "/wA=")", R"("content":"/wA=")"},
+    {R"("content": "_wA")", R"("content":"/wA=")"},
+    {R"("content": "not base64!")", "'content' must be base64 text"},
+    {R"("digest": "/wA=")", R"("digest":[255,0])"},
+    {R"("digest": [255, 0])", R"("digest":[255,0])"}};
+  for (const auto& [field, expected] : cases)
+    EXPECT_THAT(post("k/upload", R"({"name": "n", "owner": null, )" + field + '}'),
+                HasSubstr(expected));
+}
+
+TEST_F(entity_http, refuses_a_message_without_a_required_field) {
+  for (const auto* body : {"", R"({"owner": 1})", R"({"name": null, "owner": 1})"})
+    EXPECT_EQ(post("k/upload", body), "400 invalid_argument never The field 'name' is missing.");
+  EXPECT_THAT(post("k/upload", R"({"name": ""})"), HasSubstr("'owner' is missing"));
+  EXPECT_TRUE(totals.request("k", upload{}));
+}
+
+TEST_F(entity_http, lets_the_service_authorize_a_request) {
+  const auto decide = [](const entity_request& x) -> result<void> {
+    const auto token = x.header("authorization");
+    if (token == "broken")
+      throw std::runtime_error{"broken"};
+    if (token.empty() || token == "unreachable")
+      return make_error(token.empty() ? errc::invalid_token : errc::unreachable);
+    const auto subject = std::string{x.set} + ' ' + std::string{x.key} + ' '
+                         + std::string{x.message};
+    return token == subject ? result<void>{} : make_error(errc::permission_denied);
+  };
+  const auto guarded = entity_server::start({"127.0.0.1:0"}, cluster.client(), {&totals}, decide)
+                         .value();
+  const auto status_with = [&](const std::string& token) {
+    return web::http_client{guarded->address()}
+      .send_request("POST", "/totals/a/b/add", R"({"amount": 1})",
+                    {{"Content-Type", "application/json"}, {"Authorization", token}})
+      ->status;
+  };
+  EXPECT_EQ(status_with(""), 401);
+  EXPECT_EQ(status_with("totals a add"), 403);
+  EXPECT_EQ(status_with("unreachable"), 503);
+  EXPECT_EQ(status_with("broken"), 500);
+  EXPECT_EQ(status_with("totals a/b add"), 200);
+  EXPECT_EQ(totals.request("a/b", add{}).value().value, 1);
 }
 
 TEST_F(entity_http, accepts_a_message_up_to_its_limit) {
@@ -187,6 +257,7 @@ TEST_F(entity_http, says_whether_a_retry_can_help) {
   EXPECT_EQ(post("k/add", R"({"amount": -1})"), "409 refused never too_low");
   EXPECT_THAT(post("k/add", R"({"amount": -2})"), HasSubstr("500 handler_failed never"));
   EXPECT_THAT(post("k/add", R"({"amount": -3})"), HasSubstr("409 overloaded never"));
+  EXPECT_EQ(post("k/add", R"({"amount": -4})"), "404 not_found never no_such_total");
   ASSERT_EQ(post("k/add", ""), R"({"key":"k","value":0})");
   cluster = start_cluster();
   EXPECT_THAT(post("k/add", ""), HasSubstr("503 shutting_down safe"));
@@ -196,7 +267,7 @@ TEST_F(entity_http, reaches_only_exposed_messages) {
   for (const auto* path : {"k/hidden", "k", "/add", "k/add/"})
     EXPECT_THAT(post(path, "{}"), HasSubstr("404 not_found never")) << path;
   EXPECT_THAT(totals.request_json("k", "hidden", "{}").error().message,
-              HasSubstr("it exposes add, hold, sample."));
+              HasSubstr("it exposes add, hold, sample, upload."));
   EXPECT_EQ(send("GET", "/totals/k/add").status, 405);
   EXPECT_EQ(web::http_client{address}.send_request("POST", "/totals/k/add", "{}")->status, 415);
   EXPECT_THAT(join(durable_behavior<total>{}.expose<add>()).error().message,
@@ -229,6 +300,8 @@ TEST_F(entity_http, follows_the_permissions_of_the_user) {
   login = "web:secret";
   EXPECT_THAT(post("k/add", ""), HasSubstr("403 not_authorised never"));
   const auto needed = permissions_for_shards("totals").back();
+  ASSERT_TRUE(auth.grant("web", read_only({needed}).front()));
+  EXPECT_EQ(send("POST", "/totals/k/add").status, 403);
   ASSERT_TRUE(auth.grant("web", needed));
   EXPECT_EQ(send("POST", "/totals/k/add").status, 200);
   login = "web:wrong";
@@ -243,12 +316,17 @@ TEST_F(entity_http, follows_the_permissions_of_the_user) {
 
 TEST_F(entity_http, describes_its_messages_in_openapi) {
   auto document = json::parse(send("GET", "/openapi.json").body);
-  EXPECT_EQ(document["paths"].size(), 3U);
+  EXPECT_EQ(document["paths"].size(), 4U);
   EXPECT_EQ(document["paths"]["/totals/{key}/add"]["post"]["operationId"], "totals_add");
   auto& schemas = document["components"]["schemas"];
-  EXPECT_EQ(written(schemas["totals_add_reply"]["required"]), R"(["key","value"])");
-  auto& fields = schemas["totals_sample_request"]["properties"];
-  EXPECT_EQ(written(fields["box"]), R"({"type":"string","enum":["small","large"]})");
+  EXPECT_EQ(written(schemas["total"]["required"]), R"(["key","value"])");
+  EXPECT_EQ(schemas["totals_add_reply"]["$ref"], "#/components/schemas/total");
+  EXPECT_EQ(written(schemas["upload_input"]["required"]), R"(["name","owner"])");
+  EXPECT_EQ(schemas["upload"]["properties"]["taken"]["format"], "date-time");
+  auto& fields = schemas["sample_input"]["properties"];
+  EXPECT_EQ(fields["parts"]["items"]["$ref"], "#/components/schemas/sample_input");
+  EXPECT_EQ(written(fields["box"]),
+            R"({"type":"string","enum":["small","large"],"default":"small"})");
   EXPECT_EQ(fields["id"]["type"], "string");
   EXPECT_EQ(fields["limit"]["nullable"], true);
   EXPECT_EQ(fields["delay"]["description"], "A duration, in units of 1/1000 s.");

@@ -37,6 +37,7 @@ std::string whole_page() {
     status.counters.push_back({histogram, "inf", 1});
   service_numbers numbers;
   numbers.certificate_expires_seconds = 60;
+  numbers.requests.push_back({"entities", "orders", "place", 200, {1}, 0.001});
   numbers.findings.emplace();
   for (const auto check : all_health_checks)
     numbers.findings->problems.push_back({check, "name", 1, false, ""});

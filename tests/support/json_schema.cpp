@@ -36,6 +36,11 @@ std::vector<std::string> violations(const nlohmann::json& value, const std::stri
     return {"there is no schema for '" + name + "'"};
   auto document = nlohmann::json::parse(file);
   inline_references(document, folder);
+  return violations_of(document, value);
+}
+
+std::vector<std::string> violations_of(const nlohmann::json& document,
+                                       const nlohmann::json& value) {
   using adapter = valijson::adapters::NlohmannJsonAdapter;
   valijson::Schema schema;
   valijson::SchemaParser{}.populateSchema(adapter{document}, schema);

@@ -247,7 +247,7 @@ void call_host::on_requests(calls::caller_id sender, std::vector<wire::call<call
       bytes,
       [weak = weak_from_this(), sender,
        checked = std::move(for_set)](const result<void>& permitted) mutable {
-        if (const auto self = weak.lock())
+        if (const auto self = weak.lock(); self && self->find_caller(sender).connection != nullptr)
           self->dispatch_requests(sender, std::move(checked), permitted);
       });
   }
