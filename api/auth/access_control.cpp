@@ -3,6 +3,7 @@
 #include "messages/auth.hpp"
 #include "api/auth/call_permits.hpp"
 #include "api/auth/secrets.hpp"
+#include "api/callbacks/completion.hpp"
 #include "api/facade.hpp"
 #include "api/records.hpp"
 #include "api/replies.hpp"
@@ -268,7 +269,12 @@ void access_control::admit(principal requester, clearance needed, read_level lev
 void access_control::admit_calls(const principal& user, const std::string& set,
                                  callback<void> done) const {
   constexpr std::size_t callback_bytes = 1'024;
-  state_->permits->authorize(user, set, callback_bytes, std::move(done));
+  const api::request_scope scope{client::state::handle_of(state_->store_client)};
+  state_->permits->authorize(
+    user, set, callback_bytes,
+    [self = state_, done = std::move(done)](const result<void>& decision) mutable {
+      api::run_completion<void>(std::move(done), decision);
+    });
 }
 
 bool access_control::has_admitted_calls(const principal& user, const std::string& set) const {

@@ -166,7 +166,7 @@ public:
   result<access_status> admit(principal user, clearance needed, read_level level) const;
 
   /// Decides whether `user` may call a shard set or its entities. This object and its copies
-  /// remember a permission until it is revoked; `done` is then called before the method returns.
+  /// remember a permission until it is revoked.
   void admit_calls(const principal& user, const std::string& set, callback<void> done) const;
   /// Returns whether that permission is remembered. Makes no request.
   bool has_admitted_calls(const principal& user, const std::string& set) const;

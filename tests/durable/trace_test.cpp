@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include <future>
 #include <mutex>
 #include <stdexcept>
 
@@ -138,6 +139,22 @@ TEST_F(traced_saga, reports_each_committed_call_once_as_the_child_of_its_cause) 
   EXPECT_EQ(calls.back().failure.code, errc::handler_failed);
   EXPECT_EQ(calls.back().parent, "");
   EXPECT_EQ(parse_traceparent(calls.back().traceparent), calls.back().traceparent);
+}
+
+TEST_F(traced_saga, passes_the_context_to_the_report_of_a_failed_attempt) {
+  queue jobs{store, "jobs"};
+  job_options traced;
+  traced.traceparent = caller;
+  ASSERT_TRUE(jobs.add("job", {}, traced).value());
+  std::promise<attempt_report> ended;
+  work_options options;
+  options.attempts_max = 1;
+  options.on_attempt_ended = [&](const attempt_report& report) { ended.set_value(report); };
+  const auto fail = [](const job& x) { return make_error(errc::unreachable, x.traceparent); };
+  const auto workers = jobs.work(1, fail, options).value();
+  const auto report = ended.get_future().get();
+  EXPECT_EQ(report.traceparent, caller);
+  EXPECT_NE(report.cause.find(caller), std::string::npos);
 }
 
 TEST(traceparent, is_parsed_as_the_standard_prescribes) {

@@ -153,6 +153,9 @@ const std::vector<async_method> async_methods = {
   METHOD("access_control admit",
          access_control{p.store}.admit({proof::password, x.name}, clearance::root, linearizable,
                                        done())),
+  METHOD("access_control admit_calls",
+         access_control{p.store}.admit_calls({proof::password, x.name}, "set", done())),
+  METHOD("queue claim_batch", queue{p.store, "claims"}.claim_batch(x.is_valid ? 1 : 0, {}, done())),
   METHOD("queue add", queue{p.store, "jobs"}.add(x.name, x.value, {}, done())),
   METHOD("queue work", p.keep(queue{p.store, x.name}.work(1,
                                                           [listener](const job& started) {

@@ -2,7 +2,7 @@
 
 import re
 
-from fault_cluster import API_PORT, MONITOR_PORT
+from fault_cluster import API_PORT, MONITOR_PORT, wait_until
 from http_cluster import HttpCluster, call, main
 
 LEDGER, SAGA = API_PORT + 1, API_PORT + 2
@@ -22,6 +22,9 @@ def any_process_accepts_any_set(cluster: HttpCluster) -> None:
                                          ("/accounts/ada/order", {"amount": "many"}, 400, "amount")):
             response = call(port, path, body)
             assert response.status == status and text in response.text, (port, path, response)
+    for node in 1, 2:
+        wait_until(lambda: 'quorate_calls_total{code="refused"} 1\n' in call(MONITOR_PORT + node, "/metrics").text,
+                   "the refused call is counted")
 
 
 def a_mistyped_path_creates_no_set_and_no_label(cluster: HttpCluster) -> None:

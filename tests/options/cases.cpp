@@ -11,11 +11,19 @@ const std::string too_long_path(4097, 'p');
 
 } // namespace
 
-std::string addresses_of(int count) {
+namespace {
+
+std::string numbered_list(int count, const std::string& prefix, const char* suffix = "") {
   std::string out;
   for (int i = 1; i <= count; ++i)
-    out += (i == 1 ? "n" : ",n") + std::to_string(i) + ":7400";
+    out += (i == 1 ? "" : ",") + prefix + std::to_string(i) + suffix;
   return out;
+}
+
+} // namespace
+
+std::string addresses_of(int count) {
+  return numbered_list(count, "n", ":7400");
 }
 
 std::string initial_nodes_of(int count) {
@@ -87,6 +95,9 @@ const std::vector<range_case>& process_ranges() {
     {"queue-http-key", "", longest_path, "", too_long_path},
     {"queue-http-ca", "", longest_path, "", too_long_path},
     {"shutdown-delay", "0s", "10m", "-1ms", "600001ms"},
+    {"allowed-origins", "", numbered_list(64, "https://n"), "", numbered_list(65, "https://n")},
+    {"allowed-hosts", "", numbered_list(64, "n"), "", numbered_list(65, "n")},
+    {"access-log", "false", "true", "0", "1"},
     {"etcd-advertise", "", "n1:65535", "n1", ":2379"},
     {"etcd-tls", "mutual", "off", "Mutual", "on"},
     {"etcd-cert", "", longest_path, "", too_long_path},

@@ -172,7 +172,9 @@ TEST_F(real_postgres, binds_no_table_that_was_replaced_after_the_audit) {
   bind();
   execute(export_of({row_with_json("k", 2, "1")}));
   sql("CREATE TABLE dump AS TABLE quorate_states");
-  execute(export_of({row_with_json("k", 9, "2")}));
+  auto later = export_of({row_with_json("k", 9, "2")});
+  ++later.sequence;
+  execute(later);
   bind_request rollback{first_owner, {successor, 7}, row_change::roll_back, revision{15}};
   const auto audit = [&] {
     rollback.audited_witnesses = execute(audit_request{{}, revision{15}, {}, successor})

@@ -110,6 +110,20 @@ TEST_F(a_server_with_small_budgets, delays_large_requests_until_earlier_requests
   EXPECT_EQ(chunked.read_response().value().body, "100000");
 }
 
+TEST_F(a_server_with_small_budgets, delays_large_headers_like_a_large_body) {
+  limits.head_bytes_max = upload_bytes;
+  start();
+  auto first = announce_upload("/held");
+  first.send(upload);
+  ASSERT_TRUE(wait_until([&] { return has_held_request(); }));
+  http_client second{port->address()};
+  second.send("GET / HTTP/1.1\r\nCookie: " + std::string(60'000, 'x') + "\r\n\r\n");
+  ASSERT_TRUE(wait_until([&] { return port->counts().over_budget == 1; }));
+  EXPECT_EQ(port->counts().answered, 0U);
+  answer_held_requests();
+  EXPECT_EQ(second.read_response().value().status, 200);
+}
+
 TEST_F(a_server_with_small_budgets, refuses_a_request_that_has_waited_too_long) {
   limits.request_timeout = std::chrono::seconds{2};
   start();
