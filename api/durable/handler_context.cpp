@@ -86,7 +86,7 @@ void durable_context::add_message(std::optional<std::string> set, std::string re
 void durable_context::enqueue(const std::string& queue_name, const std::string& job_name,
                               const std::string& value, const job_options& options) {
   auto traced = options;
-  if (traced.traceparent.empty())
+  if (traced.traceparent.text().empty())
     traced.traceparent = traceparent();
   if (auto block = api::make_enqueue_block(queue_name, job_name, value, traced,
                                            call_.output.jobs.size());

@@ -272,12 +272,12 @@ private:
     std::size_t expected = 0;
     json_parts parts{object};
     for (auto key = parts.next(); !key.empty(); key = parts.next()) {
-      auto name = string_in(key);
+      const auto name = string_in(key);
       const auto value = parts.next();
       const auto index = find_member(type, name, expected);
       expected = index.value_or(expected) + 1;
       if (!index && !unknown && value != "null")
-        unknown = std::move(name);
+        unknown = name;
       if (!index || (value == "null" && is_null_absent(type->members[*index].kind)))
         continue;
       if (!given[*index].empty() && given[*index] != value)

@@ -1,6 +1,5 @@
 // Adds jobs: alone, in batches, and as part of a transaction or a procedure.
 #include "quorate/queue.hpp"
-#include "quorate/trace.hpp"
 #include "actors/lease_signals.hpp"
 #include "api/callbacks/completion.hpp"
 #include "api/procedures.hpp"
@@ -34,7 +33,7 @@ queues::job_record to_record(const std::string& value, const job_options& option
 void add_to_batch(queues::job_batch& batch, const queues::queue_keys& keys, const std::string& name,
                   const std::string& value, const job_options& options) {
   batch.add(keys, name, to_record(value, options), api::clamp_job_duration_ms(options.timeout),
-            parse_traceparent(options.traceparent));
+            options.traceparent.text());
 }
 
 /// Returns whether a step of `transaction` already adds the job with this key.
@@ -58,8 +57,7 @@ result<kv::txn_block> api::make_enqueue_block(const std::string& queue, const st
   auto record = to_record(value, options);
   record.position = static_cast<std::uint8_t>(std::min<std::size_t>(position, UINT8_MAX));
   return queues::add_job(queues::queue_keys{queue}, name, record,
-                         clamp_job_duration_ms(options.timeout),
-                         parse_traceparent(options.traceparent));
+                         clamp_job_duration_ms(options.timeout), options.traceparent.text());
 }
 
 /// Sends the jobs of `queue::add`. Under load, it combines the jobs that arrive until the client's

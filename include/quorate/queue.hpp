@@ -10,6 +10,7 @@
 #include <quorate/fencing_token.hpp>
 #include <quorate/procedure.hpp>
 #include <quorate/result.hpp>
+#include <quorate/trace.hpp>
 #include <quorate/txn.hpp>
 
 #include <chrono>
@@ -60,9 +61,9 @@ struct job_options {
   std::chrono::milliseconds timeout{};
   /// The earliest time at which the job may run. `delay` is added to this time.
   std::optional<std::chrono::system_clock::time_point> run_at{};
-  /// The W3C trace context that the job's workers get (quorate/trace.hpp). An invalid value is
-  /// ignored. The jobs of a durable entity have that of their handler call by default.
-  std::string traceparent{};
+  /// The W3C trace context that the job's workers get. Assign the header's text; an invalid value
+  /// is ignored. By default, the jobs of a durable entity have the context of their handler call.
+  stored_traceparent traceparent{};
 };
 
 /// A job in `queue::add_batch`.

@@ -7,6 +7,7 @@
 #include <quorate/export.hpp>
 #include <quorate/result.hpp>
 
+#include <array>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -51,6 +52,24 @@ inline std::string_view span_id_of(std::string_view traceparent) noexcept {
 /// Returns a `traceparent` with a random span id, in the trace of `parent`. If `parent` is empty or
 /// invalid, starts a new, sampled trace.
 QUORATE_EXPORT std::string make_traceparent(std::string_view parent = {});
+
+/// A valid `traceparent`, or none. Unlike a string, it may be part of a `constexpr` value.
+class stored_traceparent {
+public:
+  /// An invalid value clears the context.
+  stored_traceparent& operator=(std::string_view header) {
+    size_ = parse_traceparent(header).copy(text_.data(), text_.size());
+    return *this;
+  }
+
+  constexpr std::string_view text() const noexcept {
+    return {text_.data(), size_};
+  }
+
+private:
+  std::array<char, traceparent_size> text_{};
+  std::size_t size_ = 0;
+};
 
 /// What has caused a handler call of a durable entity.
 enum class call_trigger : std::uint8_t { request, message, reply, reminder };

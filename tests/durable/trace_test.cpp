@@ -157,6 +157,16 @@ TEST_F(traced_saga, passes_the_context_to_the_report_of_a_failed_attempt) {
   EXPECT_NE(report.cause.find(caller), std::string::npos);
 }
 
+TEST(traceparent, leaves_job_options_a_literal_type) {
+  constexpr job_options urgent{9}; // As programs for release 0.5.0 may declare it.
+  auto options = urgent;
+  EXPECT_EQ(options.traceparent.text(), "");
+  options.traceparent = caller;
+  EXPECT_EQ(options.traceparent.text(), caller);
+  options.traceparent = "invalid";
+  EXPECT_EQ(options.traceparent.text(), "");
+}
+
 TEST(traceparent, is_parsed_as_the_standard_prescribes) {
   EXPECT_EQ(parse_traceparent(caller), caller);
   EXPECT_EQ(parse_traceparent("cc" + caller.substr(2) + "-later"), caller);

@@ -97,8 +97,10 @@ TEST_F(a_node_with_a_service, logs_the_failures_of_handlers_and_workers) {
   behavior.on<failing_tariff>(
     [](auto&, const failing_tariff&) { throw std::runtime_error{"no tariff"}; });
   const auto host = durable_entities::join(of->client(), "deals", behavior).value();
-  EXPECT_FALSE(host.request("a", failing_tariff{}));
+  const auto traceparent = make_traceparent();
+  EXPECT_FALSE(host.request("a", failing_tariff{}, {{}, {}, traceparent}));
   EXPECT_TRUE(wait_until([&] { return lines.has("event=entity_problem set=deals key=a"); }));
+  EXPECT_TRUE(lines.has(" trace_id=" + std::string{trace_id_of(traceparent)}));
   queue jobs{of->client(), "bank"};
   ASSERT_TRUE(jobs.add("j", ""));
   const auto workers = jobs.work(

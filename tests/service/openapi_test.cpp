@@ -104,7 +104,7 @@ private:
       return pick(schema["enum"], rng);
     if (schema.value("nullable", false) && rng.chance(30))
       return nullptr;
-    const auto type = schema.at("type");
+    const auto& type = schema.at("type");
     if (type == "string")
       return draw_string(schema, rng);
     if (type == "integer")
