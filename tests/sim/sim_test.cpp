@@ -60,7 +60,8 @@ TEST(simulator, reaches_every_situation_of_the_durable_workload) {
 
 TEST(simulator, finds_nothing_in_seeds_that_were_false_alarms) {
   constexpr std::uint64_t heard_before_it_spoke = 883'019'490;
-  for (const auto seed : {heard_before_it_spoke}) {
+  constexpr std::uint64_t session_trimmed_before_its_reply = 2'837'217'166'574;
+  for (const auto seed : {heard_before_it_spoke, session_trimmed_before_its_reply}) {
     farm_order order;
     order.first = seed;
     order.count = 1;

@@ -156,8 +156,14 @@ void ledger::trimmed(const raft::entry& x, const kv::session_trim& trim) {
           "sessions are trimmed only at their feature level", x.index.value);
   require(sessions.memory_bytes() <= trim.memory_bytes_max, "trimmed sessions fit their limit",
           x.index.value);
-  for (auto known = sessions_.begin(); known != sessions_.end();)
-    known = sessions.is_open(known->first) ? std::next(known) : sessions_.erase(known);
+  for (auto known = sessions_.begin(); known != sessions_.end();) {
+    if (sessions.is_open(known->first)) {
+      ++known;
+      continue;
+    }
+    trimmed_sessions_.insert(known->first);
+    known = sessions_.erase(known);
+  }
 }
 
 void ledger::wrote(const raft::entry& x, const kv::session_write& asked,

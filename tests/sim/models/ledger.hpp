@@ -81,8 +81,9 @@ public:
   /// Null: no such write is committed.
   const executed* find(kv::session_id session, std::uint64_t sequence) const;
   const executed_change* find_change(kv::session_id session, std::uint64_t sequence) const;
+  /// Also true after a trim, which may evict a session while the reply is on its way.
   bool opened(kv::session_id session) const {
-    return sessions_.count(session) != 0;
+    return sessions_.count(session) != 0 || trimmed_sessions_.count(session) != 0;
   }
   /// Writes that came too late for their session.
   std::uint64_t expired() const noexcept {
@@ -140,6 +141,7 @@ private:
   std::map<std::string, kv::procedure_reply> calls_; ///< By input.
   std::set<std::string> forbidden_calls_;
   std::map<kv::session_id, std::uint64_t> sessions_; ///< When each was active last, in log time.
+  std::set<kv::session_id> trimmed_sessions_;
   std::uint64_t expired_ = 0;
   std::set<std::pair<std::string, std::string>> forbidden_values_;
   store_model model_;
