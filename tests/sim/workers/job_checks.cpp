@@ -33,8 +33,6 @@ void job_checks::on_job_started(const std::string& process, const kv::assigned_j
           "a job starts only after it is claimed", name, "process", process, "token",
           claim_token.value);
   require(job.value.view() == job_value_for_name(name), "a job starts with its value", name);
-  may_use_fallback_ = may_use_fallback_
-                      || log_.state().nodes().feature_level() < kv::job_dispatch_feature_level;
   auto& tokens = fencing_tokens_by_job_[name];
   require(tokens.insert(claim_token).second, "a job starts once per claim", name, "token",
           claim_token.value);

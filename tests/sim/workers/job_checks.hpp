@@ -33,6 +33,11 @@ public:
   /// a value of the maximum size.
   static std::string job_value_for_name(const std::string& name);
 
+  /// A worker was told that the cluster has no dispatcher. The worker keeps to its fallback for
+  /// some seconds, even if the feature level rises.
+  void on_dispatcher_missing() noexcept {
+    may_use_fallback_ = true;
+  }
   void on_job_started(const std::string& process, const kv::assigned_job& job);
   /// Checks that the store agrees with a worker's report.
   void on_attempt_ended(const queues::queue_worker::ended_attempt& ended);

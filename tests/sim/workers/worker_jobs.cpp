@@ -146,6 +146,8 @@ void worker_jobs::send(queues::queue_worker::request_id id, sharding::request re
             "a worker's requests stay within the limits", host_.name);
     if (rng_.chance(profile_.lost_reply_percent))
       answer = make_error(errc::outcome_unknown);
+    if (!answer && answer.error().code == errc::feature_level_too_low)
+      job_checks_.on_dispatcher_missing();
     queue_worker_.on_store_reply(id, std::move(answer), now_ms());
   });
 }
