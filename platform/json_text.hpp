@@ -15,6 +15,11 @@
 
 namespace quorate::platform {
 
+/// An error about a field starts with this text, and continues with the field's name.
+inline constexpr std::string_view field_error_start = "The field '";
+/// An error shows at most this much of a name that the caller has sent.
+inline constexpr std::size_t shown_field_name_bytes_max = 100;
+
 /// Checks that `text` is one JSON value in UTF-8, with at most 128 levels of nesting. Strings may
 /// contain lone surrogates. Errors: `invalid_argument`, with the line and the column.
 result<void> check_json_text(std::string_view text);

@@ -379,22 +379,26 @@ std::vector<exposed_message> durable_entities::exposed_messages() const {
                                  : std::vector<exposed_message>{};
 }
 
-result<std::optional<std::vector<std::string>>> durable_entities::hosted_messages() const {
+result<message_exposure> durable_entities::find_exposure(const std::string& message) const {
   const auto hosts = api::hosted_messages::read(client{state_->process}, name());
-  return hosts ? result<std::optional<std::vector<std::string>>>{hosts->names()} : hosts.error();
+  return hosts ? result<message_exposure>{hosts->exposure_of(message)} : hosts.error();
 }
 
-result<bool> durable_entities::is_accepted_by_another_host(const std::string& key,
-                                                           const std::string& message,
-                                                           std::string_view json,
-                                                           const error& failure) const {
+result<request_fault> durable_entities::diagnose_request(const std::string& key,
+                                                         const std::string& message,
+                                                         std::string_view json,
+                                                         const error& failure) const {
   if (failure.code != errc::malformed && !api::is_field_error(failure))
-    return false;
+    return request_fault::other;
   const auto hosts = api::hosted_messages::read(client{state_->process}, name());
   if (!hosts)
     return hosts.error();
   const auto owner = sharding().owner(sharding().shard_of(key));
-  return hosts->is_accepted_by_other_release(owner ? owner->process : "", message, json);
+  if (hosts->is_accepted_by_other_release(owner ? owner->process : "", message, json))
+    return request_fault::rolling_upgrade;
+  return failure.code == errc::malformed && hosts->exposure_of(message) == message_exposure::none
+           ? request_fault::unknown_message
+           : request_fault::other;
 }
 
 const std::string& durable_entities::name() const noexcept {

@@ -28,14 +28,13 @@ result<hosted_messages> hosted_messages::read(const client& store, const std::st
   return listed ? result<hosted_messages>{std::move(out)} : listed.error();
 }
 
-std::optional<std::vector<std::string>> hosted_messages::names() const {
-  if (by_host_.empty())
-    return std::nullopt;
-  std::set<std::string> out;
+message_exposure hosted_messages::exposure_of(const std::string& message) const {
+  auto out = by_host_.empty() ? message_exposure::unknown : message_exposure::none;
   for (const auto& [host, messages] : by_host_)
     for (const auto& each : messages)
-      out.insert(each.name);
-  return std::vector<std::string>{out.begin(), out.end()};
+      if (each.name == message)
+        out = message_exposure::request;
+  return out;
 }
 
 bool hosted_messages::is_accepted_by_other_release(const std::string& owner,

@@ -8,7 +8,6 @@
 #include "api/durable/json_messages.hpp"
 
 #include <map>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,8 +19,7 @@ public:
   /// Blocks.
   static result<hosted_messages> read(const client& store, const std::string& set);
 
-  /// Returns nothing if no host has published its messages.
-  std::optional<std::vector<std::string>> names() const;
+  message_exposure exposure_of(const std::string& message) const;
   /// Returns whether a host would accept the request, whose message differs from that of `owner`.
   bool is_accepted_by_other_release(const std::string& owner, const std::string& message,
                                     std::string_view json) const;

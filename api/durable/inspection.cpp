@@ -91,7 +91,8 @@ result<item_records> read_item_records(const client& store, kv::key_range range,
   return item_records{std::move(records), std::move(next)};
 }
 
-/// Reads a page of the folder's keys, and then the values of the matching entities.
+/// Reads a page of the folder's keys, and then the values of the matching entities. Each value
+/// needs its own request, because the sizes are unknown, and a transaction's response is limited.
 result<item_records> scan_item_records(const client& store, const durable::set_keys& keys,
                                        durable::folder listed, const std::string& key_prefix,
                                        const std::string& cursor, std::size_t limit) {

@@ -24,9 +24,6 @@ using platform::json_parts;
 /// A checked JSON value.
 using json_text = std::string_view;
 
-constexpr std::size_t shown_name_bytes_max = 100;
-constexpr std::string_view field_error_start = "The field '";
-
 bool is_json_string(json_text value) {
   return value.front() == '"';
 }
@@ -85,8 +82,8 @@ public:
       return make_error(errc::value_too_large, "A durable entity's message is limited to 1 MiB.");
     return make_error(
       is_job_ ? errc::malformed : errc::invalid_argument,
-      (path_.empty() ? "The JSON value " : std::string{field_error_start} + path_ + "' ") + problem_
-        + '.');
+      (path_.empty() ? "The JSON value " : std::string{platform::field_error_start} + path_ + "' ")
+        + problem_ + '.');
   }
 
 private:
@@ -351,7 +348,7 @@ private:
 
   /// Prepends a step to the path of the field that has failed.
   bool within(const std::string& step) {
-    path_.insert(0, step.substr(0, shown_name_bytes_max)
+    path_.insert(0, step.substr(0, platform::shown_field_name_bytes_max)
                       + (path_.empty() || path_.front() == '[' ? "" : "."));
     return false;
   }
@@ -385,7 +382,8 @@ bool fits_layout(const durable::layout& fields, std::string_view text) {
 }
 
 bool is_field_error(const error& failure) {
-  return failure.code == errc::invalid_argument && failure.message.rfind(field_error_start, 0) == 0;
+  return failure.code == errc::invalid_argument
+         && failure.message.rfind(platform::field_error_start, 0) == 0;
 }
 
 detail::type_description::declaration declaration_of(const detail::type_description& root,

@@ -1,6 +1,7 @@
 #include "api/durable/json_schema.hpp"
 
 #include "api/durable/json_input.hpp"
+#include "platform/identifiers.hpp"
 #include "runtime/schema/conversion.hpp"
 #include "runtime/schema/layout_json.hpp"
 #include "runtime/schema/text_forms.hpp"
@@ -168,13 +169,9 @@ private:
   }
 
   std::string reserve_name(const durable::layout& type) {
-    std::string name{declaration_of(root_, type).name};
-    std::replace_if(
-      name.begin(), name.end(), [](char x) { return !detail::is_identifier_character(x); }, '_');
-    name = (name.empty() ? "struct" : name) + (is_reply_ ? "" : "_input");
-    while (!components_->try_emplace(name).second)
-      name += '2';
-    return name;
+    const std::string name{declaration_of(root_, type).name};
+    return platform::add_identifier(*components_,
+                                    (name.empty() ? "struct" : name) + (is_reply_ ? "" : "_input"));
   }
 
   /// Describes the members from `first` up to `end` as an object.

@@ -61,6 +61,22 @@ public:
     return done ? result<std::optional<std::uint64_t>>{erased} : done.error();
   }
 
+  /// Like `apply`, for the record at `key`. Returns false, and changes nothing, if the key is
+  /// absent, or doesn't have the `stamp`.
+  result<bool> apply_to_listed(
+    const std::string& key, std::optional<std::uint64_t> stamp,
+    const std::function<result<durable::edit>(const durable::set_editor&, const kv::record&)>&
+      plan) {
+    const auto changed = apply(
+      {txns::key_value_query(kv::single_key(key))},
+      [&](const durable::set_editor& editor, const auto& found) -> result<durable::edit> {
+        if (found.empty() || (stamp && durable::stamp_of(found[0]) != *stamp))
+          return durable::edit{};
+        return plan(editor, found[0]);
+      });
+    return changed ? result<bool>{changed->has_value()} : changed.error();
+  }
+
   /// Reads one response, which the store limits to about 1 MiB.
   result<kv::range_result> read(kv::range_query query, std::uint64_t limit) const {
     query.limit = limit;
@@ -437,17 +453,13 @@ result<bool> remove_durable_item(const client& store, const std::string& set,
   set_operation operation{store, set};
   if (kind == durable_item_kind::dead_letter)
     operation.accept_legacy_owners();
-  const auto changed = operation.apply(
-    {txns::key_value_query(kv::single_key(key))},
-    [&](const durable::set_editor& editor, const auto& found) -> result<durable::edit> {
-      if (found.empty() || (!is_reminder && durable::stamp_of(found[0]) != item.stamp))
-        return durable::edit{};
+  return operation.apply_to_listed(
+    key, is_reminder ? std::nullopt : std::optional{item.stamp},
+    [&](const durable::set_editor& editor, const kv::record& stored) -> result<durable::edit> {
       if (is_reminder)
-        return durable::erase_listed_reminder(editor, item.key, found[0], item.reminder,
-                                              item.stamp);
-      return durable::erase_listed_record(editor, listed, item.key, found[0]);
+        return durable::erase_listed_reminder(editor, item.key, stored, item.reminder, item.stamp);
+      return durable::erase_listed_record(editor, listed, item.key, stored);
     });
-  return changed ? result<bool>{changed->has_value()} : changed.error();
 }
 
 result<std::uint64_t> remove_durable_messages(const client& store, const std::string& set,
@@ -526,29 +538,26 @@ result<bool> retry_dead_letter(const client& store, const std::string& set,
   set_operation operation{store, set};
   operation.accept_legacy_owners();
   const auto plan = [&](const durable::set_editor& editor,
-                        const std::vector<kv::record>& found) -> result<durable::edit> {
-    if (found.empty() || durable::stamp_of(found[0]) != letter.stamp)
-      return durable::edit{};
+                        const kv::record& stored) -> result<durable::edit> {
     durable::letter_index index;
     index.includes_answered = true;
-    index.add(found[0]);
-    if (!durable::reminder_of(found[0]).empty()) // A newer letter of the reminder supersedes it.
+    index.add(stored);
+    if (!durable::reminder_of(stored).empty()) // A newer letter of the reminder supersedes it.
       if (const auto scanned = operation.for_each(keys.dead_reminders(letter.key),
                                                   [&](const kv::record& x) { index.add(x); });
           !scanned)
         return scanned.error();
-    const auto lists = read_reminder_lists(operation, keys, found);
+    const auto lists = read_reminder_lists(operation, keys, {stored});
     if (!lists)
       return lists.error();
-    const auto edit = editor.retry(found, *lists, index);
+    const auto edit = editor.retry({stored}, *lists, index);
     if (edit.kept != 0)
       return make_error(errc::too_many_keys, "The dead letter stays, because its entity's "
                                              "reminders are at their limit or unreadable.");
     return durable::edit{edit.transaction, edit.announcement, edit.legacy_token};
   };
-  const auto key = keys.key(durable::folder::dead, letter.key, {}) + letter.id;
-  const auto changed = operation.apply({txns::key_value_query(kv::single_key(key))}, plan);
-  return changed ? result<bool>{changed->has_value()} : changed.error();
+  return operation.apply_to_listed(keys.key(durable::folder::dead, letter.key, {}) + letter.id,
+                                   letter.stamp, plan);
 }
 
 result<std::uint64_t> discard_dead_letters(client store, const std::string& set,

@@ -65,14 +65,21 @@ void add_failure_details(job_info& info, revision created, const std::optional<k
 }
 
 /// Reads the failure details of the jobs in `listed`. `created[i]` is the create revision of job i.
+/// Reads the key that `key_of` returns for the name of each job.
+template <class KeyOf>
+auto read_key_of_each(client& store, const std::vector<job_info>& listed, KeyOf key_of) {
+  std::vector<std::string> keys;
+  keys.reserve(listed.size());
+  for (const auto& each : listed)
+    keys.push_back(key_of(each.name));
+  return api::read_keys(store, keys);
+}
+
 result<void> load_failure_details(client& store, const queues::queue_keys& keys,
                                   std::vector<job_info>& listed,
                                   const std::vector<revision>& created) {
-  std::vector<std::string> details_keys;
-  details_keys.reserve(listed.size());
-  for (const auto& each : listed)
-    details_keys.push_back(keys.details_key(each.name));
-  const auto found = api::read_keys(store, details_keys);
+  const auto found = read_key_of_each(store, listed,
+                                      [&](const auto& name) { return keys.details_key(name); });
   if (!found)
     return found.error();
   for (std::size_t i = 0; i < found->size(); ++i)
@@ -88,11 +95,8 @@ void mark_running(job_info& job, const key_value& claim) {
 
 result<void> load_job_claims(client& store, const queues::queue_keys& keys,
                              std::vector<job_info>& listed) {
-  std::vector<std::string> claim_keys;
-  claim_keys.reserve(listed.size());
-  for (const auto& each : listed)
-    claim_keys.push_back(keys.claim_key(each.name));
-  const auto found = api::read_keys(store, claim_keys);
+  const auto found = read_key_of_each(store, listed,
+                                      [&](const auto& name) { return keys.claim_key(name); });
   if (!found)
     return found.error();
   for (std::size_t i = 0; i < found->size(); ++i)

@@ -99,6 +99,20 @@ struct exposed_message {
   std::map<std::string, std::string> components{}; ///< The schemas of those structs, by name.
 };
 
+/// The result of `durable_entities::find_exposure`.
+enum class message_exposure : std::uint8_t {
+  unknown, ///< No host has published its messages, as those of release 0.5.0 don't.
+  none,
+  request,
+};
+
+/// The result of `durable_entities::diagnose_request`.
+enum class request_fault : std::uint8_t {
+  other,
+  unknown_message, ///< No running host exposes the message.
+  rolling_upgrade, ///< A host with another release than the entity's owner accepts the request.
+};
+
 /// A set of durable entities. All processes that join under the same name share the keys, and each
 /// process runs the handlers for its shards.
 ///
@@ -183,13 +197,11 @@ public:
   /// Returns the messages that this host's behavior exposes; none after `connect`.
   std::vector<exposed_message> exposed_messages() const;
 
-  /// Returns the names of the messages that any running host exposes, or nothing if no host has
-  /// published its messages, as those of release 0.5.0 don't. Blocks.
-  result<std::optional<std::vector<std::string>>> hosted_messages() const;
-  /// Returns whether `request_json` has failed with `failure` only because the entity's owner runs
-  /// another release than some other host, as in a rolling upgrade. Blocks.
-  result<bool> is_accepted_by_another_host(const std::string& key, const std::string& message,
-                                           std::string_view json, const error& failure) const;
+  /// Returns how the running hosts expose the message of that name. Blocks.
+  result<message_exposure> find_exposure(const std::string& message) const;
+  /// Returns why `request_json` has failed with `failure`. Blocks.
+  result<request_fault> diagnose_request(const std::string& key, const std::string& message,
+                                         std::string_view json, const error& failure) const;
 
   /// Returns the set's name.
   const std::string& name() const noexcept;

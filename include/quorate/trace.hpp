@@ -71,7 +71,7 @@ private:
   std::size_t size_ = 0;
 };
 
-/// What has caused a handler call of a durable entity.
+/// The cause of a durable entity's handler call.
 enum class call_trigger : std::uint8_t { request, message, reply, reminder };
 
 /// A handler call whose outcome is durable, with everything that a span needs.

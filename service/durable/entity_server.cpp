@@ -4,7 +4,6 @@
 #include "service/durable/openapi.hpp"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 
 namespace quorate::service {
@@ -21,28 +20,19 @@ web::response unknown_route_response() {
     404, "A request is POST /SET/KEY/MESSAGE; GET /openapi.json lists the messages.");
 }
 
-/// Returns false if the running hosts have published their messages, and `message` isn't among
-/// them.
-bool may_be_hosted(const std::optional<std::vector<std::string>>& names,
-                   const std::string& message) {
-  return !names || std::count(names->begin(), names->end(), message) != 0;
-}
-
 /// Returns the response to a request that the entity's owner couldn't read. Blocks.
 web::response explain_unreadable_request(const json_call& call, const durable_entities& set,
                                          const std::string& message, error failure) {
-  const auto is_temporary = set.is_accepted_by_another_host(call.key, message, call.request().body,
-                                                            failure);
-  if (!is_temporary)
-    return unavailable_response(is_temporary.error());
-  if (*is_temporary) {
+  const auto fault = set.diagnose_request(call.key, message, call.request().body, failure);
+  if (!fault)
+    return unavailable_response(fault.error());
+  if (*fault == request_fault::rolling_upgrade) {
     failure
       .message += " Another host accepts the request, so it may succeed after the rolling upgrade.";
     return unavailable_response(failure);
   }
-  if (failure.code == errc::malformed)
-    if (const auto names = set.hosted_messages(); names && !may_be_hosted(*names, message))
-      return unknown_route_response();
+  if (*fault == request_fault::unknown_message)
+    return unknown_route_response();
   return failure_response(failure, repetition::needs_key);
 }
 
@@ -114,14 +104,14 @@ void entity_server::discover_route(const json_call_ptr& call) {
   const auto set = directory_.find(std::string_view{path}.substr(0, key_end - 1));
   if (set && *set == nullptr)
     return call->respond(unknown_route_response());
-  const auto names = set ? (*set)->hosted_messages() : set.error();
-  if (!names)
-    return call->respond(unavailable_response(names.error()));
   const auto message = path.substr(key_end + 1);
-  if (!may_be_hosted(*names, message))
+  const auto exposure = set ? (*set)->find_exposure(message) : set.error();
+  if (!exposure)
+    return call->respond(unavailable_response(exposure.error()));
+  if (*exposure == message_exposure::none)
     return call->respond(unknown_route_response());
   auto route = route_to(**set, message);
-  if (*names)
+  if (*exposure != message_exposure::unknown)
     router_.add(route);
   else
     route.message.clear(); // The name may be anything, so it mustn't become a label.

@@ -1,10 +1,10 @@
 #include "service/durable/openapi.hpp"
 
 #include "platform/hex_digits.hpp"
+#include "platform/identifiers.hpp"
 #include "service/json_api/openapi_frame.hpp"
 
 #include <algorithm>
-#include <cctype>
 #include <map>
 #include <string_view>
 
@@ -23,14 +23,10 @@ constexpr const char* entity_parameters = R"({
   }
 })";
 
-bool is_ascii_word_character(char x) {
-  return x > 0 && (std::isalnum(x) != 0 || x == '_');
-}
-
 std::string to_path_segment(const std::string& name) {
   std::string out;
   for (const char each : name)
-    out += is_ascii_word_character(each) || each == '-'
+    out += detail::is_identifier_character(each) || each == '-'
              ? std::string{each}
              : '%' + platform::hex_digits(static_cast<unsigned char>(each));
   return out;
@@ -65,11 +61,8 @@ std::string openapi_document(const std::vector<const durable_entities*>& sets) {
   std::map<std::string, exposed_message> by_id;
   for (const auto* set : sets)
     for (const auto& message : set->exposed_messages()) {
-      auto id = set->name() + '_' + message.name;
-      std::replace_if(
-        id.begin(), id.end(), [](char x) { return !is_ascii_word_character(x); }, '_');
-      while (!by_id.emplace(id, message).second)
-        id += '2';
+      const auto id = platform::add_identifier(by_id, set->name() + '_' + message.name);
+      by_id[id] = message;
       auto operation = make_openapi_operation(id, "The handler's changes are durable.");
       for (const std::string name : {"key", "idempotency_key"})
         operation["parameters"].push_back({{"$ref", "#/components/parameters/" + name}});

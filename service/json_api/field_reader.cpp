@@ -15,7 +15,6 @@ namespace {
 
 /// Limits the memory for an object's index. No request has nearly as many fields.
 constexpr std::size_t object_fields_max = 100;
-constexpr std::size_t shown_field_name_bytes_max = 100;
 
 bool starts_as_json_number(std::string_view text) {
   return !text.empty() && (text.front() == '-' || (text.front() >= '0' && text.front() <= '9'));
@@ -163,9 +162,9 @@ void field_reader::read_objects(const std::string& name, std::size_t count_max,
 
 void field_reader::fail(const std::string& name, const std::string& problem, errc code) {
   if (first_error_)
-    first_error_ = make_error(code, "The field '" + prefix_
-                                      + name.substr(0, shown_field_name_bytes_max) + "' " + problem
-                                      + '.');
+    first_error_ = make_error(code, std::string{platform::field_error_start} + prefix_
+                                      + name.substr(0, platform::shown_field_name_bytes_max) + "' "
+                                      + problem + '.');
 }
 
 result<void> field_reader::finish() {

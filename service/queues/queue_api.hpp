@@ -11,7 +11,7 @@
 
 namespace quorate::service {
 
-/// What the routes use. It must outlive the router's `stop`.
+/// The dependencies of the routes. They must outlive the router's `stop`.
 struct queue_api {
   client store; ///< A client obtained from a node.
   json_router& router;
