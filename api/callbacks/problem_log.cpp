@@ -22,7 +22,9 @@ void problem_log::write(const handler_problem& problem) {
     return invoke_user_callback(callback_kind::may_block, [&] { (*to)(problem); });
   auto line = (problem.is_of_queue ? "quorate: job " : "quorate: durable entity ")
               + escape_to_single_line(problem.name + '/' + problem.key) + ": "
-              + escape_to_single_line(to_string(problem.reason));
+              + escape_to_single_line(problem.reason.code != errc::none
+                                        ? to_string(problem.reason)
+                                        : problem.message + ": " + problem.reason.message);
   if (!problem.traceparent.empty())
     line.append(" (trace ").append(trace_id_of(problem.traceparent)) += ')';
   if (problem.left_out != 0)
@@ -41,13 +43,16 @@ void problem_log::report(handler_problem problem, callback_queue& writer, std::u
 }
 
 bool problem_log::admit(handler_problem& problem, std::uint64_t second) {
-  constexpr std::size_t queued_max = 1'024;
+  constexpr std::size_t queued_lines_max = 10'000; // The rest is reserved for problems.
+  constexpr std::size_t queued_max = queued_lines_max + 1'024;
   const std::lock_guard guard{mutex_};
   const std::uint64_t per_second_max = sink_ ? 10 : 1;
   auto& recent = rates_[{problem.is_of_queue, problem.name}];
   if (std::exchange(recent.second, second) != second)
     recent.count = 0;
-  if (++recent.count > per_second_max || queued_count_ >= queued_max) {
+  const bool is_problem = problem.reason.code != errc::none;
+  if (is_problem ? ++recent.count > per_second_max || queued_count_ >= queued_max
+                 : queued_count_ >= queued_lines_max) {
     ++recent.left_out;
     return false;
   }

@@ -28,9 +28,8 @@ std::chrono::nanoseconds time_since_start(const committed_call& call) {
 
 } // namespace
 
-durable::handler_result call_tracer::trace(
-  const std::string& set, durable::invocation& input,
-  const std::function<durable::handler_result()>& handler) {
+std::shared_ptr<committed_call> describe_call(const std::string& set,
+                                              const durable::invocation& input) {
   auto report = std::make_shared<committed_call>();
   report->set = set;
   report->key = input.key;
@@ -38,11 +37,21 @@ durable::handler_result call_tracer::trace(
                                                                  : input.message.view())
                       .type;
   report->trigger = trigger_of(input);
+  report->traceparent = input.traceparent;
+  return report;
+}
+
+durable::handler_result call_tracer::trace(
+  const std::string& set, durable::invocation& input,
+  const std::function<durable::handler_result()>& handler) {
+  auto report = describe_call(set, input);
   report->traceparent = make_traceparent(input.traceparent);
   report->parent = std::exchange(input.traceparent, report->traceparent);
   report->start = std::chrono::system_clock::now();
   auto out = handler();
   report->handler_duration = time_since_start(*report);
+  if (out.report != nullptr)
+    report->log = std::move(out.report->log);
   out.report = std::move(report);
   return out;
 }

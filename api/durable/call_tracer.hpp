@@ -17,6 +17,10 @@
 
 namespace quorate::api {
 
+/// Returns the names of a call, and the trace context that it has received.
+std::shared_ptr<committed_call> describe_call(const std::string& set,
+                                              const durable::invocation& input);
+
 class call_tracer : public std::enable_shared_from_this<call_tracer> {
 public:
   using listener = std::function<void(const committed_call&)>;

@@ -5,12 +5,11 @@
 #include "api/durable/durable_host.hpp"
 #include "api/durable/hosted_messages.hpp"
 #include "api/durable/json_input.hpp"
+#include "api/durable/pending_request.hpp"
 #include "api/sharding/calls/call_host.hpp"
 #include "api/sharding/sharding_host.hpp"
 #include "api/sharding/shards.hpp"
-#include "runtime/durable/request_retry.hpp"
 
-#include <algorithm>
 #include <vector>
 
 namespace quorate {
@@ -110,99 +109,22 @@ result<json_reply> to_json_reply(const result<std::string>& response) {
   return json_reply{std::move(content)};
 }
 
-/// Repeats a request with an idempotency key until it has a definite outcome, or times out.
-class idempotent_request : public std::enable_shared_from_this<idempotent_request> {
-public:
-  idempotent_request(const durable_entities::state& target, std::string key, std::string input,
-                     api::call_attributes attributes, std::uint64_t timeout_ms,
-                     client::callback<std::string> done)
-    : set_(target.set),
-      timers_(target.process->sharding().shard_call_host()),
-      key_(std::move(key)),
-      input_(std::move(input)),
-      attributes_(std::move(attributes)),
-      deadline_ms_(actors::boottime_ms() + timeout_ms),
-      done_(std::move(done)) {
-    // nop
-  }
-  idempotent_request(const idempotent_request&) = delete;
-  idempotent_request& operator=(const idempotent_request&) = delete;
-  /// A process that stops drops its timers.
-  ~idempotent_request() {
-    if (done_)
-      fail(make_error(errc::shutting_down));
-  }
-
-  void attempt() {
-    const auto left_ms = deadline_ms_ - std::min(actors::boottime_ms(), deadline_ms_ - 1);
-    if (const auto set = set_.lock())
-      set->call_shard_owner(
-        key_, input_, std::chrono::milliseconds{left_ms},
-        [self = shared_from_this()](const result<std::string>& reply) { self->on_reply(reply); },
-        attributes_);
-  }
-
-private:
-  void on_reply(const result<std::string>& reply) {
-    if (reply)
-      return std::exchange(done_, nullptr)(reply);
-    const auto delay_ms = retry_.on_failure(
-      reply.error().code, deadline_ms_ - std::min(actors::boottime_ms(), deadline_ms_));
-    if (!delay_ms)
-      return fail(reply.error());
-    timers_->run_after(std::chrono::milliseconds{*delay_ms},
-                       [self = shared_from_this()] { self->attempt(); });
-  }
-
-  void fail(error reason) {
-    if (retry_.is_in_doubt() && reason.code != errc::outcome_unknown)
-      reason = make_error(errc::outcome_unknown,
-                          "An earlier attempt may have taken effect. The last attempt: "
-                            + to_string(reason));
-    api::run_completion<std::string>(std::exchange(done_, nullptr), std::move(reason));
-  }
-
-  const std::weak_ptr<shards::state> set_;
-  const std::shared_ptr<api::call_host> timers_;
-  const std::string key_;
-  const std::string input_;
-  const api::call_attributes attributes_;
-  const std::uint64_t deadline_ms_;
-  client::callback<std::string> done_;
-  durable::request_retry retry_;
-};
-
-/// Passes the owner's encoded `reply_record` to `on_reply`.
-template <class Callback>
+/// Passes the owner's encoded `reply_record` to `done`.
 void start_request(const durable_entities::state& target, std::string key,
                    result<std::string> message, const shared_bytes& metadata,
-                   const request_options& options, Callback on_reply) {
-  client::callback<std::string> done =
-    [set = std::weak_ptr{target.set},
-     callback = std::move(on_reply)](const result<std::string>& reply) {
-      if (const auto joined = reply ? nullptr : set.lock())
-        joined->on_request_failed(reply.error().code);
-      callback(reply);
-    };
+                   request_options options, client::callback<std::string> done) {
   const auto scope = target.set->enter_request();
   if (const auto valid = message ? durable::check_request_keys(key, options.idempotency_key)
                                  : message.error();
       !valid)
     return api::run_completion<std::string>(std::move(done), valid.error());
   api::report_request_in_handler(target.name());
-  auto input = durable::write_record(
-    durable::request_record{options.idempotency_key, std::move(*message)});
-  api::call_attributes attributes{metadata, parse_traceparent(options.traceparent),
-                                  durable::error_in_reply};
-  if (options.idempotency_key.empty())
-    return target.set->call_shard_owner(std::move(key), std::move(input), options.timeout,
-                                        std::move(done), std::move(attributes));
-  const auto timeout = options.timeout.count() > 0
-                         ? options.timeout
-                         : target.process->sharding().options().request_timeout;
-  std::make_shared<idempotent_request>(
-    target, std::move(key), std::move(input), std::move(attributes),
-    static_cast<std::uint64_t>(clamp_timeout(timeout).count()), std::move(done))
+  const auto& process = target.process->sharding();
+  if (options.timeout.count() <= 0)
+    options.timeout = process.options().request_timeout;
+  std::make_shared<api::pending_request>(
+    api::pending_request::destination{target.set, process.shard_call_host(), std::move(key)},
+    std::move(*message), metadata, options, std::move(done))
     ->attempt();
 }
 
@@ -284,6 +206,7 @@ result<durable_entities> durable_entities::join_program(const client& store,
           alive->add_counters(counters);
       });
     host->start_health_reports(*set);
+    (*set)->set_drain_callback(host->drain_callback());
   }
   (*set)->declare_fenced();
   if (host == nullptr)

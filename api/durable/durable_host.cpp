@@ -2,6 +2,7 @@
 
 #include "api/process/seed.hpp"
 #include "api/queues/queue_requests.hpp"
+#include "api/queues/zones.hpp"
 #include "api/replies.hpp"
 #include "api/sharding/calls/call_host.hpp"
 #include "api/sharding/calls/incoming_call.hpp"
@@ -40,6 +41,8 @@ durable::engine_options engine_options_of(const std::string& set, const durable_
   out.retry_backoff = {clamp_job_duration_ms(options.first_backoff),
                        clamp_job_duration_ms(options.longest_backoff)};
   out.crashes_max = options.crashes_max;
+  out.waiters_max = options.waiters_max;
+  out.time_zones = find_time_zone;
   out.handler_timeout_ms = clamp_job_duration_ms(options.shards.patience);
   return out;
 }
@@ -105,6 +108,10 @@ shard_callbacks durable_host::callbacks() {
           }};
 }
 
+std::function<void(std::uint32_t)> durable_host::drain_callback() {
+  return updater([this](std::uint32_t shard) { engine_.drain(shard); });
+}
+
 void durable_host::close() {
   update([this] { engine_.release_all(); });
   callbacks_->close();
@@ -149,10 +156,7 @@ void durable_host::perform_effects(std::unique_lock<std::mutex>& lock, std::uint
     replied[i].call->answer(reply ? handlers_.messages().reply_in(replied[i].form, reply->view())
                                   : reply.error());
   }
-  if (!effects.committed_calls.empty()
-      && !tracer_->publish(std::move(effects.committed_calls), *callbacks_))
-    effects.problems.push_back(
-      {{}, make_error(errc::overloaded, "on_committed_call is too slow, so calls are dropped.")});
+  publish(std::move(effects.committed_calls), now_ms);
   for (auto& problem : effects.problems)
     report(std::move(problem), now_ms);
 }
@@ -202,6 +206,19 @@ void durable_host::set_timer(std::uint64_t now_ms) {
                                                   }));
 }
 
+void durable_host::publish(std::vector<std::shared_ptr<committed_call>> calls,
+                           std::uint64_t now_ms) {
+  for (const auto& call : calls)
+    for (const auto& line : call->log)
+      store_->sharding().problems().report(
+        {false, call->set, call->key, {errc::none, line}, 0, call->traceparent, call->message},
+        *callbacks_, now_ms);
+  if (tracer_ != nullptr && !calls.empty() && !tracer_->publish(std::move(calls), *callbacks_))
+    report(
+      {{}, make_error(errc::overloaded, "on_committed_call is too slow, so calls are dropped.")},
+      now_ms);
+}
+
 /// The metric counts the problems that are dropped here.
 void durable_host::report(durable::problem problem, std::uint64_t now_ms) {
   if (problem.is_dead_letter)
@@ -224,20 +241,40 @@ void durable_host::report(durable::problem problem, std::uint64_t now_ms) {
 
 // -- handlers -------------------------------------------------------------------------------------
 
+void durable_host::on_call(incoming_call call) {
+  auto input = durable::read_request(call.input());
+  if (input && input->waiter && input->request.message.empty()) {
+    update([&] { engine_.stop_waiting(std::string{call.key()}, input->waiter); });
+    return call.answer(std::string{});
+  }
+  if (!input)
+    input = make_error(
+      errc::malformed,
+      "The call is not a request to a durable entity. All processes that join under this name must use quorate::durable_entities.");
+  const bool only_reads = input && input->only_reads;
+  durable::reply_form form;
+  auto request = input ? handlers_.accept(std::move(*input),
+                                          incoming_call::state::metadata(call).view(), form)
+                       : input.error();
+  if (request)
+    return start_request(std::move(call), std::move(*request), form);
+  // Neither invalid JSON nor a caller's retry as a read is the service's problem.
+  if (form.wanted != durable::reply_form::kind::json
+      && !(only_reads && request.error().code == errc::invalid_argument))
+    update([&] {
+      engine_.report(std::string{call.key()}, request.error().code,
+                     "A request was refused: " + request.error().message);
+    });
+  call.answer(request.error());
+}
+
 /// If the entity is ready, its handler runs on this thread. The key's next call starts before the
 /// commit, so the requests of a hot entity share a transaction.
-void durable_host::on_call(incoming_call call) {
-  durable::reply_form form;
-  auto request = handlers_.accept(call.input(), incoming_call::state::metadata(call).view(), form);
-  if (!request) {
-    if (form.wanted != durable::reply_form::kind::json) // Invalid JSON isn't the service's problem.
-      update([&] {
-        engine_.report(std::string{call.key()}, request.error().code,
-                       "A request was refused: " + request.error().message);
-      });
-    return call.answer(request.error());
-  }
-  request->traceparent = parse_traceparent(incoming_call::state::traceparent(call));
+void durable_host::start_request(incoming_call call, durable::incoming_request request,
+                                 durable::reply_form form) {
+  request.traceparent = parse_traceparent(incoming_call::state::traceparent(call));
+  if (request.waiter)
+    incoming_call::state::declare_waiting(call);
   const auto pending = std::make_shared<incoming_call>(std::move(call));
   std::optional<durable::invocation> started;
   bool accepts_more = false;
@@ -245,7 +282,7 @@ void durable_host::on_call(incoming_call call) {
     const durable::call_id id{++last_call_};
     calls_.emplace(id, pending_call{pending, form});
     const bool are_others_ready = engine_.has_runnable();
-    accepts_more = engine_.request(id, std::string{pending->key()}, std::move(*request),
+    accepts_more = engine_.request(id, std::string{pending->key()}, std::move(request),
                                    incoming_call::state::deadline_ms(*pending));
     if (!are_others_ready && may_start_handler())
       started = engine_.next_invocation();
@@ -366,8 +403,11 @@ void durable_host::add_counters(std::vector<counter>& counters) {
   add(metric::durable_overdue_ms, counts.overdue_ms);
   add(metric::durable_problems_total, counts.problems_total);
   add(metric::durable_refused_total, counts.refused_total);
+  add(metric::durable_rows_loaded_total, counts.rows_loaded_total);
   add(metric::durable_scheduled, counts.scheduled);
   add(metric::durable_staged_bytes, counts.staged_bytes);
+  add(metric::durable_waiting_requests, counts.waiting_requests);
+  add(metric::durable_waits_total, counts.waits_total);
   add(metric::entities_active, counts.active);
   add(metric::entities_activated_total, counts.activated_total);
   add(metric::entities_passivated_total, counts.activated_total - counts.active);

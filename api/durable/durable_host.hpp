@@ -39,6 +39,8 @@ public:
   result<void> register_types(const client& store);
   /// Returns the callbacks of the set's shards, which don't keep this host alive.
   shard_callbacks callbacks();
+  /// Returns the callback for `shards::state::set_drain_callback`, which doesn't either.
+  std::function<void(std::uint32_t)> drain_callback();
   const handler_table& handlers() const noexcept {
     return handlers_;
   }
@@ -66,12 +68,15 @@ private:
   void submit_to_database(durable::request_id id, durable::database_request request);
   void set_timer(std::uint64_t now_ms);
   void on_call(incoming_call call);
+  void start_request(incoming_call call, durable::incoming_request request,
+                     durable::reply_form form);
   durable::handler_result run_handler(durable::invocation& input);
   void run_handlers();
   bool may_start_handler() const noexcept {
     return handler_threads_ < handler_threads_max_ && !is_crashing_;
   }
   void fail_crashed_request(const durable::invocation& input);
+  void publish(std::vector<std::shared_ptr<committed_call>> calls, std::uint64_t now_ms);
   void report(durable::problem problem, std::uint64_t now_ms);
   void schedule_health_report(const std::weak_ptr<const shard_set_listener>& set,
                               std::uint64_t reported);

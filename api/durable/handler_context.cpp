@@ -1,7 +1,11 @@
 #include "api/durable/handler_context.hpp"
 
+#include "api/durable/call_tracer.hpp"
 #include "api/queues/queue_requests.hpp"
+#include "api/queues/zones.hpp"
 #include "runtime/durable/keys.hpp"
+#include "runtime/queues/schedule_rule.hpp"
+#include "runtime/queues/transitions.hpp"
 
 namespace quorate {
 
@@ -27,6 +31,59 @@ const std::string& durable_context::traceparent() const noexcept {
 
 std::chrono::system_clock::time_point durable_context::now() const noexcept {
   return std::chrono::system_clock::time_point{std::chrono::milliseconds{call_.input.wall_ms}};
+}
+
+std::uint64_t durable_context::random() const noexcept {
+  return call_.rng.next();
+}
+
+std::uint64_t durable_context::random(std::uint64_t bound) const {
+  if (bound == 0) {
+    call_.accept(result<void>{make_error(errc::invalid_argument, "The bound of random is zero.")});
+    return 0;
+  }
+  const auto biased_count = (0 - bound) % bound;
+  for (;;)
+    if (const auto number = random(); number >= biased_count)
+      return number % bound;
+}
+
+void durable_context::log(std::string_view text) const {
+  constexpr std::size_t lines_max = 100;
+  constexpr std::size_t line_bytes_max = 4'096;
+  auto& report = call_.output.report;
+  if (report == nullptr)
+    report = api::describe_call(call_.handlers.set(), call_.input);
+  if (report->log.size() <= lines_max)
+    report->log.emplace_back(report->log.size() < lines_max
+                               ? queues::truncate_utf8(text, line_bytes_max)
+                               : "(further lines of this call are omitted)");
+}
+
+error durable_context::wait() const {
+  call_.output.wait_delay_ms.reset();
+  return {errc::not_ready, {}};
+}
+
+error durable_context::wait_for(std::chrono::milliseconds delay) const {
+  if (delay.count() <= 0) // The handler would run in a loop.
+    return make_error(errc::invalid_argument, "The time of wait_until has passed.");
+  call_.output.wait_delay_ms = api::clamp_job_duration_ms(delay);
+  return {errc::not_ready, {}};
+}
+
+void durable_context::add_cron_reminder(std::string name, std::string_view rule,
+                                        const detail::type_description& type,
+                                        result<std::string> message) {
+  call_.handlers.reported().add_schema_problems(type, call_.output.problems);
+  const auto parsed = queues::schedule_rule::parse(rule, api::find_time_zone);
+  auto stored = call_.to_stored(type, parsed ? std::move(message) : parsed.error());
+  const auto now_ms = call_.input.wall_ms;
+  if (const auto due_ms = stored ? parsed->next_occurrence_after(now_ms) : std::nullopt)
+    call_.set_reminder(
+      std::move(name), *due_ms - now_ms,
+      kv::write_envelope(
+        {kv::envelope_kind::cron_reminder, {}, {}, {}, std::move(*stored), parsed->text()}));
 }
 
 void durable_context::add_reminder(std::string name, std::chrono::milliseconds delay,
@@ -60,6 +117,7 @@ void durable_context::cancel_reminder(std::string name) {
 void durable_context::cancel_all_reminders() noexcept {
   call_.output.reminders.clear();
   call_.output.erases = true;
+  call_.rows.reset();
   for (auto& question : call_.output.questions)
     question.precedes_erasure = true;
 }

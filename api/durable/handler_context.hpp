@@ -2,6 +2,7 @@
 #pragma once
 
 #include "api/durable/handler_table.hpp"
+#include "runtime/base/random.hpp"
 
 #include <map>
 #include <optional>
@@ -19,6 +20,14 @@ public:
     if (!action && output.failure.code == errc::none)
       output.failure = action.error();
     return static_cast<bool>(action);
+  }
+
+  /// Likewise for the access to a stored value, which another release may be able to read.
+  template <class T>
+  bool accept_stored(const result<T>& access) {
+    if (!access && output.failure.code == errc::none && access.error().code == errc::malformed)
+      output.kind = durable::failure_kind::unknown_type;
+    return accept(access);
   }
 
   /// Returns a message to an entity of this set in the stored form.
@@ -55,6 +64,8 @@ public:
   durable::handler_result output{};
   /// For the id of each new question, the position of its message or job in `output`.
   std::map<std::string, std::size_t> asked_outputs{};
+  durable::row_overlay rows{input.rows};
+  base::random rng = base::random{input.unique_id.first}.fork(input.unique_id.second);
 };
 
 } // namespace quorate

@@ -7,6 +7,7 @@
 #include "api/real_clock.hpp"
 #include "api/simulation_hooks.hpp"
 #include "runtime/base/handler_scope.hpp"
+#include "runtime/base/limits.hpp"
 #include "runtime/durable/rewriter.hpp"
 
 #include <algorithm>
@@ -59,6 +60,26 @@ result<void> check_unique(const std::vector<const detail::type_description*>& ty
   return {};
 }
 
+handler_table::used_table make_used_table(const detail::table_type& table,
+                                          const detail::durable_program& program) {
+  std::vector<const detail::type_description*> versions{table.row};
+  std::vector<std::function<std::string(std::string_view)>> converters{
+    [](std::string_view row) { return std::string{row}; }};
+  for (const auto& each : program.row_upgrades)
+    if (each.table.name == table.name) {
+      versions.push_back(each.stored);
+      converters.push_back(each.convert);
+    }
+  const std::string name{table.name};
+  return {name,
+          durable::table_prefix(name),
+          table.key_layout,
+          {"A row of the table '" + name + '\'', std::move(versions),
+           [all = std::move(converters)](detail::durable_program::value row) {
+             return all[row.type_index](row.bytes);
+           }}};
+}
+
 } // namespace
 
 bool reported_problems::is_first_report(const void* subject) {
@@ -96,6 +117,49 @@ bool is_in_handler_of(const std::string& set, const std::string& key) {
 
 // -- types ----------------------------------------------------------------------------------------
 
+handler_table::handler_table(std::string set, detail::durable_program program)
+  : set_(std::move(set)),
+    program_(std::move(program)),
+    states_("The entity's state", program_.states, program_.convert) {
+  for (const auto& table : program_.tables)
+    tables_.push_back(make_used_table(table, program_));
+}
+
+std::vector<stored_versions*> handler_table::versioned_types() {
+  std::vector<stored_versions*> out{&states_};
+  for (auto& table : tables_)
+    out.push_back(&table.rows);
+  return out;
+}
+
+result<std::size_t> handler_table::find_table(const detail::table_type& type) const {
+  for (std::size_t index = 0; index < tables_.size(); ++index)
+    if (const auto& table = tables_[index]; table.name == type.name
+                                            && table.key_layout == type.key_layout
+                                            && table.rows.versions().front()->tag == type.row->tag)
+      return index;
+  return make_error(errc::invalid_argument, "The behavior doesn't use the table '"
+                                              + std::string{type.name}
+                                              + "' with these types. Add durable_behavior::use.");
+}
+
+result<void> handler_table::check_tables() const {
+  std::set<std::string_view> names;
+  for (const auto& table : tables_) {
+    if (table.name.empty() || table.name.size() > limits::name_bytes_max)
+      return make_error(errc::invalid_argument, "A table's name must have 1 to 255 bytes.");
+    if (!names.insert(table.name).second)
+      return make_error(errc::invalid_argument,
+                        "The behavior uses two tables named '" + table.name + "'.");
+    if (auto unique = check_unique(table.rows.versions()); !unique)
+      return unique;
+  }
+  for (const auto& upgrade : program_.row_upgrades)
+    if (const auto found = find_table(upgrade.table); !found)
+      return found.error();
+  return {};
+}
+
 result<void> handler_table::check_program() const {
   for (const auto* types : {&program_.states, &program_.messages})
     if (auto unique = check_unique(*types); !unique)
@@ -111,14 +175,18 @@ result<void> handler_table::check_program() const {
       return make_error(errc::invalid_argument, "The set '" + set_ + "' lists "
                                                   + describe_tag(listed->tag)
                                                   + ", but the behavior has no handler for it.");
-  return {};
+  return check_tables();
 }
 
 result<std::vector<error>> handler_table::use_local_types() {
   if (const auto valid = check_program(); !valid)
     return valid.error();
-  for (const auto* type : program_.states)
-    states_.emplace_back(*type);
+  for (auto* each : versioned_types()) {
+    std::vector<durable::stored_type> types;
+    for (const auto* version : each->versions())
+      types.emplace_back(*version);
+    each->use_types(std::move(types));
+  }
   for (std::size_t index = 0; index < program_.messages.size(); ++index)
     messages_.add(durable::stored_type{*program_.messages[index]},
                   durable::stored_type{*program_.replies[index]});
@@ -141,8 +209,9 @@ result<std::vector<error>> handler_table::register_types(const client& store) {
     });
   if (!registered)
     return registered.error();
-  if (const auto recorded = defaults_.record(store, set_, states_); !recorded)
-    return recorded.error();
+  for (const auto* each : versioned_types())
+    if (const auto recorded = defaults_.record(store, set_, each->types()); !recorded)
+      return recorded.error();
   if (!program_.questions.empty()) // Usually spares a handler this request.
     static_cast<void>(require_job_replies());
   return finish_types();
@@ -150,7 +219,7 @@ result<std::vector<error>> handler_table::register_types(const client& store) {
 
 result<std::vector<error>> handler_table::finish_types() {
   for (const auto& each : program_.exposed)
-    if (const auto exposed = json_.expose(each, messages_); !exposed)
+    if (const auto exposed = json_.expose(each, messages_, program_.message_kinds); !exposed)
       return exposed.error();
   for (const auto& each : program_.answers)
     answers_.emplace_back(*each.description);
@@ -160,18 +229,26 @@ result<std::vector<error>> handler_table::finish_types() {
   for (const auto* types : {&program_.states, &program_.messages, &program_.replies})
     for (const auto* type : *types)
       reported_.add_schema_problems(*type, problems);
+  for (const auto& table : program_.tables)
+    reported_.add_schema_problems(*table.row, problems);
   return problems;
 }
 
 result<void> handler_table::add_types(type_registry& registry) {
-  states_.clear();
   messages_ = {};
-  for (const auto* type : program_.states) {
-    auto state = registry.add(*type);
-    if (!state)
-      return state.error();
-    states_.push_back(std::move(*state));
+  for (auto* each : versioned_types()) {
+    std::vector<durable::stored_type> types;
+    for (const auto* version : each->versions()) {
+      auto type = registry.add(*version);
+      if (!type)
+        return type.error();
+      types.push_back(std::move(*type));
+    }
+    each->use_types(std::move(types));
   }
+  for (const auto& table : tables_)
+    if (auto added = registry.add_table(table.name, table.key_layout); !added)
+      return added;
   for (std::size_t index = 0; index < program_.messages.size(); ++index) {
     auto message = registry.add(*program_.messages[index]);
     auto reply = message ? registry.add(*program_.replies[index], program_.messages[index])
@@ -184,7 +261,10 @@ result<void> handler_table::add_types(type_registry& registry) {
 }
 
 std::string handler_table::layout_of(std::string_view stored) const {
-  for (const auto* types : {&program_.states, &program_.messages})
+  std::vector all{&program_.states, &program_.messages};
+  for (const auto& table : tables_)
+    all.push_back(&table.rows.versions());
+  for (const auto* types : all)
     for (const auto* type : *types)
       if (stored.substr(0, type->tag.size()) == type->tag)
         return type->layout;
@@ -223,85 +303,42 @@ result<std::string> handler_table::register_job(std::string_view queue,
 
 // -- requests -------------------------------------------------------------------------------------
 
-result<durable::incoming_request> handler_table::accept(std::string_view input,
+result<durable::incoming_request> handler_table::accept(durable::extended_request request,
                                                         std::string_view metadata,
                                                         durable::reply_form& form) const {
-  auto request = durable::read_record<durable::request_record>(input);
-  if (!request)
-    return make_error(
-      errc::malformed,
-      "The call is not a request to a durable entity. All processes that join under this name must use quorate::durable_entities.");
-  const auto wrapped = kv::read_envelope(request->message.view());
-  if (!wrapped || wrapped->kind != kv::envelope_kind::json_request)
-    return messages_.accept(std::move(*request), metadata, form);
-  auto converted = json_.read(*wrapped);
-  auto out = converted ? messages_.accept(
-               {std::move(request->idempotency_key), std::move(converted->first)},
-               converted->second, form)
-                       : converted.error();
-  form.wanted = durable::reply_form::kind::json;
+  auto& content = request.request;
+  const auto wrapped = kv::read_envelope(content.message.view());
+  const bool is_json = wrapped && wrapped->kind == kv::envelope_kind::json_request;
+  if (is_json) {
+    form.wanted = durable::reply_form::kind::json;
+    auto converted = json_.read(*wrapped);
+    if (!converted)
+      return converted.error();
+    content.message = std::move(converted->first);
+    metadata = converted->second;
+  }
+  auto out = messages_.accept(std::move(content), metadata, form);
+  if (is_json)
+    form.wanted = durable::reply_form::kind::json;
+  if (!out)
+    return out;
+  out->waiter = request.waiter;
+  if (request.only_reads && out->type_index
+      && program_.message_kinds[*out->type_index] == detail::message_handler_kind::write)
+    return make_error(errc::invalid_argument, "The request may only read, but the handler of "
+                                                + describe_tag(out->message.view())
+                                                + " isn't from on_read.");
   return out;
 }
 
 // -- states ---------------------------------------------------------------------------------------
 
-result<handler_table::local_value> handler_table::to_local(const durable::stored_type& type,
-                                                           std::size_t index,
-                                                           const shared_bytes& stored) {
-  auto read = type.read(stored.view());
-  if (!read)
-    return read.error();
-  return local_value{index, read->bytes.empty() ? stored : std::move(read->bytes),
-                     read->had_unknown_fields};
-}
-
-result<handler_table::local_value> handler_table::read_state(const shared_bytes& stored) const {
-  if (stored.empty())
-    return local_value{};
-  for (std::size_t index = 0; index < states_.size(); ++index)
-    if (states_[index].matches(stored.view()))
-      return to_local(states_[index], index, stored);
-  return make_error(errc::malformed,
-                    "The entity's state is " + describe_tag(stored.view())
-                      + ", which its owner can't read. Run a release that knows this version.");
-}
-
-/// Keeps the fields of the `stored` state that this process doesn't know.
-result<std::string> handler_table::write_state(std::string changed, const local_value& previous,
-                                               std::string_view stored) const {
-  const auto& type = states_.front();
-  const auto unknown_fields = previous.had_unknown_fields ? stored : std::string_view{};
-  if (previous.type_index == 0)
-    return defaults_.write_state(type, std::move(changed), unknown_fields);
-  // A state of a later version stays in that version if `upgrade_from` only drops its last fields.
-  const auto& other = states_[previous.type_index];
-  auto kept = type.write_into(other, previous.bytes.view(), changed);
-  if (kept && !*kept)
-    return kept->error();
-  if (kept
-      && type.canonical(program_.convert({previous.type_index, **kept})) == type.canonical(changed))
-    return defaults_.write_state(other, std::move(**kept), unknown_fields);
-  if (previous.had_unknown_fields)
-    return make_error(errc::malformed, "A newer release has added fields to " + describe_tag(stored)
-                                         + ", which this process would lose in its upgrade.");
-  return type.write(std::move(changed));
-}
-
 /// Returns what a handler would write that only calls `save`. Errors: `malformed`,
 /// `value_too_large`.
 result<std::string> handler_table::convert_state(const shared_bytes& stored) const {
-  const auto state = read_state(stored);
-  if (!state)
-    return state.error();
-  std::string cause = "it doesn't have the fields of its type, or the result exceeds 1 MiB.";
-  try {
-    if (auto local = program_.convert({state->type_index, state->bytes.view()}); !local.empty())
-      return write_state(std::move(local), *state, stored.view());
-  } catch (const std::exception& thrown) {
-    cause = std::string{"upgrade_from threw: "} + thrown.what();
-  }
-  return make_error(errc::malformed,
-                    "A state of " + describe_tag(stored.view()) + " can't be converted: " + cause);
+  const auto state = states_.read(stored);
+  auto local = state ? states_.upgrade(*state) : state.error();
+  return local ? states_.write(std::move(*local), *state, stored.view(), defaults_) : local;
 }
 
 // -- handlers -------------------------------------------------------------------------------------
@@ -320,7 +357,10 @@ durable::handler_result handler_table::run(const durable::invocation& input) con
     const base::handler_scope in_handler;
     input.envelope.is_reply() ? run_reply_handler(current) : run_message_handler(current);
     current.drop_cancelled_outputs();
+    current.output.rows = std::move(current.rows).take_changes();
   } catch (const std::exception& thrown) {
+    if (current.output.kind == failure_kind::unknown_type) // An unreadable row looked absent.
+      return std::move(current.output);
     report_incident(simulation_hooks::incident::handler_exception, set_, input.key, thrown.what());
     current.output.failure = make_error(errc::handler_failed, "The handler of " + subject_of(input)
                                                                 + " threw: " + thrown.what());
@@ -358,7 +398,7 @@ void handler_table::run_message_handler(durable_context::call& current) const {
   if (!stored)
     return fail_handler_call(output, stored.error(), failure_kind::permanent);
   const auto message = to_local(type, *index, *stored);
-  const auto state = message ? read_state(input.state) : message.error();
+  const auto state = message ? states_.read(input.state) : message.error();
   if (!state)
     return fail_handler_call(output, state.error(), failure_kind::unknown_type);
   if (message->had_unknown_fields && reported_.is_first_report(&type))
@@ -424,7 +464,7 @@ void handler_table::run_reply_handler(durable_context::call& current) const {
     const auto stored = questions_[*index].from_sender(asked.message, asked.layout);
     question = stored ? to_local(questions_[*index], *index, *stored) : stored.error();
   }
-  const auto state = question ? read_state(current.input.state) : question.error();
+  const auto state = question ? states_.read(current.input.state) : question.error();
   if (!state)
     return fail_handler_call(output, state.error(), failure_kind::unknown_type);
   result<std::string> answer = std::string{};
@@ -480,10 +520,10 @@ void handler_table::take_output(durable_context::call& current, const local_valu
     return;
   if (!returned.state)
     return;
-  auto written = returned.state->empty()
-                   ? std::string{}
-                   : write_state(std::move(*returned.state), output.erases ? local_value{} : state,
-                                 current.input.state.view());
+  auto written = returned.state->empty() ? std::string{}
+                                         : states_.write(std::move(*returned.state),
+                                                         output.erases ? local_value{} : state,
+                                                         current.input.state.view(), defaults_);
   if (current.accept(written))
     output.state = std::move(*written);
   else if (output.failure.code == errc::malformed)

@@ -6,6 +6,7 @@
 #include "api/durable/job_registry.hpp"
 #include "api/durable/json_messages.hpp"
 #include "api/durable/recorded_defaults.hpp"
+#include "api/durable/stored_versions.hpp"
 #include "runtime/durable/handler.hpp"
 #include "runtime/durable/message_types.hpp"
 
@@ -46,11 +47,14 @@ bool is_in_handler_of(const std::string& set, const std::string& key);
 /// Thread safety: all methods may be called from any thread after `register_types`.
 class handler_table {
 public:
-  handler_table(std::string set, detail::durable_program program)
-    : set_(std::move(set)),
-      program_(std::move(program)) {
-    // nop
-  }
+  struct used_table {
+    std::string name;
+    std::string prefix; ///< Of the keys of its rows.
+    std::string key_layout;
+    stored_versions rows;
+  };
+
+  handler_table(std::string set, detail::durable_program program);
 
   const std::string& set() const noexcept {
     return set_;
@@ -63,10 +67,18 @@ public:
   result<std::vector<error>> register_types(const client& store);
   /// Replaces `register_types` where there is no store.
   result<std::vector<error>> use_local_types();
-  /// Returns this process's layout of a state or message, or an empty string.
+  /// Returns this process's layout of a state, row or message, or an empty string.
   std::string layout_of(std::string_view stored) const;
   const json_messages& exposed() const noexcept {
     return json_;
+  }
+  const std::vector<used_table>& tables() const noexcept {
+    return tables_;
+  }
+  /// Returns the index of a table. Errors: `invalid_argument`.
+  result<std::size_t> find_table(const detail::table_type& type) const;
+  const recorded_defaults& defaults() const noexcept {
+    return defaults_;
   }
   std::optional<std::size_t> find_reply_handler(std::string_view tag,
                                                 detail::reply_handler_kind kind) const;
@@ -78,8 +90,9 @@ public:
   result<std::string> register_job(std::string_view queue, const detail::type_description& type,
                                    bool expects_reply) const;
 
-  /// Decodes and checks a request, and sets `form`.
-  result<durable::incoming_request> accept(std::string_view input, std::string_view metadata,
+  /// Checks a request, and sets `form`.
+  result<durable::incoming_request> accept(durable::extended_request request,
+                                           std::string_view metadata,
                                            durable::reply_form& form) const;
   reported_problems& reported() const noexcept {
     return reported_;
@@ -88,21 +101,11 @@ public:
   durable::handler_result run(const durable::invocation& input) const;
 
 private:
-  /// A value in the form that the handler's types read.
-  struct local_value {
-    std::size_t type_index = 0;
-    shared_bytes bytes{};
-    bool had_unknown_fields = false;
-  };
-
+  result<void> check_tables() const;
   result<void> check_program() const;
+  std::vector<stored_versions*> versioned_types();
   result<void> add_types(type_registry& registry);
   result<std::vector<error>> finish_types();
-  static result<local_value> to_local(const durable::stored_type& type, std::size_t index,
-                                      const shared_bytes& stored);
-  result<local_value> read_state(const shared_bytes& stored) const;
-  result<std::string> write_state(std::string changed, const local_value& previous,
-                                  std::string_view stored) const;
   result<std::string> convert_state(const shared_bytes& stored) const;
   void run_rewrite(durable_context::call& current) const;
   void run_message_handler(durable_context::call& current) const;
@@ -113,7 +116,8 @@ private:
 
   const std::string set_;
   const detail::durable_program program_;
-  std::vector<durable::stored_type> states_;
+  stored_versions states_;
+  std::vector<used_table> tables_;
   recorded_defaults defaults_;
   durable::message_types messages_;
   std::vector<durable::stored_type> answers_;

@@ -33,7 +33,7 @@ message_exposure hosted_messages::exposure_of(const std::string& message) const 
   for (const auto& [host, messages] : by_host_)
     for (const auto& each : messages)
       if (each.name == message)
-        out = message_exposure::request;
+        out = std::max(out, each.is_stream ? message_exposure::stream : message_exposure::request);
   return out;
 }
 

@@ -32,6 +32,21 @@ result<kv::range_reply> read_durable_page(const client& store, kv::key_range key
     store, kv::store_request{kv::range_request{std::move(page)}});
 }
 
+/// An entity with rows has a key in `folder::reminders` even without a reminder.
+result<std::uint64_t> count_reminder_lists(const client& store, const durable::set_keys& keys) {
+  std::uint64_t count = 0;
+  const auto read = api::read_pages(
+    store, txns::key_value_query(durable::range_of(keys, durable::folder::reminders, {})),
+    [&count](const kv::range_reply& page) {
+      for (const auto& stored : page.range.records) {
+        const auto record = durable::read_entity_record(stored.value.view());
+        count += record && record->reminders.empty() ? 0 : 1;
+      }
+      return result<void>{};
+    });
+  return read ? result<std::uint64_t>{count} : read.error();
+}
+
 result<durable_set_info> count_durable_keys(client& store, const std::string& set) {
   using durable::folder;
   durable_set_info out{set};
@@ -40,12 +55,17 @@ result<durable_set_info> count_durable_keys(client& store, const std::string& se
   for (const auto& [kind, count] :
        {std::pair{folder::state, &out.entities}, std::pair{folder::reminders, &out.with_reminders},
         std::pair{folder::inbox, &out.messages}, std::pair{folder::dead, &out.dead_letters},
-        std::pair{folder::reply, &out.stored_replies}}) {
+        std::pair{folder::reply, &out.stored_replies}, std::pair{folder::rows, &out.rows}}) {
     const auto found = store.range(prefix(durable::set_keys{set}.prefix(kind)), options);
     if (!found)
       return found.error();
     *count = found->count;
   }
+  const auto with_reminders = out.rows != 0 ? count_reminder_lists(store, durable::set_keys{set})
+                                            : out.with_reminders;
+  if (!with_reminders)
+    return with_reminders.error();
+  out.with_reminders = *with_reminders;
   // Neither a role that may read only the entities' keys, nor an unreadable record, hides the sets.
   const auto control = api::read_control_record(store, set);
   if (!control && control.error().code != errc::not_authorised

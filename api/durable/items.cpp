@@ -1,24 +1,29 @@
 #include "api/durable/items.hpp"
 
+#include "quorate/durable/row_key.hpp"
 #include "runtime/durable/listed_items.hpp"
 #include "runtime/durable/records.hpp"
+#include "runtime/durable/row_set.hpp"
 #include "runtime/schema/layout_json.hpp"
 #include "runtime/schema/stored_type.hpp"
 
+#include <algorithm>
 #include <map>
+#include <optional>
 
 namespace quorate::api {
 
 namespace {
 
-/// Returns a state, or an unreadable record, as a single delivery of its raw bytes.
+/// Returns a state, a row or an unreadable record, as a single delivery of its raw bytes.
 durable::reminder_list deliveries_in(durable::folder kind, const shared_bytes& value) {
   const durable::delivery raw{{}, 0, 0, value};
-  if (kind == durable::folder::state)
+  if (kind == durable::folder::state || kind == durable::folder::rows)
     return {raw};
   if (kind == durable::folder::reminders)
-    return durable::read_record<durable::reminder_list>(value.view())
-      .value_or(durable::reminder_list{raw});
+    return durable::read_entity_record(value.view())
+      .value_or(durable::entity_record{{raw}})
+      .reminders;
   return {durable::read_delivery(value)};
 }
 
@@ -32,11 +37,51 @@ std::string note_of(const kv::envelope& x) {
     return (x.code == 0 ? "reply" : std::string{to_string(static_cast<errc>(x.code))}) + from;
   case kv::envelope_kind::periodic_reminder:
     return "every " + std::to_string(x.period_ms) + " ms";
+  case kv::envelope_kind::cron_reminder:
+    return x.subject;
+  case kv::envelope_kind::withdrawal:
+    return "withdraws a waiting question";
   case kv::envelope_kind::expiry:
     return "erases the entity";
   default:
     return x.sender.empty() ? "" : "message" + from;
   }
+}
+
+/// Removes a `Part` from the start of `encoded`, and returns it as JSON.
+template <class Part>
+std::optional<std::string> take_key_part(std::string_view& encoded) {
+  Part part{};
+  if (!detail::read_row_key(encoded, part))
+    return std::nullopt;
+  return durable::value_as_json(
+    detail::description_of<Part>().layout, fields::write_tagged(part).value_or(""),
+    std::is_same_v<Part, timestamp> ? durable::json_form::api : durable::json_form::inspection);
+}
+
+/// Returns `null` for a key that this release can't read.
+std::string row_key_as_json(std::string_view encoded) {
+  std::string out;
+  std::size_t count = 0;
+  for (; !encoded.empty(); ++count) {
+    const char letter = encoded.front();
+    const auto part = letter == 'u'   ? take_key_part<std::uint64_t>(encoded)
+                      : letter == 'i' ? take_key_part<std::int64_t>(encoded)
+                      : letter == 't' ? take_key_part<timestamp>(encoded)
+                      : letter == 'd' ? take_key_part<double>(encoded)
+                                      : take_key_part<std::string>(encoded);
+    if (!part)
+      return "null";
+    out += (count == 0 ? "" : ",") + *part;
+  }
+  return count == 1 ? out : '[' + out + ']';
+}
+
+/// `row_key` lacks the entity's prefix.
+void locate_row(durable_item& item, std::string_view row_key) {
+  const auto prefix = durable::table_prefix_in(row_key);
+  item.table = kv::unescape_name(prefix.substr(0, prefix.size() - 1)).value_or("");
+  item.row_key = row_key_as_json(row_key.substr(prefix.size()));
 }
 
 std::vector<durable_item> questions_in(const std::vector<kv::record>& records,
@@ -92,6 +137,7 @@ durable::folder folder_of(durable_item_kind kind) noexcept {
          : kind == durable_item_kind::reminder ? folder::reminders
          : kind == durable_item_kind::message  ? folder::inbox
          : kind == durable_item_kind::question ? folder::open
+         : kind == durable_item_kind::row      ? folder::rows
                                                : folder::dead;
 }
 
@@ -108,22 +154,32 @@ std::vector<durable_item> items_in(const std::vector<kv::record>& records,
     const bool has_id = listed == durable::folder::inbox || listed == durable::folder::dead;
     for (const auto& each : deliveries_in(listed, record.value)) {
       const auto opened = each.open();
-      const auto bytes = opened.content.view();
+      const bool is_internal = opened.kind == kv::envelope_kind::expiry
+                               || opened.kind == kv::envelope_kind::withdrawal;
+      const auto bytes = is_internal ? std::string_view{} : opened.content.view();
+      const bool has_tag = !opened.subject.empty()
+                           && opened.kind != kv::envelope_kind::cron_reminder;
       const bool is_text = opened.code != 0 || opened.kind == kv::envelope_kind::job_reply;
-      const auto type = durable::split_tag(opened.subject.empty() ? bytes : opened.subject);
+      const auto type = durable::split_tag(has_tag ? opened.subject : bytes);
       const auto layout = is_text ? "" : opened.layout.empty() ? layout_of(bytes) : opened.layout;
-      const bool is_expiry = opened.kind == kv::envelope_kind::expiry;
+      const auto* internal_type = opened.kind == kv::envelope_kind::expiry ? "_expiry"
+                                                                           : "_withdrawal";
       const auto json = [&](durable::json_form form) {
-        return is_expiry ? "{}" : durable::value_as_json(layout, bytes, form).value_or("");
+        return is_internal ? "{}" : durable::value_as_json(layout, bytes, form).value_or("");
       };
-      out.push_back({*entity_key, is_expiry ? "_expiry" : type.type, type.version,
+      out.push_back({*entity_key, is_internal ? internal_type : type.type, type.version,
                      std::string{is_text ? bytes : durable::split_tag(bytes).fields},
                      json(durable::json_form::inspection), each.reminder, each.due_ms,
                      each.attempts, std::string{each.cause()},
                      std::string{has_id ? durable::id_in(record.key) : ""}, note_of(opened),
                      json(durable::json_form::api), json(durable::json_form::display),
                      opened.is_answered()});
-      if (listed != durable::folder::state)
+      if (listed == durable::folder::inbox && durable::is_parked(record.key))
+        out.back().note += ", waits for a change";
+      if (listed == durable::folder::rows)
+        locate_row(out.back(), std::string_view{record.key}.substr(
+                                 std::min(record.key.size(), keys.rows(*entity_key).size())));
+      else if (listed != durable::folder::state)
         out.back().stamp = has_id ? durable::stamp_of(record) : durable::stamp_of(each);
     }
   }

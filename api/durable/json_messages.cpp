@@ -8,7 +8,8 @@
 namespace quorate::api {
 
 result<void> json_messages::expose(const detail::json_type& message,
-                                   const durable::message_types& handled) {
+                                   const durable::message_types& handled,
+                                   const std::vector<detail::message_handler_kind>& kinds) {
   const auto& type = *message.description;
   const auto invalid = [&](const char* problem) {
     return make_error(errc::invalid_argument,
@@ -19,7 +20,8 @@ result<void> json_messages::expose(const detail::json_type& message,
     return invalid(", but has no handler for that message.");
   const auto& reply = handled.reply(*index);
   entry added{message, durable::stored_type{type}, &reply.description(),
-              durable::describe_request(type, reply.description())};
+              durable::describe_request(type, reply.description()),
+              kinds[*index] == detail::message_handler_kind::stream};
   const auto is_unknown = [](const durable::layout& x) {
     return x.kind == durable::layout_kind::unknown;
   };
@@ -41,7 +43,7 @@ result<std::pair<std::string, std::string_view>> json_messages::read(
     return make_error(errc::malformed, "The entity's owner doesn't expose that message; it exposes "
                                          + (names.empty() ? "none" : names) + '.');
   }
-  const auto& [message, local, reply, metadata] = found->second;
+  const auto& [message, local, reply, metadata, is_stream] = found->second;
   auto tagged = from_json(message, local.local_layout(), request.content.view(),
                           json_source::request);
   if (!tagged)
@@ -53,7 +55,8 @@ std::vector<exposed_message> json_messages::describe() const {
   std::vector<exposed_message> out;
   out.reserve(by_name_.size());
   for (const auto& [name, each] : by_name_)
-    out.push_back(describe_message(name, *each.message.description, *each.reply));
+    out.emplace_back(describe_message(name, *each.message.description, *each.reply))
+      .is_stream = each.is_stream;
   return out;
 }
 
@@ -61,7 +64,7 @@ std::string json_messages::to_record() const {
   std::vector<exposed_layout> out;
   out.reserve(by_name_.size());
   for (const auto& [name, each] : by_name_)
-    out.push_back({name, each.message.description->layout});
+    out.push_back({name, each.message.description->layout, each.is_stream});
   return durable::write_record(out);
 }
 

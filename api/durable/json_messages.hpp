@@ -16,17 +16,20 @@ namespace quorate::api {
 struct exposed_layout {
   std::string name;
   std::string layout;
+  bool is_stream = false;
 };
 
 template <class Inspector>
 inspected<Inspector, exposed_layout> inspect(Inspector& f, exposed_layout& x) {
-  return f.object(x).fields(f.field("name", x.name), f.field("layout", x.layout));
+  return f.object(x).fields(f.field("name", x.name), f.field("layout", x.layout),
+                            f.field("is_stream", x.is_stream));
 }
 
 class json_messages {
 public:
-  /// Errors: `invalid_argument`.
-  result<void> expose(const detail::json_type& message, const durable::message_types& handled);
+  /// `kinds` has an entry for each of the `handled` messages. Errors: `invalid_argument`.
+  result<void> expose(const detail::json_type& message, const durable::message_types& handled,
+                      const std::vector<detail::message_handler_kind>& kinds);
 
   /// Converts a `json_request` to a tagged value, and returns it with the metadata that a caller
   /// with the host's types would send. Errors: `malformed`, and those of `from_json`.
@@ -42,6 +45,7 @@ private:
     durable::stored_type local;
     const detail::type_description* reply = nullptr;
     std::string metadata;
+    bool is_stream = false;
   };
 
   std::map<std::string, entry> by_name_;

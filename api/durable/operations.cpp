@@ -352,6 +352,26 @@ result<std::uint64_t> clear_folder(const client& store, const std::string& set,
   return done ? result<std::uint64_t>{removed} : done.error();
 }
 
+/// Deletes the rows of a removed entity in batches. If its host has written its record meanwhile,
+/// that host has taken over the deletion.
+result<void> purge_removed_rows(const client& store, const std::string& set,
+                                const std::string& key) {
+  const durable::set_keys keys{set};
+  auto query = txns::keys_only_query(durable::range_of(keys, durable::folder::rows, key));
+  query.limit = durable::batch_erased_rows_max;
+  return api::read_pages(store, query, [&](const kv::range_reply& page) -> result<void> {
+    const auto& records = page.range.records;
+    if (records.empty())
+      return {};
+    const kv::key_range batch{records.front().key, records.back().key + '\0'};
+    const auto written = api::write_and_wait(
+      store, txns::single_block_txn({{txns::key_absent(keys.key(durable::folder::reminders, key))},
+                                     {kv::erase_step{batch}},
+                                     {}}));
+    return written ? result<void>{} : written.error();
+  });
+}
+
 } // namespace
 
 // -- pausing --------------------------------------------------------------------------------------
@@ -373,23 +393,24 @@ result<bool> is_durable_set_paused(client store, const std::string& set) {
 
 result<void> remove_durable_entity(const client& store, const std::string& set,
                                    const std::string& key) {
-  const auto erase_all = [&] {
+  const auto erase_all = [&](bool leaves_rows) {
     return edit_entity(
       store, set, key, durable::entity_ranges(durable::set_keys{set}, key),
       [&](const durable::set_editor& editor, const auto& found) {
-        return found.empty() && !editor.database().uses_database() ? durable::edit{}
-                                                                   : editor.remove_entity(key);
+        return found.empty() && !editor.database().uses_database()
+                 ? durable::edit{}
+                 : editor.remove_entity(key, leaves_rows);
       },
       "Nothing is stored for that entity.");
   };
-  if (auto erased = erase_all(); erased || erased.error().code != errc::too_many_keys)
+  if (auto erased = erase_all(false); erased || erased.error().code != errc::too_many_keys)
     return erased;
   const auto messages = remove_durable_messages(store, set, key);
   const auto letters = messages ? discard_dead_letters(store, set, key) : messages;
   if (!letters)
     return letters.error();
-  const auto rest = erase_all();
-  return rest || rest.error().code == errc::key_absent ? result<void>{} : rest;
+  auto rest = erase_all(true);
+  return rest || rest.error().code == errc::key_absent ? purge_removed_rows(store, set, key) : rest;
 }
 
 result<void> remove_durable_reminder(const client& store, const std::string& set,
@@ -440,7 +461,8 @@ result<void> remove_durable_message(const client& store, const std::string& set,
 
 result<bool> remove_durable_item(const client& store, const std::string& set,
                                  durable_item_kind kind, const durable_item& item) {
-  if (kind == durable_item_kind::state || kind == durable_item_kind::question)
+  if (kind == durable_item_kind::state || kind == durable_item_kind::question
+      || kind == durable_item_kind::row)
     return make_error(errc::invalid_argument,
                       "Only a reminder, a message or a dead letter can be removed as an item.");
   if (auto valid = durable::check_request_keys(item.key, {}); !valid)

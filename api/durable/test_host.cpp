@@ -1,4 +1,5 @@
 // Runs a `durable::engine` on a store in memory, for quorate/testing/durable_set.hpp.
+#include "quorate/node_options.hpp"
 #include "quorate/testing/durable_set.hpp"
 #include "api/durable/durable_entities.hpp"
 #include "api/durable/durable_host.hpp"
@@ -6,9 +7,12 @@
 #include "api/durable/test_peers.hpp"
 #include "api/queues/queue_requests.hpp"
 #include "runtime/durable/edits.hpp"
+#include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
 
 #include <algorithm>
+#include <map>
+#include <set>
 
 namespace quorate::testing {
 
@@ -33,38 +37,45 @@ public:
     return handlers_.set();
   }
 
-  result<std::string> request(const std::string& key, const message_type& type, std::string message,
-                              const std::string& idempotency_key) {
-    if (!idempotency_key.empty())
-      message = durable::stored_type{type.message}.canonical(std::move(message));
-    durable::reply_form form;
+  /// Without a timeout, the request doesn't wait.
+  shared_outcome request(const std::string& key, const message_type& type,
+                         const result<std::string>& message, const request_options& options) {
+    if (!message)
+      return outcome_of(message);
+    const auto& id = options.only_reads ? std::string{} : options.idempotency_key;
+    const auto timeout_ms = api::clamp_job_duration_ms(options.timeout);
+    const durable::call_id call{++last_number_};
+    pending_call pending{&type.reply};
     auto accepted = handlers_.accept(
-      durable::write_record(durable::request_record{idempotency_key, std::move(message)}),
-      durable::describe_request(type.message, type.reply), form);
+      {{id, id.empty() ? *message : durable::stored_type{type.message}.canonical(*message)},
+       {0, timeout_ms != 0 ? call.value : 0},
+       options.only_reads},
+      durable::describe_request(type.message, type.reply), pending.form);
     if (!accepted)
-      return problems.emplace_back(accepted.error());
-    engine_.request(durable::call_id{1}, key, std::move(*accepted), durable::never);
+      return outcome_of(problems.emplace_back(accepted.error()));
+    requests_.emplace(call, pending);
+    wait_ends_ms_.insert(now_.wall_ms + timeout_ms);
+    engine_.request(call, key, std::move(*accepted),
+                    now_.steady_ms + timeout_ms + durable::wait_margin_ms);
     settle();
-    const auto stored = std::exchange(reply_, std::nullopt).value();
-    return api::to_local_reply(durable::stored_type{type.reply},
-                               stored ? handlers_.messages().reply_in(form, stored->view())
-                                      : stored.error());
+    return pending.outcome;
   }
 
-  result<std::string> ask(const std::string& key, const kv::envelope& question) {
+  shared_outcome ask(const std::string& key, kv::envelope question) {
     if (const auto valid = durable::check_request_keys(key, {}); !valid)
-      return valid.error();
+      return outcome_of(valid.error());
     if (question.sender_set == handlers_.set())
-      return make_error(errc::invalid_argument, "The sender must belong to another set.");
-    peers.last_reply.reset();
-    peers.send(key, question);
+      return outcome_of(
+        make_error(errc::invalid_argument, "The sender must belong to another set."));
+    question.question_id = std::to_string(++last_number_);
+    auto out = questions_[question.question_id] = outcome_of(std::nullopt);
+    peers.send(key, std::move(question));
     settle();
-    if (!peers.last_reply)
-      return make_error(errc::deadline_exceeded, "The message waits for another attempt.");
-    std::string content{peers.last_reply->content.view()};
-    if (peers.last_reply->code != 0)
-      return error{static_cast<errc>(peers.last_reply->code), std::move(content)};
-    return content;
+    return out;
+  }
+
+  static shared_outcome outcome_of(std::optional<result<std::string>> value) {
+    return std::make_shared<shared_outcome::element_type>(std::move(value));
   }
 
   bool reply(const std::string& key, const message_type& type, const result<std::string>& outcome,
@@ -78,7 +89,8 @@ public:
 
   void advance(std::uint64_t duration_ms) {
     for (const auto end_ms = now_.wall_ms + duration_ms; now_.wall_ms < end_ms; settle()) {
-      auto next_ms = end_ms;
+      wait_ends_ms_.erase(wait_ends_ms_.begin(), wait_ends_ms_.upper_bound(now_.wall_ms));
+      auto next_ms = wait_ends_ms_.empty() ? end_ms : std::min(end_ms, *wait_ends_ms_.begin());
       for (const auto kind : {durable_item_kind::reminder, durable_item_kind::message})
         for (const auto& each : items(kind, {}))
           if (each.time_ms > now_.wall_ms)
@@ -99,11 +111,34 @@ public:
     return std::string{found != nullptr ? found->value.view() : ""};
   }
 
+  std::vector<std::pair<std::string, std::string>> stored_rows(std::string_view table_name,
+                                                               const std::string& key) const {
+    const auto prefix = keys_.rows(key) + durable::table_prefix(table_name);
+    std::vector<std::pair<std::string, std::string>> out;
+    for (const auto& record : store.read(kv::prefix_range(prefix)))
+      out.emplace_back(record.key.substr(prefix.size()), record.value.view());
+    return out;
+  }
+
   api::test_store store;
   api::test_peers peers;
   std::vector<error> problems;
+  std::vector<std::string> log;
 
 private:
+  struct pending_call {
+    const detail::type_description* reply = nullptr;
+    durable::reply_form form{};
+    shared_outcome outcome = outcome_of(std::nullopt);
+  };
+
+  void on_reply(durable::call_id call, const result<shared_bytes>& stored) {
+    const auto pending = requests_.extract(call).mapped();
+    *pending.outcome = api::to_local_reply(
+      durable::stored_type{*pending.reply},
+      stored ? handlers_.messages().reply_in(pending.form, stored->view()) : stored.error());
+  }
+
   /// Passes new keys to the engine's watches, and to the peers.
   void publish_writes() {
     const auto created = store.take_created();
@@ -112,11 +147,21 @@ private:
         if (record.key >= watch.keys.from && record.key < watch.keys.to)
           engine_.on_watch(watch.id, kv::watch_batch{watch.id, {{false, record, {}}}});
     peers.receive(created);
+    for (const auto& reply : std::exchange(peers.replies, {}))
+      if (const auto asked = questions_.extract(reply.question_id)) {
+        std::string content{reply.content.view()};
+        *asked.mapped() = reply.code == 0
+                            ? result<std::string>{std::move(content)}
+                            : error{static_cast<errc>(reply.code), std::move(content)};
+      }
   }
 
-  durable::handler_result run_handler(const durable::invocation& input) const {
+  durable::handler_result run_handler(const durable::invocation& input) {
     try {
-      return handlers_.run(input);
+      auto out = handlers_.run(input);
+      if (out.wait_delay_ms)
+        wait_ends_ms_.insert(now_.wall_ms + *out.wait_delay_ms);
+      return out;
     } catch (...) { // `run` catches only a `std::exception`.
       return {make_error(errc::handler_failed)};
     }
@@ -132,8 +177,10 @@ private:
       while (const auto next = engine_.next_invocation())
         engine_.finished(next->activation, run_handler(*next));
       auto effects = engine_.take_effects();
-      for (auto& [call, reply] : effects.replies)
-        reply_ = std::move(reply);
+      for (const auto& [call, reply] : effects.replies)
+        on_reply(call, reply);
+      for (const auto& call : effects.committed_calls)
+        log.insert(log.end(), call->log.begin(), call->log.end());
       for (auto& each : effects.problems)
         if (!each.key.empty() || each.reason.code != errc::key_absent) // No other set has a host.
           problems.push_back(std::move(each.reason));
@@ -150,7 +197,10 @@ private:
   durable::engine engine_;
   durable::instant now_{1, 1'893'456'000'000};
   std::vector<kv::watch_begin> watches_;
-  std::optional<result<shared_bytes>> reply_;
+  std::uint64_t last_number_ = 0;
+  std::map<durable::call_id, pending_call> requests_;
+  std::map<std::string, shared_outcome> questions_; ///< By their ids.
+  std::set<std::uint64_t> wait_ends_ms_;            ///< Wall times at which `advance` must stop.
 };
 
 durable_set_base::durable_set_base(const std::string& name, detail::durable_program program,
@@ -184,18 +234,44 @@ const std::vector<error>& durable_set_base::problems() const noexcept {
   return host_->problems;
 }
 
+const std::vector<std::string>& durable_set_base::log() const noexcept {
+  return host_->log;
+}
+
+std::vector<std::pair<std::string, std::string>> durable_set_base::stored_rows(
+  std::string_view table_name, const std::string& key) const {
+  return host_->stored_rows(table_name, key);
+}
+
 result<std::string> durable_set_base::run_request(const std::string& key, const message_type& type,
                                                   const result<std::string>& message,
                                                   const std::string& idempotency_key) {
-  return message ? host_->request(key, type, *message, idempotency_key) : message;
+  return host_->request(key, type, message, {idempotency_key})->value();
 }
 
 result<std::string> durable_set_base::run_question(const std::string& key, const message_type& type,
                                                    const result<std::string>& message,
                                                    const std::string& sender,
                                                    const std::string& sender_set) {
+  return begin_question(key, type, message, sender, sender_set)
+    ->value_or(make_error(errc::deadline_exceeded, "The message waits for another attempt."));
+}
+
+durable_set_base::shared_outcome durable_set_base::begin_request(const std::string& key,
+                                                                 const message_type& type,
+                                                                 const result<std::string>& message,
+                                                                 const request_options& options) {
+  auto limited = options;
+  if (limited.timeout.count() <= 0)
+    limited.timeout = node_options{}.deadline;
+  return host_->request(key, type, message, limited);
+}
+
+durable_set_base::shared_outcome durable_set_base::begin_question(
+  const std::string& key, const message_type& type, const result<std::string>& message,
+  const std::string& sender, const std::string& sender_set) {
   if (!message)
-    return message;
+    return host::outcome_of(message);
   return host_->ask(key, {kv::envelope_kind::question, sender_set, sender, type.message.layout,
                           *message, type.message.tag});
 }

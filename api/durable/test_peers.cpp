@@ -42,7 +42,7 @@ void test_peers::receive_messages(const std::vector<kv::record>& created) {
     const auto set = kv::unescape_name(key.substr(start, key.find('/', start) - start))
                        .value_or("");
     const auto receiver = durable::set_keys{set}.entity_of(durable::folder::inbox, key);
-    if (!receiver)
+    if (!receiver || durable::is_parked(key))
       continue;
     auto opened = durable::read_delivery(record.value).open();
     const bool is_question = opened.kind == kv::envelope_kind::question;
@@ -51,7 +51,7 @@ void test_peers::receive_messages(const std::vector<kv::record>& created) {
     if (set == set_)
       continue;
     if (opened.kind == kv::envelope_kind::entity_reply) {
-      last_reply = std::move(opened);
+      replies.push_back(std::move(opened));
     } else if (is_question) {
       opened.kind = kv::envelope_kind::entity_reply;
       opened.sender_set = set;

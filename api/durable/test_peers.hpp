@@ -10,7 +10,6 @@
 #include "runtime/durable/keys.hpp"
 #include "runtime/kv/envelope.hpp"
 
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,7 +31,7 @@ public:
 
   std::vector<testing::sent_message<std::string>> messages;
   std::vector<testing::sent_message<std::string>> jobs;
-  std::optional<kv::envelope> last_reply; ///< To an entity of another set.
+  std::vector<kv::envelope> replies; ///< To entities of other sets.
 
 private:
   struct question {

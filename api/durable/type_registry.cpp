@@ -58,6 +58,18 @@ result<durable::stored_type> type_registry::add(const detail::type_description& 
   return out;
 }
 
+result<void> type_registry::add_table(const std::string& name, const std::string& key_layout) {
+  const auto key = keys_.table(name);
+  const auto [recorded, is_new] = records_.try_emplace(key, record{key_layout, {}, true});
+  if (is_new || recorded->second.value == key_layout)
+    return {};
+  return make_error(errc::invalid_argument,
+                    "The keys of the table '" + name + "' have another type: the set has recorded "
+                      + recorded->second.value + ", and this process has " + key_layout
+                      + ". Give the table a new name or, if it has no rows, delete the key " + key
+                      + '.');
+}
+
 result<bool> type_registry::write() {
   // The layouts for release 0.4.0 come first: their prefix sorts last.
   for (auto next = records_.rbegin(); next != records_.rend(); ++next) {

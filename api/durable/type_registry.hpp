@@ -24,6 +24,8 @@ public:
   /// under the name of its `message`. Errors: `invalid_argument`.
   result<durable::stored_type> add(const detail::type_description& type,
                                    const detail::type_description* message = nullptr);
+  /// Likewise for the type of a table's keys.
+  result<void> add_table(const std::string& name, const std::string& key_layout);
   /// Writes the changed records. Returns false if another process has changed a record meanwhile.
   result<bool> write();
 

@@ -149,14 +149,18 @@ void shards::state::run_shard_event_callback(const sharding::shard_event& event,
       counts.acquired_total += event.is_start ? 1 : 0;
       counts.owned_count = event.is_start ? counts.owned_count + 1 : counts.owned_count - 1;
     });
-  if (!event.is_start)
-    return shard_calls_->drain_shard(
+  if (!event.is_start) {
+    shard_calls_->drain_shard(
       event.shard_number, event.reason,
       [self = shared_from_this(), queue, owned, returned](bool is_graceful) {
         queue->add_job([=] {
           returned(!run_shard_callback(*queue, self->callbacks_.on_end, owned) || !is_graceful);
         });
       });
+    if (on_drain_)
+      queue->add_job([on_drain = on_drain_, number = event.shard_number] { on_drain(number); });
+    return;
+  }
   shard_calls_->update_state_machine([&](auto& all, std::uint64_t) {
     all.inbound().prepare_shard(event.shard_number, event.token);
   });

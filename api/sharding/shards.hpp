@@ -45,6 +45,11 @@ public:
   void qualify() noexcept {
     options_.is_qualified = true;
   }
+  /// `on_drain` gets the number of each shard that has stopped accepting calls, and that now waits
+  /// for its running calls. Must be called before `join`.
+  void set_drain_callback(std::function<void(std::uint32_t)> on_drain) {
+    on_drain_ = std::move(on_drain);
+  }
   /// Sets `shard_options::is_fenced`. Must be called before `join`.
   void declare_fenced();
   /// Blocks like `shards::join`. The caller must call `close` later, even after an error.
@@ -88,7 +93,8 @@ private:
 
   const std::shared_ptr<client::state> client_;
   const shard_callbacks callbacks_;
-  sharding::shard_options options_; ///< Constant after `join`.
+  sharding::shard_options options_;             ///< Constant after `join`.
+  std::function<void(std::uint32_t)> on_drain_; ///< Likewise. May be empty.
   const std::shared_ptr<api::shard_set_calls> shard_calls_;
   const std::shared_ptr<api::wait_group> posted_replies_ = std::make_shared<api::wait_group>();
   std::atomic<bool> is_subscribed_to_owners_{false};

@@ -71,6 +71,9 @@ struct durable_options {
   /// Each call then gets its own span id. May block, but calls beyond 10,000 waiting calls are
   /// dropped, which is reported as a problem.
   std::function<void(const committed_call&)> on_committed_call{};
+  /// The number of requests, and that of questions, that may wait for one entity. More fail with
+  /// `overloaded`, as do requests while all waiting requests occupy `staged_bytes_max`.
+  std::size_t waiters_max = 16'384;
 };
 
 /// Options of `durable_entities::request`.
@@ -78,8 +81,15 @@ struct request_options {
   /// All requests to one entity with this key take effect once, and get the same reply or handler
   /// error. Such a request is retried automatically until its timeout. Empty: at-most-once.
   std::string idempotency_key{};
-  std::chrono::milliseconds timeout{}; ///< Zero: the client's request timeout.
-  std::string traceparent{};           ///< See quorate/trace.hpp. An invalid value is ignored.
+  /// Zero: the client's request timeout. A request that still waits by then fails with `not_ready`.
+  std::chrono::milliseconds timeout{};
+  std::string traceparent{}; ///< See quorate/trace.hpp. An invalid value is ignored.
+  /// The owner refuses the request with `invalid_argument`, unless its handler is from `on_read` or
+  /// `stream`. In return, it is retried automatically until its timeout, and stores nothing.
+  bool only_reads = false;
+  /// Called once if the handler makes the request wait. Must not block. Its argument ends the wait
+  /// early with `not_ready`, and may be called at any time, from any thread.
+  std::function<void(std::function<void()> stop_waiting)> on_wait{};
 };
 
 /// A handler's answer to `durable_entities::request_json`.
@@ -97,6 +107,7 @@ struct exposed_message {
   std::string request_reference{};
   std::string reply_reference{};
   std::map<std::string, std::string> components{}; ///< The schemas of those structs, by name.
+  bool is_stream = false;                          ///< See `durable_behavior::stream`.
 };
 
 /// The result of `durable_entities::find_exposure`.
@@ -104,6 +115,7 @@ enum class message_exposure : std::uint8_t {
   unknown, ///< No host has published its messages, as those of release 0.5.0 don't.
   none,
   request,
+  stream, ///< Also as a stream.
 };
 
 /// The result of `durable_entities::diagnose_request`.
@@ -155,9 +167,9 @@ public:
   ///
   /// Errors: the handler's own; `handler_failed` if it threw; `malformed` if the owner can't read
   /// the message or the state, or has other fields for the message or the reply; `memory_full`;
-  /// `database_unavailable`; those of `shards::call`. After `outcome_unknown` the request may have
-  /// taken effect, after any other error this attempt has not. A handler must not make requests; it
-  /// sends messages.
+  /// `database_unavailable`; `not_ready`; those of `shards::call`. After `outcome_unknown` the
+  /// request may have taken effect, after any other error this attempt has not. A handler must not
+  /// make requests; it sends messages.
   template <class Message>
   result<reply_to<Message>> request(const std::string& key, const Message& message,
                                     const request_options& options = {}) const {
@@ -170,10 +182,7 @@ public:
   void request(const std::string& key, const Message& message, const request_options& options,
                client::callback<reply_to<Message>> done) const {
     send(key, request_type_of<Message>(), detail::write_message(message), options,
-         [callback = std::move(done)](const result<std::string>& reply) {
-           if (callback)
-             callback(detail::read_reply<reply_to<Message>>(reply));
-         });
+         decoding<Message>(std::move(done)));
   }
 
   /// Sends a request to an entity of an `entity_set`, which must be this set.
@@ -184,6 +193,16 @@ public:
     return detail::read_reply<reply_to<Message>>(
       send_and_wait(receiver.key, request_type_of<Message>(),
                     for_set(receiver.set, detail::write_message(message)), options));
+  }
+
+  /// Likewise, but calls `done` instead of blocking.
+  template <class Message, class... Listed>
+  void request(const entity_ref<Listed...>& receiver, const Message& message,
+               const request_options& options, client::callback<reply_to<Message>> done) const {
+    detail::require_listed<Message, Listed...>();
+    send(receiver.key, request_type_of<Message>(),
+         for_set(receiver.set, detail::write_message(message)), options,
+         decoding<Message>(std::move(done)));
   }
 
   /// Sends an exposed message by its name, as JSON. The entity's owner converts the message and the
@@ -225,6 +244,14 @@ private:
     static const auto& out = make_request_type(detail::description_of<Message>(),
                                                detail::description_of<reply_to<Message>>());
     return out;
+  }
+
+  template <class Message>
+  static client::callback<std::string> decoding(client::callback<reply_to<Message>> done) {
+    return [callback = std::move(done)](const result<std::string>& reply) {
+      if (callback)
+        callback(detail::read_reply<reply_to<Message>>(reply));
+    };
   }
 
   static result<durable_entities> join_program(const client& store, const std::string& name,

@@ -78,6 +78,7 @@ enum class errc : std::uint16_t {
   /// one.
   database_unavailable = 72,
   not_found = 73, ///< A durable entity's refusal: what the message names doesn't exist.
+  not_ready = 74, ///< A durable entity's handler still makes the request wait. Safe to retry.
 
   // -- 100 to 149: identity -----------------------------------------------------------------------
   storage_not_empty = 100,    ///< Provisioning needs empty storage.

@@ -171,7 +171,8 @@ public:
 
   /// Sends `log` the problems of this node's durable sets and queue workers that have no callback
   /// of their own: up to ten per second and set or queue, from any thread. Without `log`, one per
-  /// second goes to standard error. `service::node_service` sets its own log.
+  /// second goes to standard error. `service::node_service` sets its own log. The lines of
+  /// `durable_context::log` go the same way, without a rate limit.
   void set_problem_log(std::function<void(const handler_problem&)> log);
 
   /// Runs work here while this node leads.

@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace quorate {
 
@@ -87,6 +88,7 @@ struct committed_call {
   std::chrono::nanoseconds handler_duration{};
   std::chrono::nanoseconds duration{}; ///< Until the commit was confirmed.
   error failure{};                     ///< A refusal, the handler's error, or `handler_failed`.
+  std::vector<std::string> log{};      ///< The lines of `durable_context::log`.
 };
 
 } // namespace quorate

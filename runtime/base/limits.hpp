@@ -106,6 +106,14 @@ inline constexpr std::size_t durable_output_bytes_max = std::size_t{4} << 20;
 /// The reminders of one entity, which are stored and rewritten as one value.
 inline constexpr std::size_t durable_reminders_max = 4'096;
 inline constexpr std::size_t durable_reminder_bytes_max = std::size_t{1} << 20;
+/// The rows of one durable entity, in all of its tables. The bytes include the keys.
+inline constexpr std::size_t durable_rows_max = 1'000'000;
+inline constexpr std::size_t durable_rows_bytes_max = std::size_t{64} << 20;
+/// One row's encoded key, and its value, which must fit into a reply.
+inline constexpr std::size_t durable_row_key_bytes_max = 1'024;
+inline constexpr std::size_t durable_row_bytes_max = std::size_t{512} << 10;
+/// This many writes of rows count as one of the `durable_outputs_max`.
+inline constexpr std::size_t durable_row_writes_per_output = 4;
 
 // -- job queues -----------------------------------------------------------------------------------
 /// Maximum size of a job's value, and of its result. Store larger data under separate keys.

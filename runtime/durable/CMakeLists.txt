@@ -24,14 +24,19 @@ quorate_runtime_sources(
   engine_database.cpp
   engine_handlers.cpp
   engine_reminders.cpp
+  engine_waiting.cpp
   entity_reader.cpp
+  entity_rows.cpp
   group_commit.cpp
   invariants.cpp
   keys.cpp
   message_types.cpp
+  parked_questions.cpp
   questions.cpp
   read_fence.cpp
   records.cpp
   rewriter.cpp
+  row_set.cpp
   shard_scanner.cpp
+  waiting_requests.cpp
   wakeup_scheduler.cpp)

@@ -4,8 +4,10 @@
 #include "runtime/base/shard_of.hpp"
 #include "runtime/durable/agenda.hpp"
 #include "runtime/durable/effects.hpp"
+#include "runtime/durable/entity_rows.hpp"
 #include "runtime/durable/handler.hpp"
 #include "runtime/durable/keys.hpp"
+#include "runtime/durable/parked_questions.hpp"
 #include "runtime/durable/questions.hpp"
 
 #include <cstddef>
@@ -18,9 +20,9 @@
 
 namespace quorate::durable {
 
-/// A request, reminder or message, from its arrival until its changes are durable.
+/// A request, reminder, message or purge of rows, from its arrival until its changes are durable.
 struct task {
-  enum class source : std::uint8_t { request, reminder, inbox };
+  enum class source : std::uint8_t { request, reminder, inbox, purge };
 
   source origin = source::request;
   delivery content;
@@ -35,8 +37,12 @@ struct task {
   revision stored_at{};      ///< The revision at which a message was stored.
   bool follows_next_page = false; ///< The inbox's next page may have to precede this reminder.
   bool is_inherited = false;      ///< The shard's previous owner may have run this delivery.
-  /// The request arrived before the entity's load, which is a linearizable read of its state.
-  bool precedes_load = false;
+  /// The request needs no `read_fence`: it arrived before the entity's load, which is a
+  /// linearizable read, or before the change that has woken it.
+  bool is_fenced = false;
+  waiter_id waiter{};           ///< See `incoming_request`.
+  bool has_waited = false;      ///< The request has been among the `waiting_requests`.
+  bool has_seen_entity = false; ///< The entity existed when its handler made the request wait.
   /// The store has refused the handler's changes, which counts as a failed attempt.
   std::optional<error> refusal;
 
@@ -47,6 +53,9 @@ struct task {
   bool is_dead = false;                   ///< That attempt was the last.
   std::shared_ptr<committed_call> report; ///< See `handler_result`.
 
+  bool is_parked_question() const {
+    return origin == source::inbox && is_parked(inbox_key);
+  }
   /// Identifies a reminder or message among those of its entity. Never zero. A reminder that
   /// replaces another has the same name, so its message counts, too.
   std::uint64_t delivery_hash() const {
@@ -90,6 +99,9 @@ struct wakeup_state {
   bool has_backlog = false;            ///< The oldest waiting delivery remains after this wake-up.
   std::uint64_t next_inbox_ms = never; ///< When the inbox has to be read again.
   std::set<std::string> postponed_reminders{};
+  /// Later rounds belong to the next wake-up, so that requests can't make this one last forever.
+  std::uint64_t parked_round_max = 0;
+  bool holds_parked = false;      ///< A parked question can't be attempted now.
   std::uint64_t retry_ms = never; ///< When postponed or dropped deliveries are tried again.
 };
 
@@ -105,7 +117,9 @@ struct activation {
   shared_bytes state;      ///< Includes the staged changes.
   reminder_list reminders; ///< Includes the staged changes.
   question_table questions;
-  bool has_questions = false; ///< During a load: their pages have to be read.
+  parked_questions parked;
+  entity_rows rows;
+  std::set<folder> unread_folders; ///< During a load: their pages have to be read.
   bool has_dead_letters = false;
   std::multimap<std::string, std::string> dead_reminders; ///< Store keys, by the reminder's name.
   std::map<std::string, reply_lookup> lookups;
@@ -129,13 +143,17 @@ struct activation {
   std::optional<std::list<activation*>::iterator> idle_position;
   std::uint64_t idle_since_ms = 0;
   std::size_t cached_bytes = 0;
+
+  bool exists() const noexcept {
+    return !state.empty() || !rows.empty();
+  }
 };
 
 /// Returns the questions as the handler of the first task sees them.
 inline question_view view_questions(const activation& entity) {
   const auto& next = entity.mailbox.front();
   return entity.questions.view(next.origin != task::source::request ? next.content : delivery{},
-                               !entity.state.empty() || !entity.reminders.empty());
+                               entity.exists() || !entity.reminders.empty());
 }
 
 using activation_map = std::map<activation_id, activation>;

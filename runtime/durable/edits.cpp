@@ -20,19 +20,16 @@ std::string letter_group(const kv::record& letter, const std::string& name) {
   return letter.key.substr(0, letter.key.rfind('/') + 1) + name;
 }
 
-result<reminder_list> read_stored_list(const kv::record& list) {
-  return list.mod_revision ? read_record<reminder_list>(list.value.view()) : reminder_list{};
-}
-
 /// Inserts a reminder that is due immediately. Returns false if the list's limits don't allow it.
-bool insert_due_reminder(reminder_list& list, const delivery& letter) {
+bool insert_due_reminder(entity_record& record, const delivery& letter) {
+  auto& list = record.reminders;
   const auto later = std::find_if(list.begin(), list.end(),
                                   [](const delivery& x) { return x.due_ms != 0; });
   const auto added = list.insert(
     later, delivery{letter.reminder, 0, 0, letter.message,
                     make_notes({}, letter.has_phase() ? letter.annotation() : "")});
   if (list.size() <= limits::durable_reminders_max
-      && write_record(list).size() <= limits::durable_reminder_bytes_max)
+      && write_entity_record(list, record.rows).size() <= limits::durable_reminder_bytes_max)
     return true;
   list.erase(added);
   return false;
@@ -62,7 +59,7 @@ kv::key_range range_of(const set_keys& keys, folder kind, const std::string& ent
 std::vector<kv::key_range> entity_ranges(const set_keys& keys, const std::string& entity) {
   return {range_of(keys, folder::state, entity), range_of(keys, folder::reminders, entity),
           range_of(keys, folder::inbox, entity), range_of(keys, folder::dead, entity),
-          kv::single_key(keys.asker(entity))};
+          kv::single_key(keys.asker(entity)),    range_of(keys, folder::rows, entity)};
 }
 
 std::string reminder_of(const kv::record& letter) {
@@ -205,13 +202,13 @@ kv::txn set_editor::set_database(attachment next, const kv::txn_block& changes) 
   return txns::single_block_txn(std::move(block));
 }
 
-edit set_editor::remove_entity(const std::string& entity) const {
+edit set_editor::remove_entity(const std::string& entity, bool leaves_rows) const {
   const auto state_key = keys_.key(folder::state, entity);
   kv::txn_block changes;
   for (const auto& range : entity_ranges(keys_, entity))
     if (range.from == state_key && database_.uses_database())
       changes.then.push_back(txns::put(state_key, std::string{tombstone}));
-    else
+    else if (!leaves_rows || range.from != keys_.rows(entity))
       changes.then.emplace_back(kv::erase_step{range});
   return make_edit({entity}, changes, legacy_token_of(entity));
 }
@@ -257,15 +254,16 @@ edit set_editor::settle(folder kind, const std::vector<kv::record>& records,
 result<edit> set_editor::remove_reminder(const std::string& entity, const std::string& name,
                                          const kv::record& list,
                                          const std::vector<std::string>& letter_keys) const {
-  auto reminders = read_stored_list(list);
-  if (!reminders)
-    return reminders.error();
+  auto record = read_entity_record(list.value.view());
+  if (!record)
+    return record.error();
   const auto key = keys_.key(folder::reminders, entity);
   kv::txn_block changes{{txns::mod_revision_equals(key, list.mod_revision)}, {}, {}};
-  if (const auto found = find_reminder(*reminders, name); found != reminders->end()) {
-    reminders->erase(found);
-    changes.then.push_back(reminders->empty() ? txns::erase(key)
-                                              : txns::put(key, write_record(*reminders)));
+  auto& reminders = record->reminders;
+  if (const auto found = find_reminder(reminders, name); found != reminders.end()) {
+    reminders.erase(found);
+    auto value = write_entity_record(reminders, record->rows);
+    changes.then.push_back(value.empty() ? txns::erase(key) : txns::put(key, std::move(value)));
   }
   for (const auto& letter_key : letter_keys)
     changes.then.push_back(txns::erase(letter_key));
@@ -278,7 +276,7 @@ retry_edit set_editor::retry(const std::vector<kv::record>& letters,
   retry_edit out;
   kv::txn_block changes;
   std::set<std::string> entities;
-  std::map<std::string, result<reminder_list>> opened;
+  std::map<std::string, result<entity_record>> opened;
   std::set<std::string> extended;
   revision legacy_token{};
   std::size_t bytes = 0;
@@ -300,14 +298,14 @@ retry_edit set_editor::retry(const std::vector<kv::record>& letters,
       if (list == lists.end())
         break;
       if (opened.count(*entity) == 0) {
-        opened.emplace(*entity, read_stored_list(list->second));
+        opened.emplace(*entity, read_entity_record(list->second.value.view()));
         changes.conditions.push_back(txns::mod_revision_equals(
           keys_.key(folder::reminders, *entity), list->second.mod_revision));
         bytes += list->second.value.size();
       }
-      auto& reminders = opened.at(*entity);
-      if (!reminders || find_reminder(*reminders, letter.reminder) == reminders->end()) {
-        if (!reminders || !insert_due_reminder(*reminders, letter)) {
+      auto& record = opened.at(*entity);
+      if (!record || find_reminder(record->reminders, letter.reminder) == record->reminders.end()) {
+        if (!record || !insert_due_reminder(*record, letter)) {
           ++out.kept;
           continue;
         }
@@ -322,7 +320,8 @@ retry_edit set_editor::retry(const std::vector<kv::record>& letters,
   }
   for (const auto& entity : extended)
     changes.then.push_back(
-      txns::put(keys_.key(folder::reminders, entity), write_record(*opened.at(entity))));
+      txns::put(keys_.key(folder::reminders, entity),
+                write_entity_record(opened.at(entity)->reminders, opened.at(entity)->rows)));
   static_cast<edit&>(out) = make_edit(entities, changes, legacy_token);
   return out;
 }

@@ -108,7 +108,8 @@ public:
   /// Replaces the attachment and raises its epoch, with the conditions and steps of `changes`.
   kv::txn set_database(attachment next, const kv::txn_block& changes) const;
   /// Deletes the `entity_ranges`. In a set with a database, a tombstone replaces the state.
-  edit remove_entity(const std::string& entity) const;
+  /// No handler sees the rows that `leaves_rows` leaves, and the entity's next load purges them.
+  edit remove_entity(const std::string& entity, bool leaves_rows = false) const;
   /// Deletes keys of `entity`, or of any entities if `entity` is empty. The store refuses more than
   /// `limits::keys_per_change_max` keys.
   edit erase(const std::string& entity, const std::vector<kv::key_range>& ranges) const;

@@ -79,6 +79,7 @@ void engine::acquire(std::uint32_t shard, revision token) {
 }
 
 void engine::release(std::uint32_t shard) {
+  drain(shard);
   const auto owned = shards_.extract(shard);
   if (!owned)
     return;
@@ -137,37 +138,50 @@ bool engine::request(call_id call, std::string key, incoming_request content,
   added.request_hash = content.hash;
   added.type_index = content.type_index;
   added.traceparent = std::move(content.traceparent);
+  added.waiter = content.waiter;
+  admit(entity, added);
   const auto size = request_size(entity, added);
-  request_bytes_ += size;
-  if (!added.idempotency_key.empty())
-    if (auto& lookup = entity.lookups[added.idempotency_key]; lookup.tasks++ == 0)
-      lookup.read = reader_.probe(entity, added.idempotency_key);
   const auto waiting = entity.mailbox.size();
   advance(entity);
-  return waiting < mailbox_window && waiting * size < mailbox_window_bytes;
+  return content.waiter || (waiting < mailbox_window && waiting * size < mailbox_window_bytes);
+}
+
+/// Accounts for a request that enters the mailbox, and looks up its idempotency key.
+void engine::admit(activation& entity, const task& request) {
+  request_bytes_ += request_size(entity, request);
+  if (!request.idempotency_key.empty())
+    if (auto& lookup = entity.lookups[request.idempotency_key]; lookup.tasks++ == 0)
+      lookup.read = reader_.probe(entity, request.idempotency_key);
+}
+
+task engine::remove_first(activation& entity, std::list<task>& tasks) {
+  auto out = std::move(tasks.front());
+  tasks.pop_front();
+  if (out.origin == task::source::request) {
+    request_bytes_ -= request_size(entity, out) + out.reply.size();
+    if (const auto lookup = entity.lookups.find(out.idempotency_key);
+        lookup != entity.lookups.end() && --lookup->second.tasks == 0)
+      entity.lookups.erase(lookup);
+  } else if (out.origin != task::source::purge) {
+    --entity.wakeup->tasks;
+  }
+  return out;
 }
 
 /// Removes the first of `tasks`, and sends `reply` if that task is a request.
 void engine::complete(activation& entity, std::list<task>& tasks, result<shared_bytes> reply) {
-  const auto& done = tasks.front();
+  const auto done = remove_first(entity, tasks);
   if (reply && done.report != nullptr)
     effects_.committed_calls.push_back(done.report);
-  if (done.origin != task::source::request) {
-    --entity.wakeup->tasks;
-  } else {
-    // A stored reply is the same at every owner.
-    const bool is_from_cache = reply && !done.has_changes && !done.precedes_load
-                               && done.idempotency_key.empty();
-    if (is_from_cache && !mutated(mutant::durable_read_unfenced))
-      fence_.hold(done.call, {entity.location.first, entity.token}, std::move(*reply));
-    else
-      effects_.replies.emplace_back(done.call, std::move(reply));
-    request_bytes_ -= request_size(entity, done) + done.reply.size();
-    if (const auto lookup = entity.lookups.find(done.idempotency_key);
-        lookup != entity.lookups.end() && --lookup->second.tasks == 0)
-      entity.lookups.erase(lookup);
-  }
-  tasks.pop_front();
+  if (done.origin != task::source::request)
+    return;
+  // A stored reply is the same at every owner.
+  const bool is_from_cache = reply && !done.has_changes && !done.is_fenced
+                             && done.idempotency_key.empty();
+  if (is_from_cache && !mutated(mutant::durable_read_unfenced))
+    fence_.hold(done.call, {entity.location.first, entity.token}, std::move(*reply));
+  else
+    effects_.replies.emplace_back(done.call, std::move(reply));
 }
 
 // -- activation and passivation -------------------------------------------------------------------
@@ -193,6 +207,8 @@ activation& engine::activate(address location) {
 
 /// Takes the entity's next step after any event. May destroy the activation.
 void engine::advance(activation& entity) {
+  if (entity.is_loaded && entity.rows.needs_purge() && entity.staged.empty() && !entity.is_running)
+    stage_purge(entity);
   if (entity.wakeup)
     wakeups_.collect_reminders(entity);
   const bool can_start = is_ready(entity)
@@ -213,7 +229,8 @@ void engine::advance(activation& entity) {
   entity.idle_since_ms = now().steady_ms;
   constexpr std::size_t index_bytes = 200; // The activation's nodes in the maps and the list.
   entity.cached_bytes = sizeof(activation) + index_bytes + 2 * entity.location.second.size()
-                        + entity.state.size() + entity.questions.bytes();
+                        + entity.state.size() + entity.questions.bytes() + entity.parked.bytes()
+                        + entity.rows.bytes();
   for (const auto& each : entity.reminders)
     entity.cached_bytes += sizeof(delivery) + each.reminder.size() + each.message.size();
   for (const auto& [name, letter] : entity.dead_reminders)
@@ -251,8 +268,10 @@ entity_reader::callbacks engine::reader_callbacks() {
 void engine::end_load(activation& entity, const result<void>& outcome) {
   entity.load = {};
   entity.is_loaded = static_cast<bool>(outcome);
-  if (outcome)
+  if (outcome) {
+    schedule_parked(entity);
     return agenda_.set_reminder(entity.location, clock_.due_ms(entity.reminders));
+  }
   if (!sharding::is_transient(outcome.error().code))
     report(entity, "The entity can't be loaded", outcome.error());
   while (!entity.mailbox.empty())
@@ -332,6 +351,7 @@ effects engine::take_effects() {
     advance_database();
   if (now().steady_ms >= stuck_check_ms_)
     report_stuck_handlers();
+  resume_due_requests();
   do
     start_wakeups();
   while (readmit());
@@ -355,7 +375,8 @@ effects engine::take_effects() {
 }
 
 std::uint64_t engine::due_ms() const {
-  auto out = std::min({writer_.due_ms(), scanner_.due_ms(), guard_.due_ms(), stuck_check_ms_});
+  auto out = std::min(
+    {writer_.due_ms(), scanner_.due_ms(), guard_.due_ms(), waiting_.due_ms(), stuck_check_ms_});
   if (database_)
     out = std::min(out, database_due_ms());
   if (!idle_.empty())
@@ -370,6 +391,8 @@ engine_counts engine::counts() const {
   out.active = activations_.size();
   out.staged_bytes = writer_.staged_bytes();
   out.scheduled = agenda_.size();
+  out.waiting_requests = waiting_.size();
+  out.rows_loaded_total = reader_.rows_loaded_total();
   auto since_ms = agenda_.waiting_since_ms(now());
   for (const auto id : wakeups_.active())
     since_ms = std::min(since_ms, activations_.at(id).wakeup->waiting_since_ms);

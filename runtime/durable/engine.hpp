@@ -22,7 +22,9 @@
 #include "runtime/durable/group_commit.hpp"
 #include "runtime/durable/read_fence.hpp"
 #include "runtime/durable/shard_scanner.hpp"
+#include "runtime/durable/waiting_requests.hpp"
 #include "runtime/durable/wakeup_scheduler.hpp"
+#include "runtime/queues/schedule_rule.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -54,6 +56,9 @@ struct engine_options {
   std::uint64_t unknown_type_retry_ms = 60'000;
   std::uint32_t crashes_max = 4;
   std::optional<database_options> database{}; ///< Set if the host has a database.
+  std::size_t waiters_max = 16'384;
+  std::size_t erased_rows_max = batch_erased_rows_max; ///< Per transaction. Tests lower it.
+  queues::time_zone_lookup time_zones{};
 };
 
 struct engine_counts {
@@ -68,6 +73,9 @@ struct engine_counts {
   std::uint64_t scheduled = 0; ///< Entities that wait for a reminder or a message.
   /// How long the oldest due reminder has waited, or the oldest inbox has had a backlog.
   std::uint64_t overdue_ms = 0;
+  std::uint64_t waiting_requests = 0;
+  std::uint64_t waits_total = 0;
+  std::uint64_t rows_loaded_total = 0;
 };
 
 /// Validates an entity's key and an optional idempotency key.
@@ -84,9 +92,14 @@ public:
   /// it precedes the next owner, or fails.
   void release(std::uint32_t shard);
   void release_all();
+  /// Precedes `release` in a hand-off: from now on, the shard's waiting requests fail with
+  /// `not_ready`, so that their callers repeat them at the next owner.
+  void drain(std::uint32_t shard);
 
   /// Returns false if the key's next request should wait for this request's reply.
   bool request(call_id call, std::string key, incoming_request content, std::uint64_t deadline_ms);
+  /// Fails the request with `not_ready`, now or when its handler would make it wait.
+  void stop_waiting(const std::string& key, const waiter_id& waiter);
   bool has_runnable() const noexcept {
     return !runnable_.empty() && writer_.staged_bytes() < options_.staged_bytes_max;
   }
@@ -117,6 +130,7 @@ private:
   struct owned_shard {
     revision token{};
     std::uint64_t acquired_ms = 0; ///< Steady time.
+    bool is_draining = false;
   };
   /// The latest `control_record`, and the edits that the activations don't reflect yet.
   struct control_state {
@@ -149,6 +163,8 @@ private:
   void advance(activation& entity);
   void leave_cache(activation& entity);
   void passivate(activation& entity);
+  void admit(activation& entity, const task& request);
+  task remove_first(activation& entity, std::list<task>& tasks);
   void complete(activation& entity, std::list<task>& tasks, result<shared_bytes> reply);
   void report(const activation& entity, const std::string& context, const error& reason,
               std::string traceparent = {});
@@ -160,7 +176,7 @@ private:
   void settle_expiry(activation& entity, bool is_stalled);
 
   // -- engine_handlers.cpp: from the mailbox to the commit
-  static bool is_ready(const activation& entity);
+  bool is_ready(const activation& entity) const;
   bool has_request(const activation& entity) const;
   bool prepare_request(activation& entity);
   bool prepare_delivery(activation& entity);
@@ -168,23 +184,38 @@ private:
                       result<change_set> changes);
   void finish_delivery(activation& entity, const handler_result& outcome,
                        result<change_set> changes);
-  void add_reply(const activation& entity, const result<shared_bytes>& reply,
+  void add_reply(const activation& entity, const delivery& asked, const result<shared_bytes>& reply,
                  const handler_result& outcome, change_set& changes);
   key_write inbox_write(const std::string& set, const std::string& key, kv::envelope message);
+  result<change_set> write_outputs(const activation& entity, handler_result& outcome);
   result<change_set> apply(activation& entity, handler_result& outcome);
+  void write_state(activation& entity, handler_result& outcome, change_set& changes);
+  void remove_message(activation& entity, const std::string& inbox_key, change_set& changes);
   void stage(activation& entity, change_set changes);
   void report_stuck_handlers();
 
+  // -- engine_waiting.cpp
+  void end_wait(const task& request);
+  void park_request(activation& entity, const handler_result& outcome);
+  void resume_requests(activation& entity, std::list<task> woken);
+  void resume_due_requests();
+  void park_question(activation& entity, const handler_result& outcome);
+  void fail_question(activation& entity, const error& reason);
+  bool settle_wait(activation& entity);
+  void wake_waiters(activation& entity, bool is_by_delivery);
+  void schedule_parked(const activation& entity);
+
   // -- engine_commits.cpp
+  void stage_purge(activation& entity);
   void on_commit(commit_result outcome);
   void on_committed(activation& entity);
   void on_commit_failed(activation& entity, const error& reason);
   void roll_back(activation& entity);
 
   // -- engine_reminders.cpp
-  void repeat_periodic_reminder(const task& handled, handler_result& outcome) const;
-  result<void> change_reminders(activation& entity, const handler_result& outcome,
-                                change_set& changes);
+  result<void> repeat_reminder(const task& handled, handler_result& outcome) const;
+  result<void> change_record(activation& entity, const handler_result& outcome,
+                             const entity_rows::plan& rows, change_set& changes);
   result<void> cancel_dead_letters(const activation& entity, const handler_result& outcome,
                                    change_set& changes) const;
   void stage_failed_attempt(activation& entity, error reason, bool is_final);
@@ -229,6 +260,7 @@ private:
   std::list<activation*> idle_; ///< The least recently used entity first.
   std::size_t cached_bytes_ = 0;
   std::size_t request_bytes_ = 0;
+  waiting_requests waiting_;
 
   std::uint64_t last_request_ = 0;
   request_id commit_request_{};

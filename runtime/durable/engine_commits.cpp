@@ -1,4 +1,5 @@
 // The part of `engine` that releases replies after a commit, and rolls back a failed commit.
+#include "runtime/base/mutants.hpp"
 #include "runtime/durable/engine.hpp"
 #include "runtime/queues/keys.hpp"
 
@@ -6,6 +7,17 @@
 #include <set>
 
 namespace quorate::durable {
+
+/// Stages the deletion of the next dropped rows. The entity has no other staged task.
+void engine::stage_purge(activation& entity) {
+  const auto& key = entity.location.second;
+  change_set changes;
+  entity.rows.apply(keys_.rows(key), entity.rows.prepare_purge(options_.erased_rows_max), changes);
+  changes.writes.push_back({keys_.key(folder::reminders, key),
+                            write_entity_record(entity.reminders, entity.rows.status())});
+  entity.mailbox.emplace_front().origin = task::source::purge;
+  stage(entity, std::move(changes));
+}
 
 void engine::on_commit(commit_result outcome) {
   const auto& failure = outcome.failure;
@@ -48,8 +60,8 @@ void engine::on_commit(commit_result outcome) {
       if (auto* entity = find(id))
         on_commit_failed(*entity, failure);
     for (const auto id : std::set<activation_id>{decided.begin(), decided.end()})
-      if (auto* entity = find(id))
-        roll_back(*entity);
+      if (auto* entity = find(id)) // A failed purge has unloaded its entity.
+        entity->is_loaded ? roll_back(*entity) : advance(*entity);
   }
   for (const auto& [shard, token] : outcome.lost)
     if (const auto owned = shards_.find(shard);
@@ -85,7 +97,11 @@ void engine::on_commit_failed(activation& entity, const error& reason) {
     report(entity, "The store refused a write", reason);
   }
   auto& failed = entity.staged.front();
-  if (failed.origin != task::source::request) {
+  if (failed.origin == task::source::purge) { // The next load resumes the purge.
+    end_load(entity,
+             make_error(errc::unreachable, "Erased rows can't be deleted: " + reason.message));
+    agenda_.hint_reminder(entity.location, now().wall_ms + options_.store_retry_ms);
+  } else if (failed.origin != task::source::request) {
     const bool is_store_at_fault = reason.code == errc::outcome_unknown
                                    || base::has_trait(reason.code, base::out_of_space);
     if (!is_store_at_fault && !failed.failure && !failed.content.is_expiry()) {
@@ -105,6 +121,10 @@ void engine::roll_back(activation& entity) {
     entity.staged.splice(entity.staged.end(), entity.mailbox, entity.mailbox.begin());
   while (!entity.staged.empty()) {
     auto& last = entity.staged.back();
+    if (last.origin == task::source::purge) {
+      entity.staged.pop_back();
+      continue;
+    }
     request_bytes_ -= std::exchange(last.reply, {}).size();
     last.failure.reset();
     last.report = nullptr;
@@ -112,6 +132,10 @@ void engine::roll_back(activation& entity) {
     auto& queue = last.origin == task::source::request ? entity.mailbox : entity.wakeup->deliveries;
     queue.splice(queue.begin(), entity.staged, std::prev(entity.staged.end()));
   }
+  if (!mutated(mutant::durable_request_not_woken))
+    resume_requests(entity, waiting_.take_all(entity.location));
+  for (auto& each : entity.mailbox) // The entity's creation may be among the discarded changes.
+    each.has_seen_entity = false;
   entity.is_cautious = true;
   entity.is_loaded = false;
   reader_.load(entity);

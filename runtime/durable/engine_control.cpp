@@ -1,4 +1,5 @@
 // The part of `engine` that follows operators' actions, and the `crash_guard`.
+#include "runtime/base/mutants.hpp"
 #include "runtime/durable/engine.hpp"
 #include "runtime/kv/txn_builder.hpp"
 
@@ -52,11 +53,12 @@ void engine::on_control(const kv::record& stored) {
 /// been committed.
 void engine::apply_control() {
   auto affected = control_.is_paused ? wakeups_.active() : std::set<activation_id>{};
+  auto edited = control_.has_edited_all ? waiting_.entities() : std::vector<address>{};
   if (control_.has_edited_all)
     for (const auto& [id, entity] : activations_)
       affected.insert(id);
   for (const auto& key : control_.edited) {
-    const address location{shard_of(key), key};
+    const auto& location = edited.emplace_back(shard_of(key), key);
     if (const auto active = by_address_.find(location); active != by_address_.end())
       affected.insert(active->second->id);
     if (shards_.count(location.first) != 0)
@@ -75,6 +77,12 @@ void engine::apply_control() {
     if (entity.wakeup)
       wakeups_.abort(entity, now().steady_ms);
   }
+  for (const auto& location : edited)
+    if (waiting_.count(location) != 0 && !mutated(mutant::durable_request_not_woken)) {
+      auto& entity = activate(location);
+      resume_requests(entity, waiting_.take_all(location));
+      advance(entity);
+    }
   // A short pause may have stopped these wake-ups.
   for (const auto id : std::set<activation_id>{wakeups_.active()})
     advance(activations_.at(id));

@@ -31,9 +31,14 @@ result<void> check_outputs(const handler_result& outcome) {
 
 // -- starting handlers ----------------------------------------------------------------------------
 
-bool engine::is_ready(const activation& entity) {
-  return entity.is_loaded && !entity.is_running
-         && entity.staged.size() < (entity.is_cautious ? 1 : staged_per_entity_max);
+/// The replies of many woken requests may exceed the limit that `request` enforces.
+bool engine::is_ready(const activation& entity) const {
+  const bool is_limited = entity.is_cautious || request_bytes_ >= options_.staged_bytes_max;
+  const bool is_purging = entity.rows.needs_purge()
+                          || (!entity.staged.empty()
+                              && entity.staged.front().origin == task::source::purge);
+  return entity.is_loaded && !entity.is_running && !is_purging
+         && entity.staged.size() < (is_limited ? 1 : staged_per_entity_max);
 }
 
 bool engine::has_request(const activation& entity) const {
@@ -78,7 +83,8 @@ std::optional<invocation> engine::next_invocation() {
                         next.call,
                         view_questions(*entity),
                         std::move(traceparent),
-                        next.origin == task::source::reminder};
+                        next.origin == task::source::reminder,
+                        entity->rows.view()};
     }
     advance(*entity);
   }
@@ -96,12 +102,12 @@ bool engine::prepare_request(activation& entity) {
     return fail(
       make_error(errc::deadline_exceeded, "The request expired in the entity's mailbox."));
   if (next.idempotency_key.empty())
-    return true;
+    return !settle_wait(entity);
   const auto& earlier = entity.lookups.at(next.idempotency_key).reply;
   if (!earlier)
     return fail(earlier.error());
   if (earlier->empty())
-    return true;
+    return !settle_wait(entity);
   const auto record = read_record<reply_record>(earlier->view());
   if (!record)
     return fail(record.error());
@@ -130,7 +136,7 @@ bool engine::prepare_delivery(activation& entity) {
                  "Its process has crashed too often while the handler was running; crashes_max is "
                    + std::to_string(options_.crashes_max) + '.'),
       true);
-  return !refusal && !is_poison;
+  return !refusal && !is_poison && !settle_wait(entity);
 }
 
 void engine::report_stuck_handlers() {
@@ -165,6 +171,12 @@ void engine::finished(activation_id id, handler_result outcome) {
       {entity->location.second, std::move(each), false, outcome.traceparent});
   if (std::exchange(entity->is_result_stale, false))
     return advance(*entity);
+  const bool is_delivery = entity->mailbox.front().origin != task::source::request;
+  if (outcome.failure.code == errc::not_ready) {
+    ++counts_.waits_total;
+    is_delivery ? park_question(*entity, outcome) : park_request(*entity, outcome);
+    return advance(*entity);
+  }
   auto changes = apply(*entity, outcome);
   if (!changes) {
     auto failure = changes.error();
@@ -176,10 +188,10 @@ void engine::finished(activation_id id, handler_result outcome) {
     outcome.report->failure = changes ? error{} : changes.error();
     entity->mailbox.front().report = outcome.report;
   }
-  if (entity->mailbox.front().origin == task::source::request)
-    finish_request(*entity, outcome, std::move(changes));
-  else
+  if (is_delivery)
     finish_delivery(*entity, outcome, std::move(changes));
+  else
+    finish_request(*entity, outcome, std::move(changes));
   advance(*entity);
 }
 
@@ -210,7 +222,7 @@ void engine::finish_delivery(activation& entity, const handler_result& outcome,
   if (handler_result nothing; code == errc::refused || code == errc::not_found)
     changes = apply(entity, nothing);
   if (changes) {
-    add_reply(entity, reply, outcome, *changes);
+    add_reply(entity, entity.mailbox.front().content, reply, outcome, *changes);
     return stage(entity, std::move(*changes));
   }
   const auto kind = outcome.kind;
@@ -223,10 +235,11 @@ void engine::finish_delivery(activation& entity, const handler_result& outcome,
   complete(entity, entity.mailbox, shared_bytes{});
 }
 
-/// Adds the outcome of the first task to the inbox of its sender, if the task is a question.
-void engine::add_reply(const activation& entity, const result<shared_bytes>& reply,
-                       const handler_result& outcome, change_set& changes) {
-  const auto question = entity.mailbox.front().content.open();
+/// Adds the outcome of a message to the inbox of its sender, if the message is a question.
+void engine::add_reply(const activation& entity, const delivery& asked,
+                       const result<shared_bytes>& reply, const handler_result& outcome,
+                       change_set& changes) {
+  const auto question = asked.open();
   if (question.kind != kv::envelope_kind::question)
     return;
   auto answer = reply_envelope(question, options_.set, entity.location.second, reply,
@@ -243,32 +256,61 @@ key_write engine::inbox_write(const std::string& set, const std::string& key,
           write_record(seal(std::move(message)))};
 }
 
-/// Applies a handler's result to the activation, and returns the writes. Changes nothing on error.
-result<change_set> engine::apply(activation& entity, handler_result& outcome) {
-  if (outcome.failure.code != errc::none)
-    return outcome.failure;
+void engine::remove_message(activation& entity, const std::string& inbox_key, change_set& changes) {
+  changes.writes.push_back({inbox_key, {}});
+  entity.parked.erase(inbox_key);
+}
+
+/// Returns the writes of the messages and jobs, and records where each strict question is.
+result<change_set> engine::write_outputs(const activation& entity, handler_result& outcome) {
   if (const auto valid = check_outputs(outcome); !valid)
     return valid.error();
   change_set changes;
   changes.jobs = outcome.jobs;
-  for (const auto& each : outcome.messages)
+  for (const auto& each : outcome.messages) {
     changes.writes.push_back(inbox_write(
       each.set, each.key,
       {each.question_tag.empty() ? kv::envelope_kind::message : kv::envelope_kind::question,
        options_.set, entity.location.second, each.layout, each.message, each.question_tag, 0, 0,
        each.question_id, each.is_strict, false, outcome.traceparent}));
-  if (changes.bytes() > limits::durable_output_bytes_max)
-    return make_error(errc::value_too_large,
-                      "The messages and jobs of a handler call are limited to 4 MiB together.");
+    for (auto& question : outcome.questions)
+      if (each.is_strict && question.id == each.question_id)
+        question.record.inbox_id = id_in(changes.writes.back().key);
+  }
+  auto bytes = changes.bytes();
+  const auto prefix_bytes = outcome.rows.empty() ? 0 : keys_.rows(entity.location.second).size();
+  for (const auto& [key, value] : outcome.rows.puts)
+    bytes += prefix_bytes + key.size() + value.size();
+  if (bytes > limits::durable_output_bytes_max)
+    return make_error(
+      errc::value_too_large,
+      "The messages, jobs and rows of a handler call are limited to 4 MiB together.");
+  return changes;
+}
+
+/// Applies a handler's result to the activation, and returns the writes. Changes nothing on error.
+result<change_set> engine::apply(activation& entity, handler_result& outcome) {
+  if (outcome.failure.code != errc::none)
+    return outcome.failure;
+  auto changes = write_outputs(entity, outcome);
+  auto rows = changes ? entity.rows.prepare(outcome, options_.erased_rows_max) : changes.error();
+  if (!rows)
+    return rows.error();
+  const auto& handled = entity.mailbox.front();
   const auto questions = view_questions(entity);
   if (const auto valid = entity.questions.prepare(questions, now().wall_ms, outcome); !valid)
     return valid.error();
-  repeat_periodic_reminder(entity.mailbox.front(), outcome);
-  if (const auto cancelled = cancel_dead_letters(entity, outcome, changes); !cancelled)
+  if (const auto repeated = repeat_reminder(handled, outcome); !repeated)
+    return repeated.error();
+  if (const auto cancelled = cancel_dead_letters(entity, outcome, *changes); !cancelled)
     return cancelled.error();
-  if (const auto changed = change_reminders(entity, outcome, changes); !changed)
+  if (const auto changed = change_record(entity, outcome, *rows, *changes); !changed)
     return changed.error();
-  entity.questions.apply(keys_.asker(entity.location.second), questions, outcome, changes);
+  changes->is_visible = rows->has_changes() || outcome.erases || questions.answered
+                        || !outcome.questions.empty() || !outcome.cancelled_questions.empty();
+  entity.questions.apply(keys_.asker(entity.location.second), questions, outcome, *changes);
+  if (rows->has_changes() || rows->changes_status)
+    entity.rows.apply(keys_.rows(entity.location.second), std::move(*rows), *changes);
   for (const auto& change : outcome.reminders)
     entity.dead_reminders.erase(change.reminder);
   if (outcome.erases) {
@@ -278,18 +320,23 @@ result<change_set> engine::apply(activation& entity, handler_result& outcome) {
   for (const auto& each : outcome.messages)
     if (each.set != options_.set)
       reader_.check_receiver(each.set, now().steady_ms);
-  if (const auto& handled = entity.mailbox.front(); handled.origin == task::source::inbox)
-    changes.writes.push_back({handled.inbox_key, {}});
-  const bool is_forced = outcome.forces_export && control_.uses_database;
-  if (outcome.state && (is_forced || *outcome.state != entity.state)) {
-    entity.state = std::move(*outcome.state);
-    const bool leaves_tombstone = entity.state.empty() && control_.uses_database
-                                  && !mutated(mutant::database_erase_leaves_no_tombstone);
-    changes.writes.push_back({keys_.key(folder::state, entity.location.second),
-                              leaves_tombstone ? shared_bytes::copy_of(tombstone) : entity.state});
-  }
+  if (handled.origin == task::source::inbox)
+    remove_message(entity, handled.inbox_key, *changes);
+  write_state(entity, outcome, *changes);
   entity.passivates = outcome.passivates;
   return changes;
+}
+
+void engine::write_state(activation& entity, handler_result& outcome, change_set& changes) {
+  const bool is_forced = outcome.forces_export && control_.uses_database;
+  if (!outcome.state || (!is_forced && *outcome.state == entity.state))
+    return;
+  entity.state = std::move(*outcome.state);
+  const bool leaves_tombstone = entity.state.empty() && control_.uses_database
+                                && !mutated(mutant::database_erase_leaves_no_tombstone);
+  changes.writes.push_back({keys_.key(folder::state, entity.location.second),
+                            leaves_tombstone ? shared_bytes::copy_of(tombstone) : entity.state});
+  changes.is_visible = true;
 }
 
 /// Moves the first task out of the mailbox. Even a task without changes waits for earlier commits,
@@ -297,11 +344,11 @@ result<change_set> engine::apply(activation& entity, handler_result& outcome) {
 void engine::stage(activation& entity, change_set changes) {
   auto& handled = entity.mailbox.front();
   request_bytes_ += handled.reply.size();
-  handled.has_changes = !changes.writes.empty() || !changes.jobs.empty()
-                        || !changes.erased_prefix.empty();
+  handled.has_changes = !changes.empty();
   if (!handled.has_changes
       && (entity.staged.empty() || mutated(mutant::durable_reply_before_commit)))
     return complete(entity, entity.mailbox, handled.reply);
+  const bool wakes_waiters = handled.has_changes && changes.is_visible;
   if (handled.has_changes) {
     changes.activation = entity.id;
     changes.shard = {entity.location.first, entity.token};
@@ -309,6 +356,8 @@ void engine::stage(activation& entity, change_set changes) {
     writer_.stage(std::move(changes));
   }
   entity.staged.splice(entity.staged.end(), entity.mailbox, entity.mailbox.begin());
+  if (wakes_waiters)
+    wake_waiters(entity, handled.origin != task::source::request);
 }
 
 } // namespace quorate::durable

@@ -2,6 +2,7 @@
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/durable/engine.hpp"
+#include "runtime/kv/key_ranges.hpp"
 #include "runtime/queues/transitions.hpp"
 
 #include <algorithm>
@@ -27,10 +28,6 @@ bool replace_reminder(reminder_list& reminders, const delivery& change) {
   return true;
 }
 
-shared_bytes encode_reminders(const reminder_list& reminders) {
-  return reminders.empty() ? std::string{} : write_record(reminders);
-}
-
 /// Returns the notes of a delivery's next attempt.
 std::string retry_notes(const delivery& failed, const error& reason,
                         const reminder_list& reminders) {
@@ -38,8 +35,7 @@ std::string retry_notes(const delivery& failed, const error& reason,
   const bool is_reminder = !failed.reminder.empty();
   const bool is_periodic = is_reminder && failed.open().period_ms != 0;
   const bool has_space = !is_reminder
-                         || encode_reminders(reminders).size()
-                              < limits::durable_reminder_bytes_max / 4;
+                         || write_record(reminders).size() < limits::durable_reminder_bytes_max / 4;
   return make_notes(queues::truncate_utf8(to_string(reason), has_space ? cause_bytes_max : 0),
                     is_periodic && !failed.has_phase() ? phase_mark + std::to_string(failed.due_ms)
                                                        : std::string{failed.annotation()});
@@ -64,28 +60,42 @@ void mark_dead_letter(delivery& letter, const question_view& questions) {
 } // namespace
 
 /// Sets the next occurrence before the handler's own changes, which may cancel or replace it.
-void engine::repeat_periodic_reminder(const task& handled, handler_result& outcome) const {
+result<void> engine::repeat_reminder(const task& handled, handler_result& outcome) const {
   const auto& fired = handled.content;
   if (fired.reminder.empty() || outcome.erases)
-    return;
-  const auto period_ms = std::min(fired.open().period_ms, limits::job_duration_ms_max);
+    return {};
+  const auto repeat_at = [&](std::uint64_t due_ms, std::uint64_t delay_ms) {
+    outcome.reminders.insert(outcome.reminders.begin(), {fired.reminder, due_ms, 0, fired.message,
+                                                         make_notes({}, std::to_string(delay_ms))});
+  };
+  const auto content = fired.open();
+  if (content.kind == kv::envelope_kind::cron_reminder) {
+    const auto rule = queues::schedule_rule::parse(content.subject, options_.time_zones);
+    if (!rule)
+      return rule.error();
+    if (const auto next_ms = rule->next_occurrence_after(now().wall_ms))
+      repeat_at(*next_ms, *next_ms - now().wall_ms);
+    return {};
+  }
+  const auto period_ms = std::min(content.period_ms, limits::job_duration_ms_max);
   if (period_ms == 0)
-    return;
+    return {};
   const auto due_ms = fired.has_phase()
                         ? sharding::parse_decimal(fired.annotation().substr(1)).value_or(0)
                         : fired.due_ms;
   const auto late_ms = due_ms != 0 ? now().wall_ms - std::min(now().wall_ms, due_ms) : 0;
-  outcome.reminders.insert(outcome.reminders.begin(),
-                           {fired.reminder, now().wall_ms + period_ms - late_ms % period_ms, 0,
-                            fired.message, make_notes({}, std::to_string(period_ms))});
+  repeat_at(now().wall_ms + period_ms - late_ms % period_ms, period_ms);
+  return {};
 }
 
-/// Removes the handled reminder, and applies the handler's changes. Changes nothing on error.
-result<void> engine::change_reminders(activation& entity, const handler_result& outcome,
-                                      change_set& changes) {
+/// Writes the `entity_record`: removes the handled reminder, and applies the handler's changes.
+/// Changes nothing on error.
+result<void> engine::change_record(activation& entity, const handler_result& outcome,
+                                   const entity_rows::plan& rows, change_set& changes) {
   const auto& handled = entity.mailbox.front();
   const bool has_fired = handled.origin == task::source::reminder;
-  bool has_changed = has_fired || (outcome.erases && !entity.reminders.empty());
+  bool has_changed = has_fired || rows.changes_status
+                     || (outcome.erases && !entity.reminders.empty());
   if (!has_changed && outcome.reminders.empty())
     return {};
   auto reminders = outcome.erases ? reminder_list{} : entity.reminders;
@@ -101,7 +111,7 @@ result<void> engine::change_reminders(activation& entity, const handler_result& 
   }
   if (!has_changed)
     return {};
-  auto encoded = encode_reminders(reminders);
+  auto encoded = write_entity_record(reminders, rows.status);
   if (encoded.size() > limits::durable_reminder_bytes_max)
     return make_error(errc::value_too_large,
                       "An entity's reminders are limited to 1 MiB together.");
@@ -118,7 +128,8 @@ result<void> engine::cancel_dead_letters(const activation& entity, const handler
   if (!entity.has_dead_letters || mutated(mutant::durable_dead_letter_outlives_cancel))
     return {};
   if (outcome.erases) {
-    changes.erased_prefix = keys_.key(folder::dead, entity.location.second, {});
+    changes.erased_ranges.push_back(
+      kv::prefix_range(keys_.key(folder::dead, entity.location.second, {})));
     return {};
   }
   std::set<std::string_view> letters;
@@ -146,7 +157,7 @@ void engine::stage_failed_attempt(activation& entity, error reason, bool is_fina
   const auto delay_ms = options_.retry_backoff.delay_after_failures(retry.attempts);
   retry.due_ms = now().wall_ms + delay_ms;
   if (failed.is_dead) {
-    add_reply(entity, reason, {}, changes);
+    add_reply(entity, failed.content, reason, {}, changes);
     const auto questions = view_questions(entity);
     entity.questions.on_dead_letter(keys_.asker(key), questions, changes);
     mark_dead_letter(retry, questions);
@@ -165,12 +176,16 @@ void engine::stage_failed_attempt(activation& entity, error reason, bool is_fina
   }
   if (is_reminder) {
     replace_reminder(entity.reminders, retry);
-    changes.writes.push_back(
-      {keys_.key(folder::reminders, key), encode_reminders(entity.reminders)});
+    changes.writes.push_back({keys_.key(folder::reminders, key),
+                              write_entity_record(entity.reminders, entity.rows.status())});
   } else if (failed.is_dead) {
-    changes.writes.push_back({failed.inbox_key, {}});
+    remove_message(entity, failed.inbox_key, changes);
   } else {
-    changes.writes.push_back({failed.inbox_key, write_record(retry)});
+    if (failed.is_parked_question()) // It returns to its position in the inbox.
+      remove_message(entity, failed.inbox_key, changes);
+    changes.writes.push_back(
+      {keys_.key(folder::inbox, key, {}).append(unparked_id(failed.inbox_key)),
+       write_record(retry)});
     wakeups_.block_inbox(entity, delay_ms);
   }
   failed.failure = std::move(reason);

@@ -4,12 +4,19 @@
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
 
+#include <array>
+
 namespace quorate::durable {
 
 namespace {
 
 constexpr std::size_t reads_in_flight_max = 256;
 constexpr std::uint64_t page_keys_max = 256;
+constexpr std::size_t row_pages_in_flight_max = 4;
+constexpr std::uint64_t row_page_keys_max = 4'096;
+
+/// The first read of a load asks whether the entity has keys to load in each of these folders.
+constexpr std::array paged_folders{folder::dead, folder::open, folder::inbox, folder::rows};
 
 /// Copies the value, which would otherwise keep a whole network buffer alive.
 shared_bytes first_value(const kv::range_result& range) {
@@ -17,23 +24,30 @@ shared_bytes first_value(const kv::range_result& range) {
                                : shared_bytes::copy_of(range.records.front().value.view());
 }
 
-kv::store_request page_request(kv::key_range keys) {
+kv::store_request page_request(kv::key_range keys, std::uint64_t limit = page_keys_max) {
   auto page = txns::key_value_query(std::move(keys));
-  page.limit = page_keys_max;
+  page.limit = limit;
   return kv::range_request{std::move(page)};
 }
 
 result<void> load_from(const std::vector<kv::txn_step_result>& steps, activation& entity) {
-  const auto encoded = first_value(std::get<kv::range_result>(steps.at(1)));
-  auto reminders = encoded.empty() ? reminder_list{} : read_record<reminder_list>(encoded.view());
-  if (!reminders)
-    return reminders.error();
-  entity.state = state_in(first_value(std::get<kv::range_result>(steps.at(0))));
-  entity.reminders = std::move(*reminders);
-  entity.has_dead_letters = !std::get<kv::range_result>(steps.at(2)).records.empty();
+  const auto range_at = [&](std::size_t step) -> const auto& {
+    return std::get<kv::range_result>(steps.at(step));
+  };
+  auto record = read_entity_record(first_value(range_at(1)).view());
+  if (!record)
+    return record.error();
+  entity.state = state_in(first_value(range_at(0)));
+  entity.reminders = std::move(record->reminders);
+  entity.unread_folders.clear();
+  for (std::size_t index = 0; index < paged_folders.size(); ++index)
+    if (!range_at(2 + index).records.empty())
+      entity.unread_folders.insert(paged_folders[index]);
+  entity.has_dead_letters = entity.unread_folders.count(folder::dead) != 0;
   entity.dead_reminders.clear();
-  entity.has_questions = !std::get<kv::range_result>(steps.at(3)).records.empty();
   entity.questions = {};
+  entity.parked = {};
+  entity.rows = {std::move(record->rows), entity.unread_folders.count(folder::rows) != 0};
   return {};
 }
 
@@ -45,39 +59,54 @@ request_id entity_reader::read(pending_read query) {
   return id;
 }
 
+kv::key_range entity_reader::range_to_load(folder kind, const std::string& key) const {
+  return kind == folder::dead    ? keys_.dead_reminders(key)
+         : kind == folder::inbox ? keys_.parked(key)
+                                 : kv::prefix_range(keys_.key(kind, key, {}));
+}
+
 kv::store_request entity_reader::to_request(const pending_read& query,
                                             const std::string& key) const {
   if (query.kind == folder::reply)
     return page_request(kv::single_key(keys_.key(folder::reply, key, query.argument)));
-  if (query.kind == folder::inbox)
-    return page_request(kv::prefix_range(keys_.key(folder::inbox, key, {})));
-  if (query.kind == folder::dead)
-    return page_request({query.argument, keys_.dead_reminders(key).to});
-  if (query.kind == folder::open)
-    return page_request({query.argument, kv::prefix_range(keys_.asker(key)).to});
+  if (query.kind == folder::inbox && !is_parked(query.argument))
+    return page_request(keys_.messages(key));
   if (query.kind == folder::layout)
     return kv::range_request{
       txns::first_key_query(kv::prefix_range(set_keys{query.argument}.prefix(folder::layout)))};
+  if (query.kind != folder::state)
+    return page_request({query.argument, range_to_load(query.kind, key).to},
+                        query.kind == folder::rows ? row_page_keys_max : page_keys_max);
   kv::txn_block all;
   for (const auto kind : {folder::state, folder::reminders})
     all.then.emplace_back(txns::key_value_query(kv::single_key(keys_.key(kind, key))));
-  for (const auto kind : {folder::dead, folder::open})
-    all.then.emplace_back(txns::first_key_query(kv::prefix_range(keys_.key(kind, key, {}))));
+  for (const auto kind : paged_folders)
+    all.then.emplace_back(txns::first_key_query(
+      kind == folder::inbox ? keys_.parked(key) : kv::prefix_range(keys_.key(kind, key, {}))));
   if (host_.on_state_absent)
     all.then.emplace_back(txns::key_value_query(mark_range(keys_, partition_of(key))));
   return kv::txn_read_request{txns::single_block_txn(std::move(all))};
 }
 
+void entity_reader::send_read(request_id id, pending_read query) {
+  const auto* entity = find_activation(activations_, query.activation);
+  if (entity == nullptr && query.kind != folder::layout)
+    return;
+  effects_.requests.emplace_back(
+    id, sharding::request{to_request(query, entity != nullptr ? entity->location.second : "")});
+  sent_reads_.emplace(id, std::move(query));
+}
+
 void entity_reader::send_reads() {
   while (!queued_reads_.empty() && sent_reads_.size() < reads_in_flight_max) {
     auto next = queued_reads_.extract(queued_reads_.begin());
-    const auto* entity = find_activation(activations_, next.mapped().activation);
-    if (entity == nullptr && next.mapped().kind != folder::layout)
-      continue;
-    effects_.requests.emplace_back(
-      next.key(), sharding::request{
-                    to_request(next.mapped(), entity != nullptr ? entity->location.second : "")});
-    sent_reads_.insert(std::move(next));
+    send_read(next.key(), std::move(next.mapped()));
+  }
+  while (!queued_row_pages_.empty() && sent_row_pages_.size() < row_pages_in_flight_max) {
+    auto [id, query] = std::move(queued_row_pages_.extract(queued_row_pages_.begin()).mapped());
+    send_read(id, std::move(query));
+    if (sent_reads_.count(id) != 0)
+      sent_row_pages_.insert(id);
   }
 }
 
@@ -87,6 +116,7 @@ void entity_reader::on_reply(request_id id, store_response reply) {
   const auto sent = sent_reads_.extract(id);
   if (!sent)
     return;
+  sent_row_pages_.erase(id);
   const auto& query = sent.mapped();
   if (query.kind == folder::layout) {
     if (const auto found = sharding::to_range_reply(std::move(reply));
@@ -102,10 +132,8 @@ void entity_reader::on_reply(request_id id, store_response reply) {
   if (entity == nullptr)
     return;
   const auto lookup = entity->lookups.find(query.argument);
-  if (id == entity->load && query.kind == folder::dead) {
-    on_dead_reminders(*entity, sharding::to_range_reply(std::move(reply)));
-  } else if (id == entity->load && query.kind == folder::open) {
-    on_questions(*entity, sharding::to_range_reply(std::move(reply)));
+  if (id == entity->load && query.kind != folder::state) {
+    on_page(*entity, query.kind, sharding::to_range_reply(std::move(reply)));
   } else if (id == entity->load) {
     on_entity(*entity, reply);
   } else if (entity->wakeup && id == entity->wakeup->inbox_read) {
@@ -187,45 +215,50 @@ void entity_reader::on_entity(activation& entity, const store_response& reply) {
 void entity_reader::load(activation& entity) {
   entity.load = read({entity.id, folder::state});
   for (auto& waiting : entity.mailbox)
-    waiting.precedes_load = true;
+    waiting.is_fenced = true;
 }
 
 void entity_reader::load_rest(activation& entity) {
-  if (std::exchange(entity.has_questions, false)) {
-    entity.load = read({entity.id, folder::open, keys_.asker(entity.location.second)});
-    for (auto& waiting : entity.mailbox) // Another owner may write between the two reads.
-      waiting.precedes_load = false;
-  } else if (entity.has_dead_letters) {
-    entity.load = read(
-      {entity.id, folder::dead, keys_.dead_reminders(entity.location.second).from});
-  } else {
-    host_.on_loaded(entity, {});
+  if (entity.unread_folders.empty())
+    return host_.on_loaded(entity, {});
+  const auto kind = entity.unread_folders.extract(entity.unread_folders.begin()).value();
+  entity.load = read({entity.id, kind, range_to_load(kind, entity.location.second).from});
+  if (kind == folder::open || kind == folder::rows)
+    for (auto& waiting : entity.mailbox) // Another owner may write between the reads.
+      waiting.is_fenced = false;
+}
+
+result<void> entity_reader::load_page(activation& entity, folder kind,
+                                      const std::vector<kv::record>& records) {
+  if (kind == folder::open)
+    return entity.questions.load(keys_.asker(entity.location.second), records);
+  if (kind == folder::rows) {
+    entity.rows.load(keys_.rows(entity.location.second), records);
+    rows_loaded_total_ += records.size();
+    return {};
   }
-}
-
-void entity_reader::on_questions(activation& entity, const result<kv::range_reply>& page) {
-  const auto loaded = page ? entity.questions.load(keys_.asker(entity.location.second),
-                                                   page->range.records)
-                           : page.error();
-  if (!loaded)
-    host_.on_loaded(entity, loaded);
-  else if (page->range.has_more && !page->range.records.empty())
-    entity.load = read({entity.id, folder::open, page->range.records.back().key + '\0'});
-  else
-    load_rest(entity);
-}
-
-void entity_reader::on_dead_reminders(activation& entity, const result<kv::range_reply>& page) {
-  if (!page)
-    return host_.on_loaded(entity, page.error());
-  for (const auto& record : page->range.records)
-    if (const auto letter = read_record<delivery>(record.value.view());
-        letter && !letter->reminder.empty())
+  for (const auto& record : records)
+    if (kind == folder::inbox)
+      entity.parked.load(record);
+    else if (const auto letter = read_record<delivery>(record.value.view());
+             letter && !letter->reminder.empty())
       entity.dead_reminders.emplace(letter->reminder, record.key);
-  if (page->range.has_more && !page->range.records.empty())
-    entity.load = read({entity.id, folder::dead, page->range.records.back().key + '\0'});
-  else
-    host_.on_loaded(entity, {});
+  return {};
+}
+
+void entity_reader::on_page(activation& entity, folder kind, const result<kv::range_reply>& page) {
+  if (const auto loaded = page ? load_page(entity, kind, page->range.records) : page.error();
+      !loaded)
+    return host_.on_loaded(entity, loaded);
+  if (!page->range.has_more || page->range.records.empty())
+    return load_rest(entity);
+  pending_read next{entity.id, kind, page->range.records.back().key + '\0'};
+  if (kind != folder::rows) {
+    entity.load = read(std::move(next));
+    return;
+  }
+  entity.load = request_id{++last_request_};
+  queued_row_pages_[entity.id] = {entity.load, std::move(next)};
 }
 
 void entity_reader::check_receiver(const std::string& set, std::uint64_t now_ms) {

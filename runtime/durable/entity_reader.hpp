@@ -60,6 +60,9 @@ public:
     send_probes();
   }
   void on_reply(request_id id, store_response reply);
+  std::uint64_t rows_loaded_total() const noexcept {
+    return rows_loaded_total_;
+  }
 
 private:
   struct pending_read {
@@ -72,12 +75,14 @@ private:
 
   request_id read(pending_read query);
   kv::store_request to_request(const pending_read& query, const std::string& key) const;
+  kv::key_range range_to_load(folder kind, const std::string& key) const;
+  void send_read(request_id id, pending_read query);
   void send_reads();
   void send_probes();
   void on_probes(const store_response& reply);
   void on_entity(activation& entity, const store_response& reply);
-  void on_questions(activation& entity, const result<kv::range_reply>& page);
-  void on_dead_reminders(activation& entity, const result<kv::range_reply>& page);
+  result<void> load_page(activation& entity, folder kind, const std::vector<kv::record>& records);
+  void on_page(activation& entity, folder kind, const result<kv::range_reply>& page);
 
   const set_keys& keys_;
   activation_map& activations_;
@@ -86,6 +91,11 @@ private:
   const callbacks host_;
   std::map<request_id, pending_read> queued_reads_;
   std::map<request_id, pending_read> sent_reads_;
+  /// The further pages of entities with many rows. Few such entities load at a time, the oldest
+  /// first.
+  std::map<activation_id, std::pair<request_id, pending_read>> queued_row_pages_;
+  std::set<request_id> sent_row_pages_;
+  std::uint64_t rows_loaded_total_ = 0;
   request_id probe_request_{};
   std::deque<std::pair<request_id, pending_read>> queued_probes_;
   std::vector<std::pair<request_id, pending_read>> sent_probes_;

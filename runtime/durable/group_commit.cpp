@@ -21,7 +21,9 @@ constexpr std::size_t batch_shards_max = 94;
 constexpr std::size_t block_steps_max = 28;
 constexpr std::size_t batch_steps_max = 790;
 constexpr std::size_t steps_per_job = 6; // Including the record of a job's question.
-static_assert(limits::durable_outputs_max * steps_per_job + 14 <= batch_steps_max);
+static_assert(limits::durable_outputs_max * steps_per_job + 16 <= batch_steps_max);
+// Each unused output may also let a handler call delete one dead letter.
+static_assert(limits::durable_row_writes_per_output + 1 <= steps_per_job);
 
 /// A batch is closed at this size, so that it doesn't delay other clients for long.
 constexpr std::size_t batch_bytes_target = std::size_t{1} << 20;
@@ -39,7 +41,7 @@ const std::string& key_of_job(const kv::txn_block& job) {
 
 std::size_t job_steps_of(const change_set& changes) {
   std::size_t out = 0;
-  for (const auto* jobs : {&changes.jobs, &changes.withdrawn_jobs})
+  for (const auto* jobs : {&changes.jobs, &changes.withdrawals})
     for (const auto& job : *jobs)
       out += 1 + job.conditions.size() + job.then.size();
   return out;
@@ -51,25 +53,29 @@ class merged_changes {
 public:
   bool has_capacity_for(const change_set& changes) const {
     // A transaction must not write a key that it also deletes.
-    for (const auto prefix : erased_prefixes_)
+    for (const auto* range : erased_ranges_)
       for (const auto& write : changes.writes)
-        if (write.key.compare(0, prefix.size(), prefix) == 0)
+        if (kv::in_range(*range, write.key))
           return false;
-    for (const auto& job : changes.withdrawn_jobs)
-      if (jobs_.count(job.conditions.front().keys.from) != 0)
+    // A condition doesn't see the writes of its own transaction.
+    for (const auto& block : changes.withdrawals)
+      if (const auto& key = block.conditions.front().keys.from;
+          jobs_.count(key) + writes_.count(key) != 0)
         return false;
     return bytes_ < batch_bytes_target
-           && writes_.size() + erased_prefixes_.size() + changes.writes.size() + 1 + job_steps_
-                  + job_steps_of(changes)
-                <= batch_steps_max;
+           && erased_rows_ + changes.erased_rows <= batch_erased_rows_max
+           && writes_.size() + erased_ranges_.size() + changes.writes.size()
+                  + changes.erased_ranges.size() + job_steps_ + job_steps_of(changes)
+                < batch_steps_max;
   }
 
   void add(const change_set& changes) {
     bytes_ += changes.bytes();
-    if (!changes.erased_prefix.empty()) {
-      const auto [first, end] = kv::find_range(writes_, kv::prefix_range(changes.erased_prefix));
+    erased_rows_ += changes.erased_rows;
+    for (const auto& range : changes.erased_ranges) {
+      const auto [first, end] = kv::find_range(writes_, range);
       writes_.erase(first, end);
-      erased_prefixes_.insert(changes.erased_prefix);
+      erased_ranges_.push_back(&range);
     }
     for (const auto& write : changes.writes) {
       if (const auto* replaced = std::exchange(writes_[write.key], &write))
@@ -78,8 +84,8 @@ public:
     }
     for (const auto& job : changes.jobs)
       jobs_.emplace(key_of_job(job), &job);
-    for (const auto& job : changes.withdrawn_jobs)
-      withdrawn_jobs_.push_back(&job);
+    for (const auto& block : changes.withdrawals)
+      withdrawals_.push_back(&block);
     job_steps_ += job_steps_of(changes);
   }
 
@@ -103,22 +109,23 @@ public:
           ? txns::erase(key)
           : txns::put(write->key, write->value, write->expires ? lease : lease_id{}));
     }
-    for (const auto prefix : erased_prefixes_) {
+    for (const auto* range : erased_ranges_) {
       const auto block = open_block();
-      blocks[block].then.emplace_back(kv::erase_step{kv::prefix_range(prefix)});
+      blocks[block].then.emplace_back(kv::erase_step{*range});
     }
     for (const auto& [key, job] : jobs_)
       job_blocks.emplace(key, txns::nest_block(out, open_block(), *job));
-    for (const auto* job : withdrawn_jobs_)
-      txns::nest_block(out, open_block(), *job);
+    for (const auto* block : withdrawals_)
+      txns::nest_block(out, open_block(), *block);
     return out;
   }
 
 private:
   std::map<std::string_view, const key_write*> writes_;
   std::map<std::string_view, const kv::txn_block*> jobs_;
-  std::set<std::string_view> erased_prefixes_;
-  std::vector<const kv::txn_block*> withdrawn_jobs_;
+  std::vector<const kv::key_range*> erased_ranges_;
+  std::vector<const kv::txn_block*> withdrawals_;
+  std::size_t erased_rows_ = 0;
   std::size_t job_steps_ = 0;
   std::size_t bytes_ = 0;
   std::size_t expiring_keys_ = 0;
@@ -138,7 +145,9 @@ kv::record record_read_by(const kv::txn_step_result& step) {
 } // namespace
 
 std::size_t change_set::bytes() const noexcept {
-  std::size_t out = sizeof(change_set) + erased_prefix.size();
+  std::size_t out = sizeof(change_set);
+  for (const auto& range : erased_ranges)
+    out += range.from.size() + range.to.size();
   for (const auto& write : writes)
     out += sizeof(key_write) + write.key.size() + write.value.size();
   for (const auto& job : jobs)

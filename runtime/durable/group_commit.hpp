@@ -30,6 +30,9 @@
 
 namespace quorate::durable {
 
+/// A transaction deletes this many rows at most, which is half of a step's work budget (ADR 41).
+inline constexpr std::size_t batch_erased_rows_max = 5'000;
+
 /// A shard's number and fencing token.
 using ownership = std::pair<std::uint32_t, revision>;
 
@@ -45,12 +48,18 @@ struct change_set {
   ownership shard;
   std::vector<key_write> writes{};
   std::vector<kv::txn_block> jobs{};
-  std::string erased_prefix{}; ///< If set, all keys with this prefix are deleted.
+  std::vector<kv::key_range> erased_ranges{}; ///< They contain no key of `writes`.
   /// The changes remove a message from its inbox, or record its failed attempt. A store that is
   /// full accepts such changes if they are alone in their transaction.
   bool is_inbox_delivery = false;
-  std::vector<kv::txn_block> withdrawn_jobs{}; ///< The first condition of each has the job's key.
+  /// Each block withdraws a job or a question, and its first condition has the key that decides.
+  std::vector<kv::txn_block> withdrawals{};
+  std::size_t erased_rows = 0;
+  bool is_visible = false; ///< A handler can see the changes: in state, rows or open questions.
 
+  bool empty() const noexcept {
+    return writes.empty() && jobs.empty() && erased_ranges.empty();
+  }
   /// Estimates the memory that the changes occupy.
   std::size_t bytes() const noexcept;
 };

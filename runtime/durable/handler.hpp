@@ -6,6 +6,7 @@
 #include "quorate/trace.hpp"
 #include "messages/txn.hpp"
 #include "runtime/durable/records.hpp"
+#include "runtime/durable/row_set.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -30,6 +31,7 @@ struct incoming_request {
   std::uint64_t hash = 0; ///< Detects the reuse of an idempotency key. Zero matches every hash.
   std::optional<std::size_t> type_index{}; ///< In `message_types`, unless the type is unknown.
   std::string traceparent{};
+  waiter_id waiter{}; ///< Unless it is set, a handler's wait fails the request with `not_ready`.
 };
 
 /// The ids of an entity's open questions, by their names.
@@ -63,6 +65,7 @@ struct invocation {
   question_view questions{};
   std::string traceparent{};
   bool is_reminder = false;
+  std::shared_ptr<const row_set> rows{}; ///< May be null.
 };
 
 struct outgoing_message {
@@ -92,12 +95,13 @@ enum class failure_kind : std::uint8_t {
 
 struct handler_result {
   /// If set, nothing is changed. `errc::refused` and `errc::not_found` end a delivery without
-  /// another attempt.
+  /// another attempt. `errc::not_ready` makes a request or a question wait.
   error failure{};
   failure_kind kind = failure_kind::attempt;
   shared_bytes reply{};
   std::optional<shared_bytes> state{}; ///< The new state, if it changed. Empty bytes delete it.
-  bool erases = false; ///< Deletes all reminders and dead letters, before `reminders` are applied.
+  /// Deletes all reminders, rows and dead letters, before `reminders` and `rows` are applied.
+  bool erases = false;
   reminder_list reminders{}; ///< In call order. An entry without a message cancels.
   std::vector<outgoing_message> messages{};
   std::vector<kv::txn_block> jobs{}; ///< From `queues::add_job`.
@@ -111,6 +115,9 @@ struct handler_result {
   std::string traceparent{};                      ///< For the call's messages and its reply.
   /// Comes back in `effects::committed_calls` if the call's outcome becomes durable. May be null.
   std::shared_ptr<committed_call> report{};
+  row_changes rows{};
+  /// With `not_ready`, the delay after which the handler runs again even without a change.
+  std::optional<std::uint64_t> wait_delay_ms{};
 
   std::size_t output_count() const noexcept {
     return messages.size() + jobs.size() + cancelled_questions.size();

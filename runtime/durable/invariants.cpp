@@ -16,7 +16,7 @@ std::size_t check_tasks(const activation& entity) {
     for (const auto& each : *tasks) {
       if (each.origin == task::source::request)
         request_bytes += request_size(entity, each) + each.reply.size();
-      else
+      else if (each.origin != task::source::purge)
         ++deliveries;
       if (!each.idempotency_key.empty())
         ++by_idempotency_key[each.idempotency_key];

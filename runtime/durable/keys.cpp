@@ -12,6 +12,8 @@ namespace quorate::durable {
 namespace {
 
 constexpr std::size_t position_digits = 8;
+constexpr char parked_mark = '~';
+constexpr char withdrawal_mark = 'w';
 
 bool has_position(folder kind) {
   return kind == folder::reminders || kind == folder::inbox;
@@ -27,7 +29,7 @@ set_keys::set_keys(std::string_view set)
 
 std::string set_keys::prefix(folder kind) const {
   constexpr const char* names[]{"state/", "reminders/", "inbox/", "dead/",
-                                "reply/", "layout/",    "open/"};
+                                "reply/", "layout/",    "open/",  "rows/"};
   return prefix_ + names[static_cast<std::size_t>(kind)];
 }
 
@@ -59,6 +61,14 @@ kv::key_range set_keys::dead_reminders(std::string_view entity) const {
   return {key(folder::dead, entity, {}), key(folder::dead, entity, dead_message_id({}))};
 }
 
+kv::key_range set_keys::messages(std::string_view entity) const {
+  return {key(folder::inbox, entity, {}), key(folder::inbox, entity, parked_id({}))};
+}
+
+kv::key_range set_keys::parked(std::string_view entity) const {
+  return kv::prefix_range(key(folder::inbox, entity, parked_id({})));
+}
+
 kv::key_range set_keys::shard_range(folder kind, std::uint32_t shard, std::uint32_t count) const {
   const auto first_key = [&](std::uint64_t number) {
     return prefix(kind) + kv::fixed_hex(((number << 32) + count - 1) / count, position_digits);
@@ -81,12 +91,33 @@ std::string_view id_in(std::string_view store_key) {
 }
 
 std::string dead_message_id(std::string_view inbox_id) {
-  inbox_id.remove_prefix(std::min(inbox_id.find_first_not_of("-m"), inbox_id.size()));
+  inbox_id.remove_prefix(std::min(inbox_id.find_first_not_of("-m~"), inbox_id.size()));
   return 'm' + std::string{inbox_id};
 }
 
 std::string retried_id(std::string_view dead_letter_id) {
   return '-' + std::string{dead_letter_id};
+}
+
+std::string parked_id(std::string_view inbox_id) {
+  return parked_mark + std::string{inbox_id};
+}
+
+bool is_parked(std::string_view inbox_key) {
+  const auto id = id_in(inbox_key);
+  return !id.empty() && id.front() == parked_mark;
+}
+
+std::string_view unparked_id(std::string_view inbox_key) {
+  return id_in(inbox_key).substr(is_parked(inbox_key) ? 1 : 0);
+}
+
+std::string withdrawal_id(std::string_view inbox_id) {
+  return std::string{inbox_id} + withdrawal_mark;
+}
+
+bool is_withdrawal(std::string_view inbox_key) {
+  return !inbox_key.empty() && inbox_key.back() == withdrawal_mark;
 }
 
 } // namespace quorate::durable

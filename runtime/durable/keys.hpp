@@ -16,7 +16,7 @@ namespace quorate::durable {
 
 /// Keys in `reminders` and `inbox` start with the entity's hash position. So each shard is one key
 /// range, and no key depends on the shard count.
-enum class folder : std::uint8_t { state, reminders, inbox, dead, reply, layout, open };
+enum class folder : std::uint8_t { state, reminders, inbox, dead, reply, layout, open, rows };
 
 class set_keys {
 public:
@@ -35,6 +35,14 @@ public:
   std::string asker(std::string_view entity) const {
     return key(folder::open, entity, {});
   }
+  /// Returns the prefix of an entity's rows, which the table's name and the row's key follow.
+  std::string rows(std::string_view entity) const {
+    return key(folder::rows, entity, {});
+  }
+  /// Returns the part of an entity's inbox that is to be delivered.
+  kv::key_range messages(std::string_view entity) const;
+  /// Returns the rest of that inbox: the questions that wait for a change of the entity.
+  kv::key_range parked(std::string_view entity) const;
   /// Returns the key of the layout that release 0.4.0 compares.
   std::string layout(std::string_view type, std::uint64_t version) const;
   /// Returns the part of `reminders` or `inbox` that belongs to one of `count` shards.
@@ -55,6 +63,10 @@ public:
     return markers_ + "type/";
   }
   std::string type(std::string_view name, std::uint64_t version) const;
+  /// Returns the key of the recorded layout of a table's keys. No escaped type has such a name.
+  std::string table(std::string_view name) const {
+    return types_prefix() + "%table/" + kv::escape_name(name);
+  }
   /// Returns the key of the recorded `field_defaults` of a state's type.
   std::string defaults(std::string_view name, std::uint64_t version) const;
   /// Returns the key of the set's `control_record`.
@@ -90,5 +102,15 @@ std::string dead_message_id(std::string_view inbox_id);
 
 /// Returns the inbox id of a retried dead letter, which sorts before every `message_id`.
 std::string retried_id(std::string_view dead_letter_id);
+
+/// Returns the inbox id of a question while it waits. These ids sort after all other ids.
+std::string parked_id(std::string_view inbox_id);
+bool is_parked(std::string_view inbox_key);
+/// Returns the id that a question had before it was parked.
+std::string_view unparked_id(std::string_view inbox_key);
+
+/// Returns the inbox id of the message that ends the wait of the question `inbox_id`.
+std::string withdrawal_id(std::string_view inbox_id);
+bool is_withdrawal(std::string_view inbox_key);
 
 } // namespace quorate::durable

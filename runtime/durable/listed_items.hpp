@@ -21,8 +21,9 @@ inline std::uint64_t stamp_of(const kv::record& stored) {
 /// An entity's reminders share a key, so a reminder's stamp is a hash. It omits the due time of a
 /// periodic or failing reminder, which would otherwise be outdated before anyone could cancel it.
 inline std::uint64_t stamp_of(const delivery& reminder) {
-  const bool repeats = reminder.attempts != 0
-                       || reminder.open().kind == kv::envelope_kind::periodic_reminder;
+  const auto kind = reminder.open().kind;
+  const bool repeats = reminder.attempts != 0 || kind == kv::envelope_kind::periodic_reminder
+                       || kind == kv::envelope_kind::cron_reminder;
   return sharding::fnv1a(reminder.message.view()) ^ (repeats ? 0 : reminder.due_ms);
 }
 
@@ -40,11 +41,11 @@ inline edit erase_listed_record(const set_editor& editor, folder kind, const std
 inline result<edit> erase_listed_reminder(const set_editor& editor, const std::string& entity,
                                           const kv::record& list, const std::string& name,
                                           std::uint64_t stamp) {
-  auto reminders = read_record<reminder_list>(list.value.view());
-  if (!reminders)
-    return reminders.error();
-  const auto found = find_reminder(*reminders, name);
-  if (found == reminders->end() || stamp_of(*found) != stamp)
+  auto record = read_entity_record(list.value.view());
+  if (!record)
+    return record.error();
+  const auto found = find_reminder(record->reminders, name);
+  if (found == record->reminders.end() || stamp_of(*found) != stamp)
     return edit{};
   return editor.remove_reminder(entity, name, list, {});
 }

@@ -2,6 +2,7 @@
 
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
+#include "runtime/durable/parked_questions.hpp"
 #include "runtime/kv/txn_builder.hpp"
 #include "runtime/queues/keys.hpp"
 
@@ -131,7 +132,7 @@ void question_table::apply(const std::string& prefix, const question_view& befor
   const auto previous = encode_asker();
   // An entity that a reply recreates continues the asker, and gets its other replies.
   const bool recreates = (outcome.state && !outcome.state->empty()) || !outcome.questions.empty()
-                         || !outcome.reminders.empty();
+                         || !outcome.reminders.empty() || !outcome.rows.puts.empty();
   if (before.answered && !before.is_late && !is_open(*before.answered) && recreates)
     set_asker(asker_record{last_number_ + 1, true});
   if (before.is_timeout)
@@ -171,7 +172,9 @@ void question_table::close(const std::string& prefix, const std::string& id, cha
   auto closed = found->second;
   closed.is_closed = true;
   if (closed.is_job)
-    changes.withdrawn_jobs.push_back(withdraw_job(closed));
+    changes.withdrawals.push_back(withdraw_job(closed));
+  else if (!closed.inbox_id.empty())
+    changes.withdrawals.push_back(withdraw_if_parked(closed));
   write(prefix, id, std::move(closed), changes);
 }
 

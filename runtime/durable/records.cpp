@@ -10,8 +10,16 @@ enum envelope_attribute : std::size_t {
   question_id_attribute,
   dead_lettered_attribute,
   traceparent_attribute,
+  seen_entity_attribute,
   attribute_count
 };
+
+/// The first byte of an `entity_record` with rows, and of an `extended_request`.
+constexpr char extended_format = 'E';
+
+bool is_extended(std::string_view record) {
+  return !record.empty() && record.front() == extended_format;
+}
 
 } // namespace
 
@@ -26,6 +34,7 @@ kv::envelope delivery::open() const {
     attributes->resize(attribute_count);
     out.question_id = std::move(attributes->at(question_id_attribute));
     out.was_dead_lettered = !attributes->at(dead_lettered_attribute).empty();
+    out.has_seen_entity = !attributes->at(seen_entity_attribute).empty();
     if (out.traceparent.empty())
       out.traceparent = parse_traceparent(attributes->at(traceparent_attribute));
   }
@@ -35,10 +44,12 @@ kv::envelope delivery::open() const {
 delivery seal(kv::envelope message) {
   std::vector<std::string> values;
   if ((!message.question_id.empty() && !message.is_strict) || message.was_dead_lettered
-      || !message.traceparent.empty())
+      || !message.traceparent.empty() || message.has_seen_entity)
     values = {message.question_id, message.was_dead_lettered ? "1" : ""};
-  if (!message.traceparent.empty())
+  if (!message.traceparent.empty() || message.has_seen_entity)
     values.push_back(message.traceparent);
+  if (message.has_seen_entity)
+    values.emplace_back("1");
   const shared_bytes attributes = values.empty() ? std::string{} : base::encode(values);
   if (message.kind == kv::envelope_kind::message) {
     auto content = std::exchange(message.content, attributes);
@@ -69,6 +80,35 @@ kv::envelope reply_envelope(const kv::envelope& question, const std::string& set
           question.is_strict,
           false,
           question.traceparent};
+}
+
+std::string write_entity_record(const reminder_list& reminders, const row_status& rows) {
+  if (rows.has_rows)
+    return extended_format + base::encode(entity_record{reminders, rows});
+  return reminders.empty() ? std::string{} : write_record(reminders);
+}
+
+result<entity_record> read_entity_record(std::string_view bytes) {
+  if (is_extended(bytes)) {
+    auto out = base::decode<entity_record>(bytes.substr(1));
+    if (out)
+      out->rows.has_rows = true;
+    return out;
+  }
+  auto reminders = bytes.empty() ? reminder_list{} : read_record<reminder_list>(bytes);
+  return reminders ? result<entity_record>{entity_record{std::move(*reminders)}}
+                   : reminders.error();
+}
+
+std::string write_request(const extended_request& x) {
+  return x.waiter || x.only_reads ? extended_format + base::encode(x) : write_record(x.request);
+}
+
+result<extended_request> read_request(std::string_view bytes) {
+  if (is_extended(bytes))
+    return base::decode<extended_request>(bytes.substr(1));
+  auto plain = read_record<request_record>(bytes);
+  return plain ? result<extended_request>{extended_request{std::move(*plain)}} : plain.error();
 }
 
 errc error_in_reply(std::string_view record) {

@@ -6,6 +6,7 @@
 #include "quorate/result.hpp"
 #include "messages/enum_bounds.hpp"
 #include "messages/inspect.hpp"
+#include "messages/txn.hpp"
 #include "runtime/base/codec.hpp"
 #include "runtime/kv/envelope.hpp"
 
@@ -13,6 +14,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -92,6 +94,7 @@ struct question_record {
   std::uint64_t number = 0;     ///< Orders the questions of a key.
   bool is_closed = false;       ///< It has timed out, or was cancelled.
   bool has_dead_letter = false; ///< Its reply was dead-lettered.
+  std::string inbox_id{};       ///< The id of a strict question in its receiver's inbox.
 };
 
 /// Exists while an entity has open questions. An erasure closes them all by deleting this record.
@@ -112,11 +115,64 @@ inline reminder_list::iterator find_reminder(reminder_list& reminders, std::stri
                       [name](const delivery& x) { return x.reminder == name; });
 }
 
+/// The part of an `entity_record` that concerns the entity's rows.
+struct row_status {
+  /// If false, all stored rows belong to an entity that was removed.
+  bool has_rows = false;
+  /// Rows that a handler has erased, but that the store still has. The keys lack the entity's
+  /// prefix.
+  std::vector<kv::key_range> dropped{};
+};
+
+/// The value of an entity's key in `folder::reminders`. While the entity has rows, the record has a
+/// format that earlier releases can't read, so their hosts never load that entity (ADR 51).
+struct entity_record {
+  reminder_list reminders{};
+  row_status rows{};
+};
+
+/// Returns an empty text for an empty record, whose key is deleted.
+std::string write_entity_record(const reminder_list& reminders, const row_status& rows);
+/// Accepts any input. Errors: `malformed`.
+result<entity_record> read_entity_record(std::string_view bytes);
+
 /// The input of a shard call to a durable entity.
 struct request_record {
   std::string idempotency_key; ///< Empty: the request isn't deduplicated.
   shared_bytes message;
 };
+
+/// Identifies a request during all of its attempts to wait, and orders the waiting requests.
+struct waiter_id {
+  std::uint64_t since_ms = 0; ///< When its caller learned that the request has to wait.
+  std::uint64_t number = 0;   ///< Zero: the request may not wait.
+
+  explicit operator bool() const noexcept {
+    return number != 0;
+  }
+  friend bool operator<(const waiter_id& a, const waiter_id& b) noexcept {
+    return std::tie(a.since_ms, a.number) < std::tie(b.since_ms, b.number);
+  }
+  friend bool operator==(const waiter_id& a, const waiter_id& b) noexcept {
+    return a.since_ms == b.since_ms && a.number == b.number;
+  }
+};
+
+/// A request ends its wait this long before its call's deadline, so that `not_ready` arrives.
+inline constexpr std::uint64_t wait_margin_ms = 1'000;
+
+/// A request with the options that release 0.5.0 lacks. Without a message, it ends the wait of the
+/// `waiter`.
+struct extended_request {
+  request_record request{};
+  waiter_id waiter{};
+  bool only_reads = false; ///< The owner refuses the request if its handler may change anything.
+};
+
+/// Uses the format of a plain `request_record` if no option is set.
+std::string write_request(const extended_request& x);
+/// Accepts any input. Errors: `malformed`.
+result<extended_request> read_request(std::string_view bytes);
 
 /// The metadata of that call: the caller's types. The reply's tag is empty for `void`.
 struct request_metadata {
@@ -229,6 +285,18 @@ inspected<Inspector, request_record> inspect(Inspector& f, request_record& x) {
 }
 
 template <class Inspector>
+inspected<Inspector, entity_record> inspect(Inspector& f, entity_record& x) {
+  return f.object(x).fields(f.field("reminders", x.reminders), f.field("dropped", x.rows.dropped));
+}
+
+template <class Inspector>
+inspected<Inspector, extended_request> inspect(Inspector& f, extended_request& x) {
+  return f.object(x).fields(f.field("request", x.request), f.field("since_ms", x.waiter.since_ms),
+                            f.field("number", x.waiter.number),
+                            f.field("only_reads", x.only_reads));
+}
+
+template <class Inspector>
 inspected<Inspector, request_metadata> inspect(Inspector& f, request_metadata& x) {
   return f.object(x).fields(f.field("message_layout", x.message_layout),
                             f.field("reply_tag", x.reply_tag),
@@ -241,14 +309,15 @@ inspected<Inspector, reply_record> inspect(Inspector& f, reply_record& x) {
                             f.field("content", x.content));
 }
 
+/// `is_closed` comes first, so that a transaction can test it by comparing the value.
 template <class Inspector>
 inspected<Inspector, question_record> inspect(Inspector& f, question_record& x) {
   return f.object(x).fields(
-    f.field("receiver_set", x.receiver_set), f.field("receiver", x.receiver), f.field("tag", x.tag),
-    f.field("is_job", x.is_job), f.field("is_strict", x.is_strict), f.field("name", x.name),
-    f.field("timeout_ms", x.timeout_ms), f.field("layout", x.layout), f.field("message", x.message),
-    f.field("number", x.number), f.field("is_closed", x.is_closed),
-    f.field("has_dead_letter", x.has_dead_letter));
+    f.field("is_closed", x.is_closed), f.field("receiver_set", x.receiver_set),
+    f.field("receiver", x.receiver), f.field("tag", x.tag), f.field("is_job", x.is_job),
+    f.field("is_strict", x.is_strict), f.field("name", x.name), f.field("timeout_ms", x.timeout_ms),
+    f.field("layout", x.layout), f.field("message", x.message), f.field("number", x.number),
+    f.field("has_dead_letter", x.has_dead_letter), f.field("inbox_id", x.inbox_id));
 }
 
 template <class Inspector>

@@ -1,31 +1,52 @@
-// Decides whether and when a caller repeats a request that has an idempotency key.
+// Decides whether and when a caller repeats a request: because that is safe after a failure, or
+// because the handler makes the request wait.
+//
+// The first attempt may not wait, so an ordinary request pays nothing for waiting. After its
+// `not_ready`, each attempt waits at the owner. The owner ends an attempt at its timeout and in a
+// hand-off, and the next attempt follows the shard.
 //
 // Thread safety: not thread-safe. Complexity: O(1).
 #pragma once
 
 #include "runtime/client/store_request.hpp"
+#include "runtime/durable/records.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 namespace quorate::durable {
 
 class request_retry {
 public:
+  enum class kind : std::uint8_t { at_most_once, idempotent, read };
+
+  explicit request_retry(kind safety = kind::idempotent) noexcept : safety_(safety) {
+    // nop
+  }
+
   /// Returns the delay before the next attempt, or nullopt if the request fails.
   std::optional<std::uint64_t> on_failure(errc code, std::uint64_t remaining_ms) noexcept {
-    const bool is_unknown = code == errc::outcome_unknown;
-    if (!base::has_trait(code, base::unanswered))
-      return std::nullopt;
-    unknown_outcomes_ += is_unknown ? 1 : 0;
-    backoff_ms_ = sharding::request_backoff.next_delay_ms(backoff_ms_);
-    const auto delay_ms = is_unknown && unknown_outcomes_ > prompt_retries_max ? suspect_delay_ms
-                                                                               : backoff_ms_;
-    return delay_ms < remaining_ms ? std::optional{delay_ms} : std::nullopt;
+    const auto delay_ms = code == errc::not_ready ? on_not_ready() : on_error(code, remaining_ms);
+    remaining_at_failure_ms_ = remaining_ms;
+    return delay_ms && *delay_ms < remaining_ms ? delay_ms : std::nullopt;
+  }
+
+  bool is_waiting() const noexcept {
+    return is_waiting_;
   }
   /// Returns whether an attempt may have taken effect.
   bool is_in_doubt() const noexcept {
-    return unknown_outcomes_ > 0;
+    return is_in_doubt_ && safety_ != kind::read;
+  }
+  /// Returns whether the next attempt is safe only if its handler changes nothing.
+  bool only_reads() const noexcept {
+    return safety_ == kind::read || (safety_ == kind::at_most_once && is_in_doubt_);
+  }
+  std::uint64_t attempt_timeout_ms(std::uint64_t remaining_ms) const noexcept {
+    return is_waiting_ ? std::min(remaining_ms, wait_ms_max) + wait_margin_ms
+                       : std::max<std::uint64_t>(remaining_ms, 1);
   }
 
 private:
@@ -34,9 +55,37 @@ private:
   /// use.
   static constexpr std::uint32_t prompt_retries_max = 2;
   static constexpr std::uint64_t suspect_delay_ms = 10'000;
+  /// Bounds how long an owner keeps the request of a caller that has crashed.
+  static constexpr std::uint64_t wait_ms_max = 60'000;
+  /// A waiting request that has survived an owner for this long hasn't killed that owner.
+  static constexpr std::uint64_t survival_ms = 2'000;
 
+  /// The owner has replaced or fenced all earlier attempts, and none has had an effect.
+  std::optional<std::uint64_t> on_not_ready() noexcept {
+    is_in_doubt_ = false;
+    unknown_outcomes_ = 0;
+    backoff_ms_ = 0;
+    return std::exchange(is_waiting_, true) ? 1 : 0;
+  }
+
+  std::optional<std::uint64_t> on_error(errc code, std::uint64_t remaining_ms) noexcept {
+    if (!base::has_trait(code, base::unanswered) || (safety_ == kind::at_most_once && !is_waiting_))
+      return std::nullopt;
+    if (is_waiting_ && remaining_at_failure_ms_ >= remaining_ms + survival_ms)
+      backoff_ms_ = unknown_outcomes_ = 0;
+    backoff_ms_ = sharding::request_backoff.next_delay_ms(backoff_ms_);
+    if (code != errc::outcome_unknown)
+      return backoff_ms_;
+    is_in_doubt_ = true;
+    return ++unknown_outcomes_ > prompt_retries_max ? suspect_delay_ms : backoff_ms_;
+  }
+
+  kind safety_;
+  bool is_waiting_ = false;
+  bool is_in_doubt_ = false;
   std::uint64_t backoff_ms_ = 0;
   std::uint32_t unknown_outcomes_ = 0;
+  std::uint64_t remaining_at_failure_ms_ = 0;
 };
 
 } // namespace quorate::durable

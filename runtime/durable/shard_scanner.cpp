@@ -137,7 +137,7 @@ shard_scanner::found_records shard_scanner::on_watch(
     for (const auto& event : batch->events)
       if (source.kind == subject::control)
         out.control.push_back(event.current);
-      else
+      else if (!is_parked(event.current.key)) // This process has parked that question.
         add_to_agenda(source, event.current);
   } else if (const auto* failure = std::get_if<error>(&update)) {
     add_scan(source.kind, source.shard, true);
@@ -154,12 +154,25 @@ void shard_scanner::add_to_agenda(const scan& source, const kv::record& record) 
                              record.key);
   if (!key)
     return;
-  if (source.kind == subject::inbox)
-    return agenda_.hint_deliveries({source.shard, std::move(*key)}, now.steady_ms, now.steady_ms);
-  // Unreadable reminders wake their entity, whose load reports the problem.
-  const auto reminders = read_record<reminder_list>(record.value.view());
-  agenda_.hint_reminder({source.shard, std::move(*key)},
-                        reminders ? clock_.due_ms(*reminders) : now.wall_ms);
+  if (source.kind == subject::inbox) {
+    const auto due_ms = is_parked(record.key) ? pace_parked(*key) : now.steady_ms;
+    return agenda_.hint_deliveries({source.shard, std::move(*key)}, due_ms, due_ms);
+  }
+  // An unreadable record wakes its entity, whose load reports the problem, as it purges rows.
+  const auto stored = read_entity_record(record.value.view());
+  agenda_.hint_reminder({source.shard, std::move(*key)}, stored && stored->rows.dropped.empty()
+                                                           ? clock_.due_ms(stored->reminders)
+                                                           : now.wall_ms);
+}
+
+/// Returns when an entity repeats its parked questions. Few of them have missed a change, so their
+/// loads are spread out, and delay no other delivery.
+std::uint64_t shard_scanner::pace_parked(const std::string& entity) {
+  constexpr std::uint64_t interval_us = 250;
+  if (std::exchange(last_parked_entity_, entity) != entity)
+    parked_due_us_ += interval_us;
+  parked_due_us_ = std::max(parked_due_us_, clock_.now().steady_ms * 1'000);
+  return parked_due_us_ / 1'000;
 }
 
 /// Also retries after a refusal, because an operator may grant the missing permission.

@@ -68,6 +68,7 @@ private:
   void enqueue(scan next);
   void remove_scans(std::uint32_t shard);
   void add_to_agenda(const scan& source, const kv::record& record);
+  std::uint64_t pace_parked(const std::string& entity);
   void back_off(const error& reason);
 
   const set_keys& keys_;
@@ -82,6 +83,8 @@ private:
   std::map<kv::watch_id, scan> watches_;
   std::uint64_t last_watch_ = 0;
   sharding::retry_backoff backoff_;
+  std::string last_parked_entity_;
+  std::uint64_t parked_due_us_ = 0;
 };
 
 } // namespace quorate::durable

@@ -35,6 +35,33 @@ void skip_reminder(wakeup_state& wakeup, const delivery& reminder) {
     wakeup.is_inbox_blocked = wakeup.holds_reminders = true;
 }
 
+/// Returns the key of the next parked question that belongs to this wake-up, or null.
+const std::string* next_parked(const activation& entity) {
+  const auto& wakeup = *entity.wakeup;
+  return entity.is_loaded && !wakeup.holds_parked ? entity.parked.first_due(wakeup.parked_round_max)
+                                                  : nullptr;
+}
+
+/// Puts that question before the other deliveries.
+void offer_parked(activation& entity) {
+  auto& waiting = entity.wakeup->deliveries;
+  const auto* key = next_parked(entity);
+  if (key == nullptr
+      || (!waiting.empty() && (waiting.front().refusal || waiting.front().is_parked_question())))
+    return;
+  add_delivery(*entity.wakeup, waiting.begin(), task::source::inbox, {}).inbox_key = *key;
+}
+
+/// A rollback or an earlier task may have changed the question.
+bool may_run_parked(const activation& entity, task& next) {
+  const auto* current = entity.parked.find(next.inbox_key);
+  if (current == nullptr || (entity.wakeup->holds_parked && !next.refusal))
+    return false;
+  next.content = current->content;
+  next.is_inherited = current->stored_at && current->stored_at < entity.token;
+  return true;
+}
+
 /// Returns the position after the last message that was sent by `due_ms`.
 task_position after_timely(const std::vector<task_position>& messages, std::uint64_t due_ms,
                            task_position end) {
@@ -104,6 +131,8 @@ void wakeup_scheduler::collect_reminders(activation& entity) {
   auto& wakeup = *entity.wakeup;
   if (!entity.is_loaded || wakeup.inbox_read || !std::exchange(wakeup.awaits_load, false))
     return;
+  entity.parked.wake(now().steady_ms);
+  wakeup.parked_round_max = entity.parked.last_round();
   const auto known = std::exchange(entity.late_revisions, {});
   const auto end = wakeup.deliveries.end();
   std::vector<task_position> messages;
@@ -141,8 +170,14 @@ void wakeup_scheduler::collect_reminders(activation& entity) {
 bool wakeup_scheduler::end_if_done(activation& entity) {
   auto& wakeup = *entity.wakeup;
   if (wakeup.awaits_load || wakeup.inbox_read || wakeup.tasks > 0 || entity.load
-      || entity.is_delivering)
+      || entity.is_delivering || next_parked(entity) != nullptr)
     return false;
+  if (const auto parked_ms = entity.is_loaded && !wakeup.holds_parked ? entity.parked.due_ms()
+                                                                      : never;
+      parked_ms != never)
+    agenda_.hint_deliveries(entity.location, std::max(parked_ms, now().steady_ms),
+                            std::max(parked_ms, now().steady_ms));
+  wakeup.is_complete &= entity.parked.first_due(parked_questions::first_round) == nullptr;
   auto reminder_ms = never;
   for (const auto& reminder : entity.reminders)
     if (entity.is_loaded && wakeup.postponed_reminders.count(reminder.reminder) == 0)
@@ -188,6 +223,7 @@ void wakeup_scheduler::block_inbox(activation& entity, std::uint64_t delay_ms) {
 
 void wakeup_scheduler::postpone(activation& entity, const task& delayed, std::uint64_t delay_ms) {
   auto& wakeup = *entity.wakeup;
+  wakeup.holds_parked |= delayed.is_parked_question();
   if (delayed.origin == task::source::inbox)
     return block_inbox(entity, delay_ms);
   wakeup.is_stalled = true;
@@ -199,6 +235,7 @@ void wakeup_scheduler::abort(activation& entity, std::uint64_t retry_ms) {
   auto& wakeup = *entity.wakeup;
   wakeup.tasks -= std::exchange(wakeup.deliveries, {}).size();
   wakeup.inbox_read = {};
+  wakeup.holds_parked = true;
   wakeup.awaits_load = wakeup.is_complete = false;
   wakeup.has_backlog = true;
   wakeup.retry_ms = retry_ms;
@@ -241,8 +278,12 @@ bool wakeup_scheduler::may_run_message(activation& entity, const task& next) {
 bool wakeup_scheduler::has_delivery(activation& entity, bool is_paused) {
   if (!entity.wakeup || entity.wakeup->awaits_load || (is_paused && !entity.wakeup->is_for_request))
     return false;
-  for (auto& waiting = entity.wakeup->deliveries; !waiting.empty();
-       waiting.pop_front(), --entity.wakeup->tasks) {
+  if (is_paused)
+    entity.wakeup->parked_round_max = 0;
+  for (auto& waiting = entity.wakeup->deliveries;; waiting.pop_front(), --entity.wakeup->tasks) {
+    offer_parked(entity);
+    if (waiting.empty())
+      break;
     auto& next = waiting.front();
     if (is_paused && !next.content.is_expiry()) {
       entity.wakeup->is_stalled = true;
@@ -250,6 +291,7 @@ bool wakeup_scheduler::has_delivery(activation& entity, bool is_paused) {
       break;
     }
     if (next.origin == task::source::reminder ? may_run_reminder(entity, next)
+        : next.is_parked_question()           ? may_run_parked(entity, next)
                                               : may_run_message(entity, next))
       return next.refusal || admit(entity) != crash_guard::verdict::wait;
   }

@@ -2,7 +2,8 @@
 // order, and puts the entity back on the agenda.
 //
 // A reminder runs after the messages that were sent by its due time, and before the others. If such
-// a message blocks the inbox, expiries and timeouts wait for it, but other reminders don't.
+// a message blocks the inbox, expiries and timeouts wait for it, but other reminders don't. The due
+// parked questions precede both.
 //
 // Thread safety: not thread-safe.
 #pragma once

@@ -28,7 +28,9 @@ enum class envelope_kind : std::uint8_t {
   job_reply, ///< The content is the job's result.
   periodic_reminder,
   expiry,
-  json_request, ///< The content is JSON text.
+  json_request,  ///< The content is JSON text.
+  cron_reminder, ///< The subject is the rule.
+  withdrawal,    ///< Ends a waiting question. The content is that question's id in the inbox.
 };
 
 struct envelope {
@@ -52,6 +54,7 @@ struct envelope {
   /// question.
   bool was_dead_lettered = false;
   std::string traceparent{}; ///< A `job_reply`, which the leader copies, stores it as its `layout`.
+  bool has_seen_entity = false; ///< The entity existed when its handler made the question wait.
 
   bool is_reply() const noexcept {
     return kind == envelope_kind::entity_reply || kind == envelope_kind::job_reply;
@@ -77,7 +80,7 @@ namespace quorate::base {
 template <>
 struct enum_bounds<kv::envelope_kind>
   : contiguous_enum_range<kv::envelope_kind, kv::envelope_kind::message,
-                          kv::envelope_kind::json_request> {};
+                          kv::envelope_kind::withdrawal> {};
 
 } // namespace quorate::base
 

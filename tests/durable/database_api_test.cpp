@@ -31,6 +31,8 @@ struct write {
   QUORATE_SCHEMA("write", 1, text)
 };
 
+constexpr quorate::table<std::string, page> drafts{"drafts"};
+
 /// Some texts are commands.
 std::string write_page(quorate::durable_entity<page>& self, const write& x) {
   self.passivate(); // Each request loads the state.
@@ -38,6 +40,10 @@ std::string write_page(quorate::durable_entity<page>& self, const write& x) {
     self.erase();
   else if (x.text == "send")
     self.send("evicted", write{"!"});
+  else if (x.text == "draft")
+    self[drafts].put(self->text, self.state());
+  else if (x.text == "drafts")
+    return std::to_string(self[drafts].size());
   else if (x.text == "nan")
     self->score = std::numeric_limits<double>::quiet_NaN();
   else
@@ -59,7 +65,8 @@ protected:
     auto settings = options;
     settings.database = has_database ? options.database : nullptr;
     return quorate::durable_entities::join(
-      cluster.client(), "pages", quorate::durable_behavior<page>{}.on<write>(write_page), settings);
+      cluster.client(), "pages",
+      quorate::durable_behavior<page>{}.use(drafts).on<write>(write_page), settings);
   }
   quorate::durable_set_info info() {
     return quorate::list_durable_sets(cluster.client()).value().at(0);
@@ -123,6 +130,20 @@ TEST_F(entities_with_database, have_json_for_any_state_and_none_after_an_erasure
   EXPECT_EQ(send(host, "awkward"), awkward);
   EXPECT_EQ(send(host, "erased"), "");
   EXPECT_EQ(send(host, "removed"), "");
+}
+
+TEST_F(entities_with_database, keep_their_rows_in_the_store_until_they_are_erased) {
+  const auto host = join().value();
+  for (const auto* key : {"erased", "removed"})
+    for (const auto* text : {"a", "draft", "b", "draft"})
+      send(host, key, text);
+  ASSERT_TRUE(evicts_all());
+  EXPECT_EQ(info().rows, 4U);
+  EXPECT_EQ(send(host, "erased", "drafts"), "2");
+  send(host, "erased", "erase");
+  ASSERT_TRUE(quorate::remove_durable_entity(cluster.client(), "pages", "removed"));
+  EXPECT_EQ(info().rows, 0U);
+  EXPECT_EQ(send(host, "removed", "drafts"), "0");
 }
 
 /// Until `is_picky` is reset, refuses tombstones and JSON with the text `odd`, as constraints may.

@@ -68,10 +68,11 @@ protected:
   }
 
   call_id request(const std::string& key, const std::string& message,
-                  const std::string& idempotency_key = {}) {
+                  const std::string& idempotency_key = {}, waiter_id waiter = {}) {
     const call_id call{++last_call};
-    subject->request(call, key, {idempotency_key, message, sharding::fnv1a(message)},
-                     now.steady_ms + 10'000);
+    incoming_request content{idempotency_key, message, sharding::fnv1a(message)};
+    content.waiter = waiter;
+    subject->request(call, key, std::move(content), now.steady_ms + 10'000);
     run();
     return call;
   }
@@ -82,6 +83,7 @@ protected:
       while (const auto next = subject->next_invocation()) {
         handler_result out;
         handler_wall_ms = next->wall_ms;
+        handler_row_count = next->rows != nullptr ? next->rows->rows().size() : 0;
         const std::string message{next->message.view()};
         out.state = out.reply = std::string{next->state.view()} + (message == "?" ? "" : message);
         if (actions.count(message) != 0)
@@ -179,6 +181,7 @@ protected:
   std::map<call_id, std::string> replies; ///< The reply, or the name of the error.
   std::string problems;
   std::uint64_t handler_wall_ms = 0;
+  std::size_t handler_row_count = 0;
   bool is_crashing = false; ///< Set by an action, to crash the process in the handler.
   std::uint64_t last_call = 0;
   std::size_t reads = 0;

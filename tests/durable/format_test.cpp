@@ -1,14 +1,17 @@
 // The stored format of durable entities, which later releases have to read.
 #include "quorate/durable/description.hpp"
+#include "quorate/durable/row_key.hpp"
 #include "runtime/base/shard_of.hpp"
 #include "runtime/durable/keys.hpp"
 #include "runtime/durable/records.hpp"
+#include "runtime/durable/row_set.hpp"
 #include "runtime/kv/internal_keys.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/schema/layout_json.hpp"
 
 #include <gtest/gtest.h>
 
+#include <limits>
 #include <map>
 
 namespace quorate::durable {
@@ -46,6 +49,56 @@ TEST(durable_format, has_stable_keys_and_records) {
   EXPECT_EQ(write_record(request_record{"k", "m"}), "D\1k\1m");
   EXPECT_EQ(write_record(reply_record{7, 3, "r"}), "D\7\3\1r");
   EXPECT_EQ(fields::write_tagged(tree_node{}).value(), "\4tree\1\0"s);
+}
+
+TEST(durable_format, has_stable_records_for_rows_and_waiting) {
+  const set_keys keys{"set"};
+  EXPECT_EQ(keys.rows("x/y") + table_prefix("a/b"), "_quorate/1/entities/set/rows/x%2Fy/a%2Fb/");
+  EXPECT_EQ(parked_id("7"), "~7");
+  EXPECT_EQ(write_entity_record({}, {}), "");
+  EXPECT_EQ(write_request({{"k", "m"}}), "D\1k\1m");
+  EXPECT_EQ(write_request({{"k", "m"}, {5, 6}, true}), "E\1k\1m\5\6\1");
+  const auto with_rows = write_entity_record({}, {true, {{"a", "b"}}});
+  EXPECT_EQ(with_rows, "E\0\1\1a\1b"s);
+  EXPECT_FALSE(read_record<reminder_list>(with_rows)); // As release 0.5.0 reads the record.
+}
+
+template <class Key>
+std::string encoded_key(const Key& key) {
+  std::string out;
+  detail::write_row_key(key, out);
+  return out;
+}
+
+template <class Key>
+void expect_ascending(const std::vector<Key>& keys) {
+  std::string previous;
+  for (const auto& each : keys) {
+    const auto bytes = encoded_key(each);
+    EXPECT_LT(std::exchange(previous, bytes), bytes);
+    for (std::size_t size = 0; size <= bytes.size(); ++size) {
+      auto rest = std::string_view{bytes}.substr(0, size);
+      Key decoded{};
+      EXPECT_EQ(detail::read_row_key(rest, decoded) && decoded == each, size == bytes.size());
+    }
+  }
+}
+
+TEST(durable_format, has_stable_row_keys_that_sort_like_their_values) {
+  EXPECT_EQ(encoded_key(std::tuple{1U, -1, "a\0"s}),
+            "u\0\0\0\0\0\0\0\1i\x7F\xFF\xFF\xFF\xFF\xFF\xFF\xFFsa\0\xFF\0"s);
+  EXPECT_EQ(encoded_key(-0.0), encoded_key(0.0));
+  constexpr auto infinity = std::numeric_limits<double>::infinity();
+  expect_ascending<std::uint64_t>({0, 255, 256, UINT64_MAX});
+  expect_ascending<std::int64_t>({INT64_MIN, -256, -1, 0, 1, INT64_MAX});
+  expect_ascending<double>({-infinity, -2.5, -1e-300, 0, 1e-300, 2.5, infinity});
+  expect_ascending<timestamp>({timestamp::min(), timestamp{}, timestamp::max()});
+  expect_ascending<std::pair<std::string, int>>(
+    {{"", 9}, {"a", -1}, {"a", 5}, {"a\0"s, 0}, {"a\0\xFF"s, 0}, {"a\1", 0}, {"a\xFF", 0}});
+  const auto wide = encoded_key(300);
+  std::string_view rest = wide;
+  std::int8_t narrow = 0;
+  EXPECT_FALSE(detail::read_row_key(rest, narrow));
 }
 
 TEST(durable_format, puts_each_entity_into_the_range_of_its_shard) {

@@ -195,5 +195,60 @@ TEST_F(handler_actions, refuses_a_set_whose_listed_message_has_no_handler) {
   EXPECT_DEATH(start(), "lists 'unlisted'");
 }
 
+TEST_F(handler_actions, take_any_duration_and_any_time_point) {
+  ASSERT_TRUE(run([](entity& self) {
+    self.set_reminder("rounded", 1'500us, append{"r"});
+    self.set_reminder("past", self.now() - 1h, append{"p"});
+    self.set_reminder("time", self.now() + 1h, append{"t"});
+    self.set_reminder("never", quorate::timestamp::max(), append{"!"});
+    self.erase_after(std::chrono::duration<double>{7'200.5});
+  }));
+  subject.advance(1ms);
+  EXPECT_EQ(text_of("a"), "p");
+  subject.advance(1h - 2ms);
+  EXPECT_EQ(text_of("a"), "pr");
+  subject.advance(1h + 500ms);
+  EXPECT_EQ(text_of("a"), "prt");
+  subject.advance(1ms);
+  EXPECT_EQ(text_of("a"), "absent");
+}
+
+TEST_F(handler_actions, repeat_a_cron_reminder_until_it_is_cancelled) {
+  ASSERT_TRUE(run(
+    [](entity& self) { self.set_cron_reminder("daily", "0 9 * * * Europe/Berlin", append{"d"}); }));
+  subject.advance(8h - 1ms);
+  EXPECT_EQ(text_of("a"), "absent");
+  subject.advance(48h + 1ms);
+  EXPECT_EQ(text_of("a"), "ddd");
+  ASSERT_TRUE(run([](entity& self) { self.cancel_reminder("daily"); }));
+  subject.advance(48h);
+  EXPECT_EQ(text_of("a"), "ddd");
+  EXPECT_EQ(
+    run([](entity& self) { self.set_cron_reminder("bad", "61 * * * *", append{}); }).error().code,
+    errc::invalid_argument);
+}
+
+TEST_F(handler_actions, log_a_bounded_number_of_bounded_lines) {
+  ASSERT_TRUE(run([](entity& self) {
+    for (int line = 0; line < 200; ++line)
+      self.log(std::string(5'000, 'x'));
+  }));
+  ASSERT_EQ(subject.log().size(), 101U);
+  EXPECT_LE(subject.log().front().size(), 4'096U);
+  EXPECT_THAT(subject.log().back(), HasSubstr("omitted"));
+}
+
+TEST_F(handler_actions, draw_the_same_random_numbers_in_each_test_run) {
+  std::vector<std::uint64_t> drawn;
+  script = [&](entity& self) { drawn.push_back(self.random(6)); };
+  quorate::testing::durable_set twin{journals, behavior(), options()};
+  for (auto* set : {&subject, &twin})
+    for (int call = 0; call < 100; ++call)
+      ASSERT_TRUE(set->request("a", run_script{}));
+  EXPECT_TRUE(std::equal(drawn.begin(), drawn.begin() + 100, drawn.begin() + 100));
+  EXPECT_THAT(std::set(drawn.begin(), drawn.end()), testing::ElementsAre(0, 1, 2, 3, 4, 5));
+  EXPECT_EQ(run([](entity& self) { self.random(0); }).error().code, errc::invalid_argument);
+}
+
 } // namespace
 } // namespace handler_actions_test

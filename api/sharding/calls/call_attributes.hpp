@@ -14,6 +14,7 @@ struct call_attributes {
   std::string traceparent{};
   /// Returns the error that is encoded in a reply, for the metrics. May be null.
   errc (*error_in_reply)(std::string_view) = nullptr;
+  bool is_waiting = false; ///< The call may wait for long on purpose, so the metrics omit it.
 };
 
 } // namespace quorate::api

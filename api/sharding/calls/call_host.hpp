@@ -3,6 +3,7 @@
 
 #include "quorate/status.hpp"
 #include "api/auth/call_permits.hpp"
+#include "api/process/seed.hpp"
 #include "api/sharding/calls/shard_set_calls.hpp"
 #include "network/calls/call_connection.hpp"
 #include "platform/task_thread.hpp"
@@ -60,7 +61,7 @@ public:
     bool has_tls = false; ///< Without TLS, names can't be verified, so all callers are anonymous.
   };
 
-  explicit call_host(settings config) noexcept : settings_(std::move(config)) {
+  explicit call_host(settings config) : settings_(std::move(config)) {
     // nop
   }
 
@@ -76,6 +77,11 @@ public:
   void run_after(std::chrono::milliseconds delay, std::function<void()> task) {
     if (const auto timer = settings_.timer.lock())
       timer->run_after(delay, std::move(task));
+  }
+  /// Returns a number for a request that starts to wait. The numbers of a process ascend from a
+  /// random start, and aren't zero.
+  std::uint64_t next_waiter_number() noexcept {
+    return ++last_waiter_number_;
   }
   shard_call_metrics& call_metrics() noexcept {
     return call_metrics_;
@@ -139,6 +145,7 @@ private:
   const settings settings_;
   shard_call_metrics call_metrics_;
   std::atomic<bool> is_closed_{false};
+  std::atomic<std::uint64_t> last_waiter_number_{draw_seed() / 2};
   mutable std::mutex mutex_; ///< Guards the members below.
   /// The joined shard sets by set number, which forms the high bits of each call id.
   std::map<std::uint64_t, std::weak_ptr<shard_set_calls>> shard_sets_by_number_;

@@ -35,6 +35,11 @@ public:
   static const std::string& traceparent(const incoming_call& call) noexcept {
     return call.state_->request_.traceparent;
   }
+  /// See `inbound_calls::declare_waiting`.
+  static void declare_waiting(const incoming_call& call) {
+    call.state_->shard_set_->update_state_machine(
+      [id = call.state_->id_](auto& all, std::uint64_t) { all.inbound().declare_waiting(id); });
+  }
   const calls::request& request() const noexcept {
     return request_;
   }

@@ -86,7 +86,8 @@ void shard_set_calls::perform_effects_and_unlock(std::unique_lock<std::mutex>& l
                                ? inbound.has_entity_input(entities_await_replies_)
                                : inbound.has_ready_calls();
   deferred.should_wake_handler = needs_handler && !std::exchange(is_wakeup_pending_, true);
-  deferred.should_delay_flush = std::max(pending_calls_.size(), inbound.in_flight_count())
+  deferred.should_delay_flush = std::max(pending_calls_.size() - waiting_count_,
+                                         inbound.in_flight_count())
                                 >= batching_in_flight_min;
   lock.unlock();
   run_deferred(std::move(deferred));
@@ -106,6 +107,7 @@ bool shard_set_calls::apply_effects_locked(calls::shard_calls::effects todo,
     send_reply(each.caller, each.message, deferred);
   for (auto& each : todo.completed_calls)
     if (const auto found = pending_calls_.find(each.id.value); found != pending_calls_.end()) {
+      waiting_count_ -= found->second.is_waiting ? 1 : 0;
       deferred.completed_calls.emplace_back(std::move(found->second), std::move(each.outcome));
       pending_calls_.erase(found);
     }
@@ -146,7 +148,9 @@ void shard_set_calls::run_deferred(deferred_effects deferred) {
     const auto outcome = !answer                          ? answer.error().code
                          : call.error_in_reply != nullptr ? call.error_in_reply(answer->view())
                                                           : errc::none;
-    host_->call_metrics().add(outcome, std::chrono::duration_cast<std::chrono::microseconds>(took));
+    if (!call.is_waiting && outcome != errc::not_ready)
+      host_->call_metrics().add(outcome,
+                                std::chrono::duration_cast<std::chrono::microseconds>(took));
     deliver_reply(call.done, std::move(answer));
   }
   if (deferred.should_wake_handler && options().has_entities)
@@ -205,11 +209,14 @@ void shard_set_calls::start_call(std::string key, std::string input,
     request.deadline_ms = now
                           + static_cast<std::uint64_t>(std::max<std::int64_t>(timeout.count(), 0));
     const auto id = state.outbound().start(std::move(request), now);
-    if (id)
-      pending_calls_.emplace(
-        id->value, pending_call{std::exchange(done, nullptr), since, attributes.error_in_reply});
-    else
+    if (!id) {
       refused = id.error();
+      return;
+    }
+    waiting_count_ += attributes.is_waiting ? 1 : 0;
+    pending_calls_.emplace(id->value,
+                           pending_call{std::exchange(done, nullptr), since,
+                                        attributes.error_in_reply, attributes.is_waiting});
   });
   if (!refused)
     return;

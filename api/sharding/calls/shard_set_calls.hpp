@@ -126,6 +126,7 @@ private:
     reply_callback done;
     std::chrono::steady_clock::time_point started_at;
     errc (*error_in_reply)(std::string_view) = nullptr; ///< See `call_attributes`.
+    bool is_waiting = false;
   };
   /// Effects that are collected under the lock and performed after it is released.
   struct deferred_effects {
@@ -160,6 +161,7 @@ private:
   calls::shard_calls state_machine_;
   connection_observer connection_observer_;
   std::unordered_map<std::uint64_t, pending_call> pending_calls_; ///< By call id.
+  std::size_t waiting_count_ = 0;                                 ///< Among the `pending_calls_`.
   std::map<std::uint32_t, shard> shards_;
   std::map<std::uint32_t, std::function<void(bool)>> drain_callbacks_;
   /// True if a handler thread or the entity host has been woken and is about to take calls.

@@ -29,12 +29,13 @@ struct item_category {
   const char* name;
 };
 
-constexpr std::array<item_category, 5> item_categories{{
+constexpr std::array<item_category, 6> item_categories{{
   {durable_item_kind::state, "states", "state"},
   {durable_item_kind::reminder, "reminders", "reminder"},
   {durable_item_kind::message, "messages", "message"},
   {durable_item_kind::dead_letter, "dead", "dead_letter"},
   {durable_item_kind::question, "questions", "question"},
+  {durable_item_kind::row, "rows", "row"},
 }};
 
 json_object fields_of(const durable_item& item) {
@@ -48,7 +49,11 @@ json_object object_of_item(const item_category& category, const durable_item& it
   out["version"] = item.version;
   out["fields"] = fields_of(item);
   out["base64"] = platform::to_base64(item.bytes);
-  if (category.kind == durable_item_kind::state)
+  if (category.kind == durable_item_kind::row) {
+    set_bytes_field(out, "table", item.table);
+    out["row_key"] = json_object::parse(item.row_key);
+  }
+  if (category.kind == durable_item_kind::state || category.kind == durable_item_kind::row)
     return out;
   set_bytes_field(out, "reminder", item.reminder);
   out["time_ms"] = item.time_ms;
@@ -68,6 +73,9 @@ std::string text_of_item(const item_category& category, const durable_item& item
   auto out = quote_token(item.type) + '/' + std::to_string(item.version) + ' '
              + (item.json.empty() ? quote_token(item.bytes)
                                   : json_object::parse(item.display_json).dump(-1, ' ', true));
+  if (category.kind == durable_item_kind::row)
+    out = quote_token(item.table) + ' ' + json_object::parse(item.row_key).dump(-1, ' ', true) + ' '
+          + out;
   if (category.kind == durable_item_kind::message)
     out += ", id " + quote_token(item.id);
   if (!item.reminder.empty())
@@ -185,6 +193,7 @@ int print_entity_sets(call& context) {
       rows.back().push_back(std::to_string(count));
     }
     object["stored_replies"] = set.stored_replies;
+    object["rows"] = set.rows;
     object["paused"] = set.paused;
     object["has_database"] = set.has_database;
     if (set.has_database)
@@ -203,7 +212,7 @@ int list_entities(call& context) {
   for (const auto& category : item_categories)
     if (operands.size() == 1 || operands[1] == category.argument)
       return print_items(context, {category}, {});
-  return context.misuse("expected states, reminders, messages, dead or questions, not '"
+  return context.misuse("expected states, reminders, messages, dead, questions or rows, not '"
                         + printable(operands[1]) + "'.");
 }
 
@@ -422,7 +431,7 @@ void add_entity_control_verbs(verb_table& table) {
      1,
      2,
      "remove an entity, a reminder or messages",
-     "Without an option, deletes the entity's state, reminders, pending messages and dead letters. "
+     "Without an option, deletes the entity's state, rows, reminders, pending messages and dead letters. "
      "Its own questions are closed, and removed questions are answered with key_absent. "
      "Its stored replies stay, so that a repeated request isn't applied again. Exits with code 1 "
      "if the entity, reminder or message doesn't exist.\n"
@@ -448,12 +457,12 @@ void add_entity_verbs(verb_table& table) {
   const auto all = with_value("all", "", "the dead letters of all entities in the set");
   table.push_back(
     {"entity ls",
-     "[SET [states|reminders|messages|dead|questions]]",
+     "[SET [states|reminders|messages|dead|questions|rows]]",
      0,
      2,
      "list durable entities or their reminders",
      "Without SET, prints the counts of each set of durable entities (docs/durable.md). With SET, "
-     "prints each entity's key and state, or the reminders, undelivered messages, dead letters or unanswered questions. "
+     "prints each entity's key and state, or the reminders, undelivered messages, dead letters, unanswered questions or rows. "
      "States that are evicted to a database are neither counted nor listed.",
      {{"entity ls", "all sets"},
       {"entity ls accounts dead", "failed deliveries, with their errors"}},
@@ -465,7 +474,7 @@ void add_entity_verbs(verb_table& table) {
      2,
      2,
      "show a durable entity",
-     "Prints the entity's committed state, reminders, undelivered messages, dead letters and unanswered questions, "
+     "Prints the entity's committed state, reminders, undelivered messages, dead letters, unanswered questions and rows, "
      "without activating it. Exits with code 1 if nothing is stored for the key. An evicted "
      "state needs --postgres.",
      {{"entity show accounts ada", "inspect one account"}},

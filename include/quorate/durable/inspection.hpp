@@ -25,6 +25,7 @@ struct durable_set_info {
   /// A database is attached. Counts and listings of states then omit the evicted states.
   bool has_database = false;
   std::uint64_t stored_replies = 0; ///< Replies that are stored under idempotency keys.
+  std::uint64_t rows = 0;
 };
 
 /// Returns all sets. The leader counts their keys, in O(keys).
@@ -34,10 +35,17 @@ QUORATE_EXPORT result<std::vector<durable_set_info>> list_durable_sets(client st
 QUORATE_EXPORT result<std::vector<std::string>> list_durable_set_names(const client& store);
 
 /// The kinds of `durable_item`.
-enum class durable_item_kind : std::uint8_t { state, reminder, message, dead_letter, question };
+enum class durable_item_kind : std::uint8_t {
+  state,
+  reminder,
+  message,
+  dead_letter,
+  question,
+  row
+};
 
-/// An entity's state, or one of its reminders, pending messages, dead letters or unanswered
-/// questions.
+/// An entity's state, or one of its reminders, pending messages, dead letters, unanswered
+/// questions or rows.
 struct durable_item {
   std::string key{};  ///< The entity's key.
   std::string type{}; ///< The name in the value's `QUORATE_SCHEMA`; empty if it is unreadable.
@@ -65,6 +73,8 @@ struct durable_item {
   std::string receiver_set{}; ///< The set, or the queue, to which a question was sent.
   std::string receiver{};     ///< The entity's key, or the job's name.
   bool awaits_job = false;    ///< The question's receiver is a job.
+  std::string table{};        ///< The table of a row.
+  std::string row_key{};      ///< A row's key as JSON. A key of several parts is an array.
 };
 
 /// A part of a listing.
@@ -142,7 +152,7 @@ QUORATE_EXPORT result<bool> resume_durable_set(const client& store, const std::s
 /// Returns whether the set is paused.
 QUORATE_EXPORT result<bool> is_durable_set_paused(client store, const std::string& set);
 
-/// Deletes an entity's state, reminders, pending messages and dead letters, and closes its
+/// Deletes an entity's state, rows, reminders, pending messages and dead letters, and closes its
 /// questions. Its stored replies stay, so that a repeated request isn't applied again. The removal
 /// is atomic up to 100,000 keys. Errors: `key_absent` if there is nothing to delete, and the set
 /// has no database.

@@ -32,6 +32,29 @@ struct sent_message {
   Message message{};
 };
 
+/// The outcome of a request or question that may wait.
+template <class Reply>
+class pending_reply {
+public:
+  /// @cond
+  explicit pending_reply(std::shared_ptr<const std::optional<result<std::string>>> outcome) noexcept
+    : outcome_(std::move(outcome)) {
+    // nop
+  }
+  /// @endcond
+
+  bool is_waiting() const noexcept {
+    return !outcome_->has_value();
+  }
+  /// Returns `not_ready` while the message waits.
+  result<Reply> get() const {
+    return quorate::detail::read_reply<Reply>(outcome_->value_or(make_error(errc::not_ready)));
+  }
+
+private:
+  std::shared_ptr<const std::optional<result<std::string>>> outcome_;
+};
+
 /// The part of `durable_set` that doesn't depend on its types.
 ///
 /// Thread safety: not thread-safe. Each method returns after the set has handled all due reminders
@@ -52,6 +75,20 @@ public:
   /// Returns what `durable_options::on_problem` would have received, invalid options, and the
   /// failures of `reply`.
   const std::vector<error>& problems() const noexcept;
+  /// Returns the lines of `durable_context::log`.
+  const std::vector<std::string>& log() const noexcept;
+
+  /// Returns the entity's stored rows in a table, in the order of their keys.
+  template <class Key, class Row>
+  row_list<Key, Row> rows(const table<Key, Row>& listed, const std::string& key) const {
+    row_list<Key, Row> out;
+    for (const auto& [encoded, row] : stored_rows(listed.name, key)) {
+      std::string_view rest = encoded;
+      quorate::detail::read_row_key(rest, out.emplace_back().first);
+      fields::read_tagged(row, out.back().second);
+    }
+    return out;
+  }
 
   /// @cond
   struct message_type {
@@ -61,6 +98,8 @@ public:
   /// @endcond
 
 protected:
+  using shared_outcome = std::shared_ptr<std::optional<result<std::string>>>;
+
   /// Aborts the process with the error for which `durable_entities::join` would refuse the types.
   durable_set_base(const std::string& name, quorate::detail::durable_program program,
                    const durable_options& options);
@@ -78,12 +117,20 @@ protected:
   result<std::string> run_question(const std::string& key, const message_type& type,
                                    const result<std::string>& message, const std::string& sender,
                                    const std::string& sender_set);
+  shared_outcome begin_request(const std::string& key, const message_type& type,
+                               const result<std::string>& message, const request_options& options);
+  shared_outcome begin_question(const std::string& key, const message_type& type,
+                                const result<std::string>& message, const std::string& sender,
+                                const std::string& sender_set);
   bool run_reply(const std::string& key, const message_type& type, const result<std::string>& reply,
                  const std::string& sender);
   std::string stored_state(const std::string& key) const;
   const std::vector<sent_message<std::string>>& messages() const noexcept;
 
 private:
+  std::vector<std::pair<std::string, std::string>> stored_rows(std::string_view table_name,
+                                                               const std::string& key) const;
+
   class QUORATE_LOCAL host;
   std::unique_ptr<host> host_;
 };
@@ -92,7 +139,7 @@ private:
 template <class State>
 class durable_set : public durable_set_base {
 public:
-  /// Only the options for retries and for the retention of replies apply.
+  /// Only the options for retries, for the retention of replies and for waiters apply.
   durable_set(const std::string& name, const durable_behavior<State>& behavior,
               const durable_options& options = {})
     : durable_set_base(name, behavior.to_program(), options) {
@@ -107,7 +154,8 @@ public:
     // nop
   }
 
-  /// Handles a request, like `durable_entities::request`.
+  /// Handles a request, like `durable_entities::request`. Fails with `not_ready` instead of
+  /// waiting.
   template <class Message>
   result<reply_to<Message>> request(const std::string& key, const Message& message,
                                     const std::string& idempotency_key = {}) {
@@ -124,8 +172,26 @@ public:
     return request(receiver.key, message, idempotency_key);
   }
 
+  /// Starts a request that may wait. Uses the idempotency key, `only_reads`, and the timeout, whose
+  /// default is 10 s. Time passes only in `advance`.
+  template <class Message>
+  pending_reply<reply_to<Message>> start_request(const std::string& key, const Message& message,
+                                                 const request_options& options = {}) {
+    return pending_reply<reply_to<Message>>{
+      begin_request(key, type_of<Message>(), quorate::detail::write_message(message), options)};
+  }
+  /// Like `deliver`, for a question that may wait.
+  template <class Message>
+  pending_reply<reply_to<Message>> start_question(const std::string& key, const Message& message,
+                                                  const std::string& sender,
+                                                  const std::string& sender_set = "_test") {
+    return pending_reply<reply_to<Message>>{begin_question(
+      key, type_of<Message>(), quorate::detail::write_message(message), sender, sender_set)};
+  }
+
   /// Delivers a message from the entity `sender` of another set, and returns the reply that `ask`
-  /// would get. Fails with `deadline_exceeded` if the message still waits for another attempt.
+  /// would get. Fails with `deadline_exceeded` if the message still waits: for another attempt, or
+  /// for a change of the entity.
   template <class Message>
   result<reply_to<Message>> deliver(const std::string& key, const Message& message,
                                     const std::string& sender,

@@ -107,6 +107,7 @@ void inbound_calls::remove_running_call(running_call_map::iterator running) {
     entity_input_.finished_calls.push_back(running->first);
   const auto shard = draining_shards_.find(running->second.shard);
   const auto depth = running->second.depth;
+  waiting_count_ -= running->second.is_waiting ? 1 : 0;
   running_calls_.erase(running);
   if (shard == draining_shards_.end())
     return;
@@ -118,6 +119,11 @@ void inbound_calls::remove_running_call(running_call_map::iterator running) {
 void inbound_calls::unblock_key(started_call_id id) {
   if (const auto running = running_calls_.find(id); running != running_calls_.end())
     unblock_key_queue(running->second);
+}
+
+void inbound_calls::declare_waiting(started_call_id id) {
+  if (const auto running = running_calls_.find(id); running != running_calls_.end())
+    waiting_count_ += std::exchange(running->second.is_waiting, true) ? 0 : 1;
 }
 
 void inbound_calls::on_nested_call_started(std::uint32_t shard, started_call_id handler) {
@@ -168,7 +174,7 @@ void inbound_calls::abandon_if_overdue(running_call_map::iterator running) {
 std::vector<std::string> inbound_calls::keys_of_stuck_calls(std::uint64_t now_ms) const {
   std::set<std::string> out;
   for (const auto& [id, running] : running_calls_)
-    if (now_ms >= running.started_ms + options_.callback_timeout_ms)
+    if (!running.is_waiting && now_ms >= running.started_ms + options_.callback_timeout_ms)
       out.insert(running.key);
   return {out.begin(), out.end()};
 }

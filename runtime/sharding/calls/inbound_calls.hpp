@@ -121,6 +121,9 @@ public:
   void complete_call(started_call_id id, reply content, std::uint64_t now_ms);
   /// Lets the next call for the same key start before this call has a reply.
   void unblock_key(started_call_id id);
+  /// Declares that the call may wait for long on purpose. It then counts as neither stuck nor in
+  /// flight.
+  void declare_waiting(started_call_id id);
   /// Records that the shard waits for an outgoing call, to any set. `handler` is the running
   /// handler that makes the call, or zero for an entity or a callback, which occupy no thread.
   void on_nested_call_started(std::uint32_t shard, started_call_id handler);
@@ -163,7 +166,7 @@ public:
   std::vector<std::string> keys_of_stuck_calls(std::uint64_t now_ms) const;
   /// Returns the number of queued and running calls.
   std::size_t in_flight_count() const noexcept {
-    return running_calls_.size() + budget_.call_count();
+    return running_calls_.size() - waiting_count_ + budget_.call_count();
   }
   inbound_counts counts() const noexcept {
     return {budget_.call_count(), expired_total_, rejected_total_, starved_total_};
@@ -199,6 +202,7 @@ private:
     std::optional<key_queue_map::iterator> blocked_queue; ///< The queue that waits for this call.
     bool is_in_handler = false;
     bool has_replied = false;
+    bool is_waiting = false;
   };
   using running_call_map = std::map<started_call_id, running_call>;
 
@@ -255,6 +259,7 @@ private:
   ready_queue_map ready_queues_;
   call_budget budget_;
   running_call_map running_calls_;
+  std::size_t waiting_count_ = 0; ///< Among the `running_calls_`.
   std::uint64_t last_started_call_id_ = 0;
   std::uint64_t next_expiry_sweep_ms_ = never; ///< When expired calls are removed from the queues.
   /// A lower bound for `abandon_calls_at_ms` of all draining shards.

@@ -195,6 +195,12 @@ constexpr std::string_view situation_names[] = {
   "durable_reminder_by_delay",
   "durable_state_evicted",
   "durable_state_loaded",
+  "durable_request_woken",
+  "durable_question_woken",
+  "durable_question_withdrawn",
+  "durable_waiter_refused",
+  "durable_rows_purged",
+  "durable_rows_orphaned",
 };
 
 static_assert(std::size(situation_names) == static_cast<std::size_t>(situation::count));

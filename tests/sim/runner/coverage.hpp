@@ -199,6 +199,12 @@ enum class situation : std::uint8_t {
   durable_reminder_by_delay,
   durable_state_evicted,
   durable_state_loaded,
+  durable_request_woken,
+  durable_question_woken,
+  durable_question_withdrawn,
+  durable_waiter_refused,
+  durable_rows_purged,
+  durable_rows_orphaned,
   count, ///< How many there are.
 };
 

@@ -17,18 +17,24 @@ void delivery_checks::on_record(durable::folder kind, const std::string& key,
       --(kind == durable::folder::dead ? stored_[command].letters : stored_[command].queued);
       changed_.insert(command);
     }
-  if (value.empty())
+  if (value.empty() || (kind != durable::folder::reminders && durable::is_withdrawal(key)))
     return;
   if (kind != durable::folder::reminders)
     return add_copy(kind, key, durable::read_record<durable::delivery>(value).value());
-  const auto list = durable::read_record<durable::reminder_list>(value).value();
+  const auto list = durable::read_entity_record(value).value().reminders;
   for (const auto& each : list)
     add_copy(kind, key, each);
 }
 
 void delivery_checks::add_copy(durable::folder kind, const std::string& key,
                                const durable::delivery& copy) {
-  const auto command = command_in(copy.open());
+  const auto content = copy.open();
+  const auto command = command_in(content);
+  if (const auto code = static_cast<errc>(content.code);
+      code == errc::overloaded || code == errc::key_absent)
+    dismissed_.insert(history_.commands.at(command).question);
+  if (static_cast<errc>(content.code) == errc::overloaded)
+    situations_.hit(situation::durable_waiter_refused);
   commands_by_key_[key].push_back(command);
   changed_.insert(command);
   auto& stored = stored_[command];
@@ -112,10 +118,11 @@ void delivery_checks::deliver(std::size_t command) {
   const auto& message = history_.commands[command];
   if (message.kind != durable_command::action::receive)
     return;
+  // A parked question may have left the inbox before an operator retried an earlier dead letter.
   for (auto next = waiting_.begin(); next != waiting_.end() && *next < command; ++next)
-    if (const auto& earlier = history_.commands[*next]; earlier.kind == message.kind
-                                                        && earlier.sender == message.sender
-                                                        && earlier.entity == message.entity)
+    if (const auto& earlier = history_.commands[*next];
+        earlier.kind == message.kind && !earlier.has_waited && earlier.sender == message.sender
+        && earlier.entity == message.entity && !(message.has_waited && was_dead_lettered(*next)))
       overtaken_.insert(*next);
 }
 
@@ -166,6 +173,9 @@ std::vector<delivery_checks::dead_letter> delivery_checks::end_revision(bool is_
       stored.was_dead_lettered = true;
       stored.last_event = "dead-lettered";
       out.push_back({command, stored.is_blamed_for_crashes});
+    } else if (stored.queued == 0 && history_.commands[command].has_waited
+               && dismissed_.count(command) != 0) {
+      waiting_.erase(command);
     } else if (stored.queued == 0 && history_.commands[command].runs > 0
                && erased_entities_.count(history_.commands[command].entity) != 0) {
       waiting_.erase(command); // The same commit has dead-lettered it, and deleted the letter.
@@ -185,6 +195,7 @@ std::vector<delivery_checks::dead_letter> delivery_checks::end_revision(bool is_
     require(waiting_.count(command) == 0, "no timer overtakes a timely message", command);
   require(!is_paused || (delivered_.empty() && out.empty()), "a paused set delivers nothing");
   overtaken_.clear();
+  dismissed_.clear();
   delivered_.clear();
   erased_entities_.clear();
   return out;
@@ -197,7 +208,7 @@ std::vector<std::size_t> delivery_checks::messages_stored_before(const std::stri
   std::vector<std::size_t> out;
   for (const auto index : waiting_)
     if (const auto& command = history_.commands[index];
-        command.entity == entity && command.reminder.empty()
+        command.entity == entity && command.reminder.empty() && !command.has_waited
         && stored_.at(index).stored_by_ms < time_ms && !was_dead_lettered(index))
       out.push_back(index);
   return out;

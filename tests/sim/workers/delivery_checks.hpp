@@ -89,6 +89,7 @@ private:
   std::set<std::size_t> delivered_;
   std::set<std::size_t> overtaken_; ///< Messages that were waiting when a successor arrived.
   std::set<std::size_t> timely_;    ///< Messages that must have preceded a timeout or an expiry.
+  std::set<std::size_t> dismissed_; ///< Questions that were answered without a handler call.
   std::set<std::string> erased_entities_;
 };
 

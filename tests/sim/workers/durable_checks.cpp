@@ -45,6 +45,8 @@ void durable_checks::on_revision(const changed_keys& changes, revision written) 
     for (const auto kind : {folder::inbox, folder::reminders, folder::dead})
       if (keys_.entity_of(kind, key))
         deliveries.on_record(kind, key, value.view());
+    rows_.on_key(key, value.view());
+    waits_.on_key(key, value.view(), written);
     if (value.empty()) {
       reply_keys_.erase(key);
     } else if (keys_.entity_of(folder::reply, key)) {
@@ -67,6 +69,8 @@ void durable_checks::on_revision(const changed_keys& changes, revision written) 
       on_state(*entity, value.view(), written);
     }
   }
+  rows_.end_revision(journals_);
+  waits_.end_revision(journals_, written);
   for (const auto& letter : deliveries.end_revision(is_edit, is_paused_, time_.now() / 1'000))
     crashes.on_dead_letter(letter);
   for (const auto& [key, value] : changes)
@@ -113,6 +117,8 @@ void durable_checks::on_call(const durable_call& call, revision written) {
   } else {
     require(!previous, "a request or delivery takes effect once", call.command);
   }
+  require(call.has_seen_its_rows, "a handler sees the rows of its entity", call.command);
+  waits_.on_call(call);
   deliveries.on_call(call);
   replies_.on_call(call);
   if (command.kind == durable_command::action::reply)
@@ -141,6 +147,8 @@ void durable_checks::on_reply(std::size_t request, const result<shared_bytes>& r
     return journal.rfind(record.content.view(), 0) == 0;
   };
   const auto& removed = removed_journals_[command.entity];
+  if (static_cast<errc>(record.code) == errc::key_absent)
+    return require(command.has_waited && !removed.empty(), "only a removal ends a wait", request);
   require(has_reply(journals_[command.entity])
             || std::any_of(removed.begin(), removed.end(), has_reply),
           "a reply reveals only committed state", request);

@@ -12,6 +12,8 @@
 #include "tests/sim/workers/crash_checks.hpp"
 #include "tests/sim/workers/delivery_checks.hpp"
 #include "tests/sim/workers/reply_checks.hpp"
+#include "tests/sim/workers/row_checks.hpp"
+#include "tests/sim/workers/wait_checks.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -35,7 +37,9 @@ public:
       situations_(situations),
       keys_(options.set),
       shard_keys_(options.set),
-      layout_{options.shard_count, shard_hash::mixed} {
+      layout_{options.shard_count, shard_hash::mixed},
+      rows_(history, keys_, situations),
+      waits_(history, keys_, situations) {
     // nop
   }
 
@@ -51,6 +55,12 @@ public:
   bool is_owner(std::uint32_t shard, revision token) const;
   bool has_stored_replies() const noexcept {
     return !reply_keys_.empty();
+  }
+  bool has_dropped_rows() const {
+    return rows_.has_dropped_rows();
+  }
+  std::size_t committed_call_count(const std::string& entity) {
+    return call_count_of(journals_[entity]);
   }
   bool is_paused() const noexcept {
     return is_paused_;
@@ -78,6 +88,8 @@ private:
   const durable::set_keys keys_;
   const sharding::shard_keys shard_keys_;
   const sharding::shard_layout layout_;
+  row_checks rows_;
+  question_wait_checks waits_;
   std::size_t checked_events_ = 0;
   std::set<std::string> reply_keys_;
   bool is_paused_ = false;

@@ -5,8 +5,10 @@
 #include "runtime/durable/handler.hpp"
 #include "runtime/sharding/keys.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -43,10 +45,15 @@ struct durable_command {
   bool is_strict = false;
   bool has_timeout = false;
   std::size_t question = 0; ///< For a reply or a timeout.
+  /// A request or question waits until its entity's journal has this many calls.
+  std::size_t awaited_calls = 0;
+  std::uint64_t wait_ends_ms = 0; ///< On the simulation's clock. Zero: the command has no such
+                                  ///< limit.
 
   std::uint32_t runs = 0; ///< The handler calls by releases that know the types.
   revision applied_at{};
   bool is_denied = false; ///< The caller was told that the request has no effect.
+  bool has_waited = false;
 
   bool is_delivery() const noexcept {
     return kind >= action::receive;
@@ -69,12 +76,27 @@ struct durable_call {
   std::size_t cancelled_question = 0;
   std::vector<std::size_t> timely_messages{}; ///< For a timeout or an expiry: these must precede
                                               ///< it.
+  std::map<std::string, std::string> rows{};  ///< The model's rows after the call.
+  bool has_seen_its_rows = true;              ///< The handler's rows were those of the model.
 };
 
 struct durable_history {
   std::vector<durable_command> commands;
   std::vector<durable_call> calls;
 };
+
+inline std::size_t call_count_of(std::string_view journal) {
+  return static_cast<std::size_t>(std::count(journal.begin(), journal.end(), ' '));
+}
+
+/// Returns the last call in a journal; for an empty journal, a call without effects.
+inline const durable_call& last_call_in(const durable_history& history, std::string_view journal) {
+  static const durable_call none;
+  if (journal.empty())
+    return none;
+  journal.remove_suffix(1);
+  return history.calls.at(sharding::parse_decimal(journal.substr(journal.rfind(' ') + 1)).value());
+}
 
 /// Returns the index of the command in a message.
 inline std::size_t command_in(const shared_bytes& message) {

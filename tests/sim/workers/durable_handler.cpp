@@ -1,10 +1,39 @@
 #include "tests/sim/workers/durable_handler.hpp"
 
+#include "runtime/kv/key_ranges.hpp"
 #include "tests/sim/checks/violation.hpp"
 
 #include <algorithm>
+#include <array>
 
 namespace quorate::sim {
+
+namespace {
+
+constexpr std::array row_tables{"t", "t/u"};
+
+/// Returns whether the counts and a scan of each table match the model.
+bool has_rows(const durable::row_overlay& rows, const std::map<std::string, std::string>& model,
+              bool is_descending) {
+  using direction = durable::row_overlay::direction;
+  std::map<std::string, std::string> seen;
+  for (const auto* table : row_tables) {
+    const auto prefix = durable::table_prefix(table);
+    const auto count_before = seen.size();
+    auto rest = kv::prefix_range(prefix);
+    while (const auto* row = rows.first_in(rest, is_descending ? direction::descending
+                                                               : direction::ascending)) {
+      seen.emplace(row->first, row->second.view());
+      rest = is_descending ? kv::key_range{rest.from, row->first}
+                           : kv::key_range{row->first + '\0', rest.to};
+    }
+    if (rows.count(prefix) != seen.size() - count_before)
+      return false;
+  }
+  return seen == model;
+}
+
+} // namespace
 
 std::optional<durable::handler_result> durable_handler::handle(const durable::invocation& input) {
   using action = durable_command::action;
@@ -20,6 +49,8 @@ std::optional<durable::handler_result> durable_handler::handle(const durable::in
                                    durable::failure_kind::unknown_type};
   }
   ++history.commands[index].runs;
+  if (auto waiting = wait(input, index))
+    return waiting;
   if (command.is_poison)
     return std::nullopt;
   durable::handler_result out;
@@ -29,6 +60,7 @@ std::optional<durable::handler_result> durable_handler::handle(const durable::in
     return out;
   auto call = start_call(input, index);
   perform(input, call, out);
+  change_rows(input, call, out);
   const std::string journal{input.state.view()};
   out.state = out.reply = journal + std::to_string(history.calls.size()) + ' ';
   if (command.is_delivery())
@@ -69,14 +101,68 @@ durable_call durable_handler::start_call(const durable::invocation& input, std::
 
 bool durable_handler::knows_types(const durable::invocation& input,
                                   const durable_command& command) const {
-  if (!is_old_release_)
-    return true;
-  auto journal = input.state.view();
-  if (command.needs_new_release || journal.empty())
-    return !command.needs_new_release;
-  journal.remove_suffix(1);
-  const auto last_call = sharding::parse_decimal(journal.substr(journal.rfind(' ') + 1)).value();
-  return !checks_.history.calls.at(last_call).needs_new_release;
+  return !is_old_release_
+         || !(command.needs_new_release
+              || last_call_in(checks_.history, input.state.view()).needs_new_release);
+}
+
+void durable_handler::draw_wait(durable_command& command) {
+  if (workload_.wait_percent == 0 || !rng_.chance(workload_.wait_percent))
+    return;
+  command.awaited_calls = checks_.committed_call_count(command.entity)
+                          + rng_.between(1, command.is_question ? 20 : 4);
+  if (command.is_question || rng_.chance(30))
+    command.wait_ends_ms = world_.now() / 1'000 + rng_.between(1, rng_.chance(30) ? 300 : 8'000);
+}
+
+std::optional<durable::handler_result> durable_handler::wait(const durable::invocation& input,
+                                                             std::size_t index) {
+  auto& command = checks_.history.commands[index];
+  const auto now_ms = world_.now() / 1'000;
+  // A retried dead letter is no question any more.
+  const bool may_wait = input.call || input.envelope.kind == kv::envelope_kind::question;
+  if (!may_wait || call_count_of(input.state.view()) >= command.awaited_calls
+      || (command.wait_ends_ms != 0 && now_ms >= command.wait_ends_ms)) {
+    if (command.has_waited)
+      world_.situations().hit(input.call ? situation::durable_request_woken
+                                         : situation::durable_question_woken);
+    return std::nullopt;
+  }
+  command.has_waited = true;
+  durable::handler_result out{make_error(errc::not_ready)};
+  if (command.wait_ends_ms != 0)
+    out.wait_delay_ms = command.wait_ends_ms - now_ms;
+  return out;
+}
+
+/// Makes the same changes through a `row_overlay`, and in the model.
+void durable_handler::change_rows(const durable::invocation& input, durable_call& call,
+                                  durable::handler_result& out) {
+  if (workload_.row_percent == 0)
+    return;
+  call.rows = last_call_in(checks_.history, input.state.view()).rows;
+  durable::row_overlay rows{input.rows};
+  call.has_seen_its_rows = has_rows(rows, call.rows, rng_.chance(50));
+  if (out.erases) {
+    rows.reset();
+    call.rows.clear();
+  }
+  for (auto left = rng_.chance(workload_.row_percent) ? rng_.between(1, 6) : 0; left > 0; --left) {
+    const auto table = durable::table_prefix(row_tables[rng_.below(row_tables.size())]);
+    const auto draw_key = [&] { return table + static_cast<char>('a' + rng_.below(12)); };
+    const auto key = draw_key();
+    if (rng_.chance(80)) {
+      rows.put(key, call.rows[key] = std::to_string(checks_.history.calls.size()));
+      continue;
+    }
+    const auto keys = rng_.chance(50) ? kv::single_key(key) : kv::key_range{key, draw_key()};
+    const auto [first, end] = kv::find_range(call.rows, keys);
+    call.has_seen_its_rows &= rows.erase(keys)
+                              == static_cast<std::size_t>(std::distance(first, end));
+    call.rows.erase(first, end);
+  }
+  call.has_seen_its_rows &= has_rows(rows, call.rows, rng_.chance(50));
+  out.rows = std::move(rows).take_changes();
 }
 
 /// Checks only the first attempt, because a retry has its own due time.
@@ -136,6 +222,7 @@ void durable_handler::ask(const durable::invocation& input, const durable_call& 
   sent.question_tag = sent.question_id = id;
   sent.is_strict = commands.back().is_strict = rng_.chance(70);
   commands.back().is_question = true;
+  draw_wait(commands.back());
   const bool has_timeout = commands.back().has_timeout = sent.is_strict && rng_.chance(70);
   out.questions.push_back(
     {id, {sent.set, sent.key, id, false, sent.is_strict, sent.is_strict ? id : ""}});

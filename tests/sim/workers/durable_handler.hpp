@@ -1,5 +1,5 @@
 // The handler of the simulated durable entities in one process. It appends each call to the
-// entity's journal, and sends, asks, reminds, cancels and fails at random.
+// entity's journal, and sends, asks, reminds, cancels, waits, changes rows and fails at random.
 //
 // Thread safety: not thread-safe.
 #pragma once
@@ -29,6 +29,8 @@ public:
 
   /// Returns nothing if the handler crashes its process.
   std::optional<durable::handler_result> handle(const durable::invocation& input);
+  /// Decides at random whether the handler of a new request or question waits.
+  void draw_wait(durable_command& command);
   /// From now on, deliveries cause no further deliveries.
   void quiesce() noexcept {
     is_quiescing_ = true;
@@ -43,6 +45,9 @@ private:
   void perform(const durable::invocation& input, durable_call& call, durable::handler_result& out);
   void ask(const durable::invocation& input, const durable_call& call,
            durable::handler_result& out);
+  std::optional<durable::handler_result> wait(const durable::invocation& input, std::size_t index);
+  void change_rows(const durable::invocation& input, durable_call& call,
+                   durable::handler_result& out);
   durable_call start_call(const durable::invocation& input, std::size_t index);
   std::string create(durable_command delivery);
   bool draws_new_type();

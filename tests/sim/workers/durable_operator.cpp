@@ -83,11 +83,11 @@ durable::edit durable_operator::choose_edit(const record_list& records) {
                editor.erase(entity, {kv::single_key(inbox[rng_.below(inbox.size())].key)}), editor,
                records);
   }
-  return settle_before(roll < 98 || editor.database().uses_database()
-                           || workload_.question_percent > 0
-                         ? editor.remove_entity(entity)
-                         : editor.erase({}, durable::entity_ranges(keys_, {})),
-                       editor, records);
+  return settle_before(
+    roll < 98 || editor.database().uses_database() || workload_.question_percent > 0
+      ? editor.remove_entity(entity, workload_.row_percent > 0 && rng_.chance(50))
+      : editor.erase({}, durable::entity_ranges(keys_, {})),
+    editor, records);
 }
 
 /// Returns the removal, or else the edit that has to precede it.

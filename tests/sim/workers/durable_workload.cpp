@@ -2,6 +2,23 @@
 
 namespace quorate::sim {
 
+namespace {
+
+void add_waiting_and_rows(base::random rng, durable_workload& workload) {
+  if (rng.chance(70)) {
+    workload.wait_percent = rng.between(10, 90);
+    if (rng.chance(70))
+      workload.question_percent = rng.between(50, 100);
+    workload.engine.waiters_max = rng.between(1, rng.chance(30) ? 2 : 100);
+  }
+  if (rng.chance(70)) {
+    workload.row_percent = rng.between(20, 90);
+    workload.engine.erased_rows_max = rng.between(2, rng.chance(70) ? 4 : 100);
+  }
+}
+
+} // namespace
+
 durable_workload random_durable_workload(base::random rng, const std::string& set,
                                          std::uint32_t shard_count) {
   const auto percent = [&rng](std::uint64_t most) {
@@ -52,6 +69,7 @@ void add_durable_faults(base::random rng, bool has_memory_limit, durable_workloa
     workload.deployment_pause_ms_max = workload.engine.reply_retention_ms;
   if (has_memory_limit)
     workload.padding_bytes_max = rng.between(4'000, 16'000);
+  add_waiting_and_rows(rng.fork(1), workload);
   if (!rng.chance(50))
     return;
   auto& database = workload.engine.database.emplace();

@@ -33,13 +33,15 @@ struct durable_workload {
   std::uint64_t deployment_pause_ms_max = 0;  ///< Between restarts of hosts, with a change of
                                               ///< leader.
   std::uint64_t database_failure_percent = 0; ///< With `engine.database`.
+  std::uint64_t wait_percent = 0;             ///< Requests and questions that wait for changes.
+  std::uint64_t row_percent = 0;              ///< Handler calls that change rows.
 };
 
 durable_workload random_durable_workload(base::random rng, const std::string& set,
                                          std::uint32_t shard_count);
 
 /// Adds a random subset of: two releases, crashing handlers, operators, clock steps, questions,
-/// expiries, deployments and a database.
+/// expiries, deployments, waiting, rows and a database.
 void add_durable_faults(base::random rng, bool has_memory_limit, durable_workload& workload);
 
 } // namespace quorate::sim

@@ -134,14 +134,24 @@ void worker_durable::make_request(const std::string& entity) {
     commands.push_back(
       {rng_.chance(4) ? action::erase : kinds[rng_.below(std::size(kinds))], entity});
     commands.back().is_idempotent = rng_.chance(40);
+    handler_.draw_wait(commands.back());
   }
   const auto text = std::to_string(index);
   const durable::call_id call{++last_call_};
   requests_.emplace(call, index);
   checks_.on_request(index);
-  engine().request(call, commands[index].entity,
-                   {commands[index].is_idempotent ? text : "", text, index + 1},
-                   world_.now() / 1'000 + rng_.below(3'000));
+  durable::incoming_request content{commands[index].is_idempotent ? text : "", text, index + 1};
+  auto deadline_ms = world_.now() / 1'000 + rng_.below(3'000);
+  if (commands[index].awaited_calls != 0 && rng_.chance(90)) {
+    // Repetitions of a request share their id, as a caller's attempts do.
+    content.waiter = {index, 1};
+    deadline_ms += durable::wait_margin_ms;
+    if (rng_.chance(20))
+      post_after(rng_.below(300), [this, key = commands[index].entity, waiter = content.waiter] {
+        engine().stop_waiting(key, waiter);
+      });
+  }
+  engine().request(call, commands[index].entity, std::move(content), deadline_ms);
 }
 
 void worker_durable::run_handler(const durable::invocation& input) {
@@ -152,10 +162,13 @@ void worker_durable::run_handler(const durable::invocation& input) {
     rng_.chance(workload_.slow_handler_percent) ? 400 : workload_.handler_ms_max + 1);
   auto outcome = handler_.handle(input);
   const auto& command = checks_.history.commands[index];
-  if (command.kind != durable_command::action::read)
+  const bool waits = outcome && outcome->failure.code == errc::not_ready;
+  waits_.on_call(input, waits);
+  if (command.kind != durable_command::action::read || waits)
     log(command.is_delivery() ? " delivers " : " hands request ", index, " ", command.reminder,
         " to entity ", input.key, " of shard ", shard,
         !outcome                              ? ", which is poison"
+        : waits                               ? ", which waits"
         : outcome->failure.code != errc::none ? ", which fails"
                                               : "");
   if (outcome) {
@@ -210,6 +223,7 @@ bool worker_durable::step() {
     const auto request = requests_.extract(call);
     require(!request.empty(), "a request to an entity gets one reply", call.value);
     checks_.on_reply(request.mapped(), reply);
+    waits_.on_reply(call);
   }
   for (const auto& each : effects.problems)
     log(" reports for entity '", each.key, "': ", each.reason.message.substr(0, 120));

@@ -93,6 +93,7 @@ private:
   durable_operator operator_;
   std::map<std::uint32_t, revision> tokens_;         ///< By shard.
   std::map<durable::call_id, std::size_t> requests_; ///< The commands that await a reply.
+  request_wait_checks waits_;
   std::uint64_t last_call_ = 0;
   turn turn_ = turn::none;
   /// The store has had no memory for an `owner_record`. The engine then doesn't count crashes.

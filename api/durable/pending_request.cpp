@@ -1,0 +1,104 @@
+#include "api/durable/pending_request.hpp"
+
+#include "api/sharding/calls/call_host.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace quorate::api {
+
+namespace {
+
+durable::request_retry::kind safety_of(const request_options& options) {
+  using kind = durable::request_retry::kind;
+  return options.only_reads                ? kind::read
+         : options.idempotency_key.empty() ? kind::at_most_once
+                                           : kind::idempotent;
+}
+
+} // namespace
+
+pending_request::pending_request(destination to, shared_bytes message, shared_bytes metadata,
+                                 const request_options& options, client::callback<std::string> done)
+  : to_(std::move(to)),
+    content_{options.only_reads ? std::string{} : options.idempotency_key, std::move(message)},
+    attributes_{std::move(metadata), parse_traceparent(options.traceparent),
+                durable::error_in_reply},
+    deadline_ms_(actors::boottime_ms()
+                 + static_cast<std::uint64_t>(clamp_timeout(options.timeout).count())),
+    on_wait_(options.on_wait),
+    done_(std::move(done)),
+    retry_(safety_of(options)) {
+  // nop
+}
+
+pending_request::~pending_request() {
+  if (done_)
+    finish(make_error(errc::shutting_down));
+}
+
+std::uint64_t pending_request::remaining_ms() const {
+  return deadline_ms_ - std::min(actors::boottime_ms(), deadline_ms_);
+}
+
+void pending_request::attempt() {
+  if (is_stopped_)
+    return finish(last_failure_);
+  const auto set = to_.set.lock();
+  if (set == nullptr)
+    return;
+  auto attributes = attributes_;
+  attributes.is_waiting = retry_.is_waiting();
+  set->call_shard_owner(
+    to_.key, durable::write_request({content_, waiter_, retry_.only_reads()}),
+    std::chrono::milliseconds{retry_.attempt_timeout_ms(remaining_ms())},
+    [self = shared_from_this()](const result<std::string>& reply) { self->on_reply(reply); },
+    std::move(attributes));
+  if (is_stopped_) // The stop may have overtaken the attempt.
+    send_stop();
+}
+
+void pending_request::on_reply(const result<std::string>& reply) {
+  const auto delay_ms = reply ? std::nullopt
+                              : retry_.on_failure(reply.error().code, remaining_ms());
+  if (!delay_ms)
+    return finish(reply);
+  last_failure_ = reply.error();
+  if (retry_.is_waiting() && !waiter_)
+    begin_wait();
+  if (*delay_ms == 0 || is_stopped_)
+    return attempt();
+  to_.timers->run_after(std::chrono::milliseconds{*delay_ms},
+                        [self = shared_from_this()] { self->attempt(); });
+}
+
+void pending_request::begin_wait() {
+  waiter_ = {actors::unix_time_ms(), to_.timers->next_waiter_number()};
+  if (const auto on_wait = std::exchange(on_wait_, nullptr))
+    on_wait([weak = weak_from_this()] {
+      if (const auto self = weak.lock(); self != nullptr && !self->is_stopped_.exchange(true))
+        self->send_stop();
+    });
+}
+
+/// The calls to a key keep their order, so the stop follows the attempt.
+void pending_request::send_stop() const {
+  if (const auto set = to_.set.lock()) {
+    const auto scope = set->enter_request();
+    set->call_shard_owner(to_.key, durable::write_request({{}, waiter_}), {}, nullptr,
+                          {{}, {}, nullptr, true});
+  }
+}
+
+void pending_request::finish(result<std::string> outcome) {
+  if (!outcome && retry_.is_in_doubt() && outcome.error().code != errc::outcome_unknown)
+    outcome = make_error(errc::outcome_unknown,
+                         "An earlier attempt may have taken effect. The last attempt: "
+                           + to_string(outcome.error()));
+  if (const auto set = outcome ? nullptr : to_.set.lock())
+    set->on_request_failed(outcome.error().code);
+  run_completion(std::exchange(done_, nullptr), std::move(outcome));
+}
+
+} // namespace quorate::api

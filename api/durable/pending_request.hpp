@@ -1,0 +1,56 @@
+// A request to a durable entity at its caller, from its first attempt to its outcome.
+// `durable::request_retry` decides on the attempts.
+//
+// Thread safety: one attempt runs at a time. The function for `on_wait` may be called concurrently.
+#pragma once
+
+#include "quorate/durable.hpp"
+#include "api/sharding/shards.hpp"
+#include "runtime/durable/request_retry.hpp"
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+namespace quorate::api {
+
+class pending_request : public std::enable_shared_from_this<pending_request> {
+public:
+  struct destination {
+    std::weak_ptr<shards::state> set;
+    std::shared_ptr<call_host> timers;
+    std::string key;
+  };
+
+  /// `options.timeout` must be set. `done` gets the owner's encoded `reply_record`.
+  pending_request(destination to, shared_bytes message, shared_bytes metadata,
+                  const request_options& options, client::callback<std::string> done);
+  pending_request(const pending_request&) = delete;
+  pending_request& operator=(const pending_request&) = delete;
+  /// A process that stops drops its timers.
+  ~pending_request();
+
+  void attempt();
+
+private:
+  std::uint64_t remaining_ms() const;
+  void on_reply(const result<std::string>& reply);
+  void begin_wait();
+  void send_stop() const;
+  void finish(result<std::string> outcome);
+
+  const destination to_;
+  const durable::request_record content_;
+  const call_attributes attributes_;
+  const std::uint64_t deadline_ms_;
+  decltype(request_options::on_wait) on_wait_;
+  client::callback<std::string> done_;
+  durable::request_retry retry_;
+  error last_failure_;
+  durable::waiter_id waiter_; ///< Constant once it is set.
+  std::atomic<bool> is_stopped_{false};
+};
+
+} // namespace quorate::api

@@ -1,0 +1,75 @@
+#include "runtime/durable/waiting_requests.hpp"
+
+namespace quorate::durable {
+
+namespace {
+
+/// The shard call holds a second copy of the key and the message.
+std::size_t waiting_size(const address& entity, const task& request) {
+  constexpr std::size_t call_bytes = 1'024;
+  return sizeof(task) + call_bytes
+         + 2
+             * (entity.second.size() + request.idempotency_key.size()
+                + request.content.message.size());
+}
+
+} // namespace
+
+void waiting_requests::add(const address& entity, task request, std::uint64_t due_ms) {
+  bytes_ += waiting_size(entity, request);
+  auto& [location, requests] = *by_entity_.try_emplace(entity).first;
+  const auto waiter = request.waiter;
+  const auto timer = timers_.emplace(due_ms, std::pair{&location, waiter});
+  requests.emplace(waiter, entry{std::move(request), timer});
+}
+
+task waiting_requests::release(const address& entity, entry& removed) {
+  bytes_ -= waiting_size(entity, removed.request);
+  timers_.erase(removed.timer);
+  return std::move(removed.request);
+}
+
+std::list<task> waiting_requests::take_all(const address& entity) {
+  std::list<task> out;
+  if (auto requests = by_entity_.extract(entity))
+    for (auto& [waiter, each] : requests.mapped())
+      out.push_back(release(entity, each));
+  return out;
+}
+
+std::optional<task> waiting_requests::take(const address& entity, const waiter_id& waiter) {
+  const auto requests = by_entity_.find(entity);
+  if (requests == by_entity_.end())
+    return std::nullopt;
+  auto found = requests->second.extract(waiter);
+  if (!found)
+    return std::nullopt;
+  auto out = release(entity, found.mapped());
+  if (requests->second.empty())
+    by_entity_.erase(requests);
+  return out;
+}
+
+std::optional<std::pair<address, task>> waiting_requests::take_due(std::uint64_t now_ms) {
+  if (due_ms() > now_ms)
+    return std::nullopt;
+  const auto [location, waiter] = timers_.begin()->second;
+  auto entity = *location;
+  auto request = take(entity, waiter);
+  return std::pair{std::move(entity), std::move(*request)};
+}
+
+std::vector<address> waiting_requests::entities(std::optional<std::uint32_t> shard) const {
+  std::vector<address> out;
+  for (auto next = by_entity_.lower_bound({shard.value_or(0), {}});
+       next != by_entity_.end() && (!shard || next->first.first == *shard); ++next)
+    out.push_back(next->first);
+  return out;
+}
+
+std::size_t waiting_requests::count(const address& entity) const {
+  const auto requests = by_entity_.find(entity);
+  return requests != by_entity_.end() ? requests->second.size() : 0;
+}
+
+} // namespace quorate::durable

@@ -1,0 +1,176 @@
+// Waiting requests and parked questions in the engine, and the retries of a request that waits.
+#include "runtime/durable/request_retry.hpp"
+#include "tests/durable/delivery_fixture.hpp"
+
+namespace quorate::durable {
+
+namespace {
+
+/// The message `w` waits until the state contains a `!`, and `q` asks the entity `k` with a `w`.
+class durable_waiting : public durable_delivery {
+protected:
+  durable_waiting() {
+    actions["w"] = [this](handler_result& out) {
+      ++wait_runs;
+      if (out.reply.view().find('!') == std::string_view::npos)
+        out = {make_error(errc::not_ready)};
+    };
+    actions["q"] = [](handler_result& out) {
+      out.messages.push_back({"set", "k", "w"});
+      out.messages.back().question_tag = "tag";
+    };
+  }
+
+  call_id wait(const std::string& key = "k") {
+    return request(key, "w", {}, waiter_of(call_id{last_call + 1}));
+  }
+  waiter_id waiter_of(call_id call) const {
+    return {1, call.value};
+  }
+  void change(const std::string& message, const std::string& key = "k") {
+    request(key, message);
+    settle();
+  }
+
+  int wait_runs = 0;
+};
+
+TEST_F(durable_waiting, costs_no_write_and_survives_the_passivation) {
+  const auto before = store.current_revision();
+  const auto waiter = wait();
+  advance(5'000);
+  EXPECT_FALSE(write);
+  EXPECT_EQ(store.current_revision(), before);
+  EXPECT_EQ(subject->counts().waiting_requests, 1U);
+  actions["p"] = [](handler_result& out) { out.passivates = true; };
+  change("p");
+  EXPECT_EQ(subject->counts().active, 0U);
+  change("!");
+  EXPECT_EQ(replies.at(waiter), "p!w");
+}
+
+TEST_F(durable_waiting, wakes_the_oldest_request_first_and_replies_after_the_commit) {
+  const auto newer = request("k", "w", {}, {20, 1});
+  const auto older = request("k", "w", {}, {10, 2});
+  request("k", "?");
+  EXPECT_EQ(wait_runs, 2); // A read wakes no waiter.
+  request("k", "!");
+  const auto later = request("k", "x");
+  EXPECT_EQ(replies.count(older), 0U);
+  settle();
+  EXPECT_EQ(replies.at(older), "!w");
+  EXPECT_EQ(replies.at(newer), "!ww");
+  EXPECT_EQ(replies.at(later), "!wwx");
+}
+
+TEST_F(durable_waiting, goes_on_after_the_store_has_refused_the_change) {
+  actions["w"] = [](handler_result& out) {
+    out.state.reset();
+    if (out.reply.view().find('!') == std::string_view::npos)
+      out = {make_error(errc::not_ready)};
+  };
+  const auto waiter = wait();
+  request("k", "refused!");
+  settle("refused!");
+  EXPECT_EQ(replies.count(waiter), 0U);
+  change("!");
+  EXPECT_EQ(replies.at(waiter), "!w");
+}
+
+TEST_F(durable_waiting, ends_before_the_deadline_and_when_the_caller_stops) {
+  EXPECT_EQ(replies.at(request("k", "w")), "not_ready");
+  const auto stopped = wait();
+  const auto expired = wait();
+  subject->stop_waiting("k", waiter_of(stopped));
+  advance(10'000 - wait_margin_ms - 1);
+  EXPECT_EQ(replies.at(stopped), "not_ready");
+  EXPECT_EQ(replies.count(expired), 0U);
+  advance(1);
+  EXPECT_EQ(replies.at(expired), "not_ready");
+  EXPECT_EQ(subject->counts().waiting_requests, 0U);
+}
+
+TEST_F(durable_waiting, delays_no_hand_off) {
+  const auto early = wait();
+  for (std::uint32_t shard = 0; shard < options.shard_count; ++shard)
+    subject->drain(shard);
+  EXPECT_EQ(replies.at(wait()), "not_ready");
+  EXPECT_EQ(replies.at(early), "not_ready");
+}
+
+TEST_F(durable_waiting, replaces_an_attempt_from_a_lost_connection) {
+  const auto lost = request("k", "w", {}, {1, 1});
+  const auto repeated = request("k", "w", {}, {1, 1});
+  change("!");
+  EXPECT_EQ(replies.at(lost), "not_ready");
+  EXPECT_EQ(replies.at(repeated), "!w");
+  EXPECT_EQ(state_of("k"), "!w");
+}
+
+TEST_F(durable_waiting, is_refused_beyond_the_limit_of_its_entity) {
+  options.waiters_max = 2;
+  restart();
+  const auto first = wait();
+  wait();
+  EXPECT_EQ(replies.at(wait()), "overloaded");
+  EXPECT_EQ(replies.count(wait("other")), 0U);
+  change("x");
+  change("!");
+  EXPECT_EQ(replies.at(first), "x!w");
+}
+
+TEST_F(durable_waiting, ends_when_an_operator_removes_the_entity) {
+  change("x");
+  const auto waiter = wait();
+  operate(editor().remove_entity("k", false));
+  deliver();
+  EXPECT_EQ(replies.at(waiter), "key_absent");
+}
+
+TEST_F(durable_waiting, keeps_a_question_that_blocks_no_later_message) {
+  change("q", "asker");
+  add_message("k", "later");
+  deliver();
+  EXPECT_EQ(state_of("k"), "later");
+  const auto before = store.current_revision();
+  const auto runs_before = wait_runs;
+  pass(hour_ms);
+  EXPECT_EQ(store.current_revision(), before);
+  EXPECT_EQ(wait_runs, runs_before);
+  EXPECT_EQ(keys_in(folder::inbox), 1U);
+}
+
+TEST_F(durable_waiting, wakes_a_question_after_a_crash_that_follows_the_change) {
+  change("q", "asker");
+  request("k", "!");
+  execute(write.value().second);
+  ASSERT_EQ(state_of("k"), "!");
+  restart();
+  pass(1'000);
+  EXPECT_EQ(state_of("k"), "!w");
+  EXPECT_EQ(state_of("asker"), "q!w");
+  EXPECT_EQ(keys_in(folder::inbox), 0U);
+}
+
+TEST_F(durable_waiting, dead_letters_a_message_that_is_no_question) {
+  add_message("k", "w");
+  deliver();
+  EXPECT_EQ(keys_in(folder::dead), 1U);
+  EXPECT_THAT(problems, testing::HasSubstr("only a request or a question may wait"));
+}
+
+TEST(request_retries, repeat_a_waiting_request_in_doubt_only_as_a_read) {
+  request_retry retry{request_retry::kind::at_most_once};
+  EXPECT_FALSE(request_retry{retry}.on_failure(errc::outcome_unknown, 9'000));
+  EXPECT_EQ(retry.on_failure(errc::not_ready, 9'000), 0U);
+  EXPECT_EQ(retry.attempt_timeout_ms(hour_ms), 60'000 + wait_margin_ms);
+  EXPECT_TRUE(retry.on_failure(errc::outcome_unknown, 9'000));
+  EXPECT_TRUE(retry.only_reads());
+  EXPECT_TRUE(retry.on_failure(errc::not_ready, 9'000));
+  EXPECT_FALSE(retry.only_reads() || retry.is_in_doubt());
+  EXPECT_FALSE(retry.on_failure(errc::not_ready, 0));
+}
+
+} // namespace
+
+} // namespace quorate::durable
