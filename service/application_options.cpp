@@ -18,6 +18,8 @@ namespace quorate::service {
 namespace {
 
 constexpr std::size_t help_column = 30;
+constexpr const char* dev_help =
+  "Run a cluster of one node, for development. --name defaults to dev, and --data-dir to dev-data.";
 
 std::string env_variable_name(const std::string& option) {
   std::string out = "QUORATE_";
@@ -36,7 +38,7 @@ std::optional<option_info> find_option(const std::string& name) {
 
 error unknown_option_error(const std::string& name,
                            const std::vector<application_option>& custom_options) {
-  std::vector<std::string> names{"check-config", "config", "help"};
+  std::vector<std::string> names{"check-config", "config", "dev", "help"};
   for (const auto& each : custom_options)
     names.push_back(each.name);
   for (const auto* all : {&option_list<node_options>::all(), &option_list<process_options>::all()})
@@ -69,7 +71,7 @@ bool is_shadowed(const option_info& option, const std::vector<application_option
 }
 
 bool needs_value(const std::string& name, const std::vector<application_option>& custom_options) {
-  if (name == "check-config")
+  if (name == "check-config" || name == "dev")
     return is_custom_option(name, custom_options);
   const auto known = find_option(name);
   return name != "help" && !(known && known->kind == option_kind::flag);
@@ -140,6 +142,23 @@ std::map<std::string, std::string> extract_custom_options(
   return out;
 }
 
+node_options dev_presets() {
+  node_options out;
+  out.name = "dev";
+  out.data_dir = "dev-data";
+  return out;
+}
+
+/// Makes the node bootstrap a cluster of its own.
+result<void> complete_dev_options(node_options& node) {
+  if (!node.seeds.empty() || !node.initial_nodes.empty())
+    return make_error(errc::invalid_argument,
+                      "--dev runs one node, so it excludes --seeds and --initial-nodes.");
+  node.initial_nodes = {node.name + '=' + (node.advertise.empty() ? node.listen : node.advertise)};
+  node.initial_policy.insert(node.initial_policy.begin(), {"target_members=1", "warm_spares=0"});
+  return {};
+}
+
 } // namespace
 
 result<application_settings> read_application_options(
@@ -150,6 +169,7 @@ result<application_settings> read_application_options(
     args, [&](const std::string& name) { return needs_value(name, custom_options); });
   std::string file = lookup("QUORATE_CONFIG").value_or("");
   std::map<std::string, std::string> on_line;
+  bool is_dev = false;
   for (const auto& option : given) {
     if (option.name.empty())
       return make_error(errc::invalid_argument,
@@ -163,8 +183,10 @@ result<application_settings> read_application_options(
       file = *option.value;
     else if (is_custom_option(option.name, custom_options))
       on_line[option.name] = option.value.value_or("true");
-    else if (option.name == "check-config" && option.value)
-      return make_error(errc::invalid_argument, "--check-config takes no value.");
+    else if ((option.name == "check-config" || option.name == "dev") && option.value)
+      return make_error(errc::invalid_argument, "--" + option.name + " takes no value.");
+    else if (option.name == "dev")
+      is_dev = true;
     else if (option.name == "check-config")
       out.check_requested = true;
     else if (!find_option(option.name))
@@ -192,9 +214,11 @@ result<application_settings> read_application_options(
       return make_error(errc::invalid_argument,
                         "--" + option.name + " is required: " + option.help);
   }
-  auto node = resolve_option_values<node_options>(given, text, file, {}, lookup, custom_options);
-  if (!node)
-    return node.error();
+  auto node = resolve_option_values(given, text, file, is_dev ? dev_presets() : node_options{},
+                                    lookup, custom_options);
+  if (const auto valid = node && is_dev ? complete_dev_options(*node) : result<void>{};
+      !node || !valid)
+    return node ? valid.error() : node.error();
   auto process = resolve_option_values<process_options>(given, text, file, presets_beside(*node),
                                                         lookup, custom_options);
   if (!process)
@@ -221,6 +245,8 @@ std::string describe_application_options(const std::vector<application_option>& 
          "Node and process options:\n";
   add("config", "A configuration file with lines of the form name = value. [QUORATE_CONFIG]");
   add("check-config", check_config_help);
+  if (!is_custom_option("dev", custom_options))
+    add("dev", dev_help);
   for (const auto* all : {&option_list<node_options>::all(), &option_list<process_options>::all()})
     for (const auto& each : *all)
       if (is_shadowed(each, custom_options))

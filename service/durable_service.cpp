@@ -34,6 +34,24 @@ void report_readiness_until_shutdown(application& app, const std::deque<durable_
   }
 }
 
+/// Appends what `start` returns, and retries while the cluster is unavailable. Returns false if
+/// shutdown is requested first.
+template <class Started, class Start>
+result<bool> start_part(application& app, std::deque<Started>& parts, const Start& start) {
+  for (; !app.shutdown_requested(); std::this_thread::sleep_for(std::chrono::seconds{1})) {
+    auto started = start();
+    if (started) {
+      parts.push_back(std::move(*started));
+      return true;
+    }
+    if (!may_join_later(started.error().code))
+      return started.error();
+    app.log().failed(
+      "join", make_error(started.error().code, started.error().message + " Retrying in a second."));
+  }
+  return false;
+}
+
 port_settings api_port_of(const std::map<std::string, std::string>& values) {
   const auto path = [&values](const char* name) {
     return values.at(name) == "off" ? std::string{} : values.at(name);
@@ -57,22 +75,35 @@ int durable_service::run(int argc, const char* const* argv) const {
                        "The idle time after which a state is only in the database, or auto for "
                        "each set's own time."});
   }
+  for (const auto& [declared, set] : options_)
+    options.push_back(declared);
   auto configured = *this;
   application_hooks hooks;
   hooks.reports_ready = true;
   hooks.check_config = [&](process_config& config, const auto& values) {
     config.service_ports.push_back(api_port_of(values));
-    return configured.apply_database_options(values);
+    return configured.apply_options(values);
   };
   const auto service_main = [&](application& app) {
     std::map<std::string, std::string> values;
     for (const auto& each : options)
       values[each.name] = app.option(each.name);
     const auto port = api_port_of(values);
-    const auto applied = configured.apply_database_options(values);
+    const auto applied = configured.apply_options(values);
     return applied ? configured.serve(app, port.address, port.own_tls) : applied;
   };
   return run_application(argc, argv, options, service_main, {}, hooks);
+}
+
+result<void> durable_service::apply_options(const std::map<std::string, std::string>& values) {
+  for (const auto& [declared, set] : options_)
+    if (const auto accepted = set(values.at(declared.name)); !accepted)
+      return make_error(errc::invalid_argument,
+                        "--" + declared.name + ": " + accepted.error().message);
+  auto applied = apply_database_options(values);
+  options_.clear();
+  open_database_ = nullptr;
+  return applied;
 }
 
 result<void> durable_service::apply_database_options(
@@ -101,27 +132,27 @@ result<void> durable_service::serve(application& app, const std::string& address
   const port_settings port{"--api", address, own_tls};
   if (auto secure = check_port_security(port, app.settings()); !secure)
     return secure;
+  if (open_database_ || !options_.empty())
+    app.log().setting("durable_service",
+                      "serve ignores `database` and `option`; call run instead.");
   std::deque<durable_entities> sets;
   std::vector<const durable_entities*> served;
-  while (sets.size() < sets_.size()) {
-    if (app.shutdown_requested())
-      return {};
-    const auto& next = sets_[sets.size()];
-    if (auto joined = next.join(app.client(), next.options)) {
-      served.push_back(&sets.emplace_back(std::move(*joined)));
-    } else if (may_join_later(joined.error().code)) {
-      app.log().failed(
-        "join", make_error(joined.error().code, joined.error().message + " Retrying in a second."));
-      std::this_thread::sleep_for(std::chrono::seconds{1});
-    } else {
-      return joined.error();
-    }
+  for (const auto& set : sets_) {
+    const auto joined = start_part(app, sets, [&] { return set.join(app.client(), set.options); });
+    if (!joined || !*joined)
+      return joined ? result<void>{} : joined.error();
+    served.push_back(&sets.back());
   }
+  std::deque<queue_workers> workers;
+  for (const auto& start : workers_)
+    if (const auto started = start_part(app, workers, [&] { return start(app.client()); });
+        !started || !*started)
+      return started ? result<void>{} : started.error();
   std::unique_ptr<entity_server> server;
   if (address != "off") {
     const auto options = make_port_options("entity_http", port, app.settings(), app.node(),
                                            app.services());
-    auto started = entity_server::start(options, app.client(), served, authorizer_);
+    auto started = entity_server::start(options, app.client(), served, authorizer_, pages_);
     if (!started)
       return started.error();
     server = std::move(*started);

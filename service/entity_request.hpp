@@ -12,13 +12,15 @@ namespace quorate::service {
 
 /// Valid only during the hook's call.
 struct entity_request {
-  /// These three are empty for `/openapi.json`.
+  /// These three are empty for `/openapi.json`, and for a page of the service.
   std::string_view set;
   std::string_view key;
   std::string_view message;
   const web::headers& headers;
   /// The name in the client's verified certificate, if it has shown one.
   std::string_view certificate_name;
+  /// The part of the URL after `?`, not decoded. An `EventSource` can't send a token in a header.
+  std::string_view query{};
 
   /// Returns the first header with this case-insensitive name, or an empty string.
   std::string_view header(std::string_view name) const noexcept;

@@ -396,15 +396,22 @@ void service_log::signalled(const std::string& what) {
 
 void service_log::handler_failed(const handler_problem& problem) {
   const bool is_job = problem.is_of_queue;
-  json fields{{"event", is_job ? "job_problem" : "entity_problem"},
+  const bool is_line = problem.reason.code == errc::none;
+  json fields{{"event", is_line  ? "entity_log"
+                        : is_job ? "job_problem"
+                                 : "entity_problem"},
               {is_job ? "queue" : "set", problem.name},
-              {is_job ? "job" : "key", problem.key},
-              {"code", text_of(to_string(problem.reason.code))},
-              {"why", problem.reason.message},
-              {"left_out", problem.left_out}};
+              {is_job ? "job" : "key", problem.key}};
+  if (is_line)
+    fields["message"] = problem.message;
+  else
+    fields["code"] = text_of(to_string(problem.reason.code));
+  fields[is_line ? "text" : "why"] = problem.reason.message;
+  if (!is_line || problem.left_out != 0)
+    fields["left_out"] = problem.left_out;
   if (!problem.traceparent.empty())
     fields["trace_id"] = trace_id_of(problem.traceparent);
-  state_->write(level::warn, fields);
+  state_->write(is_line ? level::info : level::warn, fields);
 }
 
 void service_log::failed(const std::string& what, const error& why) {

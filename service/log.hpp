@@ -138,7 +138,7 @@ public:
   /// A signal came that doesn't end the process.
   void signalled(const std::string& what);
 
-  /// `entity_problem` or `job_problem`.
+  /// `entity_problem`, `job_problem` or `entity_log`.
   void handler_failed(const handler_problem& problem);
 
   /// Anything else that went wrong.

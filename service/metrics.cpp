@@ -378,6 +378,9 @@ std::string metrics_text(const node_status* status, const nodes_view* nodes,
     add_certificates(out, *status);
   }
   add_requests(out, numbers.requests);
+  if (!numbers.requests.empty())
+    gauge(out, "http_open_waits", "Streams, and HTTP requests that wait for an entity's change.",
+          numbers.open_waits);
   if (numbers.findings)
     add_findings(out, *numbers.findings);
   if (nodes != nullptr)

@@ -42,6 +42,7 @@ struct service_numbers {
   std::optional<health_findings> findings; ///< Unset if the node runs no health checks.
   std::optional<spare_counts> spares;      ///< The leader's counts. Unset: all rows count.
   std::vector<request_series> requests{};
+  std::uint64_t open_waits = 0;
 };
 
 /// `nodes` is null if nobody asked for the table, or nobody said what it is; then what follows from

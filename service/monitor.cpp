@@ -237,8 +237,10 @@ public:
     if (health_checks_ && *status && !sources_.is_worker)
       numbers.findings = health_checks_->current(**status)->findings;
     numbers.leader_changes = leaders_.changes();
-    if (options_.serving)
+    if (options_.serving) {
       numbers.requests = options_.serving->requests.snapshot();
+      numbers.open_waits = options_.serving->open_waits;
+    }
     if (sources_.certificate_expires_s)
       if (const auto when = sources_.certificate_expires_s())
         numbers.certificate_expires_seconds = static_cast<double>(*when) - seconds_since_1970();

@@ -7,6 +7,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <cstdint>
 
 namespace quorate::service {
 
@@ -24,6 +25,7 @@ public:
   ingress_rules ingress;
   bool has_access_log = false;
   request_metrics requests;
+  std::atomic<std::uint64_t> open_waits{0}; ///< The streams and the waiting requests to entities.
 
   void set_ready(bool is_ready) noexcept {
     is_ready_ = is_ready;

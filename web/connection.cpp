@@ -325,6 +325,7 @@ void connection::begin_stream(std::uint64_t number, response first) {
     return respond(number, context_.make_error_response(503, connection_limit_message));
   }
   is_streaming_ = true;
+  input_.shrink_to_fit(); // A stream may be idle for long.
   sends_response_body_ = sends_response_body_ && status_allows_body(first.status);
   keeps_alive_ = keeps_alive_ && !context_.is_draining()
                  && (framing_ == body_framing::by_chunks || !sends_response_body_);

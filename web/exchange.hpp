@@ -66,7 +66,7 @@ public:
   bool try_reserve_long_lived_slot();
 
   /// Frees the request's body, so that a long-lived request doesn't hold its share of the budget.
-  /// Call only from `server_options::on_request`.
+  /// No other thread may use the `request` meanwhile.
   void discard_request_body();
 
   /// Sends the response, or status 503 if the response is large and the budget is exhausted.

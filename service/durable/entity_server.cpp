@@ -1,6 +1,8 @@
 #include "service/durable/entity_server.hpp"
 
 #include "platform/signal_blocker.hpp"
+#include "service/durable/event_stream.hpp"
+#include "service/durable/event_text.hpp"
 #include "service/durable/openapi.hpp"
 
 #include <algorithm>
@@ -10,7 +12,9 @@ namespace quorate::service {
 
 namespace {
 
-constexpr std::size_t entity_connections_max = 2'048;
+constexpr std::size_t entity_connections_max = 16'384;
+/// The server reserves an eighth of its connections for short requests.
+constexpr std::size_t open_waits_max = entity_connections_max / 8 * 7;
 /// Only the service's authorizer, unknown paths and refused requests need a thread.
 constexpr platform::task_pool::limits entity_thread_limits{64, 32, entity_connections_max,
                                                            entity_connections_max};
@@ -19,6 +23,12 @@ web::response unknown_route_response() {
   return protocol_error_response(
     404, "A request is POST /SET/KEY/MESSAGE; GET /openapi.json lists the messages.");
 }
+
+/// The outcome of `request_options::on_wait` for one HTTP request.
+struct wait_state {
+  std::shared_ptr<open_waits::slot> slot;
+  bool is_refused = false;
+};
 
 /// Returns the response to a request that the entity's owner couldn't read. Blocks.
 web::response explain_unreadable_request(const json_call& call, const durable_entities& set,
@@ -41,11 +51,13 @@ web::response explain_unreadable_request(const json_call& call, const durable_en
 entity_server::entity_server(json_api api, const client& store,
                              const std::vector<const durable_entities*>& sets,
                              entity_authorizer authorizer)
-  : directory_(store, sets),
+  : waits_(std::make_shared<open_waits>(
+    open_waits_max, api.serving != nullptr ? &api.serving->open_waits : nullptr)),
+    directory_(store, sets),
     router_(std::move(api), store, entity_thread_limits, std::move(authorizer)) {
   for (const auto* set : sets)
     for (const auto& each : set->exposed_messages())
-      router_.add(route_to(*set, each.name));
+      router_.add(route_to(*set, each.name, each.is_stream));
   router_.add(json_route::openapi(openapi_document(sets)));
   json_route unknown;
   unknown.accepts = json_route::method::any;
@@ -56,10 +68,12 @@ entity_server::entity_server(json_api api, const client& store,
 
 result<std::unique_ptr<entity_server>> entity_server::start(
   json_port_options port, const client& store, const std::vector<const durable_entities*>& sets,
-  entity_authorizer authorizer) {
+  entity_authorizer authorizer, const std::map<std::string, web::response>& pages) {
   const platform::signal_blocker held;
   auto out = std::make_unique<entity_server>(make_json_api("entities", repetition::needs_key, port),
                                              store, sets, std::move(authorizer));
+  for (const auto& [path, page] : pages)
+    out->router_.add(json_route::document(path, page.content_type, page.body));
   if (const auto listening = out->port_.listen(std::move(port), out->router_,
                                                entity_connections_max);
       !listening)
@@ -67,39 +81,64 @@ result<std::unique_ptr<entity_server>> entity_server::start(
   return out;
 }
 
-json_route entity_server::route_to(const durable_entities& set, const std::string& message) {
+json_route entity_server::route_to(const durable_entities& set, const std::string& message,
+                                   bool is_stream) {
   auto out = json_route::of_entities(set.name(), message);
-  out.handle = [this, &set, message](const json_call_ptr& call) { send(call, set, message); };
+  if (is_stream)
+    out.accepts = json_route::method::post_or_stream;
+  out.handle = [this, &set, message](const json_call_ptr& call) {
+    if (call->request().method == "GET")
+      event_stream::start(router_, set, *waits_, call);
+    else
+      send(call, set, message);
+  };
   return out;
 }
 
 void entity_server::send(const json_call_ptr& call, const durable_entities& set,
                          const std::string& message) {
   const auto& request = call->request();
-  set.request_json(call->key, message, request.body,
-                   {std::string{request.field("Idempotency-Key")}, {}, call->traceparent()},
-                   [this, gate = router_.gate(), call, &set](result<json_reply> reply) {
+  const auto preferred = preferred_wait(request.field("Prefer"));
+  const auto wait = std::make_shared<wait_state>();
+  request_options options{std::string{request.field("Idempotency-Key")},
+                          preferred.value_or(std::chrono::seconds{0}), call->traceparent()};
+  options.on_wait = [waits = waits_, call, wait, preferred](std::function<void()> stop_waiting) {
+    if (preferred && preferred->count() == 0)
+      return stop_waiting();
+    wait->slot = waits->open(*call->exchange());
+    wait->is_refused = wait->slot == nullptr;
+    if (wait->is_refused)
+      return stop_waiting();
+    call->exchange()->discard_request_body();
+    wait->slot->on_wait(std::move(stop_waiting));
+  };
+  set.request_json(call->key, message, request.body, options,
+                   [this, gate = router_.gate(), call, &set, wait](result<json_reply> reply) {
                      if (reply && reply->failure.code != errc::none)
                        return call->respond(handler_error_response(reply->failure));
                      if (reply)
                        return call->respond_with(std::move(reply->json) + '\n');
-                     if (const auto code = reply.error().code;
-                         code != errc::malformed && code != errc::invalid_argument)
-                       return call->respond_with(reply.error());
-                     gate->pass([&] {
-                       router_.run_blocking(call, [call, &set, failure = reply.error()] {
-                         call->respond(explain_unreadable_request(
-                           *call, set, call->route->suffix.substr(1), failure));
-                       });
-                     });
+                     const auto failure = wait->is_refused ? too_many_waits_error() : reply.error();
+                     if (failure.code != errc::malformed && failure.code != errc::invalid_argument)
+                       return call->respond_with(failure);
+                     gate->pass([&] { explain_failure(call, set, failure); });
                    });
+}
+
+void entity_server::explain_failure(const json_call_ptr& call, const durable_entities& set,
+                                    const error& failure) {
+  router_.run_blocking(call, [call, &set, failure] {
+    call->respond(explain_unreadable_request(*call, set, call->route->suffix.substr(1), failure));
+  });
 }
 
 /// Serves a set or a message that only other processes have. Blocks.
 void entity_server::discover_route(const json_call_ptr& call) {
   const auto& path = call->request().path;
   const auto key_end = path.rfind('/');
-  if (call->request().method != "POST" || std::count(path.begin(), path.end(), '/') < 3)
+  const bool is_get = call->request().method == "GET";
+  if ((call->request().method != "POST" && !is_get)
+      || std::count(path.begin(), path.end(), '/') < 3)
     return call->respond(unknown_route_response());
   const auto set = directory_.find(std::string_view{path}.substr(0, key_end - 1));
   if (set && *set == nullptr)
@@ -108,9 +147,10 @@ void entity_server::discover_route(const json_call_ptr& call) {
   const auto exposure = set ? (*set)->find_exposure(message) : set.error();
   if (!exposure)
     return call->respond(unavailable_response(exposure.error()));
-  if (*exposure == message_exposure::none)
+  const bool is_stream = *exposure == message_exposure::stream;
+  if (*exposure == message_exposure::none || (is_get && !is_stream))
     return call->respond(unknown_route_response());
-  auto route = route_to(**set, message);
+  auto route = route_to(**set, message, is_stream);
   if (*exposure != message_exposure::unknown)
     router_.add(route);
   else

@@ -1,6 +1,7 @@
 // The HTTP port at which programs in any language call durable entities (docs/durable-http.md).
 #pragma once
 
+#include "service/durable/open_waits.hpp"
 #include "service/durable/set_directory.hpp"
 #include "service/json_api/json_port.hpp"
 
@@ -8,6 +9,7 @@
 #include <quorate/durable.hpp>
 #include <quorate/result.hpp>
 
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -20,18 +22,20 @@ namespace quorate::service {
 class entity_server {
 public:
   /// Serves the exposed messages of all sets. `sets` are this process's hosts, which must outlive
-  /// the server. `store` must be a client obtained from a node. Errors: `invalid_argument`,
-  /// `address_unusable`, `tls_unusable`.
+  /// the server. Also serves `pages` at their paths. `store` must be a client obtained from a node.
+  /// Errors: `invalid_argument`, `address_unusable`, `tls_unusable`.
   static result<std::unique_ptr<entity_server>> start(
     json_port_options port, const client& store, const std::vector<const durable_entities*>& sets,
-    entity_authorizer authorizer = {});
+    entity_authorizer authorizer = {}, const std::map<std::string, web::response>& pages = {});
 
   entity_server(json_api api, const client& store, const std::vector<const durable_entities*>& sets,
                 entity_authorizer authorizer);
   entity_server(const entity_server&) = delete;
   entity_server& operator=(const entity_server&) = delete;
-  /// Stops listening, and waits for the responses to the requests in progress.
-  ~entity_server() = default;
+  /// Ends all waits, stops listening, and waits for the responses to the requests in progress.
+  ~entity_server() {
+    waits_->close();
+  }
 
   /// Returns the numeric `host:port` of the listening socket.
   const std::string& address() const noexcept {
@@ -39,10 +43,13 @@ public:
   }
 
 private:
-  json_route route_to(const durable_entities& set, const std::string& message);
+  json_route route_to(const durable_entities& set, const std::string& message, bool is_stream);
   void send(const json_call_ptr& call, const durable_entities& set, const std::string& message);
+  void explain_failure(const json_call_ptr& call, const durable_entities& set,
+                       const error& failure);
   void discover_route(const json_call_ptr& call);
 
+  const std::shared_ptr<open_waits> waits_;
   set_directory directory_;
   json_router router_;
   json_port port_; ///< Declared last, because its requests use the other members.

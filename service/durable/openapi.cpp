@@ -20,8 +20,24 @@ constexpr const char* entity_parameters = R"({
   "idempotency_key": {
     "name": "Idempotency-Key", "in": "header", "schema": {"type": "string"},
     "description": "Requests to one entity with this key take effect once."
+  },
+  "prefer": {
+    "name": "Prefer", "in": "header", "schema": {"type": "string", "example": "wait=30"},
+    "description": "How many seconds the request may wait for a change of the entity, up to 60. It then gets status 408."
   }
 })";
+
+constexpr const char* stream_parameters = R"([
+  {"$ref": "#/components/parameters/key"},
+  {
+    "name": "cursor", "in": "query", "schema": {"type": "string", "pattern": "^[0-9]+$"},
+    "description": "The stream starts after the event with this id."
+  },
+  {
+    "name": "Last-Event-ID", "in": "header", "schema": {"type": "string", "pattern": "^[0-9]+$"},
+    "description": "Takes precedence over the cursor."
+  }
+])";
 
 std::string to_path_segment(const std::string& name) {
   std::string out;
@@ -53,6 +69,18 @@ void add_schemas(json& schemas, const std::string& id, const exposed_message& me
   schemas[id + "_reply"] = parse_schema(message.reply_reference, prefix);
 }
 
+/// Returns the GET of a stream, whose POST is the operation `id`.
+json make_stream_operation(const std::string& id) {
+  auto out = make_openapi_operation(id, "Server-sent events. Each pair of " + id
+                                          + "_reply is an event's id and its data.");
+  out["operationId"] = id + ".stream"; // No other id has a dot.
+  out.erase("requestBody");
+  out["parameters"] = json::parse(stream_parameters);
+  out["responses"]["200"]["content"] = {{"text/event-stream", {{"schema", {{"type", "string"}}}}}};
+  out["responses"]["204"] = {{"description", "The stream has ended."}};
+  return out;
+}
+
 } // namespace
 
 std::string openapi_document(const std::vector<const durable_entities*>& sets) {
@@ -64,10 +92,13 @@ std::string openapi_document(const std::vector<const durable_entities*>& sets) {
       const auto id = platform::add_identifier(by_id, set->name() + '_' + message.name);
       by_id[id] = message;
       auto operation = make_openapi_operation(id, "The handler's changes are durable.");
-      for (const std::string name : {"key", "idempotency_key"})
+      for (const std::string name : {"key", "idempotency_key", "prefer"})
         operation["parameters"].push_back({{"$ref", "#/components/parameters/" + name}});
-      out["paths"]['/' + to_path_segment(set->name()) + "/{key}/" + to_path_segment(message.name)]
-         ["post"] = std::move(operation);
+      auto& path = out["paths"]['/' + to_path_segment(set->name()) + "/{key}/"
+                                + to_path_segment(message.name)];
+      path["post"] = std::move(operation);
+      if (message.is_stream)
+        path["get"] = make_stream_operation(id);
       for (const auto* reserved : {"_request", "_reply"})
         out["components"]["schemas"][id + reserved] = nullptr;
     }

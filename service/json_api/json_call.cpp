@@ -17,13 +17,16 @@ json_route json_route::of_entities(std::string set, std::string message) {
   return {std::move(prefix), std::move(suffix), std::move(set), std::move(message)};
 }
 
-json_route json_route::openapi(std::string document) {
-  auto out = at("/openapi.json");
+json_route json_route::document(std::string path, std::string content_type, std::string content) {
+  auto out = at(std::move(path));
   out.accepts = method::get;
-  out.handle = [text = std::move(document)](const json_call_ptr& call) {
-    call->respond_with(text);
-  };
+  out.handle = [response = web::response{200, std::move(content_type), std::move(content)}](
+                 const json_call_ptr& call) { call->respond(response); };
   return out;
+}
+
+json_route json_route::openapi(std::string text) {
+  return document("/openapi.json", "application/json", std::move(text));
 }
 
 json_call::json_call(std::shared_ptr<const json_api> api, web::exchange_ptr exchange)
@@ -46,6 +49,20 @@ void json_call::respond_with(result<std::string> body) {
 
 void json_call::respond(web::response response) {
   has_responded_ = true;
+  if (is_streaming_)
+    return exchange_->end_stream();
+  complete_head(response);
+  exchange_->respond(std::move(response));
+}
+
+void json_call::begin_stream(web::response head) {
+  is_streaming_ = true;
+  complete_head(head);
+  exchange_->begin_stream(std::move(head));
+}
+
+/// Adds the common headers, counts the response, and writes the access log.
+void json_call::complete_head(web::response& response) {
   if (!traceparent_.empty())
     response.fields.emplace_back("traceresponse", traceparent_);
   if (api_->is_same_origin_only)
@@ -66,7 +83,6 @@ void json_call::respond(web::response response) {
                          response.body.size(), user.user, http.client_host,
                          http.field("X-Forwarded-For"), traceparent_});
   });
-  exchange_->respond(std::move(response));
 }
 
 } // namespace quorate::service

@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 namespace quorate::service {
@@ -22,7 +23,7 @@ class json_call;
 using json_call_ptr = std::shared_ptr<json_call>;
 
 struct json_route {
-  enum class method : std::uint8_t { post, get, any };
+  enum class method : std::uint8_t { post, get, post_or_stream, any };
   /// Where `handle` runs. Apart from the router's threads, it must not block.
   enum class execution : std::uint8_t {
     immediate,
@@ -33,8 +34,10 @@ struct json_route {
   static json_route at(std::string path);
   /// Returns the route `/SET/KEY/MESSAGE`, whose key may contain slashes.
   static json_route of_entities(std::string set, std::string message);
+  /// Returns the complete route of a GET with a constant response.
+  static json_route document(std::string path, std::string content_type, std::string content);
   /// Returns the complete route of `GET /openapi.json`.
-  static json_route openapi(std::string document);
+  static json_route openapi(std::string text);
 
   std::string prefix{};
   std::string suffix{};
@@ -59,7 +62,8 @@ struct json_api {
   std::shared_ptr<callback_gate> gate = std::make_shared<callback_gate>();
 };
 
-/// Respond once. A call that is destroyed without a response gets status 500.
+/// Respond once. A call that is destroyed without a response gets status 500. After `begin_stream`,
+/// any response only ends the stream.
 ///
 /// Thread safety: one thread at a time may use a call, which may outlive its router.
 class json_call {
@@ -88,17 +92,28 @@ public:
   /// Responds with JSON text and status 200, or with the error.
   void respond_with(result<std::string> body);
 
+  /// Like `respond`, for the head and the first chunk of a stream.
+  void begin_stream(web::response head);
+  bool is_streaming() const noexcept {
+    return is_streaming_;
+  }
+
   // Set by the router:
   std::shared_ptr<const json_route> route;
   std::string key; ///< The entity's key.
   principal user{proof::invalid};
+  /// When the service's authorizer has last admitted the call.
+  std::optional<std::chrono::steady_clock::time_point> authorized_at;
 
 private:
+  void complete_head(web::response& response);
+
   const std::shared_ptr<const json_api> api_;
   const web::exchange_ptr exchange_;
   const std::chrono::steady_clock::time_point start_ = std::chrono::steady_clock::now();
   std::string traceparent_;
   bool has_responded_ = false;
+  bool is_streaming_ = false;
 };
 
 } // namespace quorate::service

@@ -14,6 +14,8 @@ namespace {
 
 /// A request that has waited this long for a thread is refused.
 constexpr std::chrono::seconds thread_wait_max{10};
+/// How long a stream relies on a decision of the service's authorizer.
+constexpr std::chrono::seconds authorization_age_max{30};
 
 bool matches_route(const json_route& route, std::string_view path) {
   if (route.set.empty())
@@ -33,13 +35,15 @@ auto precedence_of(const json_route& route) {
 /// cross-site request forgery.
 std::optional<web::response> check_method(const json_route& route, const web::request& request) {
   using method = json_route::method;
-  const bool is_post = route.accepts == method::post;
-  if (route.accepts == method::any)
+  const bool may_stream = route.accepts == method::post_or_stream;
+  const bool is_post = route.accepts == method::post || may_stream;
+  if (route.accepts == method::any || (may_stream && request.method == "GET"))
     return std::nullopt;
   if (is_post ? request.method != "POST" : request.method != "GET" && request.method != "HEAD") {
-    auto out = protocol_error_response(405, is_post ? "Only POST is supported."
-                                                    : "Only GET and HEAD are supported.");
-    out.fields.emplace_back("Allow", is_post ? "POST" : "GET, HEAD");
+    auto out = protocol_error_response(405, may_stream ? "Only GET and POST are supported."
+                                            : is_post  ? "Only POST is supported."
+                                                       : "Only GET and HEAD are supported.");
+    out.fields.emplace_back("Allow", may_stream ? "GET, POST" : is_post ? "POST" : "GET, HEAD");
     return out;
   }
   if (is_post && !web::starts_with_ignoring_case(request.field("Content-Type"), "application/json"))
@@ -56,7 +60,8 @@ entity_request to_entity_request(const json_call& call) {
                      call.key,
                      {},
                      request.fields,
-                     request.from.has_valid_certificate ? std::string_view{request.from.name} : ""};
+                     request.from.has_valid_certificate ? std::string_view{request.from.name} : "",
+                     request.query};
   const std::string_view path = request.path;
   const auto set_end = path.find('/', 1);
   const auto key_end = path.rfind('/');
@@ -145,25 +150,36 @@ void json_router::dispatch(const json_call_ptr& call, route_ptr route) {
   if (!set.empty())
     call->key = request.path.substr(prefix.size(),
                                     request.path.size() - prefix.size() - suffix.size());
-  if (authorizer_)
-    return run_blocking(call, [this, call] { ask_authorizer(call); });
-  access_.authorize(call->exchange(), set, [this, call](result<principal> user) {
-    if (!user)
-      return call->respond(denial_response(user.error()));
-    call->user = std::move(*user);
-    if (api_->is_same_origin_only && call->user.by != proof::password
-        && !is_trusted_host(ingress_, call->request()))
-      return call->respond(protocol_error_response(
-        403,
-        "Without auth, open this page by the node's IP address, as localhost, or by a name in --allowed-hosts."));
-    run_handler(call);
-  });
+  authorize(call, [this, call] { run_handler(call); });
 }
 
-void json_router::ask_authorizer(const json_call_ptr& call) {
+void json_router::authorize(const json_call_ptr& call, std::function<void()> then) {
+  if (call->authorized_at
+      && std::chrono::steady_clock::now() < *call->authorized_at + authorization_age_max)
+    return then();
+  if (authorizer_)
+    return run_blocking(call, [this, call, then = std::move(then)] { ask_authorizer(call, then); });
+  access_.authorize(
+    call->exchange(), call->route->set,
+    [this, call, then = std::move(then)](result<principal> user) {
+      if (!user)
+        return call->respond(denial_response(user.error()));
+      call->user = std::move(*user);
+      if (api_->is_same_origin_only && call->user.by != proof::password
+          && !is_trusted_host(ingress_, call->request()))
+        return call->respond(protocol_error_response(
+          403,
+          "Without auth, open this page by the node's IP address, as localhost, or by a name in --allowed-hosts."));
+      then();
+    });
+}
+
+void json_router::ask_authorizer(const json_call_ptr& call, const std::function<void()>& then) {
   const auto admitted = authorizer_(to_entity_request(*call));
-  if (admitted)
-    return run_handler(call);
+  if (admitted) {
+    call->authorized_at = std::chrono::steady_clock::now();
+    return then();
+  }
   auto denial = denial_response(admitted.error());
   if (denial.status == 401) // The service has its own scheme, so browsers must not ask for a
                             // password.

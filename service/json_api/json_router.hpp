@@ -35,6 +35,9 @@ public:
   void accept(const web::exchange_ptr& exchange);
   /// Passes a call to another route, which needn't be in the table.
   void redirect(const json_call_ptr& call, json_route route);
+  /// Calls `then` if the caller has access, and else responds with the denial. A stream calls this
+  /// before each chunk; the service's authorizer is then asked again only after a while.
+  void authorize(const json_call_ptr& call, std::function<void()> then);
   /// Runs `task` on a thread. If the router is overloaded, responds with status 503 instead.
   void run_blocking(const json_call_ptr& call, std::function<void()> task);
   /// Builds and counts the response to a request that the server itself refuses.
@@ -52,7 +55,7 @@ private:
 
   route_ptr find_route(std::string_view path) const;
   void dispatch(const json_call_ptr& call, route_ptr route);
-  void ask_authorizer(const json_call_ptr& call);
+  void ask_authorizer(const json_call_ptr& call, const std::function<void()>& then);
   void run_handler(const json_call_ptr& call);
 
   const std::shared_ptr<const json_api> api_;

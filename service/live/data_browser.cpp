@@ -63,7 +63,7 @@ json row_of(const durable_item& item, bool is_complete) {
   set_bytes_field(out, "id", item.id);
   out["type"] = item.type.empty() ? "" : item.type + '/' + std::to_string(item.version);
   out["value"] = shown_value(item.api_json.empty() ? item.bytes : item.api_json, is_complete);
-  out["note"] = item.note;
+  out["note"] = item.table.empty() ? item.note : item.table + ' ' + item.row_key;
   out["time_ms"] = item.time_ms;
   out["attempts"] = item.attempts;
   out["error"] = item.cause;
@@ -181,11 +181,9 @@ result<json> find_data_job(const client& store, const data_query& query) {
 
 result<json> list_data(const client& store, field_reader& fields) {
   const std::map<std::string, durable_item_kind> item_kinds{
-    {"states", durable_item_kind::state},
-    {"reminders", durable_item_kind::reminder},
-    {"messages", durable_item_kind::message},
-    {"dead", durable_item_kind::dead_letter},
-    {"questions", durable_item_kind::question}};
+    {"states", durable_item_kind::state},       {"reminders", durable_item_kind::reminder},
+    {"messages", durable_item_kind::message},   {"dead", durable_item_kind::dead_letter},
+    {"questions", durable_item_kind::question}, {"rows", durable_item_kind::row}};
   const auto kind = fields.read_text("kind");
   const data_query query{
     fields.read_name("name"), fields.read_name("key", ""),

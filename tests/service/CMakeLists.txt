@@ -11,7 +11,7 @@ quorate_test(
   SOURCES ${growth} application_options_test.cpp hostile_clients_test.cpp http_server_test.cpp live_test.cpp log_fields_test.cpp log_test.cpp metrics_test.cpp
           monitor_test.cpp node_service_test.cpp readiness_test.cpp render_test.cpp
           sampler_test.cpp situations.cpp log_filters_test.cpp diagnostics_log_test.cpp health_test.cpp
-          entity_server_test.cpp field_reader_test.cpp json_apis_test.cpp openapi_test.cpp queue_server_test.cpp
+          entity_server_test.cpp event_text_test.cpp field_reader_test.cpp json_apis_test.cpp openapi_test.cpp queue_server_test.cpp
           rolling_upgrade_test.cpp
           ../support/json_schema.cpp ../network/network.cpp ../network/raw_peer.cpp ../support/http_client.cpp
   ACTORS

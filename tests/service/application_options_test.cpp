@@ -57,6 +57,18 @@ TEST_F(application_options, keep_their_names_when_the_process_gains_such_options
   EXPECT_FALSE(settings.check_requested);
 }
 
+TEST_F(application_options, run_one_node_for_development) {
+  const auto node = read({"--dev", "--listen", "127.0.0.1:7500"}).value().node;
+  EXPECT_EQ(node.initial_nodes, std::vector<std::string>{"dev=127.0.0.1:7500"});
+  EXPECT_EQ(node.data_dir, "dev-data");
+  EXPECT_FALSE(read({"--dev", "--seeds", "127.0.0.1:7500"}));
+  EXPECT_FALSE(read({"--dev=no"}));
+  const auto shadowed = read_application_options({"--name", "n1", "--dev", "sda"},
+                                                 {{"dev", "none", "A device."}});
+  EXPECT_EQ(shadowed.value().custom_option_values.at("dev"), "sda");
+  EXPECT_TRUE(shadowed->node.initial_nodes.empty());
+}
+
 TEST_F(application_options, accept_standard_names) {
   environment_ = {{"QUORATE_MAX_CONNECTIONS", "100"}};
   const auto settings = read({"--name", "n1", "--process-ttl", "3s", "--request-timeout", "4s"});

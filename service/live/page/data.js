@@ -38,7 +38,7 @@ import { count } from "./words.js";
  * @typedef {{changed: number, stale: number, answered: number, running: number}} Tally
  */
 
-const SET_LISTS = ["states", "reminders", "messages", "dead", "questions"];
+const SET_LISTS = ["states", "reminders", "messages", "dead", "questions", "rows"];
 const QUEUE_LISTS = ["waiting", "running", "done", "failed"];
 const TIMEOUT_MS = 60_000;
 const REFRESH_MS = 5_000;
@@ -55,6 +55,7 @@ const NOUNS = {
   messages: "message",
   dead: "dead letter",
   questions: "question",
+  rows: "row",
   waiting: "unfinished job",
   running: "running job",
   done: "done job",

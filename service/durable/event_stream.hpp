@@ -1,0 +1,47 @@
+// Sends the events of an entity to an HTTP client as server-sent events (docs/waiting.md).
+//
+// A stream repeats a waiting read, each time with the cursor of its last event. The next read
+// starts when the kernel has accepted the previous events, so a slow client holds one reply. After
+// any failure the stream ends, and the client resumes by `Last-Event-ID`.
+//
+// Thread safety: the steps of a stream run on different threads, but one at a time.
+#pragma once
+
+#include "service/durable/open_waits.hpp"
+#include "service/json_api/json_router.hpp"
+
+#include <quorate/durable.hpp>
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+namespace quorate::service {
+
+class event_stream : public std::enable_shared_from_this<event_stream> {
+public:
+  /// Serves an authorized GET. `router` and `set` must live until the router's gate has closed.
+  static void start(json_router& router, const durable_entities& set, open_waits& waits,
+                    const json_call_ptr& call);
+
+  event_stream(json_router& router, const durable_entities& set, json_call_ptr call,
+               std::shared_ptr<open_waits::slot> slot, std::uint64_t cursor);
+
+private:
+  void read();
+  void on_reply(const result<json_reply>& reply);
+  void begin();
+  void send(std::string text, std::function<void()> then);
+  void send_last(const std::string& event, const std::string& data);
+  void fail(web::response failure);
+
+  json_router& router_;
+  const std::shared_ptr<callback_gate> gate_;
+  const durable_entities& set_;
+  const json_call_ptr call_;
+  const std::shared_ptr<open_waits::slot> slot_;
+  std::uint64_t cursor_;
+};
+
+} // namespace quorate::service

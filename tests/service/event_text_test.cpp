@@ -1,0 +1,36 @@
+// The headers of waiting requests, and the text of server-sent events.
+#include "service/durable/event_text.hpp"
+
+#include <gtest/gtest.h>
+
+namespace quorate::service {
+namespace {
+
+TEST(event_text, reads_the_preferred_wait_among_other_preferences) {
+  using std::chrono::seconds;
+  EXPECT_EQ(preferred_wait("wait=5"), seconds{5});
+  EXPECT_EQ(preferred_wait(R"(respond-async, Wait = "0"; x=1)"), seconds{0});
+  EXPECT_EQ(preferred_wait("wait=86400"), seconds{60});
+  for (const auto* ignored : {"", "wait", "wait=-1", "wait=5s", "await=5", "x; wait=5"})
+    EXPECT_FALSE(preferred_wait(ignored)) << ignored;
+}
+
+TEST(event_text, prefers_the_last_event_id_to_the_query) {
+  EXPECT_EQ(first_cursor("7", "cursor=3").value(), 7U);
+  EXPECT_EQ(first_cursor("", "token=cursor&cursor=18446744073709551615").value(), UINT64_MAX);
+  EXPECT_EQ(first_cursor("", "cursor=").value(), 0U);
+  for (const auto* invalid : {"-1", "x", "1.5", "18446744073709551616"})
+    EXPECT_FALSE(first_cursor(invalid, "cursor=3")) << invalid;
+}
+
+TEST(event_text, accepts_only_ascending_events) {
+  const auto batch = to_events(R"([["3",{"text":"a\n],"}],["9",null]])", 2).value();
+  EXPECT_EQ(batch.text, "id: 3\ndata: {\"text\":\"a\\n],\"}\n\nid: 9\ndata: null\n\n");
+  EXPECT_EQ(batch.last_cursor, 9U);
+  EXPECT_EQ(to_events("[]", 2).value().text, "");
+  for (const auto* invalid : {R"([["2",1]])", R"([["4",1],["4",1]])", "[3]", "{}", ""})
+    EXPECT_EQ(to_events(invalid, 2).error().code, errc::handler_failed) << invalid;
+}
+
+} // namespace
+} // namespace quorate::service
