@@ -62,6 +62,17 @@ struct show {
   using reply = order;
   QUORATE_SCHEMA("show", 1)
 };
+/// Like `show`, but waits until the order is final.
+struct outcome {
+  using reply = order;
+  QUORATE_SCHEMA("outcome", 1)
+};
+/// A stream of the order's phases, whose numbers are the cursors.
+struct progress {
+  using reply = quorate::event_list<phase>;
+  std::uint64_t cursor = 0;
+  QUORATE_SCHEMA("progress", 1, cursor)
+};
 struct cancel {
   using reply = phase;
   QUORATE_SCHEMA("cancel", 1)
@@ -99,7 +110,8 @@ struct refund {
   QUORATE_SCHEMA("refund", 1, order, payment)
 };
 
-inline constexpr quorate::entity_set<order, place, show, cancel> orders{"orders"};
+inline constexpr quorate::entity_set<order, place, show, outcome, progress, cancel> orders{
+  "orders"};
 inline constexpr quorate::entity_set<stock, restock, reserve, settle> stocks{"stock"};
 inline constexpr quorate::job_queue<charge, refund> payments{"payments"};
 
@@ -113,8 +125,8 @@ inline bool is_final(phase status) {
 
 /// A refusal has had no effect. After any other error, a step may have had its effect.
 template <class T>
-bool is_refusal(const quorate::result<T>& outcome) {
-  return !outcome && outcome.error().code == quorate::errc::refused;
+bool is_refusal(const quorate::result<T>& reply) {
+  return !reply && reply.error().code == quorate::errc::refused;
 }
 
 /// Enters a final phase, and sells or releases the articles. Messages between two entities keep
@@ -206,8 +218,23 @@ inline void on_expire(order_entity& self, const expire&) {
   abandon(self, phase::expired);
 }
 
-inline order on_show(order_entity& self, const show&) {
+inline order on_show(const order_entity& self, const show&) {
   return self.state();
+}
+
+inline quorate::result<order> on_outcome(const order_entity& self, const outcome&) {
+  if (!is_final(self->status))
+    return self.wait();
+  return self.state();
+}
+
+inline quorate::result<progress::reply> on_progress(const order_entity& self,
+                                                    const progress& request) {
+  if (const auto number = static_cast<std::uint64_t>(self->status); number > request.cursor)
+    return progress::reply{{number, self->status}};
+  if (!is_final(self->status))
+    return self.wait();
+  return progress::reply{}; // Ends the stream.
 }
 
 inline quorate::durable_behavior<order> order_behavior() {
@@ -216,10 +243,12 @@ inline quorate::durable_behavior<order> order_behavior() {
     .on_reply<reserve>(on_reserved)
     .on_reply<charge>(on_charged)
     .on_late_reply<charge>(on_late_charge)
-    .on<show>(on_show)
+    .on_read<show>(on_show)
+    .on_read<outcome>(on_outcome)
+    .stream<progress>(on_progress)
     .on<cancel>(on_cancel)
     .on<expire>(on_expire)
-    .expose<place, show, cancel>();
+    .expose<place, show, outcome, cancel>();
 }
 
 // -- stock ----------------------------------------------------------------------------------------

@@ -1,14 +1,15 @@
 quorate_test(NAME durable_tests SOURCES crash_test.cpp delivery_test.cpp edits_test.cpp engine_test.cpp
                                         evolution_test.cpp format_test.cpp ordering_test.cpp rewriter_test.cpp
-                                        unknown_fields_test.cpp)
+                                        rows_test.cpp unknown_fields_test.cpp waiting_test.cpp)
 quorate_test(NAME durable_api_tests SOURCES backlog_test.cpp changed_types_test.cpp connect_test.cpp
                                             durable_api_test.cpp operations_test.cpp questions_test.cpp replies_test.cpp
-                                            trace_test.cpp ACTORS)
+                                            rows_api_test.cpp trace_test.cpp waiting_api_test.cpp ACTORS)
 quorate_test(NAME typed_jobs_tests SOURCES transport_evolution_test.cpp typed_jobs_test.cpp ACTORS
              LIBRARIES nlohmann_json::nlohmann_json)
 # A program of its own, because `quorate::testing` would hide GoogleTest's namespace from the other tests.
 quorate_test(NAME durable_handler_tests SOURCES database_api_test.cpp database_health_test.cpp durable_set_test.cpp
-                                                handler_actions_test.cpp rewrite_api_test.cpp ../../examples/saga/saga_test.cpp ACTORS)
+                                                handler_actions_test.cpp rewrite_api_test.cpp ../../examples/saga/saga_test.cpp
+                                                ../../examples/patterns/patterns_test.cpp ACTORS)
 quorate_add_test(NAME durable.an_unlisted_message_is_one_compile_error
                  COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/unlisted_message_test" "${CMAKE_CXX_COMPILER}")
 
@@ -17,11 +18,11 @@ find_package(Python3 COMPONENTS Interpreter)
 if(NOT TARGET quorate_ledger OR NOT TARGET quorate_app OR NOT QUORATE_BUILD_ROCKSDB OR NOT Python3_FOUND)
   return()
 endif()
-foreach(page durable durable-http)
+foreach(page durable durable-http waiting)
   quorate_add_test(NAME manual.${page}_guide_prints_what_it_shows FIXED_PORTS
                    COMMAND bash "${PROJECT_SOURCE_DIR}/tests/apps/transcript_test" "${PROJECT_SOURCE_DIR}/docs/${page}.md"
                            -- $<TARGET_FILE:quorate_app> $<TARGET_FILE:quorate_ledger> $<TARGET_FILE:quorate_saga>
-                           "${PROJECT_SOURCE_DIR}/examples/saga/payments.py")
+                           $<TARGET_FILE:quorate_chat> "${PROJECT_SOURCE_DIR}/examples/saga/payments.py")
   set_tests_properties(manual.${page}_guide_prints_what_it_shows PROPERTIES TIMEOUT 400)
 endforeach()
 foreach(name ledger saga)

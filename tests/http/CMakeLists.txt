@@ -9,7 +9,8 @@ function(quorate_http_tests python script)
   foreach(name IN LISTS ARGN)
     quorate_add_test(NAME http.${name} FIXED_PORTS
                      COMMAND "${python}" -B "${CMAKE_CURRENT_SOURCE_DIR}/${script}" $<TARGET_FILE:quorate_app>
-                             $<TARGET_FILE:quorate_ledger> $<TARGET_FILE:quorate_saga> ${name})
+                             $<TARGET_FILE:quorate_ledger> $<TARGET_FILE:quorate_saga> $<TARGET_FILE:quorate_chat>
+                             ${name})
     set_tests_properties(
       http.${name} PROPERTIES TIMEOUT 600
                               ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/durable:${PROJECT_SOURCE_DIR}/tests/page")
@@ -43,5 +44,14 @@ quorate_http_tests("${Python3_EXECUTABLE}" idle_workers_test.py
 quorate_http_tests("${Python3_EXECUTABLE}" routing_test.py
                    any_process_accepts_any_set
                    a_mistyped_path_creates_no_set_and_no_label)
+quorate_http_tests("${Python3_EXECUTABLE}" waiting_test.py
+                   a_request_waits_for_the_outcome_as_long_as_it_prefers
+                   a_stream_ends_with_its_entity_s_last_event
+                   a_stream_resumes_at_its_cursor_and_writes_nothing
+                   a_stream_ends_when_its_user_loses_the_grant
+                   a_slow_reader_holds_bounded_memory_and_misses_nothing
+                   idle_streams_need_no_threads_and_delay_no_shutdown
+                   a_development_node_keeps_its_rows_in_a_backup)
 # Selenium is a package of the system's Python, as in tests/page.
 quorate_http_tests(/usr/bin/python3 browser_test.py only_pages_of_allowed_origins_call_entities)
+quorate_http_tests(/usr/bin/python3 chat_test.py two_windows_chat_through_a_rolling_restart_and_a_kill)

@@ -3,6 +3,8 @@
 import base64
 import http.client
 import json
+import re
+import resource
 import selectors
 import shlex
 import ssl
@@ -101,9 +103,9 @@ class OpenRequests:
 class HttpCluster(Cluster):
     """Its directory is the working directory. Long timeouts keep a busy machine from causing errors."""
 
-    def __init__(self, quorate: str, ledger: str, saga: str) -> None:
+    def __init__(self, quorate: str, ledger: str, saga: str, chat: str) -> None:
         super().__init__(quorate, ledger, Path.cwd())
-        self.ledger, self.saga = ledger, saga
+        self.ledger, self.saga, self.chat = ledger, saga, chat
         self.tls: Optional[ssl.SSLContext] = None
 
     def command_line(self, program: str, node: int = 1, count: int = 1) -> list[str]:
@@ -124,6 +126,11 @@ class HttpCluster(Cluster):
     def serves(self, node: int) -> bool:
         assert self.processes[node].poll() is None, f"n{node} has exited by itself"
         return fetch(MONITOR_PORT + node, "/readyz")[0] == 200
+
+    def metric(self, name: str, node: int = 1) -> float:
+        """Returns the sum over all labels."""
+        text = call(MONITOR_PORT + node, "/metrics").text
+        return sum(map(float, re.findall(rf"^quorate_{name}(?:{{.*}})? (\S+)$", text, re.MULTILINE)))
 
     def enable_tls(self, *clients: str) -> None:
         """Creates the certificates of one node, the operator and the clients. Call it before `launch`."""
@@ -183,7 +190,9 @@ def log_events(log: str, event: str) -> list[dict[str, str]]:
 
 
 def main(tests: dict[str, Callable[[HttpCluster], None]]) -> None:
-    """The arguments are QUORATE LEDGER SAGA TEST."""
-    programs = [str(Path(path).resolve()) for path in sys.argv[1:4]]
+    """The arguments are QUORATE LEDGER SAGA CHAT TEST."""
+    files_max = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
+    programs = [str(Path(path).resolve()) for path in sys.argv[1:5]]
     with tempfile.TemporaryDirectory() as directory, chdir(directory), HttpCluster(*programs) as cluster:
-        tests[sys.argv[4]](cluster)
+        tests[sys.argv[5]](cluster)

@@ -1,7 +1,6 @@
 """Tests many HTTP workers that wait for jobs at one process."""
 
 import os
-import resource
 import signal
 from typing import Any
 
@@ -48,8 +47,6 @@ class Workers:
 
 
 def start(cluster: HttpCluster) -> Workers:
-    _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
-    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
     cluster.launch([cluster.ledger])
     return Workers(cluster)
 

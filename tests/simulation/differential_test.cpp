@@ -1,5 +1,5 @@
 // Runs random handler programs on a `testing::durable_set` and on a cluster, and compares the
-// replies, states, stored items, outputs and problems after each step.
+// replies, states, stored items, outputs, logs and problems after each step.
 #include "tests/simulation/handler_programs.hpp"
 #include "tests/simulation/helpers.hpp"
 
@@ -21,6 +21,12 @@ struct relay {
   QUORATE_SCHEMA("relay", 1, key, routine)
 };
 
+struct relay_wait {
+  std::string key{};
+  await_change awaited{};
+  QUORATE_SCHEMA("relay_wait", 1, key, awaited)
+};
+
 /// Returns the outcome of a peer or a worker. A test can't pass an exception to `reply`.
 result<echo> outside_outcome(const routine& asked) {
   return routine{{}, std::min(asked.end, ending::error)}.finish();
@@ -36,7 +42,7 @@ std::string describe_items(const std::vector<durable_item>& items, durable_item_
     const auto line = without_ids(item.key + ' ' + item.type + ' ' + item.reminder + ' ' + item.note
                                   + " slot " + std::to_string(slot) + " attempts "
                                   + std::to_string(item.attempts) + ' ' + item.cause + ' '
-                                  + item.json + '\n');
+                                  + item.table + item.row_key + item.json + '\n');
     lines.emplace(kind == durable_item_kind::message ? item.key : line, line);
   }
   std::string out;
@@ -64,8 +70,9 @@ public:
   }
 
   std::set<int> received;                     ///< The routines that peers and workers have got.
-  std::map<std::string, std::string> relayed; ///< The outcome for each peer that has asked.
+  std::map<std::string, std::string> relayed; ///< The outcome for each peer and waiter.
   std::multiset<std::string> problems;
+  std::multiset<std::string> log;
 
 private:
   result<echo> wait_for_answer(const invoke& asked) {
@@ -79,14 +86,22 @@ private:
     options.on_problem = [this](const std::string&, const error& reason) {
       problems.insert(without_ids(to_string(reason)));
     };
+    options.on_committed_call = [this](const committed_call& x) {
+      log.insert(x.log.begin(), x.log.end());
+    };
     const auto subject_host = durable_entities::join(store, subjects, code_.behavior(), options)
                                 .value();
+    const auto record_outcome = [this](entity& self, const result<echo>& x) {
+      relayed[self.key()] = describe(x);
+    };
     durable_behavior<journal> peer;
     peer.on<invoke>([this](entity&, const invoke& x) { return wait_for_answer(x); })
       .on<touch>([](entity&, const touch&) {})
       .on<relay>([](entity& self, const relay& x) { self.ask(subjects[x.key], invoke{x.routine}); })
-      .on_reply<invoke>(
-        [this](entity& self, const result<echo>& x) { relayed[self.key()] = describe(x); });
+      .on<relay_wait>(
+        [](entity& self, const relay_wait& x) { self.ask(subjects[x.key], x.awaited); })
+      .on_reply<invoke>(record_outcome)
+      .on_reply<await_change>(record_outcome);
     options.on_problem = [](const std::string&, const error&) {};
     options.attempts_max = 1;
     options.shards.count = 1;
@@ -160,6 +175,8 @@ private:
       const auto outcome = model_.deliver(next.key, message, number, "peers");
       const bool waits = !outcome && outcome.error().code == errc::deadline_exceeded;
       EXPECT_EQ(waits ? "" : describe(outcome), cluster_.relayed[number]);
+    } else if (next.action != step::kind::answer) {
+      start_waiting(next);
     } else {
       cluster_.answer(next.routine);
       for (const auto& sent : model_.sent<invoke>())
@@ -169,10 +186,28 @@ private:
     }
   }
 
+  void start_waiting(const step& next) {
+    const auto name = "waiter " + std::to_string(next.slot);
+    if (next.action == step::kind::waiting_question) {
+      peers_.request(name, relay_wait{next.key, next.awaited}).value();
+      waiters_.emplace(name, model_.start_question(next.key, next.awaited, name, "peers"));
+      return;
+    }
+    subjects_.request(
+      subjects[next.key], next.awaited, {{}, 1h},
+      [this, name](const result<echo>& x) { cluster_.relayed[name] = describe(x); });
+    waiters_.emplace(name, model_.start_request(next.key, next.awaited, {{}, 1h}));
+  }
+
   void compare() {
     using kind = durable_item_kind;
+    for (const auto& [name, outcome] : waiters_)
+      EXPECT_EQ(outcome.is_waiting() ? "" : describe(outcome.get()), cluster_.relayed[name])
+        << name;
+    EXPECT_THAT(std::multiset(model_.log().begin(), model_.log().end()),
+                ::testing::ContainerEq(cluster_.log));
     for (const auto listed :
-         {kind::state, kind::reminder, kind::message, kind::dead_letter, kind::question})
+         {kind::state, kind::reminder, kind::message, kind::dead_letter, kind::question, kind::row})
       EXPECT_EQ(describe_items(model_.items(listed), listed),
                 describe_items(
                   list_durable_items(world_.client(), "subjects", listed).value().items, listed));
@@ -194,6 +229,7 @@ private:
   const durable_entities subjects_;
   const durable_entities peers_;
   durable_set<journal> model_;
+  std::map<std::string, pending_reply<echo>> waiters_;
 };
 
 TEST(durable_differential, a_durable_set_behaves_like_a_cluster) {

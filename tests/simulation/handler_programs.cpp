@@ -11,6 +11,8 @@ namespace {
 
 constexpr auto round_length = slots_per_round * slot_length;
 constexpr int retention_slots = 50;
+/// A full minute starts in slot zero of a round, or in this slot.
+constexpr int other_cron_slot = 100;
 
 /// Returns the time until the slot comes up in this round or the next.
 std::chrono::milliseconds delay_until(const entity& self, int slot) {
@@ -31,8 +33,18 @@ bool may_cancel(entity& self) {
 void record(entity& self, const std::string& event) {
   self->text += std::to_string(slot_at(self.now())) + ": " + event + " from " + self.sender_set()
                 + '/' + self.sender() + ' ' + self.idempotency_key() + self.question_name()
-                + " open " + std::to_string(self.open_questions())
-                + (self.exists() ? "\n" : " (new)\n");
+                + " open " + std::to_string(self.open_questions()) + " rows "
+                + std::to_string(self[notes].size()) + (self.exists() ? "\n" : " (new)\n");
+  self->changed_slot = slot_at(self.now());
+  self.log(self.key() + ' ' + std::to_string(self->changed_slot) + ' ' + without_ids(event + '\n'));
+}
+
+quorate::result<echo> on_await_change(const entity& self, const await_change& awaited) {
+  if (self->changed_slot >= awaited.slot)
+    return echo{"changed", 1.0 * self->changed_slot};
+  if (slot_at(self.now()) >= awaited.last_slot)
+    return echo{"unchanged"};
+  return self.wait_until(start_of(awaited.last_slot));
 }
 
 auto reply_recorder(const std::string& label) {
@@ -54,6 +66,7 @@ public:
     out_.options.shards.count = 1 + below_(4);
     out_.reads_questions = below_(2) == 0;
     out_.takes_late_replies = below_(2) == 0;
+    used_slots_.set(0).set(other_cron_slot);
     while (used_slots_.count() < slots_per_round * 2 / 3) {
       now_ = take_slot(now_ + (below_(30) == 0 ? 2 * retention_slots : below_(5)));
       out_.steps.push_back(next_step());
@@ -78,7 +91,11 @@ private:
 
   step next_step() {
     const std::string key = below_(2) == 0 ? "a" : "b";
-    const int choice = below_(20);
+    const int choice = below_(23);
+    if (choice >= 20) {
+      const auto kind = choice == 20 ? step::kind::waiting_request : step::kind::waiting_question;
+      return {kind, 0, key, 0, {}, {now_ + below_(20), timer_slot()}};
+    }
     if (choice < 7 && !answers_.empty()) // Often repeats an answer, or precedes its question.
       return answers_[answers_.size() - 1 - below_(std::min<int>(answers_.size(), 5))];
     if (choice < 10)
@@ -120,7 +137,7 @@ private:
 
   action next_action(const std::string& key, int depth) {
     const auto name = 'r' + std::to_string(below_(3));
-    switch (below_(22)) {
+    switch (below_(28)) {
     case 0:
     case 1:
       return [sent = invoke{add_routine(other_than(key), depth)}](entity& self) {
@@ -149,6 +166,20 @@ private:
       return [name](entity& self) {
         if (may_cancel(self) && self.cancel_question(name))
           record(self, "cancelled " + name);
+      };
+    case 12:
+    case 13:
+    case 14:
+      return [row = below_(8)](entity& self) { self[notes].put(row, {self.key(), 1.0 * row}); };
+    case 15:
+    case 16:
+      return [row = below_(8), is_range = below_(2) == 0](entity& self) {
+        record(self, std::to_string(is_range ? self[notes].erase_before(row)
+                                             : self[notes].after(row, 3).size()));
+      };
+    case 17:
+      return [name, due = invoke{add_routine(key, 0, 100)}](entity& self) {
+        self.set_cron_reminder(name, "* * * * *", due);
       };
     default:
       return next_question(key, depth);
@@ -217,7 +248,9 @@ quorate::durable_behavior<journal> program::behavior() const {
         action(self);
       return slot_at(self.now()) < invoked.recovery_slot ? invoked.finish() : routine{}.finish();
     })
-    .on<touch>([](entity&, const touch&) {});
+    .on<touch>([](entity&, const touch&) {})
+    .on_read<await_change>(on_await_change)
+    .use(notes);
   if (reads_questions)
     out.on_reply<invoke>(reply_recorder("reply to "));
   else

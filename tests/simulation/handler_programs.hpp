@@ -21,7 +21,8 @@ inline constexpr int slots_per_round = 200;
 struct journal {
   std::string text;
   int job_slot = 0; ///< When the entity last asked a queue.
-  QUORATE_SCHEMA("journal", 1, text, job_slot)
+  int changed_slot = 0;
+  QUORATE_SCHEMA("journal", 1, text, job_slot, changed_slot)
 };
 struct echo {
   std::string text{};
@@ -35,14 +36,23 @@ struct invoke {
   QUORATE_SCHEMA("invoke", 1, routine)
 };
 
+/// Waits for a change in that slot or later.
+struct await_change {
+  using reply = echo;
+  int slot = 0;
+  int last_slot = 0; ///< Ends the wait.
+  QUORATE_SCHEMA("await_change", 1, slot, last_slot)
+};
+
 /// Has no effect.
 struct touch {
   QUORATE_SCHEMA("touch", 1)
 };
 
-inline constexpr quorate::entity_set<journal, invoke> subjects{"subjects"};
+inline constexpr quorate::entity_set<journal, invoke, await_change> subjects{"subjects"};
 inline constexpr quorate::entity_set<journal, invoke> peers{"peers"};
 inline constexpr quorate::job_queue<invoke> chores{"chores"};
+inline constexpr quorate::table<int, echo> notes{"notes"};
 
 using entity = quorate::durable_entity<journal>;
 
@@ -67,12 +77,13 @@ struct routine {
 
 struct step {
   /// `answer` lets the peer or worker reply that was asked with the routine, if any.
-  enum class kind : std::uint8_t { request, deliver, answer };
+  enum class kind : std::uint8_t { request, deliver, answer, waiting_request, waiting_question };
   kind action = kind::request;
   int slot = 0;
   std::string key{};
   int routine = 0;
   std::string idempotency_key{};
+  await_change awaited{};
 };
 
 struct program {

@@ -1,0 +1,187 @@
+"""Tests waiting requests, streams and rows, with the examples `saga` and `chat`."""
+
+import json
+import os
+import signal
+import socket
+import subprocess
+from pathlib import Path
+from typing import Any, Optional
+
+from fault_cluster import NODE_PORT, fetch, wait_until
+from http_cluster import CONSOLE, ENTITIES, HttpCluster, OpenRequests, call, connect, credentials, main, send
+
+ORDER = {"wanted": {"tea": 1}, "cents": 5}
+EXTRA_THREADS_MAX = 8
+
+
+class Stream:
+    """Reads server-sent events like an `EventSource`."""
+
+    def __init__(self, path: str, headers: Optional[dict[str, str]] = None, tls: Any = None) -> None:
+        self.connection = connect(ENTITIES, tls)
+        send(self.connection, path, None, {"Accept": "text/event-stream", **(headers or {})})
+        self.response = self.connection.getresponse()
+        assert (self.response.status, self.response.headers["Content-Type"]) == (200, "text/event-stream")
+
+    def next_event(self) -> Optional[tuple[str, Any]]:
+        """Returns the id, or else the type, and the data. Returns None after the last event."""
+        fields = {}
+        for line in self.response:
+            name, _, value = line.decode().rstrip("\n").partition(": ")
+            fields[name] = value
+            if line == b"\n" and "data" in fields:
+                return fields.get("id") or fields["event"], json.loads(fields["data"])
+        return None
+
+    def next_text(self) -> tuple[str, str]:
+        event = self.next_event()
+        assert event
+        return event[0], event[1]["text"] if "text" in event[1] else event[1]["error"]["code"]
+
+
+def say(text: str, room: str = "lobby") -> None:
+    call(ENTITIES, f"/rooms/{room}/say", {"who": "ada", "text": text}).json()
+
+
+def await_waiters(cluster: HttpCluster, count: int) -> None:
+    wait_until(lambda: (cluster.metric("durable_waiting_requests"), cluster.metric("http_open_waits")) == (count, count),
+               f"{count} requests wait")
+
+
+def process_status(cluster: HttpCluster, name: str) -> int:
+    return int(Path(f"/proc/{cluster.processes[1].pid}/status").read_text().split(f"{name}:")[1].split()[0])
+
+
+def a_request_waits_for_the_outcome_as_long_as_it_prefers(cluster: HttpCluster) -> None:
+    cluster.launch([cluster.saga])
+    for seconds in (0, 1):
+        response = call(ENTITIES, "/orders/o1/outcome", {}, {"Prefer": f"wait={seconds}"})
+        error = json.loads(response.text)["error"]
+        assert (response.status, error["code"], error["retry"]) == (408, "not_ready", "safe"), response
+    waiters, impatient = OpenRequests(), OpenRequests()
+    for requests in (waiters, waiters, impatient):
+        requests.add(ENTITIES, "/orders/o1/outcome", {}, {"Prefer": "wait=60"})
+    await_waiters(cluster, 3)
+    impatient.disconnect()
+    await_waiters(cluster, 2)
+    call(ENTITIES, "/orders/o1/place", ORDER).json()
+    assert [x.json()["status"] for x in waiters.await_responses()] == ["sold_out"] * 2
+    await_waiters(cluster, 0)
+
+
+def a_stream_ends_with_its_entity_s_last_event(cluster: HttpCluster) -> None:
+    cluster.launch([cluster.saga])
+    stream = Stream("/orders/o1/progress")
+    call(ENTITIES, "/orders/o1/place", ORDER).json()
+    *_, (last_id, phase), end = iter(stream.next_event, None)
+    assert (phase, end) == ("sold_out", ("end", {})), (phase, end)
+    assert call(ENTITIES, "/orders/o1/progress", None, {"Last-Event-ID": last_id}).status == 204
+    assert call(ENTITIES, "/orders/o1/place").status == 405
+    paths = call(ENTITIES, "/openapi.json").json()["paths"]
+    assert "text/event-stream" in paths["/orders/{key}/progress"]["get"]["responses"]["200"]["content"]
+    assert "get" not in paths["/orders/{key}/outcome"]
+
+
+def a_stream_resumes_at_its_cursor_and_writes_nothing(cluster: HttpCluster) -> None:
+    cluster.launch([cluster.chat])
+    texts = ["one", "two\n\ndata: forged", "three\r\u2028"]
+    for text in texts:
+        say(text)
+    before = cluster.keys("_quorate/1/entities/")
+    assert Stream("/rooms/lobby/follow?cursor=1").next_text() == ("2", texts[1])
+    resumed = Stream("/rooms/lobby/follow?cursor=1", {"Last-Event-ID": "2", "Idempotency-Key": "ignored"})
+    assert resumed.next_text() == ("3", texts[2])
+    unused = Stream("/rooms/unused/follow")
+    assert cluster.keys("_quorate/1/entities/") == before
+    assert [call(ENTITIES, f"/rooms/lobby/follow?cursor={x}").status for x in ("x", "-1", "4")] == [400, 400, 404]
+    say("four")
+    assert resumed.next_text() == ("4", "four")
+    await_waiters(cluster, 2)
+    cluster.run("entity rm rooms lobby")
+    assert (resumed.next_text(), resumed.next_event()) == (("failure", "key_absent"), None)
+    assert not cluster.keys("_quorate/1/entities/rooms/rows/")
+    say("first", "unused")
+    assert unused.next_text() == ("1", "first")
+
+
+def a_stream_ends_when_its_user_loses_the_grant(cluster: HttpCluster) -> None:
+    def say_as_root(text: str) -> None:
+        cluster.call_as(credentials("root"), ENTITIES, "/rooms/lobby/say", {"who": "root", "text": text}).json()
+
+    def status_as(login: dict[str, str]) -> int:
+        return cluster.call_as(login, ENTITIES, "/rooms/lobby/follow?cursor=x", None).status
+
+    cluster.enable_tls()
+    cluster.launch([cluster.chat])
+    cluster.add_user("ann", "--entities rooms")
+    cluster.add_user("bob", "--entities others")
+    cluster.enable_auth()
+    assert [status_as(x) for x in ({}, credentials("bob"), credentials("ann"))] == [401, 403, 400]
+    stream = Stream("/rooms/lobby/follow", credentials("ann"), cluster.tls)
+    say_as_root("public")
+    assert stream.next_text() == ("1", "public")
+    cluster.run("user revoke ann ann")
+    wait_until(lambda: status_as(credentials("ann")) == 403, "the permit is revoked")
+    say_as_root("secret")
+    assert (events := list(iter(stream.next_event, None))) == [] or events[0][0] == "failure", events
+
+
+def a_slow_reader_holds_bounded_memory_and_misses_nothing(cluster: HttpCluster) -> None:
+    line_count, reader_count = 10_000, 30
+    cluster.launch([cluster.chat])
+    posts = OpenRequests()
+    for _ in range(line_count // 500):
+        for _ in range(500):
+            posts.add(ENTITIES, "/rooms/lobby/say", {"who": "ada", "text": "x" * 1_000})
+        assert {x.status for x in posts.await_responses()} == {200}
+    before_kb = process_status(cluster, "VmRSS")
+    readers = [Stream("/rooms/lobby/follow") for _ in range(reader_count)]
+    for reader in readers:
+        reader.connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 65_536)
+    assert [readers[0].next_text()[0] for _ in range(line_count)] == [str(x + 1) for x in range(line_count)]
+    # Without backpressure, each of the other readers would now hold the whole history of 10 MB.
+    assert (grown_kb := process_status(cluster, "VmRSS") - before_kb) < reader_count * 4_000, grown_kb
+
+
+def idle_streams_need_no_threads_and_delay_no_shutdown(cluster: HttpCluster) -> None:
+    cluster.launch([cluster.chat])
+    threads_max = process_status(cluster, "Threads") + EXTRA_THREADS_MAX
+    streams = [Stream(f"/rooms/room{number % 100}/follow") for number in range(2_000)]
+    posts = OpenRequests()
+    posts.add(ENTITIES, "/rooms/quiet/follow", {}, {"Prefer": "wait=60"})
+    await_waiters(cluster, len(streams) + 1)
+    assert process_status(cluster, "Threads") <= threads_max
+    say("hello", "room7")
+    assert {x.next_text() for x in streams[7::100]} == {("1", "hello")}
+    cluster.stop(1, signal.SIGTERM)
+    assert {x.next_text() for x in streams} == {("failure", "shutting_down")}
+    assert [x.status for x in posts.await_responses()] == [408]
+
+
+def a_development_node_keeps_its_rows_in_a_backup(cluster: HttpCluster) -> None:
+    def start(*options: str) -> None:
+        ports = {"LISTEN": NODE_PORT + 1, "API": ENTITIES, "HTTP": CONSOLE}
+        environment = os.environ | {f"QUORATE_{name}": f"127.0.0.1:{port}" for name, port in ports.items()}
+        with open("dev.log", "ab") as log:
+            cluster.processes[1] = subprocess.Popen([cluster.chat, "--dev", *options], env=environment, stderr=log)
+        wait_until(lambda: cluster.serves(1), "the process is ready")
+
+    refused = subprocess.run([cluster.chat, "--dev", "--history=0"], capture_output=True, text=True, check=False)
+    assert refused.returncode != 0 and "--history: expected a positive number" in refused.stderr, refused
+    start("--history=2")
+    assert "<title>Chat</title>" in fetch(ENTITIES, "/")[1]
+    for text in ("one", "two", "three"):
+        say(text)
+    shown = cluster.run("entity show rooms lobby")
+    assert [line.split()[:3] for line in shown.splitlines()[1:]] == [["row", "lines", x] for x in "23"], shown
+    cluster.run("backup save chat.backup")
+    cluster.stop(1, signal.SIGTERM)
+    subprocess.run([cluster.quorate, "backup", "restore", "chat.backup", "--data-dir=restored", "--name=dev",
+                    f"--listen=127.0.0.1:{NODE_PORT + 1}"], check=True)
+    start("--data-dir=restored")
+    assert Stream("/rooms/lobby/follow").next_text() == ("2", "two")
+
+
+if __name__ == "__main__":
+    main(globals())
