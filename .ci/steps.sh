@@ -170,7 +170,7 @@ step_soak() {
 
 step_availability() {
   bench/availability/availability.py build/unity/apps/quorate/quorate build/unity/examples/saga \
-    --logs build/availability --json build/availability.json
+    --streams 1000 --logs build/availability --json build/availability.json
 }
 
 step_released() {

@@ -33,6 +33,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--events", default="*", help="names or patterns, such as 'kill-*,scale'; default: all")
     parser.add_argument("--seconds", type=float, default=12, help="the duration of a fault; default: %(default)s")
     parser.add_argument("--rate", type=float, default=60, help="requests per second; default: %(default)s")
+    parser.add_argument("--streams", type=int, default=0, help="streams that stay open; default: %(default)s")
     parser.add_argument("--jobs", type=int, default=2, help="events that run side by side; default: %(default)s")
     parser.add_argument("--saga-options", default="", help="further options, as in --saga-options='--log-level debug'")
     parser.add_argument("--json", type=Path, metavar="FILE", help="write all figures to this file")
@@ -61,7 +62,7 @@ def child_main(arguments: argparse.Namespace, name: str, directory: str) -> None
     logs = Path(directory, "logs")
     saga = [arguments.saga, *arguments.saga_options.split()]
     deployment = Deployment(arguments.quorate, saga, name.split("/")[0], Path(directory), logs)
-    print(json.dumps(measure(deployment, RUNS[name], arguments.seconds, arguments.rate)))
+    print(json.dumps(measure(deployment, RUNS[name], arguments.seconds, arguments.rate, arguments.streams)))
 
 
 def run_child(arguments: argparse.Namespace, name: str) -> dict[str, Any]:

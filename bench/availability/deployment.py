@@ -22,7 +22,7 @@ TIMEOUT_SECONDS = 90
 HAPROXY = f"""
 global
   nbthread 1
-  maxconn 1500
+  maxconn 4000
 listen saga
   bind 127.0.0.1:{API_PORT}
   mode http

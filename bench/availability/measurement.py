@@ -11,6 +11,7 @@ from callers import Callers
 from deployment import Deployment, wait_until
 from events import Event, Faults
 from figures import summarize
+from streams import Streams
 
 
 def observe(probe: Callable[[], str], interval: float, stop: threading.Event) -> list[tuple[float, str]]:
@@ -24,12 +25,15 @@ def observe(probe: Callable[[], str], interval: float, stop: threading.Event) ->
     return changes
 
 
-def measure(deployment: Deployment, event: Event, seconds: float, rate: float) -> dict[str, Any]:
+def measure(deployment: Deployment, event: Event, seconds: float, rate: float, stream_count: int) -> dict[str, Any]:
     faults, callers, stop = Faults(deployment, seconds), Callers(), threading.Event()
     if event.needs_relay:
         faults.insert_relay()
     deployment.start()
     callers.totals()  # Waits for haproxy, and activates the entities.
+    streams = Streams(stream_count)
+    wait_until(lambda: sum(x.metric("quorate_http_open_waits") for x in deployment.hosts) >= stream_count,
+               "the streams are open", 0.5)
     with ThreadPoolExecutor(2 + len(deployment.hosts)) as pool:
         load = pool.submit(callers.run, rate, stop)
         probes = {x.name: pool.submit(observe, x.readiness, 0.5, stop) for x in deployment.hosts}
@@ -55,7 +59,7 @@ def measure(deployment: Deployment, event: Event, seconds: float, rate: float) -
             print(json.dumps(asdict(request) | times), file=log)
     at_victim = {x.number: x for x in callers.requests if any(outage.covers(x) for outage in faults.outages)}
     others = summarize([x for x in callers.requests if x.number not in at_victim], faults.origin)
-    violations = callers.audit()
+    violations = callers.audit() + streams.audit()
     if failed := sum(others[x] for x in event.forbidden):
         violations.append(f"{failed} requests failed that must not fail")
     seen = {name: [(round(at - faults.origin, 1), value) for at, value in x.result()] for name, x in probes.items()}

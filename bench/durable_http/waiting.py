@@ -1,0 +1,174 @@
+#!/usr/bin/env python3
+"""Measures waiting, idle streams and rows on three synced processes of the benchmark `durable_http`. Needs wrk."""
+
+import argparse
+import json
+import re
+import resource
+import socket
+import subprocess
+import tempfile
+import time
+from contextlib import ExitStack, closing
+from http.client import HTTPConnection, HTTPException
+from pathlib import Path
+from statistics import median
+from typing import Any, Callable
+
+NODES = (1, 2, 3)
+NODE_PORT, MONITOR_PORT, API_PORT = 7410, 7420, 8079
+ROW_TEXT = "x" * 100
+LOG_BYTES = 'bytes_total{what="stored"}'
+
+
+def wait_until(holds: Callable[[], bool]) -> None:
+    deadline = time.monotonic() + 60
+    while not holds():
+        if time.monotonic() > deadline:
+            raise TimeoutError("the processes didn't reach the expected state")
+        time.sleep(0.2)
+
+
+def metric(node: int, name: str) -> float:
+    try:
+        with closing(HTTPConnection("127.0.0.1", MONITOR_PORT + node)) as connection:
+            connection.request("GET", "/metrics")
+            text = connection.getresponse().read().decode()
+    except (OSError, HTTPException):
+        return 0
+    return sum(map(float, re.findall(rf"^quorate_{name}(?:{{.*}})? (\S+)$", text, re.MULTILINE)))
+
+
+def write_post(connection: socket.socket, path: str, body: Any) -> None:
+    text = json.dumps(body)
+    connection.sendall(f"POST {path} HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\n"
+                       f"Content-Length: {len(text)}\r\n\r\n{text}".encode())
+
+
+def read(connection: socket.socket, expected: bytes = b"HTTP/1.1 200") -> None:
+    """Each response and each event of the benchmark arrives in one piece, but a stream may have comments."""
+    while expected not in (received := connection.recv(65_536)):
+        if not received or received.startswith(b"HTTP/"):
+            raise RuntimeError(f"unexpected response: {received!r}")
+
+
+def connect() -> socket.socket:
+    return socket.create_connection(("127.0.0.1", API_PORT + 1))
+
+
+def open_stream(key: str, cursor: int = 0) -> socket.socket:
+    connection = connect()
+    connection.sendall(f"GET /counters/{key}/follow?cursor={cursor} HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n".encode())
+    read(connection)
+    return connection
+
+
+def measure_wake_up(seconds: float) -> str:
+    """Alternates between changes that a stream follows and changes without a waiter, on the same entities."""
+    ordinary, woken = [], []
+    end = time.monotonic() + 2 * seconds
+    with connect() as requests:
+        def time_change(key: str, receiver: socket.socket, expected: bytes) -> float:
+            time.sleep(0.002)  # The stream's next read reaches the owner.
+            start = time.perf_counter()
+            write_post(requests, f"/counters/{key}/add", {"amount": 1})
+            read(receiver, expected)
+            return time.perf_counter() - start
+
+        while time.monotonic() < end:
+            key = f"woken{len(woken)}"
+            ordinary += [time_change(key, requests, b"HTTP/1.1 200") for _ in range(11)][1:]
+            with open_stream(key, cursor=11) as stream:
+                for _ in range(10):
+                    woken.append(time_change(key, stream, b"data:"))
+                    read(requests)
+    return (f"from a change's request to a stream's event: p50 {median(woken) * 1e6:.0f} us; "
+            f"an ordinary request {median(ordinary) * 1e6:.0f} us, ratio {median(woken) / median(ordinary):.2f}")
+
+
+def measure_idle_streams(pids: list[int], seconds: float, count: int) -> str:
+    def rate() -> int:
+        script = Path(__file__).with_name("load.lua")
+        output = subprocess.check_output(["wrk", "-t1", "-c64", f"-d{seconds:.0f}s", "--timeout=30s", f"-s{script}",
+                                          f"http://127.0.0.1:{API_PORT + 1}"], text=True)
+        per_second, _, failures = map(int, output.rpartition("result ")[2].split())
+        if failures:
+            raise RuntimeError(f"{failures} requests failed")
+        return per_second
+
+    def resident_kb() -> list[int]:
+        return [int(Path(f"/proc/{pid}/statm").read_text().split()[1]) * resource.getpagesize() // 1024 for pid in pids]
+
+    def waiting() -> float:
+        return sum(metric(node, "durable_waiting_requests") for node in NODES)
+
+    alone, beside, grown_kb = [], [], []
+    for _ in range(5):
+        with ExitStack() as streams:
+            before = resident_kb()
+            for number in range(count):
+                streams.enter_context(open_stream(f"idle{number}"))
+            wait_until(lambda: waiting() == count)
+            grown_kb.append([now - then for now, then in zip(resident_kb(), before)])
+            time.sleep(20)  # From then on, the streams send comments.
+            beside.append(rate())
+        wait_until(lambda: waiting() == 0)
+        alone.append(rate())
+    return (f"{count} idle streams on as many entities: {grown_kb[0][0] / count:.1f} KB each in their process, "
+            f"{sum(grown_kb[0]) / count:.1f} KB in all three; other requests {median(beside)} per second, "
+            f"{median(alone)} without the streams, ratio {median(beside) / median(alone):.2f}")
+
+
+def measure_rows(pids: list[int], seconds: float) -> str:
+    def cpu_seconds() -> float:
+        threads = [x for pid in pids for x in Path(f"/proc/{pid}/task").glob("*/schedstat")]
+        return sum(int(x.read_text().split()[0]) for x in threads) / 1e9
+
+    def cost_of_appending(key: str) -> tuple[float, float]:
+        """Returns the CPU microseconds of all processes and the log bytes of one process, per request."""
+        cpu, log, count = cpu_seconds(), metric(1, LOG_BYTES), 0
+        end = time.monotonic() + seconds / 2
+        while time.monotonic() < end:
+            append(key, 1)
+            count += 1
+        return (cpu_seconds() - cpu) * 1e6 / count, (metric(1, LOG_BYTES) - log) / count
+
+    def append(key: str, count: int) -> None:
+        write_post(requests, f"/logs/{key}/append", {"text": ROW_TEXT, "count": count})
+        read(requests)
+
+    with connect() as requests:
+        for _ in range(50_000_000 // len(ROW_TEXT) // 500):
+            append("large", 500)
+        rounds = [(*cost_of_appending("large"), *cost_of_appending(f"new{number:02}")) for number in range(7)]
+    large_us, large_bytes, empty_us, empty_bytes = map(median, zip(*rounds))
+    return (f"appending 100 bytes to 500,000 such rows: {large_us:.0f} us of CPU and {large_bytes:.0f} log bytes; "
+            f"to a new entity {empty_us:.0f} us and {empty_bytes:.0f} bytes, "
+            f"ratios {large_us / empty_us:.2f} and {large_bytes / empty_bytes:.2f}")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("program", help="the path of durable_http")
+    parser.add_argument("--seconds", type=int, default=5, help="the duration of a measurement; default: %(default)s")
+    parser.add_argument("--streams", type=int, default=10_000, help="default: %(default)s")
+    arguments = parser.parse_args()
+    files_max = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
+    initial = ",".join(f"n{node}=127.0.0.1:{NODE_PORT + node}" for node in NODES)
+    with tempfile.TemporaryDirectory() as directory, ExitStack() as cleanup:
+        pids = []
+        for node in NODES:
+            process = cleanup.enter_context(subprocess.Popen(
+                [arguments.program, f"--name=n{node}", f"--initial-nodes={initial}", f"--data-dir={directory}/n{node}",
+                 f"--http=127.0.0.1:{MONITOR_PORT + node}", f"--api=127.0.0.1:{API_PORT + node}", "--log-level=error"]))
+            cleanup.callback(process.kill)
+            pids.append(process.pid)
+        wait_until(lambda: all(metric(node, "shards_held") >= 21 for node in NODES))
+        print(measure_wake_up(arguments.seconds), flush=True)
+        print(measure_idle_streams(pids, arguments.seconds, arguments.streams), flush=True)
+        print(measure_rows(pids, arguments.seconds))
+
+
+if __name__ == "__main__":
+    main()
