@@ -64,7 +64,6 @@ void add_failure_details(job_info& info, revision created, const std::optional<k
     info.why = info.cause.substr(0, info.cause.find('\n'));
 }
 
-/// Reads the failure details of the jobs in `listed`. `created[i]` is the create revision of job i.
 /// Reads the key that `key_of` returns for the name of each job.
 template <class KeyOf>
 auto read_key_of_each(client& store, const std::vector<job_info>& listed, KeyOf key_of) {
@@ -75,6 +74,7 @@ auto read_key_of_each(client& store, const std::vector<job_info>& listed, KeyOf 
   return api::read_keys(store, keys);
 }
 
+/// Reads the failure details of the jobs in `listed`. `created[i]` is the create revision of job i.
 result<void> load_failure_details(client& store, const queues::queue_keys& keys,
                                   std::vector<job_info>& listed,
                                   const std::vector<revision>& created) {

@@ -9,10 +9,10 @@ namespace {
 
 // CMake turns page.html and page.js into string literals.
 constexpr const char* page_html =
-#include "chat_page.html.inc"
+#include "examples/chat/page.html.inc"
   ;
 constexpr const char* page_script =
-#include "chat_page.js.inc"
+#include "examples/chat/page.js.inc"
   ;
 
 } // namespace

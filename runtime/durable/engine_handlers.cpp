@@ -58,7 +58,9 @@ std::optional<invocation> engine::next_invocation() {
     const bool takes_delivery = is_ready(*entity)
                                 && !(entity->prefers_request && has_request(*entity))
                                 && wakeups_.has_delivery(*entity, control_.is_paused);
-    entity->prefers_request = takes_delivery;
+    // A change between two parked questions would let the later question see that change first.
+    entity->prefers_request = takes_delivery
+                              && !entity->wakeup->deliveries.front().is_parked_question();
     if (takes_delivery ? prepare_delivery(*entity)
                        : is_ready(*entity) && has_request(*entity) && prepare_request(*entity)) {
       entity->is_running = true;

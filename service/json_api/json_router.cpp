@@ -181,8 +181,8 @@ void json_router::ask_authorizer(const json_call_ptr& call, const std::function<
     return then();
   }
   auto denial = denial_response(admitted.error());
-  if (denial.status == 401) // The service has its own scheme, so browsers must not ask for a
-                            // password.
+  // The service has its own scheme, so browsers must not ask for a password.
+  if (denial.status == 401)
     denial.fields = {{"WWW-Authenticate", "Bearer"}};
   call->respond(std::move(denial));
 }

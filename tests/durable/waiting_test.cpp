@@ -152,6 +152,20 @@ TEST_F(durable_waiting, wakes_a_question_after_a_crash_that_follows_the_change) 
   EXPECT_EQ(keys_in(folder::inbox), 0U);
 }
 
+TEST_F(durable_waiting, lets_no_request_interrupt_a_round_of_questions) {
+  change("q", "first");
+  change("q", "second");
+  actions["w"] = [this, is_first_run = true](handler_result& out) mutable {
+    if (std::exchange(is_first_run, false))
+      subject->request(call_id{++last_call}, "k", {{}, std::string{"!"}}, never);
+    if (out.reply.view() != "x!w")
+      out = {make_error(errc::not_ready)};
+  };
+  change("x");
+  EXPECT_EQ(state_of("first"), "qx!w");
+  EXPECT_EQ(state_of("second"), "q");
+}
+
 TEST_F(durable_waiting, dead_letters_a_message_that_is_no_question) {
   add_message("k", "w");
   deliver();

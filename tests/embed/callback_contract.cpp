@@ -78,6 +78,7 @@ struct echo {
   std::string text;
   QUORATE_SCHEMA("echo", 1, text)
 };
+constexpr entity_set<echo, echo> echoes{"durable"};
 
 /// A process whose methods are called.
 struct process_under_test {
@@ -172,6 +173,7 @@ const std::vector<async_method> async_methods = {
   METHOD("shards call", p.set.holder(0), p.set.call(x.name, x.value, 100ms, done())),
   METHOD("durable request", p.durable.request(x.name, echo{x.value}, {"", 100ms}, done()),
          p.durable.request(x.name, echo{x.value}, {"idempotency key", 100ms}, done())),
+  METHOD("durable request", p.durable.request(echoes[x.name], echo{x.value}, {"", 100ms}, done())),
   METHOD("durable request_json",
          p.durable.request_json(x.name, "echo", x.value, {"", 100ms}, done()),
          p.durable.request_json(x.name, "echo", x.value, {"idempotency key", 100ms}, done())),
@@ -281,7 +283,8 @@ std::map<std::size_t, std::string> find_callback_functions(const std::string& te
 }
 
 void all_callback_methods_are_tested() {
-  std::multiset<std::string> listed{"durable send"}; // Private; implements `request`.
+  // Two private parts of `request`, and the argument of `request_options::on_wait`.
+  std::multiset<std::string> listed{"durable send", "durable decoding", "durable void"};
   for (const auto& method : async_methods)
     listed.insert(method.name);
   const std::set<std::string> adapters{"asio", "coroutine", "in_actor"}; // They create callbacks.

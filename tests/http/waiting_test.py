@@ -124,7 +124,7 @@ def a_stream_ends_when_its_user_loses_the_grant(cluster: HttpCluster) -> None:
     cluster.run("user revoke ann ann")
     wait_until(lambda: status_as(credentials("ann")) == 403, "the permit is revoked")
     say_as_root("secret")
-    assert (events := list(iter(stream.next_event, None))) == [] or events[0][0] == "failure", events
+    assert stream.next_event() is None
 
 
 def a_slow_reader_holds_bounded_memory_and_misses_nothing(cluster: HttpCluster) -> None:

@@ -47,8 +47,7 @@ struct durable_command {
   std::size_t question = 0; ///< For a reply or a timeout.
   /// A request or question waits until its entity's journal has this many calls.
   std::size_t awaited_calls = 0;
-  std::uint64_t wait_ends_ms = 0; ///< On the simulation's clock. Zero: the command has no such
-                                  ///< limit.
+  std::uint64_t wait_ends_ms = 0; ///< On the simulation's clock. Zero: never.
 
   std::uint32_t runs = 0; ///< The handler calls by releases that know the types.
   revision applied_at{};

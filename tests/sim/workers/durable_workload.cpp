@@ -9,7 +9,7 @@ void add_waiting_and_rows(base::random rng, durable_workload& workload) {
     workload.wait_percent = rng.between(10, 90);
     if (rng.chance(70))
       workload.question_percent = rng.between(50, 100);
-    workload.engine.waiters_max = rng.between(1, rng.chance(30) ? 2 : 100);
+    workload.engine.waiters_max = rng.chance(40) ? 1 : rng.between(2, 100);
   }
   if (rng.chance(70)) {
     workload.row_percent = rng.between(20, 90);

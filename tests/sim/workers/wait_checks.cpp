@@ -13,8 +13,7 @@ void request_wait_checks::on_call(const durable::invocation& input, bool waits) 
   for (auto& [call, earlier] : requests_) {
     if (earlier.entity != input.key || !earlier.seen_state)
       continue;
-    if (input.state.empty() && !earlier.seen_state->empty()) // It needs no handler for
-                                                             // `key_absent`.
+    if (input.state.empty() && !earlier.seen_state->empty()) // `key_absent` needs no handler.
       earlier.seen_state.reset();
     else if (is_new_request && call < input.call && *earlier.seen_state != input.state.view())
       earlier.is_overtaken = true;
