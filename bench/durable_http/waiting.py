@@ -65,7 +65,8 @@ def open_stream(key: str, cursor: int = 0) -> socket.socket:
 
 def measure_wake_up(seconds: float) -> str:
     """Alternates between changes that a stream follows and changes without a waiter, on the same entities."""
-    ordinary, woken = [], []
+    ordinary: list[float] = []
+    woken: list[float] = []
     end = time.monotonic() + 2 * seconds
     with connect() as requests:
         def time_change(key: str, receiver: socket.socket, expected: bytes) -> float:
@@ -141,7 +142,7 @@ def measure_rows(pids: list[int], seconds: float) -> str:
         for _ in range(50_000_000 // len(ROW_TEXT) // 500):
             append("large", 500)
         rounds = [(*cost_of_appending("large"), *cost_of_appending(f"new{number:02}")) for number in range(7)]
-    large_us, large_bytes, empty_us, empty_bytes = map(median, zip(*rounds))
+    large_us, large_bytes, empty_us, empty_bytes = (median(x[i] for x in rounds) for i in range(4))
     return (f"appending 100 bytes to 500,000 such rows: {large_us:.0f} us of CPU and {large_bytes:.0f} log bytes; "
             f"to a new entity {empty_us:.0f} us and {empty_bytes:.0f} bytes, "
             f"ratios {large_us / empty_us:.2f} and {large_bytes / empty_bytes:.2f}")

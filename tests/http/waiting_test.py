@@ -45,8 +45,8 @@ def say(text: str, room: str = "lobby") -> None:
 
 
 def await_waiters(cluster: HttpCluster, count: int) -> None:
-    wait_until(lambda: (cluster.metric("durable_waiting_requests"), cluster.metric("http_open_waits")) == (count, count),
-               f"{count} requests wait")
+    names = ("durable_waiting_requests", "http_open_waits")
+    wait_until(lambda: all(cluster.metric(x) == count for x in names), f"{count} requests wait")
 
 
 def process_status(cluster: HttpCluster, name: str) -> int:
