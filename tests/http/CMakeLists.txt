@@ -54,4 +54,6 @@ quorate_http_tests("${Python3_EXECUTABLE}" waiting_test.py
                    a_development_node_keeps_its_rows_in_a_backup)
 # Selenium is a package of the system's Python, as in tests/page.
 quorate_http_tests(/usr/bin/python3 browser_test.py only_pages_of_allowed_origins_call_entities)
-quorate_http_tests(/usr/bin/python3 chat_test.py two_windows_chat_through_a_rolling_restart_and_a_kill)
+quorate_http_tests(/usr/bin/python3 chat_test.py
+                   two_windows_chat_through_a_rolling_restart_and_a_kill
+                   the_console_shows_each_row)

@@ -1,12 +1,13 @@
-"""Two Chromium windows chat on three processes of the example `chat`."""
+"""Tests the example `chat` in Chromium."""
 
+import re
 import signal
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from fault_cluster import API_PORT, NODES, wait_until
-from http_cluster import HttpCluster, main
+from http_cluster import CONSOLE, ENTITIES, HttpCluster, call, main
 from look import browser
 from selenium.webdriver.common.by import By
 
@@ -66,6 +67,16 @@ def two_windows_chat_through_a_rolling_restart_and_a_kill(cluster: HttpCluster) 
         for window in (ada, bob):
             assert [text for who, text in ada.lines() if who == window.who] == window.said
         print(f"Both windows show {count} lines.")
+
+
+def the_console_shows_each_row(cluster: HttpCluster) -> None:
+    cluster.launch([cluster.chat], "--dashboard-data")
+    for _ in range(3):
+        call(ENTITIES, "/rooms/lobby/say", {"who": "ada", "text": "again"}).json()
+    with browser() as page:
+        page.get(f"http://127.0.0.1:{CONSOLE}/data#kind=rows&name=rooms")
+        wait_until(lambda: "3 rows" in page.find_element(By.TAG_NAME, "body").text, "the rows are listed")
+        assert re.findall(r"lines (\d)", page.find_element(By.TAG_NAME, "body").text) == ["1", "2", "3"]
 
 
 if __name__ == "__main__":

@@ -423,7 +423,7 @@ class List {
     const previous = this.#entries;
     this.#entries = new Map();
     for (const row of page.rows) {
-      const id = JSON.stringify([nameIn(row, "key"), row.reminder, row.id, row.stamp]);
+      const id = JSON.stringify([nameIn(row, "key"), row.reminder, row.id, row.note, row.stamp]);
       const old = previous.get(id);
       const json = JSON.stringify(row);
       const entry = old?.json === json ? old : { row, json, ...this.#makeRow(row) };

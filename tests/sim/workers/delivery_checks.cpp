@@ -173,12 +173,12 @@ std::vector<delivery_checks::dead_letter> delivery_checks::end_revision(bool is_
       stored.was_dead_lettered = true;
       stored.last_event = "dead-lettered";
       out.push_back({command, stored.is_blamed_for_crashes});
-    } else if (stored.queued == 0 && history_.commands[command].has_waited
-               && dismissed_.count(command) != 0) {
-      waiting_.erase(command);
-    } else if (stored.queued == 0 && history_.commands[command].runs > 0
-               && erased_entities_.count(history_.commands[command].entity) != 0) {
-      waiting_.erase(command); // The same commit has dead-lettered it, and deleted the letter.
+    } else if (stored.queued == 0) {
+      const auto& removed = history_.commands[command];
+      const bool was_dismissed = removed.has_waited && dismissed_.count(command) != 0;
+      // The same commit may have dead-lettered it, and deleted the letter.
+      if (was_dismissed || (removed.runs > 0 && erased_entities_.count(removed.entity) != 0))
+        waiting_.erase(command);
     }
     const auto queued = static_cast<int>(waiting_.count(command));
     const auto letters = static_cast<int>(dead_.count(command));
