@@ -32,9 +32,13 @@ public:
   /// A process that stops drops its timers.
   ~pending_request();
 
-  void attempt();
+  /// With `expects_wait`, skips the first attempt, which may not wait.
+  void start(bool expects_wait) {
+    expects_wait ? on_reply(make_error(errc::not_ready)) : attempt();
+  }
 
 private:
+  void attempt();
   std::uint64_t remaining_ms() const;
   void on_reply(const result<std::string>& reply);
   void begin_wait();

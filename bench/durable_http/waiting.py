@@ -97,27 +97,33 @@ def measure_idle_streams(pids: list[int], seconds: float, count: int) -> str:
             raise RuntimeError(f"{failures} requests failed")
         return per_second
 
+    def rates_after_pause() -> list[int]:
+        """After the pause, the streams send comments. A pause slows the next run, so that run doesn't count."""
+        time.sleep(15)
+        return [rate() for _ in range(3)][1:]
+
     def resident_kb() -> list[int]:
         return [int(Path(f"/proc/{pid}/statm").read_text().split()[1]) * resource.getpagesize() // 1024 for pid in pids]
 
     def waiting() -> float:
         return sum(metric(node, "durable_waiting_requests") for node in NODES)
 
-    alone, beside, grown_kb = [], [], []
-    for _ in range(5):
+    alone: list[int] = []
+    beside: list[int] = []
+    grown_kb = []
+    for _ in range(4):
         with ExitStack() as streams:
             before = resident_kb()
             for number in range(count):
                 streams.enter_context(open_stream(f"idle{number}"))
             wait_until(lambda: waiting() == count)
             grown_kb.append([now - then for now, then in zip(resident_kb(), before)])
-            time.sleep(20)  # From then on, the streams send comments.
-            beside.append(rate())
+            beside += rates_after_pause()
         wait_until(lambda: waiting() == 0)
-        alone.append(rate())
+        alone += rates_after_pause()
     return (f"{count} idle streams on as many entities: {grown_kb[0][0] / count:.1f} KB each in their process, "
-            f"{sum(grown_kb[0]) / count:.1f} KB in all three; other requests {median(beside)} per second, "
-            f"{median(alone)} without the streams, ratio {median(beside) / median(alone):.2f}")
+            f"{sum(grown_kb[0]) / count:.1f} KB in all three; other requests {median(beside):.0f} per second, "
+            f"{median(alone):.0f} without the streams, ratio {median(beside) / median(alone):.2f}")
 
 
 def measure_rows(pids: list[int], seconds: float) -> str:

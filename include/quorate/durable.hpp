@@ -90,6 +90,8 @@ struct request_options {
   /// Called once if the handler makes the request wait. Must not block. Its argument ends the wait
   /// early with `not_ready`, and may be called at any time, from any thread.
   std::function<void(std::function<void()> stop_waiting)> on_wait{};
+  /// Saves a round trip if the handler usually waits. `on_wait` is then called before the handler.
+  bool expects_wait = false;
 };
 
 /// A handler's answer to `durable_entities::request_json`.

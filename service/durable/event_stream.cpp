@@ -48,6 +48,7 @@ void event_stream::read() {
   if (slot_->is_stopped())
     return fail(unavailable_response(make_error(errc::shutting_down)));
   request_options options{{}, keep_alive_interval(), call_->traceparent(), true};
+  options.expects_wait = call_->is_streaming(); // The first read still decides on the status.
   options.on_wait = [self = shared_from_this()](std::function<void()> stop_waiting) {
     self->begin();
     self->slot_->on_wait(std::move(stop_waiting));

@@ -136,6 +136,8 @@ TEST_F(waiting_api, refuses_a_read_whose_handler_may_write) {
   options.only_reads = true;
   EXPECT_EQ(code_of(caller.request(gates["k"], take_permit{}, options)), errc::invalid_argument);
   EXPECT_TRUE(caller.request(gates["k"], await_permit{}, options));
+  options.expects_wait = true;
+  EXPECT_TRUE(caller.request(gates["k"], await_permit{}, options));
 }
 
 TEST_F(waiting_api, ends_when_the_entity_expires) {
