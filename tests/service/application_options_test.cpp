@@ -2,6 +2,7 @@
 #include "service/application_options.hpp"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <cstdio>
 #include <fstream>
@@ -29,7 +30,7 @@ protected:
     return done ? "" : done.error().message;
   }
 
-  const std::string file_ = ::testing::TempDir() + "application_options.conf";
+  const std::string file_ = ::testing::TempDir() + std::to_string(::getpid()) + "_options.conf";
   const std::vector<application_option> custom_options_{
     {"web", "127.0.0.1:8080", "Where it answers."}, {"team-name", "a", "Whose it is."}};
   std::map<std::string, std::string> environment_;
