@@ -6,9 +6,9 @@
 
 namespace quorate::sim {
 
-void request_wait_checks::on_call(const durable::invocation& input, bool waits) {
+void request_wait_checks::on_call(const durable::invocation& input, bool waits, bool is_owner) {
   // A repetition may have had its turn without a handler call, and then have been rolled back.
-  const bool is_new_request = input.call && input.idempotency_key.empty()
+  const bool is_new_request = is_owner && input.call && input.idempotency_key.empty()
                               && requests_.count(input.call) == 0;
   for (auto& [call, earlier] : requests_) {
     if (earlier.entity != input.key || !earlier.seen_state)

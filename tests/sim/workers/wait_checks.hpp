@@ -19,8 +19,9 @@ namespace quorate::sim {
 /// In one process: a waiting request sees each state of its entity before a newer request does.
 class request_wait_checks {
 public:
-  /// Takes each handler call of the process.
-  void on_call(const durable::invocation& input, bool waits);
+  /// Takes each handler call of the process. A former owner may load changes of its successor,
+  /// which wake none of its own waiters.
+  void on_call(const durable::invocation& input, bool waits, bool is_owner);
   void on_reply(durable::call_id call) {
     requests_.erase(call);
   }

@@ -163,7 +163,7 @@ void worker_durable::run_handler(const durable::invocation& input) {
   auto outcome = handler_.handle(input);
   const auto& command = checks_.history.commands[index];
   const bool waits = outcome && outcome->failure.code == errc::not_ready;
-  waits_.on_call(input, waits);
+  waits_.on_call(input, waits, checks_.is_owner(shard, input.token));
   if (command.kind != durable_command::action::read || waits)
     log(command.is_delivery() ? " delivers " : " hands request ", index, " ", command.reminder,
         " to entity ", input.key, " of shard ", shard,
