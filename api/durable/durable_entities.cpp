@@ -125,7 +125,7 @@ void start_request(const durable_entities::state& target, std::string key,
   std::make_shared<api::pending_request>(
     api::pending_request::destination{target.set, process.shard_call_host(), std::move(key)},
     std::move(*message), metadata, options, std::move(done))
-    ->start(options.expects_wait);
+    ->start();
 }
 
 result<void> check_may_wait_for(const std::string& set, const std::string& key) {

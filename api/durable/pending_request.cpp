@@ -27,6 +27,7 @@ pending_request::pending_request(destination to, shared_bytes message, shared_by
                 durable::error_in_reply},
     deadline_ms_(actors::boottime_ms()
                  + static_cast<std::uint64_t>(clamp_timeout(options.timeout).count())),
+    expects_wait_(options.expects_wait),
     on_wait_(options.on_wait),
     done_(std::move(done)),
     retry_(safety_of(options)) {

@@ -33,8 +33,8 @@ public:
   ~pending_request();
 
   /// With `expects_wait`, skips the first attempt, which may not wait.
-  void start(bool expects_wait) {
-    expects_wait ? on_reply(make_error(errc::not_ready)) : attempt();
+  void start() {
+    expects_wait_ ? on_reply(make_error(errc::not_ready)) : attempt();
   }
 
 private:
@@ -49,6 +49,7 @@ private:
   const durable::request_record content_;
   const call_attributes attributes_;
   const std::uint64_t deadline_ms_;
+  const bool expects_wait_;
   decltype(request_options::on_wait) on_wait_;
   client::callback<std::string> done_;
   durable::request_retry retry_;

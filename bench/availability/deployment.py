@@ -6,17 +6,16 @@ import os
 import re
 import subprocess
 import sys
-import time
 from collections import Counter
 from contextlib import closing
 from pathlib import Path
-from typing import Any, Callable, Optional
+from typing import Any, Optional
 
-sys.path.append(str(Path(__file__).resolve().parents[2] / "tests/etcd/deploy"))
+sys.path += [str(Path(__file__).resolve().parents[2] / "tests" / x) for x in ("etcd/deploy", "support")]
 import hosts  # noqa: E402
+from observing import TIMEOUT_SECONDS, metric_in, wait_until  # noqa: E402
 
 NODE_PORT, MONITOR_PORT, API_PORT = 7400, 7401, 8080
-TIMEOUT_SECONDS = 90
 
 # The server timeout exceeds the service's request timeout, so that callers see the service's own errors.
 HAPROXY = f"""
@@ -40,15 +39,6 @@ listen saga
   option httpchk GET /readyz
   default-server check port {MONITOR_PORT} inter 500ms fall 2 rise 1
 """
-
-
-def wait_until(holds: Callable[[], Any], goal: str, interval: float = 0.05) -> Any:
-    deadline = time.monotonic() + TIMEOUT_SECONDS
-    while not (value := holds()):
-        if time.monotonic() > deadline:
-            raise TimeoutError(f"timed out waiting until {goal}")
-        time.sleep(interval)
-    return value
 
 
 def spawn(command: list[str], log: Path) -> "subprocess.Popen[bytes]":
@@ -101,7 +91,7 @@ class Host:
 
     def metric(self, name: str) -> float:
         text = wait_until(lambda: self.get("/metrics", 10)[1], f"{self.name} serves metrics")
-        return sum(map(float, re.findall(rf"^{name}(?:{{.*}})? (\S+)$", text, re.MULTILINE)))
+        return metric_in(text, name)
 
 
 class Deployment:

@@ -81,8 +81,9 @@ kv::store_request entity_reader::to_request(const pending_read& query,
   for (const auto kind : {folder::state, folder::reminders})
     all.then.emplace_back(txns::key_value_query(kv::single_key(keys_.key(kind, key))));
   for (const auto kind : paged_folders)
-    all.then.emplace_back(txns::first_key_query(
-      kind == folder::inbox ? keys_.parked(key) : kv::prefix_range(keys_.key(kind, key, {}))));
+    all.then.emplace_back(txns::first_key_query(kind == folder::dead
+                                                  ? kv::prefix_range(keys_.key(kind, key, {}))
+                                                  : range_to_load(kind, key)));
   if (host_.on_state_absent)
     all.then.emplace_back(txns::key_value_query(mark_range(keys_, partition_of(key))));
   return kv::txn_read_request{txns::single_block_txn(std::move(all))};

@@ -45,11 +45,6 @@ struct unhandled {
 };
 
 template <class T>
-errc code_of(const result<T>& outcome) {
-  return outcome ? errc::none : outcome.error().code;
-}
-
-template <class T>
 T checked(result<T> outcome) {
   if (!outcome)
     throw std::runtime_error{to_string(outcome.error())};

@@ -18,4 +18,9 @@ inline local_cluster start_single_node(std::uint64_t memory_limit_bytes = 0) {
   return local_cluster::start(settings).value();
 }
 
+template <class T>
+errc code_of(const result<T>& outcome) {
+  return outcome ? errc::none : outcome.error().code;
+}
+
 } // namespace quorate

@@ -37,10 +37,6 @@ struct run_script {
 constexpr entity_set<gate, add_permits, take_permit, await_permit, run_script> gates{"gates"};
 using entity = durable_entity<gate>;
 
-errc code_of(const result<void>& outcome) {
-  return outcome ? errc::none : outcome.error().code;
-}
-
 class waiting_api : public testing::Test {
 protected:
   durable_entities join() {

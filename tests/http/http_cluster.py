@@ -3,7 +3,6 @@
 import base64
 import http.client
 import json
-import re
 import resource
 import selectors
 import shlex
@@ -16,6 +15,9 @@ from pathlib import Path
 from typing import Any, Callable, NamedTuple, Optional
 
 from fault_cluster import API_PORT, MONITOR_PORT, NODE_PORT, QUEUE_PORT, TIMEOUT_SECONDS, Cluster, fetch, wait_until
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
+from observing import metric_in  # noqa: E402
 
 # The ports of the first process.
 ENTITIES, QUEUES, CONSOLE = API_PORT + 1, QUEUE_PORT + 1, MONITOR_PORT + 1
@@ -128,9 +130,7 @@ class HttpCluster(Cluster):
         return fetch(MONITOR_PORT + node, "/readyz")[0] == 200
 
     def metric(self, name: str, node: int = 1) -> float:
-        """Returns the sum over all labels."""
-        text = call(MONITOR_PORT + node, "/metrics").text
-        return sum(map(float, re.findall(rf"^quorate_{name}(?:{{.*}})? (\S+)$", text, re.MULTILINE)))
+        return metric_in(call(MONITOR_PORT + node, "/metrics").text, f"quorate_{name}")
 
     def enable_tls(self, *clients: str) -> None:
         """Creates the certificates of one node, the operator and the clients. Call it before `launch`."""
