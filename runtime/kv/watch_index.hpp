@@ -5,6 +5,7 @@
 #include "runtime/kv/key_index.hpp"
 #include "runtime/kv/key_ranges.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <functional>
 #include <map>
@@ -15,14 +16,13 @@
 
 namespace quorate::kv {
 
-/// Indexes watches by key range. Most watches cover a single key or a prefix, and are found by
-/// hashing, with one lookup per watched prefix length. All other ranges are checked one by one for
-/// each event.
+/// Indexes watches by key range. A single key is found by hashing. Any other range is listed under
+/// a prefix that all of its keys share, and is found with one lookup per prefix length.
 ///
 /// `Watch` must have a member `index_slot`, which the index maintains.
 ///
-/// Thread safety: not thread-safe. Complexity: O(1) to add and remove; to find, O(lengths of
-/// prefixes + other ranges + watches found).
+/// Thread safety: not thread-safe. Complexity: O(log ranges) to add and remove; to find, O(lengths
+/// of prefixes + ranges under the key's prefixes + watches found).
 template <class Watch>
 class watch_index {
 public:
@@ -53,12 +53,11 @@ public:
     for (const auto& [length, count] : prefix_counts_by_length_) {
       if (length > key.size())
         break;
-      if (const auto* all = prefix_watches_.find(std::string_view{key}.substr(0, length)))
-        visit_all(*all);
+      if (const auto* ranges = ranges_by_prefix_.find(std::string_view{key}.substr(0, length)))
+        for (auto next = ranges->begin(); next != ranges->end() && next->first.from <= key; ++next)
+          if (next->first.to.empty() || key < next->first.to)
+            visit_all(next->second);
     }
-    for (const auto& [range, all] : other_range_watches_)
-      if (in_range(range, key))
-        visit_all(all);
   }
 
 private:
@@ -72,14 +71,15 @@ private:
 
   /// Maps a key or prefix to its watches. Most written keys aren't watched, so a failed lookup is
   /// kept cheap: it reads one cache line.
+  template <class Group>
   class watch_group_map {
   public:
     /// Returns null if there is no such group.
-    const watch_group* find(std::string_view text) const {
+    const Group* find(std::string_view text) const {
       const auto found = index_.find_with_fallback(groups_, text);
       return found != groups_.end() ? &found->second : nullptr;
     }
-    watch_group& find_or_create(std::string_view text) {
+    Group& find_or_create(std::string_view text) {
       if (const auto found = index_.find_with_fallback(groups_, text); found != groups_.end())
         return found->second;
       const auto added = groups_.try_emplace(std::string{text}).first;
@@ -93,44 +93,46 @@ private:
     }
 
   private:
-    using map = std::map<std::string, watch_group, std::less<>>;
+    using map = std::map<std::string, Group, std::less<>>;
     map groups_;
     key_index<typename map::iterator> index_;
   };
 
+  static std::string_view shared_prefix_of(const key_range& keys) {
+    const auto& [from, to] = keys;
+    const auto common = std::mismatch(from.begin(), from.end(), to.begin(), to.end()).first;
+    return prefix_of(keys).value_or(
+      std::string_view{from}.substr(0, static_cast<std::size_t>(common - from.begin())));
+  }
+
   watch_group& find_or_create_group(const key_range& keys) {
     if (is_single_key(keys))
       return single_key_watches_.find_or_create(keys.from);
-    const auto prefix = prefix_of(keys);
-    if (!prefix)
-      return other_range_watches_[keys];
-    auto& out = prefix_watches_.find_or_create(*prefix);
-    if (out.empty())
-      ++prefix_counts_by_length_[prefix->size()];
-    return out;
+    const auto prefix = shared_prefix_of(keys);
+    auto& ranges = ranges_by_prefix_.find_or_create(prefix);
+    if (ranges.empty())
+      ++prefix_counts_by_length_[prefix.size()];
+    return ranges[keys];
   }
 
   /// Removes the group for `keys`, which must be empty.
   void remove_group(const key_range& keys) {
-    if (is_single_key(keys)) {
-      single_key_watches_.erase(keys.from);
+    if (is_single_key(keys))
+      return single_key_watches_.erase(keys.from);
+    const auto prefix = shared_prefix_of(keys);
+    auto& ranges = ranges_by_prefix_.find_or_create(prefix);
+    ranges.erase(keys);
+    if (!ranges.empty())
       return;
-    }
-    const auto prefix = prefix_of(keys);
-    if (!prefix) {
-      other_range_watches_.erase(keys);
-      return;
-    }
-    prefix_watches_.erase(*prefix);
-    if (const auto length = prefix_counts_by_length_.find(prefix->size()); --length->second == 0)
+    ranges_by_prefix_.erase(prefix);
+    if (const auto length = prefix_counts_by_length_.find(prefix.size()); --length->second == 0)
       prefix_counts_by_length_.erase(length);
   }
 
-  watch_group_map single_key_watches_;
-  watch_group_map prefix_watches_;
-  /// The number of watched prefixes of each length.
+  watch_group_map<watch_group> single_key_watches_;
+  watch_group_map<std::map<key_range, watch_group, key_range_less>> ranges_by_prefix_;
+  /// The number of prefixes of each length.
   std::map<std::size_t, std::size_t> prefix_counts_by_length_;
-  std::map<key_range, watch_group, key_range_less> other_range_watches_;
 };
 
 } // namespace quorate::kv

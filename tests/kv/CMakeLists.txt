@@ -13,4 +13,5 @@ quorate_test(
     store_test.cpp
     stored_value_test.cpp
     validation_test.cpp
+    watch_index_test.cpp
     watches_test.cpp)
