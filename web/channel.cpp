@@ -22,10 +22,10 @@ constexpr std::size_t encrypted_bytes_max = std::size_t{64} << 10;
 /// Appends up to `io_block_bytes` from the socket to `to`. Returns the number of bytes read, 0 at
 /// end of stream, or -1 on an error.
 ssize_t receive_block(int socket, std::string& to) {
-  const auto before = to.size();
-  to.resize(before + io_block_bytes);
-  const auto count = ::recv(socket, to.data() + before, io_block_bytes, MSG_DONTWAIT);
-  to.resize(before + static_cast<std::size_t>(std::max<ssize_t>(count, 0)));
+  static thread_local std::array<char, io_block_bytes> block;
+  const auto count = ::recv(socket, block.data(), block.size(), MSG_DONTWAIT);
+  if (count > 0)
+    to.append(block.data(), static_cast<std::size_t>(count));
   return count;
 }
 

@@ -29,13 +29,15 @@ bool decoder::prepend_error_path(std::string_view name) {
   return false;
 }
 
+/// Not inlined, so that `read_byte` is.
+[[gnu::noinline]] bool decoder::fail_truncated() {
+  is_truncated_ = is_truncated_ || !failed();
+  return fail("it ends too early");
+}
+
 bool decoder::read_byte(std::uint8_t& out) {
-  if (failed())
-    return false;
-  if (bytes_left() == 0) {
-    is_truncated_ = true;
-    return fail("it ends too early");
-  }
+  if (failed() || bytes_left() == 0)
+    return fail_truncated();
   out = static_cast<std::uint8_t>(input_[position_++]);
   return true;
 }

@@ -187,6 +187,7 @@ private:
            && input_.size() - bytes <= std::max(small_rest_bytes, bytes / rest_divisor);
   }
 
+  bool fail_truncated();
   bool read_byte(std::uint8_t& out);
   bool read_bool(bool& out);
   bool read_varint(std::uint64_t& out);

@@ -16,9 +16,8 @@ void driver::request(request_token token, kv::request content, const principal& 
     return outbox_.respond(token, kv::reply{make_error(errc::node_halted)});
   const auto sizes = !node_.can_serve() || node_.has_history() ? kv::size_limits{}
                                                                : kv::legacy_size_limits;
-  kv::command decoded; // Filled in only for a write that needs authorization.
-  if (auto valid = kv::check_request(content, sizes, is_trusted(caller) ? nullptr : &decoded);
-      !valid)
+  kv::command decoded; // Filled in only for a write.
+  if (auto valid = kv::check_request(content, sizes, &decoded); !valid)
     return outbox_.respond(token, kv::reply{valid.error()});
   if (!node_.can_serve() || has_announced_shutdown())
     return outbox_.respond(token, kv::reply{node_.not_leader()});
@@ -35,7 +34,7 @@ void driver::request(request_token token, kv::store_request content, const princ
   if (!is_active())
     return outbox_.respond(token, kv::reply{make_error(errc::node_halted)});
   kv::command decoded;
-  if (auto valid = kv::check_request(content, is_trusted(caller) ? nullptr : &decoded); !valid)
+  if (auto valid = kv::check_request(content, &decoded); !valid)
     return outbox_.respond(token, to_store_refusal(valid.error()));
   if (const auto* download = std::get_if<kv::image_request>(&content);
       download != nullptr && !download->node_address.empty() && hashes_.is_diverged())

@@ -4,7 +4,13 @@
 
 namespace quorate::kv {
 
+bool is_plain_name(std::string_view name) noexcept {
+  return name.find('%') == std::string_view::npos && name.find('/') == std::string_view::npos;
+}
+
 std::string escape_name(std::string_view name) {
+  if (is_plain_name(name))
+    return std::string{name};
   std::string out;
   for (const char character : name) {
     if (character == '%')
@@ -18,6 +24,8 @@ std::string escape_name(std::string_view name) {
 }
 
 std::optional<std::string> unescape_name(std::string_view part) {
+  if (!part.empty() && is_plain_name(part))
+    return std::string{part};
   std::string out;
   while (!part.empty()) {
     if (part.front() == '/')

@@ -14,6 +14,9 @@
 
 namespace quorate::kv {
 
+/// Returns whether `escape_name` leaves the name unchanged.
+bool is_plain_name(std::string_view name) noexcept;
+
 std::string escape_name(std::string_view name);
 /// Returns nullopt if `part` isn't a valid escaped name.
 std::optional<std::string> unescape_name(std::string_view part);

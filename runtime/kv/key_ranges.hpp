@@ -14,7 +14,9 @@ namespace quorate::kv {
 
 /// Returns the range that contains only `key`.
 inline key_range single_key(std::string_view key) {
-  return {std::string{key}, std::string{key} + '\0'};
+  key_range out{std::string{key}, std::string(key.size() + 1, '\0')};
+  key.copy(out.to.data(), key.size());
+  return out;
 }
 
 /// Returns true if the range covers exactly one key.
@@ -35,8 +37,10 @@ inline bool is_empty(const key_range& x) {
 /// Returns the begin and end iterators of the map's keys in the range. O(log keys).
 template <class Map>
 auto find_range(Map& map, const key_range& keys) {
-  const auto end = keys.to.empty() ? map.end() : map.lower_bound(keys.to);
-  return std::pair{is_empty(keys) ? end : map.lower_bound(keys.from), end};
+  const auto first = map.lower_bound(keys.from);
+  if (keys.to.empty() || first == map.end())
+    return std::pair{first, map.end()};
+  return std::pair{first, first->first < keys.to ? map.lower_bound(keys.to) : first};
 }
 
 /// Returns the range of all keys that start with `prefix`.

@@ -6,9 +6,33 @@
 
 namespace quorate::kv {
 
+namespace {
+
+/// Returns the keys that a transaction compares, and changes if its conditions hold.
+std::vector<std::string_view> keys_to_prefetch(const txn& transaction) {
+  std::vector<std::string_view> keys;
+  for (const auto& block : transaction.blocks) {
+    for (const auto& condition : block.conditions)
+      keys.emplace_back(condition.keys.from);
+    for (const auto& step : block.then)
+      if (const auto* written = std::get_if<put_step>(&step))
+        keys.emplace_back(written->key);
+      else if (const auto* erasure = std::get_if<erase_step>(&step))
+        keys.emplace_back(erasure->keys.from);
+  }
+  return keys;
+}
+
+} // namespace
+
 std::optional<change_result> store::start_txn(txn& transaction, const txn_limits& limits,
                                               base::work_budget& budget) {
   const auto first_event = history_.end_event_number();
+  if (transaction.blocks.size() > 1) { // A batch of jobs, or of the changes of entities.
+    const auto keys = keys_to_prefetch(transaction);
+    prefetch(keys, false);
+    tombstone_index_.prefetch(keys, [](const key_entry&) {});
+  }
   txn_executor executor{*this, transaction, limits};
   if (executor.write(*this, transaction, budget))
     return finish_txn(executor, first_event);

@@ -307,6 +307,7 @@ bool txn_executor::execute_steps(const context& in) {
       continue;
     }
     auto& out = results_.blocks[frame.result_index].steps;
+    out.reserve(steps.size());
     if (in.budget.is_spent()
         || !std::visit([&](const auto& step) { return this->execute_step(in, step, out); },
                        steps[frame.next_step_index]))
@@ -337,7 +338,8 @@ bool txn_executor::execute_step(const context& in, const put_step& step,
   if (step.keep_value) // The key's hash covers the value.
     in.budget.spend(0, value.size());
   const auto lease = step.keep_lease ? found->second.current.lease : step.lease;
-  in.target->put_key(std::string{step.key}, found, std::move(value), lease);
+  in.target->put_key(found == in.target->live_keys_.end() ? std::string{step.key} : std::string{},
+                     found, std::move(value), lease);
   out.emplace_back(std::move(done));
   return true;
 }

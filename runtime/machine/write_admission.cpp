@@ -114,6 +114,23 @@ bool any_put_matches(const kv::txn& transaction, Predicate is) {
   });
 }
 
+std::uint64_t count_puts(const kv::command& command) {
+  if (const auto* write = std::get_if<kv::session_write>(&command.content))
+    return std::holds_alternative<kv::put>(write->content) ? 1 : 0;
+  const auto* call = std::get_if<kv::session_procedure>(&command.content);
+  const auto* change = std::get_if<kv::session_change>(&command.content);
+  const auto* writes = call != nullptr     ? &call->writes
+                       : change != nullptr ? std::get_if<kv::txn>(&change->content)
+                                           : nullptr;
+  std::uint64_t count = 0;
+  if (writes != nullptr)
+    any_put_matches(*writes, [&count](const kv::put_step&) {
+      ++count;
+      return false;
+    });
+  return count;
+}
+
 error make_memory_full_error(std::uint64_t used_bytes, std::uint64_t limit,
                              const std::string& cause = {}) {
   return make_error(errc::memory_full, cause + "the data uses " + std::to_string(used_bytes)
@@ -276,19 +293,15 @@ void write_admission::on_applied(const machine& state, memory_reserve reserve) n
   }
 }
 
-std::uint64_t memory_growth_max(const shared_bytes& command) {
+std::uint64_t memory_growth_max(const shared_bytes& command, const kv::command* decoded) {
   // A small command isn't worth decoding.
   constexpr std::size_t small_command_bytes = 256;
   constexpr std::size_t encoded_put_bytes_min = 8;
   if (command.size() <= small_command_bytes)
     return estimate_memory(command.size() / encoded_put_bytes_min, command.size());
-  auto decoded = kv::read_command(command);
-  std::uint64_t put_count = 0;
-  if (const auto writes = decoded ? writes_as_transaction(std::move(*decoded)) : std::nullopt)
-    any_put_matches(*writes, [&put_count](const kv::put_step&) {
-      ++put_count;
-      return false;
-    });
+  const auto put_count = decoded != nullptr
+                           ? count_puts(*decoded)
+                           : count_puts(kv::read_command(command).value_or(kv::command{}));
   return put_count == 0 ? 0 : estimate_memory(put_count, command.size());
 }
 

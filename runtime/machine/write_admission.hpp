@@ -72,7 +72,7 @@ private:
 };
 
 /// Returns an upper bound of what applying `command` adds to the store's `memory_bytes`. O(steps).
-std::uint64_t memory_growth_max(const shared_bytes& command);
+std::uint64_t memory_growth_max(const shared_bytes& command, const kv::command* decoded = nullptr);
 
 /// Returns whether a put of `command` would create or enlarge a key that has no reserve. O(steps).
 bool may_add_user_data(const machine& state, const shared_bytes& command);

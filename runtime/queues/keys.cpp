@@ -28,7 +28,7 @@ std::string build_queue_key(const std::string& prefix, std::string_view shard,
   std::string out;
   out.reserve(prefix.size() + shard.size() + folder.size() + name.size() + 1);
   out.append(prefix).append(shard).append(folder);
-  if (name.find_first_of("%/") == std::string_view::npos)
+  if (kv::is_plain_name(name))
     out += name;
   else
     out += kv::escape_name(name);

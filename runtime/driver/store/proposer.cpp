@@ -59,15 +59,17 @@ result<machine::memory_reserve> proposer::check_resources(const shared_bytes& co
 }
 
 result<log_index> proposer::append(request_token token, const std::optional<kv::write_id>& id,
-                                   shared_bytes command, const principal& caller) {
+                                   shared_bytes command, const principal& caller,
+                                   const kv::command* decoded) {
   const auto& state = node_.state();
   const auto reserve = check_resources(command);
   if (!reserve) {
     node_.count_refusal(reserve.error().code);
     return reserve.error();
   }
-  const auto memory_growth_max = node_.memory_limit() != 0 ? machine::memory_growth_max(command)
-                                                           : 0;
+  const auto memory_growth_max = node_.memory_limit() != 0
+                                   ? machine::memory_growth_max(command, decoded)
+                                   : 0;
   const bool changes_auth = kv::is_auth_change(command);
   if (!is_trusted(caller) && state.auth_registry().revision() != 0)
     command = kv::prepend_principal(caller, command);

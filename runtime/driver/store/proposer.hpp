@@ -25,9 +25,10 @@ public:
       admission_(node.settings().memory_limit_bytes) {}
 
   /// Appends the command, unless the disks or the memory are full. On an error, the caller must
-  /// reply to the request.
+  /// reply to the request. `decoded` saves decoding the command again.
   result<log_index> append(request_token token, const std::optional<kv::write_id>& id,
-                           shared_bytes command, const principal& caller);
+                           shared_bytes command, const principal& caller,
+                           const kv::command* decoded = nullptr);
 
   /// Attaches a retry to the pending write with that id. Returns false if there is none.
   bool join(const kv::write_id& id, request_token retry) {

@@ -37,7 +37,7 @@ void write_service::submit(request_token token, const std::optional<kv::write_id
     return;
   static const principal already_authorized;
   const auto appended = proposer_.append(token, has_session ? id : std::nullopt, std::move(command),
-                                         is_definitive ? already_authorized : caller);
+                                         is_definitive ? already_authorized : caller, &decoded);
   if (!appended)
     node_.refuse(token, appended.error());
 }
