@@ -102,6 +102,9 @@ public:
   /// Reports that the connection to `address` closed, which is treated as the death of that
   /// process.
   void on_peer_down(const std::string& address);
+  /// See `raft::core::set_round_clock`.
+  void set_round_clock(std::uint64_t now_us) noexcept;
+  std::optional<std::uint64_t> round_due_us() const noexcept;
   /// Reports that the peer at `address` rejected the handshake.
   void on_handshake_refused(const std::string& address, const error& reason);
   void on_controller_output(const membership::controller_output& output);

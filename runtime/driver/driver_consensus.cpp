@@ -167,6 +167,16 @@ void driver::on_peer_down(const std::string& address) {
       node_.replica->core.peer_down(id);
 }
 
+void driver::set_round_clock(std::uint64_t now_us) noexcept {
+  if (node_.replica != nullptr)
+    node_.replica->core.set_round_clock(now_us);
+}
+
+std::optional<std::uint64_t> driver::round_due_us() const noexcept {
+  return node_.replica != nullptr && is_online() ? node_.replica->core.round_due_us()
+                                                 : std::nullopt;
+}
+
 bool driver::is_waiting_for_disk() const noexcept {
   const bool has_halted = !is_active() && halt_reason_is_durable();
   return !disk_.all_durable() && !has_halted;

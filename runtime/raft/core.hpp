@@ -114,6 +114,11 @@ public:
   /// delay.
   void peer_down(node_id peer);
 
+  /// Sets the clock of the `round_pacer`. Call it before `take_ready`, and at `round_due_us`.
+  /// Without any call, a leader releases each entry at once.
+  void set_round_clock(std::uint64_t now_us) noexcept;
+  std::optional<std::uint64_t> round_due_us() const noexcept;
+
   /// Records `image` as the snapshot at `index`, which must be applied and not older than the last
   /// snapshot. Lagging followers receive this snapshot. Once it is durable, the log before it is
   /// dropped, except for those of the last `retained_entries` that come after `retain_after`.
@@ -297,7 +302,7 @@ private:
   progress* record_peer_reply(leader& self, const envelope& m, std::uint64_t round);
   void replicate(leader& self);
   void replicate_to(leader& self, progress& peer);
-  bool should_send_append(const progress& to) const;
+  bool is_full_batch(log_index first, log_index last) const;
   bool should_defer_log_write() const noexcept;
   void send_append(leader& self, progress& peer, std::vector<entry> entries);
   void send_heartbeats(leader& self);
@@ -439,6 +444,7 @@ private:
   /// Randomized on every change of role or term; see `settings::election_ticks`.
   std::uint64_t election_timeout_ = 0;
 
+  std::optional<std::uint64_t> round_clock_us_;
   bool replication_due_ = false;
   bool leadership_changed_ = false;
   std::vector<read_state> confirmed_reads_;

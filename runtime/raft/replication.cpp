@@ -81,8 +81,14 @@ void core::accept_entries(const envelope& m, append& request) {
   extend_leader_lease(); // The new entries may have changed the configured lease duration.
   // Commit only through `verified`, because later local entries may differ from the leader's.
   auto limit = mutated(mutant::commit_beyond_verified) ? log_.last().index : verified;
-  if (auto commit = std::min(request.commit, limit); commit > commit_)
+  const bool is_acknowledged = std::exchange(std::get<follower>(role_).accepted_index, verified)
+                               == verified;
+  if (auto commit = std::min(request.commit, limit); commit > commit_) {
     advance_commit(commit);
+    // The append only announces a commit. If the earlier reply was lost, the leader asks again.
+    if (is_acknowledged && verified == request.previous.index)
+      return;
+  }
   auto after = persistence_.sequence_for_log_index(verified);
   if (mutated(mutant::append_acked_before_durable))
     after = {};
@@ -254,19 +260,41 @@ void core::on(const envelope& m, const append_rejected& response) {
 
 void core::on(const envelope& m, const heartbeat_reply& response) {
   auto* self = std::get_if<leader>(&role_);
+  const bool has_replied_in_tick = self != nullptr && self->peers.count(m.from.id) != 0
+                                   && self->peers.at(m.from.id).ticks_since_contact(now_tick_) == 0;
   auto* peer = self ? record_peer_reply(*self, m, response.round) : nullptr;
   if (peer == nullptr)
     return;
-  peer->on_heartbeat_reply();
+  // Each round of reads has a heartbeat, but one check for lost appends per tick is enough.
+  if (!has_replied_in_tick || peer->state() != progress_state::replicate)
+    peer->on_heartbeat_reply();
   replication_due_ |= peer->match() < log_.last().index
                       || peer->state() != progress_state::replicate;
   confirm_reads(*self);
+}
+
+void core::set_round_clock(std::uint64_t now_us) noexcept {
+  round_clock_us_ = now_us;
+  if (const auto due_us = round_due_us())
+    replication_due_ |= now_us >= *due_us;
+}
+
+std::optional<std::uint64_t> core::round_due_us() const noexcept {
+  const auto* self = std::get_if<leader>(&role_);
+  return self != nullptr ? self->pacer.due_us(log_.last().index) : std::nullopt;
 }
 
 void core::replicate(leader& self) {
   if (!std::exchange(replication_due_, false))
     return;
   const auto last = log_.last().index;
+  // A sole voter, and a new leader, have committed entries that were never released.
+  const bool is_paced = round_clock_us_ && self.pacer.released() >= commit_ && !self.active_transfer
+                        && !is_full_batch(log_index{self.pacer.released().value + 1}, last);
+  if (is_paced)
+    self.pacer.update(last, commit_, *round_clock_us_);
+  else
+    self.pacer.release(last, round_clock_us_.value_or(0));
   self.highest_sent_index = {};
   bool alone = true;
   for (auto& [id, peer] : self.peers) {
@@ -295,16 +323,18 @@ void core::replicate_to(leader& self, progress& peer) {
     return send_snapshot_chunks(self, peer);
   if (peer.next() <= sendable_log_start())
     return start_sending_snapshot(self, peer);
-  auto last = log_.last().index;
+  const auto last = peer.state() == progress_state::replicate ? self.pacer.released()
+                                                              : log_.last().index;
   const bool is_in_memory = peer.next() >= log_.first_index();
   if (!is_in_memory)
     request_log_page(peer);
   std::size_t sent = 0;
   while (is_in_memory && sent < limits::appends_per_burst_max && peer.may_send_entries()
-         && peer.next() <= last && should_send_append(peer)) {
-    send_append(
-      self, peer,
-      log_.slice_bounded(peer.next(), options_.append_entries_max, options_.append_bytes_max));
+         && peer.next() <= last
+         && (peer.inflight().size() == 0 || is_full_batch(peer.next(), last))) {
+    const auto count = std::min<std::uint64_t>(last.value - peer.next().value + 1,
+                                               options_.append_entries_max);
+    send_append(self, peer, log_.slice_bounded(peer.next(), count, options_.append_bytes_max));
     ++sent;
   }
   bool replicating = peer.state() == progress_state::replicate;
@@ -317,13 +347,12 @@ void core::replicate_to(leader& self, progress& peer) {
     send_append(self, peer, {});
 }
 
-/// Returns false if small entries should accumulate because an append is still in flight. Each
-/// append costs an fsync and two thread wake-ups, which dominate the cost of a small write.
-bool core::should_send_append(const progress& to) const {
-  const auto last = log_.last().index;
-  return to.inflight().size() == 0
-         || last.value - to.next().value + 1 >= options_.append_batch_entries_min
-         || approximate_entry_bytes(log_.entry_at(last)) >= unbatched_entry_bytes_min;
+/// Returns whether these entries are worth an append of their own. Each append costs an fsync and
+/// two thread wake-ups, which dominate the cost of a small write.
+bool core::is_full_batch(log_index first, log_index last) const {
+  return first <= last
+         && (last.value - first.value + 1 >= options_.append_batch_entries_min
+             || approximate_entry_bytes(log_.entry_at(last)) >= unbatched_entry_bytes_min);
 }
 
 void core::send_append(leader& self, progress& peer, std::vector<entry> entries) {

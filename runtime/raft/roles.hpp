@@ -8,6 +8,7 @@
 #include "messages/storage.hpp"
 #include "runtime/raft/progress.hpp"
 #include "runtime/raft/ready.hpp"
+#include "runtime/raft/round_pacer.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -38,6 +39,7 @@ struct follower {
   std::vector<read_token> reads_waiting; ///< Reads not yet forwarded to the leader.
   std::deque<forwarded_reads> reads_in_flight;
   std::size_t pending_read_count = 0; ///< Total number of waiting and in-flight reads.
+  log_index accepted_index{};         ///< The last index that was acknowledged to this leader.
 };
 
 /// The role of a node that checks whether it could win an election before it increments its term
@@ -87,6 +89,7 @@ struct leader {
   bool read_lease_disabled = false;
   /// The start times of recent heartbeat rounds. Tracked only if read leases are enabled.
   std::deque<heartbeat_round_start> recent_rounds;
+  round_pacer pacer;
   log_index highest_sent_index{}; ///< The highest index sent to any voter.
   /// Reads for which no ReadIndex heartbeat round has started yet.
   std::vector<waiting_read> reads_waiting;

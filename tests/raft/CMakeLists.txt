@@ -15,6 +15,7 @@ quorate_test(
     leaving_test.cpp
     log_test.cpp
     observations.cpp
+    pacing_test.cpp
     persistence_test.cpp
     progress_test.cpp
     quorum_exhaustive_test.cpp

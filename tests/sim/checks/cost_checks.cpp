@@ -103,6 +103,8 @@ void cost_checks::check_log(const process& node) const {
   // A leader's paged disk also keeps the log since the previous snapshot for a lagging peer.
   const auto led = leaders_.find(node.index);
   const auto& stored = node.disk.durable_state().entries();
+  if (!stored.empty() && stored.front().index <= node.refused_snapshot)
+    return; // The log also has the entries of the backoff after that failure.
   const bool has_served_lagging_peer = led != leaders_.end() && !stored.empty()
                                        && stored.front().index
                                             <= led->second.snapshot_with_lagging_peer;

@@ -13,7 +13,12 @@ namespace quorate::sim {
 
 /// After every call of a driver: look at it, then do what it says.
 void world::touch(process& p) {
+  const auto held_until = p.node->round_due_us();
+  if (conditions_.paces_rounds)
+    p.node->set_round_clock(now());
   auto e = p.node->take_effects();
+  if (const auto due = p.node->round_due_us(); due > now() && due != held_until)
+    later(p, *due - now(), [this](process& x) { touch(x); });
   checks_.stepped(p, base::take_measured_work(), e);
   if (lines_.on())
     show(p);
@@ -154,8 +159,11 @@ void world::execute(process& p, const storage::io_request& request) {
           || (p.disk.room() == disk_room::none && p.disk_draw.chance(50))))
     fault = storage::io_fault::transient;
   auto done = p.files.execute(request, fault);
-  if (piece != nullptr && done.failure.code != errc::none)
+  if (piece != nullptr && done.failure.code != errc::none) {
     situations_.hit(situation::snapshot_file_refused);
+    if (const auto* state = p.node->state_machine())
+      p.refused_snapshot = state->applied().index;
+  }
   if (fault == storage::io_fault::damage && !done.bytes.empty())
     situations_.hit(situation::snapshot_file_damaged);
   if (const auto* page = std::get_if<storage::read_entries>(&request.operation))

@@ -59,6 +59,7 @@ struct process {
   storage::memory_store disk;
   storage::emulated_files files; ///< Used if its options say that the disk is paged.
   micros files_busy_until = 0;   ///< The results of file operations arrive in order.
+  log_index refused_snapshot{};  ///< The applied index when a snapshot file was last refused.
   kv::archive_in_memory archive;
   storage::image lost_disk; ///< What it promised counted when it was counted; it never speaks
                             ///< again.

@@ -49,6 +49,7 @@ struct world_conditions {
   std::uint64_t file_fault_permille = 0; ///< How often an operation of a paged disk fails.
   bool refuses_files = false;            ///< No paged disk has space for a snapshot.
   std::uint64_t unpaged_nodes = 0;       ///< Bit i: node i has a custom storage engine.
+  bool paces_rounds = false;             ///< See `raft::round_pacer`.
 };
 
 /// The wall clocks show this when the world begins, plus their skew.
