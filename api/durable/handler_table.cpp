@@ -21,6 +21,9 @@ namespace {
 using durable::describe_tag;
 using durable::failure_kind;
 
+/// Decoding a smaller state costs too little to spend memory on it.
+constexpr std::size_t cached_state_bytes_min = 512;
+
 thread_local durable_context::call* current_call = nullptr;
 
 /// Makes a handler call the `current_call` of this thread.
@@ -398,15 +401,22 @@ void handler_table::run_message_handler(durable_context::call& current) const {
   if (!stored)
     return fail_handler_call(output, stored.error(), failure_kind::permanent);
   const auto message = to_local(type, *index, *stored);
-  const auto state = message ? states_.read(input.state) : message.error();
+  if (program_.message_kinds[*index] != detail::message_handler_kind::write)
+    output.decoded = input.decoded;
+  const auto* decoded = output.decoded != nullptr ? output.decoded->value.get() : nullptr;
+  const auto state = message ? states_.read(decoded == nullptr ? input.state : shared_bytes{})
+                             : message.error();
   if (!state)
     return fail_handler_call(output, state.error(), failure_kind::unknown_type);
   if (message->had_unknown_fields && reported_.is_first_report(&type))
     output.problems.push_back(
       make_error(errc::malformed, "A newer release has added fields to the message "
                                     + subject_of(input) + ", which this process ignores."));
-  auto returned = program_.run(current, {state->type_index, state->bytes.view()},
+  auto returned = program_.run(current, {state->type_index, state->bytes.view(), decoded},
                                {*index, message->bytes.view()});
+  if (returned.decoded != nullptr && input.state.size() >= cached_state_bytes_min)
+    output.decoded = std::make_shared<const durable::decoded_state>(
+      durable::decoded_state{input.state, std::move(returned.decoded)});
   if (returned.reply && *returned.reply) {
     // The asker's set converts a reply, like any message from another set.
     const bool is_question = input.envelope.kind == kv::envelope_kind::question;

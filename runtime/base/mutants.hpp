@@ -197,6 +197,7 @@ enum class mutant : std::uint8_t {
   durable_question_not_woken,
   durable_row_outlives_entity,
   durable_dropped_row_returns,
+  durable_stale_inbox_delivered,
   database_older_export_wins,
   database_changed_state_evicted,
   database_error_means_absent,

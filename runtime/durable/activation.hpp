@@ -114,8 +114,9 @@ struct activation {
 
   request_id load{}; ///< Set while the entity is being loaded.
   bool is_loaded = false;
-  shared_bytes state;      ///< Includes the staged changes.
-  reminder_list reminders; ///< Includes the staged changes.
+  shared_bytes state;                           ///< Includes the staged changes.
+  reminder_list reminders;                      ///< Includes the staged changes.
+  std::shared_ptr<const decoded_state> decoded; ///< May be null, or of an earlier state.
   question_table questions;
   parked_questions parked;
   entity_rows rows;
@@ -144,6 +145,10 @@ struct activation {
   std::uint64_t idle_since_ms = 0;
   std::size_t cached_bytes = 0;
 
+  /// Estimates the memory of `decoded` as that of a map of short strings.
+  std::size_t decoded_bytes() const noexcept {
+    return decoded != nullptr ? 8 * decoded->source.size() : 0;
+  }
   bool exists() const noexcept {
     return !state.empty() || !rows.empty();
   }

@@ -227,10 +227,14 @@ void engine::advance(activation& entity) {
     return passivate(entity);
   entity.idle_position = idle_.insert(idle_.end(), &entity);
   entity.idle_since_ms = now().steady_ms;
+  // Decoding an entity is cheaper than loading it, so decoded states must not displace many.
+  if (decoded_bytes_ + entity.decoded_bytes() > options_.cache_bytes_max / 4)
+    entity.decoded = nullptr;
+  decoded_bytes_ += entity.decoded_bytes();
   constexpr std::size_t index_bytes = 200; // The activation's nodes in the maps and the list.
   entity.cached_bytes = sizeof(activation) + index_bytes + 2 * entity.location.second.size()
                         + entity.state.size() + entity.questions.bytes() + entity.parked.bytes()
-                        + entity.rows.bytes();
+                        + entity.rows.bytes() + entity.decoded_bytes();
   for (const auto& each : entity.reminders)
     entity.cached_bytes += sizeof(delivery) + each.reminder.size() + each.message.size();
   for (const auto& [name, letter] : entity.dead_reminders)
@@ -242,6 +246,7 @@ void engine::leave_cache(activation& entity) {
   if (const auto position = std::exchange(entity.idle_position, std::nullopt)) {
     idle_.erase(*position);
     cached_bytes_ -= entity.cached_bytes;
+    decoded_bytes_ -= entity.decoded_bytes();
   }
 }
 
@@ -257,7 +262,8 @@ entity_reader::callbacks engine::reader_callbacks() {
   entity_reader::callbacks out{
     [this](activation& entity, const auto& outcome) { end_load(entity, outcome); },
     [this](activation& entity, const auto& page) { on_inbox(entity, page); },
-    [this](activation& entity) { advance(entity); }};
+    [this](activation& entity) { advance(entity); },
+    [this](const activation& entity) { return inbox_revision_min(entity); }};
   if (options_.database)
     out.on_state_absent = [this](activation& entity, export_marks marks, revision store_revision) {
       load_evicted_state(entity, std::move(marks), store_revision);
@@ -278,6 +284,14 @@ void engine::end_load(activation& entity, const result<void>& outcome) {
     complete(entity, entity.mailbox, outcome.error());
   if (entity.wakeup)
     wakeups_.abort(entity, now().steady_ms + options_.store_retry_ms);
+}
+
+/// The inbox must reflect the entity's own writes, operators' edits, and the messages that have
+/// woken it. A due reminder must follow all earlier messages, which only a quorum can list.
+std::optional<revision> engine::inbox_revision_min(const activation& entity) const {
+  if (!entity.is_loaded || clock_.due_ms(entity.reminders) <= now().wall_ms)
+    return std::nullopt;
+  return std::max({entity.written_by, control_.modified, scanner_.last_revision()});
 }
 
 void engine::on_inbox(activation& entity, const result<kv::range_reply>& page) {

@@ -170,6 +170,7 @@ private:
               std::string traceparent = {});
   entity_reader::callbacks reader_callbacks();
   void end_load(activation& entity, const result<void>& outcome);
+  std::optional<revision> inbox_revision_min(const activation& entity) const;
   void on_inbox(activation& entity, const result<kv::range_reply>& page);
   bool can_wake() const noexcept;
   void start_wakeups();
@@ -259,6 +260,7 @@ private:
   std::uint64_t stuck_check_ms_ = never;
   std::list<activation*> idle_; ///< The least recently used entity first.
   std::size_t cached_bytes_ = 0;
+  std::size_t decoded_bytes_ = 0; ///< A part of `cached_bytes_`.
   std::size_t request_bytes_ = 0;
   waiting_requests waiting_;
 

@@ -72,6 +72,8 @@ std::optional<invocation> engine::next_invocation() {
       auto envelope = takes_delivery ? next.content.open() : kv::envelope{};
       auto message = takes_delivery ? envelope.content : next.content.message;
       auto traceparent = takes_delivery ? envelope.traceparent : next.traceparent;
+      if (entity->decoded != nullptr && !entity->decoded->is_of(entity->state))
+        entity->decoded = nullptr;
       return invocation{entity->id,
                         entity->location.second,
                         entity->token,
@@ -86,7 +88,8 @@ std::optional<invocation> engine::next_invocation() {
                         view_questions(*entity),
                         std::move(traceparent),
                         next.origin == task::source::reminder,
-                        entity->rows.view()};
+                        entity->rows.view(),
+                        std::move(entity->decoded)};
     }
     advance(*entity);
   }
@@ -166,6 +169,7 @@ void engine::finished(activation_id id, handler_result outcome) {
   if (entity == nullptr)
     return;
   entity->is_running = false;
+  entity->decoded = std::move(outcome.decoded);
   if (std::exchange(entity->is_delivering, false))
     guard_.leave(entity->location, true);
   for (auto& each : outcome.problems)

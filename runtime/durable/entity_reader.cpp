@@ -1,6 +1,7 @@
 #include "runtime/durable/entity_reader.hpp"
 
 #include "runtime/base/limits.hpp"
+#include "runtime/base/mutants.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
 
@@ -24,7 +25,7 @@ shared_bytes first_value(const kv::range_result& range) {
                                : shared_bytes::copy_of(range.records.front().value.view());
 }
 
-kv::store_request page_request(kv::key_range keys, std::uint64_t limit = page_keys_max) {
+kv::range_request page_request(kv::key_range keys, std::uint64_t limit = page_keys_max) {
   auto page = txns::key_value_query(std::move(keys));
   page.limit = limit;
   return kv::range_request{std::move(page)};
@@ -70,7 +71,9 @@ kv::store_request entity_reader::to_request(const pending_read& query,
   if (query.kind == folder::reply)
     return page_request(kv::single_key(keys_.key(folder::reply, key, query.argument)));
   if (query.kind == folder::inbox && !is_parked(query.argument))
-    return page_request(keys_.messages(key));
+    return kv::range_request{page_request(keys_.messages(key)).query,
+                             query.revision_min ? kv::consistency::local
+                                                : kv::consistency::linearizable};
   if (query.kind == folder::layout)
     return kv::range_request{
       txns::first_key_query(kv::prefix_range(set_keys{query.argument}.prefix(folder::layout)))};
@@ -138,7 +141,7 @@ void entity_reader::on_reply(request_id id, store_response reply) {
   } else if (id == entity->load) {
     on_entity(*entity, reply);
   } else if (entity->wakeup && id == entity->wakeup->inbox_read) {
-    host_.on_inbox(*entity, sharding::to_range_reply(std::move(reply)));
+    on_inbox(*entity, query.revision_min, sharding::to_range_reply(std::move(reply)));
   } else if (lookup != entity->lookups.end() && lookup->second.read == id) {
     const auto found = sharding::to_range_reply(std::move(reply));
     lookup->second.read = {};
@@ -197,6 +200,14 @@ void entity_reader::on_probes(const store_response& reply) {
     lookup->second.read = is_unused ? request_id{} : read(std::move(query));
     host_.on_progress(*entity);
   }
+}
+
+void entity_reader::on_inbox(activation& entity, revision revision_min,
+                             const result<kv::range_reply>& page) {
+  if (!revision_min || mutated(mutant::durable_stale_inbox_delivered)
+      || (page && page->store_revision >= revision_min && host_.inbox_revision_min(entity)))
+    return host_.on_inbox(entity, page);
+  entity.wakeup->inbox_read = read({entity.id, folder::inbox});
 }
 
 void entity_reader::on_entity(activation& entity, const store_response& reply) {

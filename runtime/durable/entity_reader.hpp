@@ -11,6 +11,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -25,6 +26,9 @@ public:
     std::function<void(activation&, const result<kv::range_reply>&)> on_inbox;
     /// Follows each reply that concerns the entity, and may destroy the activation.
     std::function<void(activation&)> on_progress;
+    /// Returns the revision from which on any replica may serve the inbox, or nothing if the read
+    /// must be linearizable.
+    std::function<std::optional<revision>(const activation&)> inbox_revision_min;
     /// Set if the host has a database. Called if the store has no state, and takes over the load.
     std::function<void(activation&, export_marks, revision)> on_state_absent{};
   };
@@ -44,7 +48,8 @@ public:
   /// Continues a load whose state is known.
   void load_rest(activation& entity);
   void read_inbox(activation& entity) {
-    entity.wakeup->inbox_read = read({entity.id, folder::inbox});
+    entity.wakeup->inbox_read = read(
+      {entity.id, folder::inbox, {}, host_.inbox_revision_min(entity).value_or(revision{})});
   }
   request_id read_reply(const activation& entity, std::string idempotency_key) {
     return read({entity.id, folder::reply, std::move(idempotency_key)});
@@ -70,7 +75,7 @@ private:
     folder kind{};
     /// An idempotency key, the first key of a page, or the name of another set.
     std::string argument{};
-    revision revision_min{}; ///< For a probe: an older replica may lack the stored reply.
+    revision revision_min{}; ///< If set, a replica with this revision may serve the read.
   };
 
   request_id read(pending_read query);
@@ -80,6 +85,7 @@ private:
   void send_reads();
   void send_probes();
   void on_probes(const store_response& reply);
+  void on_inbox(activation& entity, revision revision_min, const result<kv::range_reply>& page);
   void on_entity(activation& entity, const store_response& reply);
   result<void> load_page(activation& entity, folder kind, const std::vector<kv::record>& records);
   void on_page(activation& entity, folder kind, const result<kv::range_reply>& page);

@@ -15,7 +15,7 @@ namespace quorate::durable {
 namespace {
 
 // The store allows 128 steps along a path of nested blocks, and 1,024 in total. The root block has
-// a condition and a read for each shard, for the marker, and for the control record. The writes go
+// a condition for each shard, for the marker, and for the control record. The writes go
 // into nested blocks.
 constexpr std::size_t batch_shards_max = 94;
 constexpr std::size_t block_steps_max = 28;
@@ -256,12 +256,13 @@ kv::txn_block group_commit::fenced_block(const char* marker_value) const {
   if (!mutated(mutant::durable_edit_overwritten))
     out.conditions.push_back(is_unmodified_since(keys_.control(), control_revision_));
   out.otherwise.emplace_back(txns::key_value_query(kv::single_key(keys_.control())));
-  for (const auto& [shard, token] : batch_shards_) {
-    const auto owner_key = shard_keys_.ownership_key(shard);
-    if (!mutated(mutant::durable_former_owner_writes))
-      out.conditions.push_back(txns::create_revision_equals(owner_key, token));
-    out.otherwise.emplace_back(txns::keys_only_query(kv::single_key(owner_key)));
-  }
+  if (!mutated(mutant::durable_former_owner_writes))
+    for (const auto& [shard, token] : batch_shards_)
+      out.conditions.push_back(
+        txns::create_revision_equals(shard_keys_.ownership_key(shard), token));
+  out.otherwise.emplace_back(
+    txns::keys_only_query({shard_keys_.ownership_key(batch_shards_.begin()->first),
+                           shard_keys_.ownership_key(batch_shards_.rbegin()->first) + '\0'}));
   return out;
 }
 
@@ -342,9 +343,12 @@ commit_result group_commit::on_error(const error& reason, std::uint64_t now_ms) 
 /// A condition has failed, and will fail for every copy of the batch that may still arrive.
 commit_result group_commit::on_conflict(const kv::block_result& reads) {
   std::vector<ownership> lost;
-  std::size_t step = 1;
+  std::map<std::string_view, revision> tokens;
+  for (const auto& owner : std::get<kv::range_result>(reads.steps.at(2)).records)
+    tokens.emplace(owner.key, owner.create_revision);
   for (const auto& shard : batch_shards_)
-    if (record_read_by(reads.steps.at(++step)).create_revision != shard.second)
+    if (const auto found = tokens.find(shard_keys_.ownership_key(shard.first));
+        found == tokens.end() || found->second != shard.second)
       lost.push_back(shard);
   const auto marker = record_read_by(reads.steps.front());
   const bool is_marked = phase_ == phase::resolving && marker.mod_revision > batch_clock_;

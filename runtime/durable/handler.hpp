@@ -49,6 +49,16 @@ struct question_view {
   bool is_late = false; ///< The question was closed before.
 };
 
+/// A state in the handler's own type. Handlers that only read share it until the state changes.
+struct decoded_state {
+  shared_bytes source;
+  std::shared_ptr<const void> value;
+
+  bool is_of(const shared_bytes& state) const noexcept {
+    return state.view().data() == source.view().data() && state.size() == source.size();
+  }
+};
+
 struct invocation {
   activation_id activation{};
   std::string key;
@@ -65,7 +75,8 @@ struct invocation {
   question_view questions{};
   std::string traceparent{};
   bool is_reminder = false;
-  std::shared_ptr<const row_set> rows{}; ///< May be null.
+  std::shared_ptr<const row_set> rows{};          ///< May be null.
+  std::shared_ptr<const decoded_state> decoded{}; ///< Null, or decoded from `state`.
 };
 
 struct outgoing_message {
@@ -118,6 +129,7 @@ struct handler_result {
   row_changes rows{};
   /// With `not_ready`, the delay after which the handler runs again even without a change.
   std::optional<std::uint64_t> wait_delay_ms{};
+  std::shared_ptr<const decoded_state> decoded{}; ///< For the entity's next invocation.
 
   std::size_t output_count() const noexcept {
     return messages.size() + jobs.size() + cancelled_questions.size();

@@ -150,6 +150,7 @@ shard_scanner::found_records shard_scanner::on_watch(
 
 void shard_scanner::add_to_agenda(const scan& source, const kv::record& record) {
   const auto now = clock_.now();
+  last_revision_ = std::max(last_revision_, record.mod_revision);
   auto key = keys_.entity_of(source.kind == subject::inbox ? folder::inbox : folder::reminders,
                              record.key);
   if (!key)

@@ -49,6 +49,10 @@ public:
   std::optional<sharding::request> next_request();
   found_records on_reply(const store_response& reply);
   found_records on_watch(kv::watch_id id, const client_side::watch_notification& update);
+  /// No record that was put on the agenda is newer than this revision.
+  revision last_revision() const noexcept {
+    return last_revision_;
+  }
   /// Returns when a backoff ends.
   std::uint64_t due_ms() const noexcept {
     return backoff_.not_before_ms() != 0 ? backoff_.not_before_ms() : never;
@@ -82,6 +86,7 @@ private:
   std::optional<scan> current_; ///< Empty during a read if the shard was removed meanwhile.
   std::map<kv::watch_id, scan> watches_;
   std::uint64_t last_watch_ = 0;
+  revision last_revision_{};
   sharding::retry_backoff backoff_;
   std::string last_parked_entity_;
   std::uint64_t parked_due_us_ = 0;

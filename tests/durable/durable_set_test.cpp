@@ -17,6 +17,12 @@ struct last_reply {
   std::string text;
   QUORATE_SCHEMA("last_reply", 1, text)
 };
+int document_count = 0;
+struct document {
+  std::string text;
+  int instance = ++document_count; ///< Not stored, so it identifies the decoded object.
+  QUORATE_SCHEMA("document", 1, text)
+};
 struct quote {
   using reply = std::string;
   int number = 0;
@@ -107,6 +113,29 @@ TEST_F(durable_set, answers_an_open_question_first_and_a_closed_question_late) {
   EXPECT_EQ(reply("x"), "late 1 x");
   EXPECT_EQ(reply(quorate::make_error(errc::key_absent)), "late 2 key_absent");
   EXPECT_TRUE(subject.items(quorate::durable_item_kind::question).empty());
+}
+
+TEST_F(durable_set, decodes_a_large_state_once_for_all_reads_between_two_changes) {
+  const auto read = [](const auto& self, const quote&) {
+    return std::to_string(self.exists() ? self->instance : 0) + self->text.substr(0, 1);
+  };
+  const auto write = [](auto& self, const inquire& x) -> quorate::result<void> {
+    self->text.assign(1'000, static_cast<char>(x.entities));
+    if (x.entities == 0)
+      self.erase();
+    return x.entities != '!' ? quorate::result<void>{} : quorate::refuse("refused");
+  };
+  quorate::testing::durable_set documents{
+    quorate::entity_set<document>{"documents"},
+    quorate::durable_behavior<document>{}.on_read<quote>(read).on<inquire>(write)};
+  for (const char letter : {'a', 'b', '!'}) {
+    EXPECT_EQ(static_cast<bool>(documents.request("a", inquire{letter})), letter != '!');
+    const auto first = documents.request("a", quote{}).value();
+    EXPECT_EQ(first.back(), letter != '!' ? letter : 'b');
+    EXPECT_EQ(documents.request("a", quote{}).value(), first);
+  }
+  ASSERT_TRUE(documents.request("a", inquire{}));
+  EXPECT_EQ(documents.request("a", quote{}).value(), "0");
 }
 
 TEST_F(durable_set, compares_a_repeated_request_by_value) {

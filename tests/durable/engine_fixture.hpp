@@ -6,6 +6,7 @@
 #include "runtime/kv/store.hpp"
 #include "runtime/kv/txn_builder.hpp"
 #include "runtime/kv/txn_rules.hpp"
+#include "runtime/kv/validation.hpp"
 
 #include <gtest/gtest.h>
 
@@ -83,6 +84,8 @@ protected:
       while (const auto next = subject->next_invocation()) {
         handler_result out;
         handler_wall_ms = next->wall_ms;
+        out.decoded = next->decoded;
+        handler_state = next->state;
         handler_row_count = next->rows != nullptr ? next->rows->rows().size() : 0;
         const std::string message{next->message.view()};
         out.state = out.reply = std::string{next->state.view()} + (message == "?" ? "" : message);
@@ -116,6 +119,14 @@ protected:
   }
   kv::store_reply read(const kv::store_request& query) {
     ++reads;
+    const bool is_local = kv::consistency_of(query) == kv::consistency::local;
+    quorum_reads += is_local ? 0 : 1;
+    if (const auto* range = std::get_if<kv::range_request>(&query);
+        range != nullptr && is_local && replica_revision) {
+      auto past = range->query;
+      past.at_revision = replica_revision;
+      return kv::range_reply{store.range(past).value(), replica_revision};
+    }
     if (const auto* range = std::get_if<kv::range_request>(&query))
       return kv::range_reply{store.range(range->query).value(), store.current_revision()};
     return kv::txn_read_reply{
@@ -181,10 +192,13 @@ protected:
   std::map<call_id, std::string> replies; ///< The reply, or the name of the error.
   std::string problems;
   std::uint64_t handler_wall_ms = 0;
+  shared_bytes handler_state;
   std::size_t handler_row_count = 0;
   bool is_crashing = false; ///< Set by an action, to crash the process in the handler.
   std::uint64_t last_call = 0;
   std::size_t reads = 0;
+  std::size_t quorum_reads = 0;
+  revision replica_revision{}; ///< If set, local range reads see that revision.
 };
 
 // NOLINTEND(misc-no-recursion)

@@ -336,6 +336,24 @@ TEST(request_retries, slow_down_after_the_third_unknown_outcome) {
   EXPECT_FALSE(retry.on_failure(errc::invalid_argument, 60'000));
 }
 
+TEST_F(durable_engine, keeps_current_decoded_states_in_a_quarter_of_the_cache) {
+  options.cache_bytes_max = 400'000;
+  restart();
+  std::string decodings;
+  actions["?"] = [&](handler_result& out) {
+    decodings += out.decoded == nullptr ? 'd' : '-';
+    out.decoded = std::make_shared<decoded_state>(decoded_state{handler_state, nullptr});
+  };
+  for (const auto* key : {"a", "b", "a"}) {
+    request(key, std::string(state_of(key).empty() ? 10'000 : 1, 'x'));
+    settle();
+    request(key, "?");
+    request(key, "?");
+  }
+  EXPECT_EQ(decodings, "d-ddd-");
+  EXPECT_EQ(subject->counts().activated_total, 2U);
+}
+
 } // namespace
 
 } // namespace quorate::durable

@@ -49,6 +49,36 @@ TEST_F(durable_order, puts_a_reminder_between_the_timely_and_the_late_messages) 
   EXPECT_EQ(state_of("a"), 'r' + std::string(300, '1') + 'T' + std::string(300, '2'));
 }
 
+TEST_F(durable_order, reads_the_inbox_from_a_quorum_only_if_the_replica_lags) {
+  send("1");
+  quorum_reads = 0;
+  send("2");
+  EXPECT_EQ(quorum_reads, 0U);
+  replica_revision = store.current_revision();
+  send("3");
+  EXPECT_EQ(quorum_reads, 1U);
+  EXPECT_EQ(state_of("a"), "123");
+}
+
+TEST_F(durable_order, repeats_no_message_that_a_lagging_replica_still_has) {
+  call("0");
+  add_message("a", "1");
+  run();
+  add_message("a", "2");
+  replica_revision = store.current_revision();
+  deliver();
+  EXPECT_EQ(state_of("a"), "012");
+}
+
+TEST_F(durable_order, puts_a_reminder_after_a_message_that_the_replica_and_its_watch_lack) {
+  call("r");
+  replica_revision = store.current_revision();
+  watches.clear();
+  send("1");
+  pass(60);
+  EXPECT_EQ(state_of("a"), "r1T");
+}
+
 TEST_F(durable_order, runs_a_reminder_despite_an_endless_backlog) {
   call("r");
   set_paused(true);

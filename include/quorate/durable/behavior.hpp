@@ -37,6 +37,7 @@ struct durable_program {
   struct value {
     std::size_t type_index = 0;
     std::string_view bytes{};
+    const void* decoded = nullptr; ///< Replaces `bytes` for a handler that only reads.
   };
   struct reply_input {
     result<std::string> answer;
@@ -45,6 +46,7 @@ struct durable_program {
   struct output {
     std::optional<result<std::string>> reply{}; ///< Unset: an input couldn't be decoded.
     std::optional<std::string> state{};         ///< Unset: unchanged. Empty: deleted.
+    std::shared_ptr<const void> decoded{}; ///< The state that was decoded for a reading handler.
   };
 
   /// Another version of a table's rows.
@@ -121,7 +123,7 @@ public:
     return add_handler<Message, detail::message_handler_kind::write>(std::move(handler));
   }
   /// Like `on`, for a handler that changes nothing, because it takes a
-  /// `const durable_entity<State>&`. Such a call doesn't encode the state, and a request that waits
+  /// `const durable_entity<State>&`. Such calls share one decoded state, and a request that waits
   /// for it survives a crash of the entity's owner.
   template <class Message, class Handler>
   durable_behavior& on_read(Handler handler) {
@@ -216,13 +218,14 @@ public:
     out.required = {program::type_of<Required>()...};
     const auto self = std::make_shared<const durable_behavior>(*this);
     out.run = [self](durable_context::call& current, program::value state, program::value message) {
-      const auto kind = self->program_.message_kinds[message.type_index];
-      return self->run(current, state, self->handlers_[message.type_index], message.bytes,
-                       kind != detail::message_handler_kind::write);
+      const auto& handler = self->handlers_[message.type_index];
+      return self->program_.message_kinds[message.type_index] == detail::message_handler_kind::write
+               ? self->run(current, state, handler, message.bytes)
+               : self->run_reader(current, state, handler, message.bytes);
     };
     out.run_reply = [self](durable_context::call& current, program::value state, std::size_t index,
                            const program::reply_input& answer) {
-      return self->run(current, state, self->reply_handlers_[index], answer, false);
+      return self->run(current, state, self->reply_handlers_[index], answer);
     };
     out.convert = [readers = readers_](program::value stored) {
       State state{};
@@ -297,16 +300,31 @@ private:
     }
   }
 
+  template <class Handler>
+  program::output run_reader(durable_context::call& current, program::value state,
+                             const Handler& handler, std::string_view message) const {
+    std::shared_ptr<State> decoded;
+    if (!state.bytes.empty()) {
+      decoded = std::make_shared<State>();
+      state.decoded = decoded.get();
+      if (!readers_[state.type_index](state.bytes, *decoded))
+        return {};
+    }
+    durable_entity<State> self{current};
+    self.exists_ = state.decoded != nullptr;
+    if (self.exists_)
+      self.readable_ = static_cast<const State*>(state.decoded);
+    return {handler(self, message), std::nullopt, std::move(decoded)};
+  }
+
   /// Each call decodes its own copy of the state, so a failed handler leaves nothing to undo.
   template <class Handler, class Input>
   program::output run(durable_context::call& current, program::value state, const Handler& handler,
-                      const Input& input, bool only_reads) const {
+                      const Input& input) const {
     durable_entity<State> self{current};
     if (!state.bytes.empty() && !readers_[state.type_index](state.bytes, self.state_))
       return {};
     self.exists_ = !state.bytes.empty();
-    if (only_reads)
-      return {handler(self, input)};
     // The stored bytes may differ: by their version, or by the order of an unordered container.
     self.unchanged_ = fields::write_tagged(self.state_).value_or("");
     program::output out{handler(self, input)};

@@ -273,11 +273,11 @@ public:
   }
   /// Returns the state to a handler that only reads.
   const State& state() const noexcept {
-    return state_;
+    return *readable_;
   }
   /// Likewise.
   const State* operator->() const noexcept {
-    return &state_;
+    return readable_;
   }
   /// Returns whether the entity had a stored state before this call, and hasn't been erased since.
   bool exists() const noexcept {
@@ -303,7 +303,8 @@ private:
   friend class durable_behavior<State>;
 
   State state_{};
-  std::string unchanged_; ///< The encoded state after it was loaded or erased.
+  const State* readable_ = &state_; ///< Handlers that only read share another object.
+  std::string unchanged_;           ///< The encoded state after it was loaded or erased.
   bool exists_ = false;
   bool is_erased_ = false;
   bool is_saved_ = false;

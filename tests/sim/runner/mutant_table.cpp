@@ -200,6 +200,7 @@ constexpr planted_bug mutant_table[] = {
   PLANTED(durable_question_not_woken, "A shard's new owner doesn't repeat the waiting questions."),
   PLANTED(durable_row_outlives_entity, "An entity's erasure leaves its rows."),
   PLANTED(durable_dropped_row_returns, "A shard's new owner doesn't finish a deletion of rows."),
+  PLANTED(durable_stale_inbox_delivered, "An inbox is read from a replica that lags."),
   PLANTED(database_older_export_wins, "A late export replaces a newer row."),
   PLANTED(database_changed_state_evicted, "An eviction deletes a state that has changed since its export."),
   PLANTED(database_error_means_absent, "An entity starts empty if its load from the database fails."),
@@ -329,8 +330,7 @@ std::vector<base::mutant> quickly_found_mutants() {
 }
 
 bool needs_durable_workload(base::mutant m) {
-  return m >= mutant::durable_reply_before_commit
-         && m <= mutant::durable_unknown_type_uses_attempts;
+  return m >= mutant::durable_reply_before_commit && m <= mutant::durable_stale_inbox_delivered;
 }
 
 bool needs_calls_workload(base::mutant m) {
