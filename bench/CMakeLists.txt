@@ -81,6 +81,9 @@ if(TARGET quorate_with_service)
   quorate_executable(NAME quorate_durable_http OUTPUT durable_http SOURCES durable_http/main.cpp LIBRARIES quorate::service)
 endif()
 
+quorate_executable(NAME saga_load SOURCES saga_load/main.cpp LIBRARIES nlohmann_json::nlohmann_json)
+target_include_directories(saga_load PRIVATE "${PROJECT_SOURCE_DIR}")
+
 if(TARGET quorate_with_postgres)
   quorate_executable(
     NAME quorate_durable_postgres

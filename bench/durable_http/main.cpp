@@ -1,19 +1,18 @@
-// The service that `compare` and `waiting.py` load. `durable_http put ADDRESS SECONDS` instead
-// prints the median time of a single put by a remote client, in microseconds.
+// The service that the scripts of this folder load. With IDLE_SETS in its environment, it hosts
+// that many further sets.
 #include <quorate/application.hpp>
-#include <quorate/remote_cluster.hpp>
 
-#include <algorithm>
-#include <chrono>
-#include <iostream>
-#include <vector>
+#include <cstdlib>
+#include <list>
+#include <map>
 
 namespace {
 
 struct padded_count {
   std::uint32_t count = 0;
   std::string padding = std::string(200, 'x');
-  QUORATE_SCHEMA("count", 1, count, padding)
+  std::map<std::string, std::string> entries{};
+  QUORATE_SCHEMA("count", 1, count, padding, entries)
 };
 struct add {
   using reply = std::uint32_t;
@@ -24,6 +23,20 @@ struct follow {
   using reply = quorate::event_list<std::uint32_t>;
   std::uint64_t cursor = 0;
   QUORATE_SCHEMA("follow", 1, cursor)
+};
+struct peek {
+  using reply = std::uint32_t;
+  QUORATE_SCHEMA("peek", 1)
+};
+/// Goes from entity to entity until that Unix time.
+struct relay {
+  std::int64_t until_ms = 0;
+  std::uint32_t copies = 1;
+  QUORATE_SCHEMA("relay", 1, until_ms, copies)
+};
+struct fill {
+  std::uint32_t bytes = 0;
+  QUORATE_SCHEMA("fill", 1, bytes)
 };
 constexpr quorate::entity_set<padded_count, add, follow> counters{"counters"};
 
@@ -50,34 +63,39 @@ void on_append(quorate::durable_entity<log_state>& self, const append& request) 
     self[entries].put(self[entries].size(), {request.text});
 }
 
-std::int64_t median_put_us(const std::string& address, std::chrono::seconds duration) {
-  using std::chrono::steady_clock;
-  auto cluster = quorate::remote_cluster::connect({{address}}).value();
-  auto store = cluster.client();
-  std::vector<std::int64_t> times_us;
-  for (const auto end = steady_clock::now() + duration; steady_clock::now() < end;) {
-    const auto start = steady_clock::now();
-    store.put("key/" + std::to_string(times_us.size() % 1'000), padded_count{}.padding).value();
-    times_us.push_back((steady_clock::now() - start) / std::chrono::microseconds{1});
-  }
-  std::sort(times_us.begin(), times_us.end());
-  return times_us.at(times_us.size() / 2);
+void on_relay(quorate::durable_entity<padded_count>& self, const relay& message) {
+  ++self->count;
+  if (self.now().time_since_epoch() < std::chrono::milliseconds{message.until_ms})
+    for (auto left = message.copies; left > 0; --left)
+      self.send(std::to_string(1 + self.random(1'000)), relay{message.until_ms});
+}
+
+void on_fill(quorate::durable_entity<padded_count>& self, const fill& request) {
+  constexpr std::uint32_t entry_bytes = 25;
+  for (std::uint32_t number = 0; number < request.bytes / entry_bytes; ++number)
+    self->entries[std::to_string(1'000'000 + number)] = std::string(16, 'x');
 }
 
 } // namespace
 
 int main(int argc, char** argv) {
-  if (argc == 4 && std::string_view{argv[1]} == "put")
-    return std::cout << median_put_us(argv[2], std::chrono::seconds{std::stoi(argv[3])}) << '\n', 0;
   quorate::durable_behavior<padded_count> behavior;
-  behavior.on<add>([](auto& self, const add& x) { return self->count += x.amount; }).expose<add>();
-  behavior.stream<follow>(on_follow);
+  behavior.on<add>([](auto& self, const add& x) { return self->count += x.amount; })
+    .on_read<peek>([](const auto& self, const peek&) { return self->count; })
+    .on<relay>(on_relay)
+    .on<fill>(on_fill)
+    .stream<follow>(on_follow)
+    .expose<add, peek, relay, fill>();
   quorate::durable_behavior<log_state> log_behavior;
   log_behavior.use(entries).on<append>(on_append).expose<append>();
   quorate::durable_options one_owner; // All logs are then equally far from the leader.
   one_owner.shards.count = 1;
-  return quorate::service::durable_service{}
-    .host(counters, behavior)
-    .host(logs, log_behavior, one_owner)
-    .run(argc, argv);
+  std::list<std::string> idle_names;
+  quorate::service::durable_service service;
+  service.host(counters, behavior).host(logs, log_behavior, one_owner);
+  const char* idle_sets = std::getenv("IDLE_SETS");
+  for (int left = idle_sets != nullptr ? std::stoi(idle_sets) : 0; left > 0; --left)
+    service.host(decltype(counters){idle_names.emplace_back("idle" + std::to_string(left))},
+                 behavior);
+  return service.run(argc, argv);
 }

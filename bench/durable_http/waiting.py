@@ -3,40 +3,17 @@
 
 import argparse
 import json
-import re
 import resource
 import socket
-import subprocess
-import tempfile
 import time
-from contextlib import ExitStack, closing
-from http.client import HTTPConnection, HTTPException
+from contextlib import ExitStack
 from pathlib import Path
 from statistics import median
-from typing import Any, Callable
+from typing import Any
 
-NODES = (1, 2, 3)
-NODE_PORT, MONITOR_PORT, API_PORT = 7410, 7420, 8079
+from processes import API_PORT, LOG_BYTES, NODES, Cluster, metric, wait_until, wrk
+
 ROW_TEXT = "x" * 100
-LOG_BYTES = 'bytes_total{what="stored"}'
-
-
-def wait_until(holds: Callable[[], bool]) -> None:
-    deadline = time.monotonic() + 60
-    while not holds():
-        if time.monotonic() > deadline:
-            raise TimeoutError("the processes didn't reach the expected state")
-        time.sleep(0.2)
-
-
-def metric(node: int, name: str) -> float:
-    try:
-        with closing(HTTPConnection("127.0.0.1", MONITOR_PORT + node)) as connection:
-            connection.request("GET", "/metrics")
-            text = connection.getresponse().read().decode()
-    except (OSError, HTTPException):
-        return 0
-    return sum(map(float, re.findall(rf"^quorate_{name}(?:{{.*}})? (\S+)$", text, re.MULTILINE)))
 
 
 def write_post(connection: socket.socket, path: str, body: Any) -> None:
@@ -87,20 +64,11 @@ def measure_wake_up(seconds: float) -> str:
             f"an ordinary request {median(ordinary) * 1e6:.0f} us, ratio {median(woken) / median(ordinary):.2f}")
 
 
-def measure_idle_streams(pids: list[int], seconds: float, count: int) -> str:
-    def rate() -> int:
-        script = Path(__file__).with_name("load.lua")
-        output = subprocess.check_output(["wrk", "-t1", "-c64", f"-d{seconds:.0f}s", "--timeout=30s", f"-s{script}",
-                                          f"http://127.0.0.1:{API_PORT + 1}"], text=True)
-        per_second, _, failures = map(int, output.rpartition("result ")[2].split())
-        if failures:
-            raise RuntimeError(f"{failures} requests failed")
-        return per_second
-
-    def rates_after_pause() -> list[int]:
-        """After the pause, the streams send comments. A pause slows the next run, so that run doesn't count."""
+def measure_idle_streams(pids: list[int], seconds: int, count: int) -> str:
+    def rates_after_pause() -> list[float]:
+        """A pause slows the next run, so that run doesn't count. After it, the streams send comments."""
         time.sleep(15)
-        return [rate() for _ in range(3)][1:]
+        return [wrk(API_PORT + 1, seconds).rate for _ in range(3)][1:]
 
     def resident_kb() -> list[int]:
         return [int(Path(f"/proc/{pid}/statm").read_text().split()[1]) * resource.getpagesize() // 1024 for pid in pids]
@@ -108,28 +76,27 @@ def measure_idle_streams(pids: list[int], seconds: float, count: int) -> str:
     def waiting() -> float:
         return sum(metric(node, "durable_waiting_requests") for node in NODES)
 
-    alone: list[int] = []
-    beside: list[int] = []
+    alone: list[float] = []
+    beside: list[float] = []
     grown_kb = []
     for _ in range(4):
         with ExitStack() as streams:
             before = resident_kb()
             for number in range(count):
                 streams.enter_context(open_stream(f"idle{number}"))
-            wait_until(lambda: waiting() == count)
+            wait_until(lambda: waiting() == count, "all streams wait", 0.2)
             grown_kb.append([now - then for now, then in zip(resident_kb(), before)])
             beside += rates_after_pause()
-        wait_until(lambda: waiting() == 0)
+        wait_until(lambda: waiting() == 0, "all streams have ended", 0.2)
         alone += rates_after_pause()
     return (f"{count} idle streams on as many entities: {grown_kb[0][0] / count:.1f} KB each in their process, "
             f"{sum(grown_kb[0]) / count:.1f} KB in all three; other requests {median(beside):.0f} per second, "
             f"{median(alone):.0f} without the streams, ratio {median(beside) / median(alone):.2f}")
 
 
-def measure_rows(pids: list[int], seconds: float) -> str:
+def measure_rows(cluster: Cluster, seconds: float) -> str:
     def cpu_seconds() -> float:
-        threads = [x for pid in pids for x in Path(f"/proc/{pid}/task").glob("*/schedstat")]
-        return sum(int(x.read_text().split()[0]) for x in threads) / 1e9
+        return sum(cluster.thread_seconds().values())
 
     def cost_of_appending(key: str) -> tuple[float, float]:
         """Returns the CPU microseconds of all processes and the log bytes of one process, per request."""
@@ -156,25 +123,17 @@ def measure_rows(pids: list[int], seconds: float) -> str:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("program", help="the path of durable_http")
+    parser.add_argument("program", type=Path, help="the path of durable_http")
     parser.add_argument("--seconds", type=int, default=5, help="the duration of a measurement; default: %(default)s")
     parser.add_argument("--streams", type=int, default=10_000, help="default: %(default)s")
     arguments = parser.parse_args()
     files_max = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
-    initial = ",".join(f"n{node}=127.0.0.1:{NODE_PORT + node}" for node in NODES)
-    with tempfile.TemporaryDirectory() as directory, ExitStack() as cleanup:
-        pids = []
-        for node in NODES:
-            process = cleanup.enter_context(subprocess.Popen(
-                [arguments.program, f"--name=n{node}", f"--initial-nodes={initial}", f"--data-dir={directory}/n{node}",
-                 f"--http=127.0.0.1:{MONITOR_PORT + node}", f"--api=127.0.0.1:{API_PORT + node}", "--log-level=error"]))
-            cleanup.callback(process.kill)
-            pids.append(process.pid)
-        wait_until(lambda: all(metric(node, "shards_held") >= 21 for node in NODES))
+    with Cluster(arguments.program) as cluster:
+        pids = [process.pid for process in cluster.processes.values()]
         print(measure_wake_up(arguments.seconds), flush=True)
         print(measure_idle_streams(pids, arguments.seconds, arguments.streams), flush=True)
-        print(measure_rows(pids, arguments.seconds))
+        print(measure_rows(cluster, arguments.seconds))
 
 
 if __name__ == "__main__":

@@ -12,7 +12,6 @@ namespace quorate::bench {
 
 namespace {
 
-constexpr std::size_t in_flight_max = 1'000;
 constexpr std::size_t value_bytes = 100;
 /// Number of threads that add schedules. Threads are needed because `queue::schedule` blocks.
 constexpr std::size_t producer_thread_count = 64;
@@ -34,7 +33,8 @@ void run_on_threads(std::size_t thread_count, std::size_t count,
 
 } // namespace
 
-void add_jobs(queue& target, const std::string& name, std::size_t count) {
+void add_jobs(queue& target, const std::string& name, std::size_t count,
+              std::size_t in_flight_max) {
   std::mutex mutex;
   std::condition_variable changed;
   std::size_t in_flight = 0;
@@ -61,16 +61,15 @@ void add_jobs(queue& target, const std::string& name, std::size_t count) {
 }
 
 void add_job_batches(queue& target, const std::string& name, std::size_t count,
-                     std::size_t batch_size) {
+                     std::size_t batch_size, std::size_t in_flight_max) {
   const auto batch_count = (count + batch_size - 1) / batch_size;
-  run_on_threads(std::max<std::size_t>(in_flight_max / batch_size, 1), batch_count,
-                 [&](std::size_t number) -> result<void> {
-                   std::vector<new_job> batch;
-                   for (auto i = number * batch_size; i < count && batch.size() < batch_size; ++i)
-                     batch.push_back({name + std::to_string(i), std::string(value_bytes, 'x')});
-                   const auto added = target.add_batch(batch);
-                   return added ? result<void>{} : added.error();
-                 });
+  run_on_threads(in_flight_max, batch_count, [&](std::size_t number) -> result<void> {
+    std::vector<new_job> batch;
+    for (auto i = number * batch_size; i < count && batch.size() < batch_size; ++i)
+      batch.push_back({name + std::to_string(i), std::string(value_bytes, 'x')});
+    const auto added = target.add_batch(batch);
+    return added ? result<void>{} : added.error();
+  });
 }
 
 void add_daily_schedules(queue& target, std::size_t count) {

@@ -101,7 +101,7 @@ nlohmann::ordered_json measure_backlog(const backlog_size& size) {
   auto cluster = require_ok(local_cluster::start(options));
   queue job_queue{cluster.client(), "backlog"};
   const auto without = memory_in_use();
-  add_jobs(job_queue, "job", size.jobs);
+  add_jobs(job_queue, "job", size.jobs, 1'000);
   add_daily_schedules(job_queue, size.schedules);
   const auto stored = memory_in_use();
 

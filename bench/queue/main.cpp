@@ -36,14 +36,11 @@ void print_report(const std::string& title, const ordered_json& x) {
 }
 
 /// Runs the benchmarks. A small backlog is the baseline for the large one.
-int run(std::size_t jobs, std::size_t batch_size, const backlog_size& many, bool json) {
+int run(const job_load& load, const backlog_size& many, bool json) {
   const backlog_size few{1'000, 0};
   ordered_json report;
-  if (jobs > 0)
-    report["three processes with " + std::to_string(workers_per_process(batch_size))
-           + " workers each"] = run_in_child_process([&] {
-      return measure_throughput(jobs, batch_size);
-    });
+  if (load.jobs > 0)
+    report["three processes"] = run_in_child_process([&] { return measure_throughput(load); });
   if (many.jobs > 0) {
     report["few jobs wait"] = run_in_child_process([&] { return measure_backlog(few); });
     report["many jobs wait"] = run_in_child_process([&] { return measure_backlog(many); });
@@ -71,6 +68,8 @@ int main(int argc, char** argv) {
       "that are added and done, up to 10,000,000; 0: that isn't measured");
   add("batch", po::value<std::size_t>()->default_value(1),
       "jobs that are added at a time, up to 1,000");
+  add("in-flight", po::value<std::size_t>()->default_value(15),
+      "adds in flight in all three processes, at least 3; as many batches may run");
   add("waiting", po::value<std::size_t>()->default_value(1'000'000),
       "jobs that wait, up to 10,000,000; 0: that isn't measured");
   add("timers", po::value<std::size_t>()->default_value(100'000),
@@ -88,12 +87,13 @@ int main(int argc, char** argv) {
   const quorate::bench::backlog_size many{given["waiting"].as<std::size_t>(),
                                           given["timers"].as<std::size_t>()};
   const auto batch_size = given["batch"].as<std::size_t>();
-  const bool valid = jobs <= 10'000'000 && batch_size >= 1 && batch_size <= 1'000
+  const auto in_flight = given["in-flight"].as<std::size_t>();
+  const bool valid = in_flight >= 3 && jobs <= 10'000'000 && batch_size >= 1 && batch_size <= 1'000
                      && many.jobs <= 10'000'000 && many.schedules <= 1'000'000;
   if (given.count("help") != 0 || !valid) {
     std::cout << known;
     return given.count("help") != 0 ? 0 : 2;
   }
   std::signal(SIGPIPE, SIG_IGN);
-  return quorate::bench::run(jobs, batch_size, many, given.count("json") != 0);
+  return quorate::bench::run({jobs, batch_size, in_flight}, many, given.count("json") != 0);
 }

@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cmath>
+#include <functional>
 #include <future>
 #include <memory>
 #include <stdexcept>
@@ -37,17 +38,17 @@ public:
       throw std::runtime_error{to_string(joined.error())};
   }
 
-  void start_workers(std::size_t batch_size) {
+  void start_workers(const job_load& load) {
     workers_ = std::make_unique<queue_workers>(require_ok(queue{node_.client(), queue_name}.work(
-      workers_per_process(batch_size), [](const job&) -> result<std::string> { return "done"; })));
+      load.in_flight * load.batch_size, [](const job&) -> result<std::string> { return "done"; })));
   }
-  void enqueue_jobs(std::size_t count, std::size_t batch_size) {
+  void enqueue_jobs(const job_load& load) {
     queue jobs{node_.client(), queue_name};
     const auto name = std::to_string(::getpid()) + '.';
-    if (batch_size == 1)
-      add_jobs(jobs, name, count);
+    if (load.batch_size == 1)
+      add_jobs(jobs, name, load.jobs, load.in_flight);
     else
-      add_job_batches(jobs, name, count, batch_size);
+      add_job_batches(jobs, name, load.jobs, load.batch_size, load.in_flight);
   }
   quorate::client client() {
     return node_.client();
@@ -62,32 +63,28 @@ private:
 };
 
 /// Runs a child process, which adds its share of the jobs once `start_signal_key` is written.
-[[noreturn]] void run_child_worker(const node_options& options, std::size_t jobs,
-                                   std::size_t batch_size) {
+[[noreturn]] void run_child_worker(const node_options& options, const job_load& load) {
   worker_process self{options};
   auto client = self.client();
   auto starts = require_ok(client.watch(only(start_signal_key)));
-  self.start_workers(batch_size);
+  self.start_workers(load);
   require_ok(client.put("ready/" + options.name, ""));
   require_ok(starts.next());
-  self.enqueue_jobs(jobs, batch_size);
+  self.enqueue_jobs(load);
   require_ok(client.put("added/" + options.name, ""));
   for (;;)
     ::pause();
 }
 
-/// Polls until exactly `count` keys have the prefix. The read limit keeps polling cheap.
+void wait_until(const std::string& goal, const std::function<bool()>& holds) {
+  for (const auto until = clock::now() + 5min; !holds(); std::this_thread::sleep_for(10ms))
+    if (clock::now() > until)
+      throw std::runtime_error{"timed out waiting until " + goal};
+}
+
 void wait_for_keys(quorate::client store, const std::string& key_prefix, std::size_t count) {
-  range_options options;
-  options.limit = count + 1;
-  options.keys_only = true;
-  for (const auto until = clock::now() + 5min; clock::now() < until;) {
-    if (require_ok(store.range(prefix(key_prefix), options)).entries.size() == count)
-      return;
-    std::this_thread::sleep_for(1ms);
-  }
-  throw std::runtime_error{"after five minutes, there aren't " + std::to_string(count)
-                           + " keys that begin with " + key_prefix};
+  wait_until("all keys with " + key_prefix + " exist",
+             [&] { return require_ok(store.range(prefix(key_prefix))).entries.size() == count; });
 }
 
 std::uint64_t stored_log_bytes(const node_status& x) {
@@ -135,7 +132,7 @@ double round_to_hundredths(double x) {
 
 } // namespace
 
-nlohmann::ordered_json measure_throughput(std::size_t jobs, std::size_t batch_size) {
+nlohmann::ordered_json measure_throughput(const job_load& load) {
   const scratch_directory files;
   std::vector<node_options> configs(process_count);
   std::vector<std::string> addresses;
@@ -148,12 +145,12 @@ nlohmann::ordered_json measure_throughput(std::size_t jobs, std::size_t batch_si
     options.initial_nodes = addresses;
     options.data_dir = files.path() + '/' + options.name;
   }
-  const auto part = jobs / process_count;
+  const job_load part{load.jobs / process_count, load.batch_size, load.in_flight / process_count};
   for (std::size_t i = 1; i < process_count; ++i)
     children.push_back(
-      std::make_unique<child_process>([&] { run_child_worker(configs[i], part, batch_size); }));
+      std::make_unique<child_process>([&] { run_child_worker(configs[i], part); }));
   worker_process self{configs.front()};
-  self.start_workers(batch_size);
+  self.start_workers(part);
   auto client = self.client();
   wait_for_keys(client, "ready/", process_count - 1);
   const auto [put_us, start_us] = measure_latency(client);
@@ -161,15 +158,20 @@ nlohmann::ordered_json measure_throughput(std::size_t jobs, std::size_t batch_si
   const auto before = self.status();
   const auto from = clock::now();
   require_ok(client.put(start_signal_key, ""));
-  self.enqueue_jobs(part, batch_size);
+  self.enqueue_jobs(part);
   wait_for_keys(client, "added/", process_count - 1);
   const std::chrono::duration<double> added = clock::now() - from;
-  wait_for_keys(client, "_quorate/1/jobs/jobs/0", 0); // The key prefix of pending jobs.
+  wait_until("all jobs are done", [&] {
+    const auto queues = require_ok(list_queues(client));
+    return std::all_of(queues.begin(), queues.end(),
+                       [](const queue_info& x) { return x.ready + x.running == 0; });
+  });
   const std::chrono::duration<double> done = clock::now() - from;
   const auto after = self.status();
-  const auto count = static_cast<double>(part * process_count);
+  const auto count = static_cast<double>(part.jobs * process_count);
   return {
-    {"jobs", part * process_count},
+    {"jobs", part.jobs * process_count},
+    {"adds_in_flight", part.in_flight * process_count},
     {"jobs_a_second", std::round(count / done.count())},
     {"put_p50_us", std::round(put_us)},
     {"enqueue_to_start_p50_us", std::round(start_us)},

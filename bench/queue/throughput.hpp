@@ -7,13 +7,15 @@
 
 namespace quorate::bench {
 
-/// With batches, a process claims as many jobs at a time as it adds.
-constexpr std::size_t workers_per_process(std::size_t batch_size) noexcept {
-  return batch_size > 64 ? batch_size : 64;
-}
+struct job_load {
+  std::size_t jobs = 0;
+  std::size_t batch_size = 1;
+  /// The adds in flight in all processes. As many batches may run.
+  std::size_t in_flight = 0;
+};
 
 /// Measures jobs completed per second and the store's cost per job. Forks, so it must run before
 /// any thread starts. Throws `std::runtime_error` if the cluster fails to start.
-nlohmann::ordered_json measure_throughput(std::size_t jobs, std::size_t batch_size);
+nlohmann::ordered_json measure_throughput(const job_load& load);
 
 } // namespace quorate::bench

@@ -79,6 +79,10 @@ quorate_add_test(NAME bench_regress.tells_what_costs_more
                  COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/bench_regress_test"
                          "${PROJECT_SOURCE_DIR}/scripts/bench-regress")
 set_tests_properties(bench_regress.tells_what_costs_more PROPERTIES TIMEOUT 60)
+if(TARGET quorate_counts)
+  quorate_add_test(NAME bench_regress.operations_keep_their_counts
+                   COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/counts_test" $<TARGET_FILE:quorate_counts>)
+endif()
 if(TARGET membership_churn)
   quorate_add_test(NAME membership_churn.says_what_changes_of_members_cost
                    COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/membership_churn_test" $<TARGET_FILE:membership_churn>)

@@ -1,0 +1,121 @@
+"""Three synced processes of a durable service on fixed loopback ports, and the programs that load them."""
+
+import json
+import os
+import subprocess
+import sys
+import tempfile
+import time
+from contextlib import AbstractContextManager, ExitStack, closing
+from http.client import HTTPConnection, HTTPException
+from pathlib import Path
+from typing import Any, Callable, NamedTuple
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "tests/support"))
+from observing import metric_in, wait_until  # noqa: E402
+
+NODES = (1, 2, 3)
+NODE_PORT, MONITOR_PORT, API_PORT = 7400, 7500, 8079
+LOG_BYTES = 'bytes_total{what="stored"}'
+
+
+class Run(NamedTuple):
+    operations: float
+    seconds: float
+    p50_us: float = 0
+
+    @property
+    def rate(self) -> float:
+        return self.operations / self.seconds
+
+
+def fetch(port: int, path: str, body: Any = None) -> str:
+    """Posts `body` if there is one. Returns an empty string after any failure."""
+    try:
+        with closing(HTTPConnection("127.0.0.1", port, timeout=30)) as connection:
+            if body is None:
+                connection.request("GET", path)
+            else:
+                connection.request("POST", path, json.dumps(body), {"Content-Type": "application/json"})
+            response = connection.getresponse()
+            return response.read().decode() if response.status < 300 else ""
+    except (OSError, HTTPException):
+        return ""
+
+
+def post(port: int, path: str, body: Any) -> None:
+    wait_until(lambda: fetch(port, path, body), f"{path} succeeds", 0.5)
+
+
+def metrics(node: int) -> Callable[[str], float]:
+    text = fetch(MONITOR_PORT + node, "/metrics")
+    return lambda name: metric_in(text, f"quorate_{name}")
+
+
+def metric(node: int, name: str) -> float:
+    return metrics(node)(name)
+
+
+def wrk(port: int, seconds: int, connections: int = 64, *, path: str = "/counters/%d/add", entities: int = 1_000,
+        body: str = '{"amount":1}', has_keys: bool = False) -> Run:
+    """load.lua explains the arguments."""
+    output = subprocess.check_output(
+        ["wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "--timeout=30s", "-s", Path(__file__).with_name("load.lua"),
+         f"http://127.0.0.1:{port}", "--", path, str(entities), body, *([str(time.time_ns())] if has_keys else [])],
+        text=True)
+    count, duration_us, p50_us, failures = map(int, output.rpartition("result ")[2].split())
+    if failures:
+        raise RuntimeError(f"{failures} requests failed")
+    return Run(count, duration_us / 1e6, p50_us)
+
+
+def spawn(cleanup: ExitStack, command: list[Any], directory: str, **environment: str) -> "subprocess.Popen[bytes]":
+    process = cleanup.enter_context(
+        subprocess.Popen(command, cwd=directory, env={**os.environ, **environment}, stdout=subprocess.DEVNULL))
+    cleanup.callback(process.kill)
+    return process
+
+
+class Cluster(AbstractContextManager["Cluster"]):
+    """`program` hosts `sets` sets of 64 shards. It also gets `environment`. Each `slot` has its own ports."""
+
+    def __init__(self, program: Path, sets: int = 1, slot: int = 0, **environment: str) -> None:
+        self.program, self.environment = program.resolve(), environment
+        self.nodes = [node + slot * len(NODES) for node in NODES]
+        self.processes: dict[int, subprocess.Popen[bytes]] = {}
+        with ExitStack() as self.cleanup:
+            self.directory = self.cleanup.enter_context(tempfile.TemporaryDirectory())
+            for node in self.nodes:
+                self.start(node)
+            wait_until(lambda: all(metric(x, "shards_held") >= 21 * sets for x in self.nodes), "shards are balanced")
+            self.leader: int = wait_until(lambda: [x for x in self.nodes if metric(x, "is_leader")], "a node leads")[0]
+            self.follower = next(x for x in self.nodes if x != self.leader)
+            self.cleanup = self.cleanup.pop_all()
+
+    def __exit__(self, *failure: Any) -> None:
+        self.cleanup.close()
+
+    def start(self, node: int) -> None:
+        initial = ",".join(f"n{each}=127.0.0.1:{NODE_PORT + each}" for each in self.nodes)
+        self.processes[node] = spawn(
+            self.cleanup,
+            [self.program, f"--name=n{node}", f"--initial-nodes={initial}", f"--data-dir=n{node}", "--log-level=error",
+             f"--http=127.0.0.1:{MONITOR_PORT + node}", f"--api=127.0.0.1:{API_PORT + node}"],
+            self.directory, **self.environment)
+
+    def thread_seconds(self) -> dict[Path, float]:
+        """Returns the CPU time of each thread."""
+        threads = [x for process in self.processes.values() for x in Path(f"/proc/{process.pid}/task").iterdir()]
+        return {x: int((x / "schedstat").read_text().split()[0]) / 1e9 for x in threads}
+
+    def kv_load(self, build: Path, seconds: int, clients: int, *options: str) -> Run:
+        output = subprocess.check_output(
+            [build / "bench/kv_load", f"--remote=127.0.0.1:{NODE_PORT + self.leader}", f"--clients={clients}",
+             f"--seconds={seconds}", "--warmup-seconds=0", "--json", *options])
+        report = json.loads(output.splitlines()[-1])
+        return Run(report["ops_per_second"] * seconds, seconds, report["p50_us"])
+
+    def saga_load(self, build: Path, seconds: int, in_flight: int) -> Run:
+        report = json.loads(subprocess.check_output(
+            [build / "bench/saga_load", f"127.0.0.1:{NODE_PORT + self.leader}", str(seconds), str(in_flight)]))
+        return Run(report["count"], report["seconds"])
