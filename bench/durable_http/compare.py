@@ -42,8 +42,11 @@ def measure_restate(packages: Path, seconds: int) -> dict[str, float]:
         post(RESTATE_PORT, "/counters/1/add", {"amount": 1})
         wrk(RESTATE_PORT, seconds)
         rates = {f"Restate's requests, {x}": wrk(RESTATE_PORT, seconds, x).rate for x in PEER_CLIENTS}
-        return rates | {f"Restate's sagas, {x}": wrk(RESTATE_PORT, seconds, x, path=f"/orders/{x}-%d/place", entities=0,
-                                                     body='{"article":"%d","cents":100}').rate for x in PEER_CLIENTS}
+        for clients in PEER_CLIENTS:
+            rates[f"Restate's sagas, {clients}"] = wrk(RESTATE_PORT, seconds, clients, entities=0,
+                                                       path=f"/orders/{clients}-%d/place",
+                                                       body='{"article":"%d","cents":100}').rate
+    return rates
 
 
 def measure_postgres(seconds: int) -> dict[str, float]:
@@ -67,7 +70,8 @@ def measure_postgres(seconds: int) -> dict[str, float]:
         run("psql", *database, script="CREATE TABLE counters (id int PRIMARY KEY, count int, padding text);"
                                       "INSERT INTO counters SELECT generate_series(1, 1000), 0, repeat('x', 200)")
         os.sync()
-        return {f"PostgreSQL's updates, {x}": update_rows(x) for x in PEER_CLIENTS}
+        rates = {f"PostgreSQL's updates, {x}": update_rows(x) for x in PEER_CLIENTS}
+    return rates
 
 
 def run_isolated() -> int:
