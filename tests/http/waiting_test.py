@@ -139,7 +139,8 @@ def a_slow_reader_holds_bounded_memory_and_misses_nothing(cluster: HttpCluster) 
     readers = [Stream("/rooms/lobby/follow") for _ in range(reader_count)]
     for reader in readers:
         reader.connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 65_536)
-    assert [readers[0].next_text()[0] for _ in range(line_count)] == [str(x + 1) for x in range(line_count)]
+    # Reads the newest stream: the oldest stream may have reached the write timeout while the others were opened.
+    assert [readers[-1].next_text()[0] for _ in range(line_count)] == [str(x + 1) for x in range(line_count)]
     # Without backpressure, each of the other readers would now hold the whole history of 10 MB.
     assert (grown_kb := process_status(cluster, "VmRSS") - before_kb) < reader_count * 4_000, grown_kb
 
