@@ -25,10 +25,11 @@ shared_bytes first_value(const kv::range_result& range) {
                                : shared_bytes::copy_of(range.records.front().value.view());
 }
 
-kv::range_request page_request(kv::key_range keys, std::uint64_t limit = page_keys_max) {
+kv::range_request page_request(kv::key_range keys, std::uint64_t limit = page_keys_max,
+                               kv::consistency level = kv::consistency::linearizable) {
   auto page = txns::key_value_query(std::move(keys));
   page.limit = limit;
-  return kv::range_request{std::move(page)};
+  return kv::range_request{std::move(page), level};
 }
 
 result<void> load_from(const std::vector<kv::txn_step_result>& steps, activation& entity) {
@@ -71,9 +72,9 @@ kv::store_request entity_reader::to_request(const pending_read& query,
   if (query.kind == folder::reply)
     return page_request(kv::single_key(keys_.key(folder::reply, key, query.argument)));
   if (query.kind == folder::inbox && !is_parked(query.argument))
-    return kv::range_request{page_request(keys_.messages(key)).query,
-                             query.revision_min ? kv::consistency::local
-                                                : kv::consistency::linearizable};
+    return page_request(keys_.messages(key), page_keys_max,
+                        query.revision_min ? kv::consistency::local
+                                           : kv::consistency::linearizable);
   if (query.kind == folder::layout)
     return kv::range_request{
       txns::first_key_query(kv::prefix_range(set_keys{query.argument}.prefix(folder::layout)))};

@@ -55,7 +55,7 @@ public:
         break;
       if (const auto* ranges = ranges_by_prefix_.find(std::string_view{key}.substr(0, length)))
         for (auto next = ranges->begin(); next != ranges->end() && next->first.from <= key; ++next)
-          if (next->first.to.empty() || key < next->first.to)
+          if (in_range(next->first, key))
             visit_all(next->second);
     }
   }

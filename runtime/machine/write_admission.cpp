@@ -42,16 +42,22 @@ kv::txn as_transaction(kv::put request) {
   return {{std::move(block)}};
 }
 
+/// Returns the transaction in a command, or null. `Command` is `kv::command`, and may be const.
+template <class Command>
+auto* transaction_in(Command& command) {
+  if (auto* call = std::get_if<kv::session_procedure>(&command.content))
+    return &call->writes;
+  auto* change = std::get_if<kv::session_change>(&command.content);
+  return change != nullptr ? std::get_if<kv::txn>(&change->content) : nullptr;
+}
+
 /// Returns the command's writes as a transaction, or nullopt if its kind can't put keys.
 std::optional<kv::txn> writes_as_transaction(kv::command&& command) {
   if (auto* write = std::get_if<kv::session_write>(&command.content)) {
     auto* put = std::get_if<kv::put>(&write->content);
     return put != nullptr ? std::optional{as_transaction(std::move(*put))} : std::nullopt;
   }
-  if (auto* call = std::get_if<kv::session_procedure>(&command.content))
-    return std::move(call->writes);
-  auto* change = std::get_if<kv::session_change>(&command.content);
-  auto* txn = change != nullptr ? std::get_if<kv::txn>(&change->content) : nullptr;
+  auto* txn = transaction_in(command);
   return txn != nullptr ? std::optional{std::move(*txn)} : std::nullopt;
 }
 
@@ -117,13 +123,8 @@ bool any_put_matches(const kv::txn& transaction, Predicate is) {
 std::uint64_t count_puts(const kv::command& command) {
   if (const auto* write = std::get_if<kv::session_write>(&command.content))
     return std::holds_alternative<kv::put>(write->content) ? 1 : 0;
-  const auto* call = std::get_if<kv::session_procedure>(&command.content);
-  const auto* change = std::get_if<kv::session_change>(&command.content);
-  const auto* writes = call != nullptr     ? &call->writes
-                       : change != nullptr ? std::get_if<kv::txn>(&change->content)
-                                           : nullptr;
   std::uint64_t count = 0;
-  if (writes != nullptr)
+  if (const auto* writes = transaction_in(command))
     any_put_matches(*writes, [&count](const kv::put_step&) {
       ++count;
       return false;

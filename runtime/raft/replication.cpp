@@ -260,9 +260,12 @@ void core::on(const envelope& m, const append_rejected& response) {
 
 void core::on(const envelope& m, const heartbeat_reply& response) {
   auto* self = std::get_if<leader>(&role_);
-  const bool has_replied_in_tick = self != nullptr && self->peers.count(m.from.id) != 0
-                                   && self->peers.at(m.from.id).ticks_since_contact(now_tick_) == 0;
-  auto* peer = self ? record_peer_reply(*self, m, response.round) : nullptr;
+  if (self == nullptr)
+    return;
+  const auto known = self->peers.find(m.from.id);
+  const bool has_replied_in_tick = known != self->peers.end()
+                                   && known->second.ticks_since_contact(now_tick_) == 0;
+  auto* peer = record_peer_reply(*self, m, response.round);
   if (peer == nullptr)
     return;
   // Each round of reads has a heartbeat, but one check for lost appends per tick is enough.

@@ -86,15 +86,25 @@ void cost_checks::check_leader(const process& node, bool counts_once, std::uint6
 }
 
 /// The applied log consists of the entries that the last snapshot retained, those that make the
-/// next snapshot due, and those applied while that snapshot is taken and written.
+/// next snapshot due, and those applied while that snapshot is taken and written. A failed
+/// attempt adds the entries of that attempt and of its backoff.
 void cost_checks::check_log(const process& node) const {
   if (largest_.write_memory_bytes == 0 || !node.running() || node.node->state_machine() == nullptr)
     return;
   const auto& options = node.options;
   const auto applied = node.node->state_machine()->applied().index;
   std::uint64_t bytes = 0;
-  for (const auto& entry : node.disk.durable_state().entries())
-    bytes += entry.index <= applied ? raft::approximate_entry_bytes(entry) : 0;
+  std::uint64_t failed_attempts = 0;
+  const auto& stored = node.disk.durable_state().entries();
+  for (const auto& entry : stored) {
+    bool is_in_backoff = false;
+    for (const auto& backoff : node.snapshot_backoffs) {
+      is_in_backoff |= backoff.after < entry.index && entry.index <= backoff.last;
+      failed_attempts += backoff.after == entry.index ? 1 : 0;
+    }
+    if (entry.index <= applied && !is_in_backoff)
+      bytes += raft::approximate_entry_bytes(entry);
+  }
   const auto retained = std::max(
     {options.log_memory_bytes_min, largest_snapshot_bytes_ / 4, options.snapshot_log_bytes / 2});
   const auto due = std::max(options.snapshot_log_bytes,
@@ -102,16 +112,14 @@ void cost_checks::check_log(const process& node) const {
   const auto meanwhile = largest_snapshot_bytes_ / 4 + 2 * options.consensus.uncommitted_bytes_max;
   // A leader's paged disk also keeps the log since the previous snapshot for a lagging peer.
   const auto led = leaders_.find(node.index);
-  const auto& stored = node.disk.durable_state().entries();
-  if (!stored.empty() && stored.front().index <= node.refused_snapshot)
-    return; // The log also has the entries of the backoff after that failure.
   const bool has_served_lagging_peer = led != leaders_.end() && !stored.empty()
                                        && stored.front().index
                                             <= led->second.snapshot_with_lagging_peer;
   const std::uint64_t intervals = options.consensus.has_paged_disk && has_served_lagging_peer ? 2
                                                                                               : 1;
-  require(bytes <= retained + intervals * (due + meanwhile), "the log is bounded in bytes",
-          options.name, "has", bytes, "retained", retained, "due at", due, "meanwhile", meanwhile);
+  require(bytes <= retained + intervals * (due + meanwhile) + failed_attempts * meanwhile,
+          "the log is bounded in bytes", options.name, "has", bytes, "retained", retained, "due at",
+          due, "meanwhile", meanwhile);
 }
 
 } // namespace quorate::sim

@@ -147,6 +147,25 @@ void world::archive(process& p, const kv::archive_io_request& order) {
         });
 }
 
+namespace {
+
+/// Records that the node has tried to append to a snapshot file of its own.
+void track_snapshot_backoff(process& p, std::uint64_t file, bool has_failed) {
+  const auto* state = p.node->state_machine();
+  if (state == nullptr)
+    return;
+  auto& all = p.snapshot_backoffs;
+  if (!all.empty() && all.back().last == snapshot_backoff::unfinished) {
+    if (all.back().file == file)
+      return;
+    all.back().last = state->applied().index;
+  }
+  if (has_failed)
+    all.push_back({file, state->applied().index});
+}
+
+} // namespace
+
 void world::execute(process& p, const storage::io_request& request) {
   const auto* piece = std::get_if<storage::append_piece>(&request.operation);
   // Only a few operations are reads for a transfer, so those fail more often.
@@ -159,11 +178,10 @@ void world::execute(process& p, const storage::io_request& request) {
           || (p.disk.room() == disk_room::none && p.disk_draw.chance(50))))
     fault = storage::io_fault::transient;
   auto done = p.files.execute(request, fault);
-  if (piece != nullptr && done.failure.code != errc::none) {
+  if (piece != nullptr && done.failure.code != errc::none)
     situations_.hit(situation::snapshot_file_refused);
-    if (const auto* state = p.node->state_machine())
-      p.refused_snapshot = state->applied().index;
-  }
+  if (piece != nullptr && !piece->is_received)
+    track_snapshot_backoff(p, piece->file, done.failure.code != errc::none);
   if (fault == storage::io_fault::damage && !done.bytes.empty())
     situations_.hit(situation::snapshot_file_damaged);
   if (const auto* page = std::get_if<storage::read_entries>(&request.operation))

@@ -26,6 +26,15 @@
 
 namespace quorate::sim {
 
+/// The entries that a node applied between the failure of a snapshot file and its next attempt.
+struct snapshot_backoff {
+  static constexpr log_index unfinished{UINT64_MAX};
+
+  std::uint64_t file = 0;
+  log_index after{};
+  log_index last = unfinished;
+};
+
 /// What the checkers saw of a node last, in its present life. Begins anew with each log.
 struct last_seen {
   bool has_log = false;
@@ -59,7 +68,7 @@ struct process {
   storage::memory_store disk;
   storage::emulated_files files; ///< Used if its options say that the disk is paged.
   micros files_busy_until = 0;   ///< The results of file operations arrive in order.
-  log_index refused_snapshot{};  ///< The applied index when a snapshot file was last refused.
+  std::vector<snapshot_backoff> snapshot_backoffs;
   kv::archive_in_memory archive;
   storage::image lost_disk; ///< What it promised counted when it was counted; it never speaks
                             ///< again.
