@@ -15,6 +15,7 @@
 #include "web/server.hpp"
 
 #include <quorate/endpoint.hpp>
+#include <quorate/node_options.hpp>
 #include <quorate/secure_server.hpp>
 
 #include <algorithm>
@@ -100,7 +101,7 @@ result<void> front_options::validate() const {
     return invalid_option_error("progress_interval", "it must be 100 ms to 1 day.");
   if (election_timeout > std::chrono::hours{1})
     return invalid_option_error("election_timeout", "it must be at most 1 hour.");
-  if (request_bytes_max == 0 || request_bytes_max > std::size_t{15} << 20)
+  if (request_bytes_max == 0 || request_bytes_max > process_options::etcd_request_bytes_limit)
     return invalid_option_error("request_bytes_max", "it must be 1 B to 15 MiB.");
   return {};
 }

@@ -84,16 +84,6 @@ result<void> check_ports_differ(const std::vector<named_value>& addresses) {
   return {};
 }
 
-template <class Options>
-void print_effective_options(const Options& options, std::ostream& out) {
-  const option_list<Options> defaults;
-  const option_list<Options> actual{options};
-  for (const auto& option : option_list<Options>::all())
-    if (const auto text = actual.text(option.name);
-        text != defaults.text(option.name) || option.name == "listen")
-      out << option.standard_name << " = " << text << '\n';
-}
-
 } // namespace
 
 result<void> check_process_config(const process_config& options) {
@@ -116,8 +106,8 @@ void print_process_config(const process_config& options, std::ostream& out, std:
     shown.process.etcd_jwt_key.clear();
     shown.process.etcd_jwt_public_key.clear();
   }
-  print_effective_options(shown.node, out);
-  print_effective_options(shown.process, out);
+  print_changed_options(shown.node, out, "listen");
+  print_changed_options(shown.process, out);
   for (const auto& [option, address] : enabled_listen_addresses(options))
     if (!platform::is_local_address(address))
       err << "warning: " << option << ": " << address

@@ -5,9 +5,11 @@
 #include "service/json_api/json_port.hpp"
 
 #include <quorate/node_options.hpp>
+#include <quorate/option_list.hpp>
 #include <quorate/result.hpp>
 
-#include <iosfwd>
+#include <ostream>
+#include <string_view>
 #include <vector>
 
 namespace quorate::service {
@@ -24,6 +26,19 @@ struct process_config {
 
 /// Validates the options and the files that they name.
 result<void> check_process_config(const process_config& options);
+
+/// Prints the options that differ from their defaults, and the option `always`, as the lines of a
+/// configuration file.
+template <class Options>
+void print_changed_options(const Options& options, std::ostream& out,
+                           std::string_view always = {}) {
+  const option_list<Options> defaults;
+  const option_list<Options> actual{options};
+  for (const auto& option : option_list<Options>::all())
+    if (const auto text = actual.text(option.name);
+        text != defaults.text(option.name) || option.name == always)
+      out << option.standard_name << " = " << text << '\n';
+}
 
 /// Prints the checked options that differ from their defaults to `out`, as a configuration file,
 /// and warnings to `err`.

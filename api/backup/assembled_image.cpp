@@ -1,6 +1,7 @@
 #include "api/backup/assembled_image.hpp"
 
 #include "platform/process_memory.hpp"
+#include "platform/write_all.hpp"
 #include "runtime/base/limits.hpp"
 
 #include <fcntl.h>
@@ -86,12 +87,8 @@ result<void> assembled_image::append(std::string_view bytes) {
     copy_ += bytes;
     return {};
   }
-  while (!bytes.empty()) {
-    const auto done = ::write(file_.get(), bytes.data(), bytes.size());
-    if (done < 0 && errno != EINTR)
-      return temporary_file_error(errno);
-    bytes.remove_prefix(done > 0 ? static_cast<std::size_t>(done) : 0);
-  }
+  if (!platform::write_all(file_.get(), bytes))
+    return temporary_file_error(errno);
   return {};
 }
 

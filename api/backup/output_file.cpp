@@ -1,5 +1,7 @@
 #include "api/backup/output_file.hpp"
 
+#include "platform/write_all.hpp"
+
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -177,12 +179,8 @@ result<void> output_file::write(std::string_view bytes) {
   if (!file_.is_open())
     if (auto opened = open(); !opened)
       return opened;
-  while (!bytes.empty()) {
-    const auto done = ::write(file_.get(), bytes.data(), bytes.size());
-    if (done < 0 && errno != EINTR)
-      return io_error("written");
-    bytes.remove_prefix(done > 0 ? static_cast<std::size_t>(done) : 0);
-  }
+  if (!platform::write_all(file_.get(), bytes))
+    return io_error("written");
   return {};
 }
 

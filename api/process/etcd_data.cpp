@@ -1,5 +1,7 @@
 #include "api/process/etcd_data.hpp"
 
+#include "platform/shell_quoted.hpp"
+
 #include <sys/stat.h>
 
 #include <algorithm>
@@ -49,31 +51,20 @@ bool is_etcd_data_superseded(const std::string& directory, const file_times& las
   return (is_original ? member.changed : member.modified) <= creation.modified;
 }
 
-std::string shell_word(const std::string& text) {
-  const auto needs_no_quotes = [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9')
-           || std::string_view{"_-./:,=@"}.find(c) != std::string_view::npos;
-  };
-  if (std::all_of(text.begin(), text.end(), needs_no_quotes))
-    return text;
-  std::string out = "'";
-  for (const char c : text)
-    out += c == '\'' ? std::string{"'\\''"} : std::string{c};
-  return out + '\'';
-}
-
 std::string etcd_import_command(const node_options& node) {
-  auto out = "quorate backup restore " + shell_word(node.data_dir + "/member/snap/db")
-             + " --without-checksum --data-dir " + shell_word(node.data_dir) + " --name "
-             + shell_word(node.name) + " --advertise " + shell_word(node.advertised_address());
+  auto out = "quorate backup restore " + platform::shell_quoted(node.data_dir + "/member/snap/db")
+             + " --without-checksum --data-dir " + platform::shell_quoted(node.data_dir)
+             + " --name " + platform::shell_quoted(node.name) + " --advertise "
+             + platform::shell_quoted(node.advertised_address());
   if (node.cluster_name != node_options{}.cluster_name)
-    out += " --cluster-name " + shell_word(node.cluster_name);
+    out += " --cluster-name " + platform::shell_quoted(node.cluster_name);
   if (node.memory_limit_bytes != 0)
     out += " --memory-limit " + std::to_string(node.memory_limit_bytes) + 'B';
   std::string initial_nodes;
   for (const auto& each : node.initial_nodes)
     initial_nodes += (initial_nodes.empty() ? "" : ",") + each;
-  return initial_nodes.empty() ? out : out + " --initial-nodes " + shell_word(initial_nodes);
+  return initial_nodes.empty() ? out
+                               : out + " --initial-nodes " + platform::shell_quoted(initial_nodes);
 }
 
 /// Returns a command that moves the node's files into a new subdirectory, because the directory
@@ -90,11 +81,12 @@ std::string etcd_replace_command(const node_options& node) {
   std::string target = "replaced-1";
   for (int i = 2; file_times_of(node.data_dir + '/' + target); ++i)
     target = "replaced-" + std::to_string(i);
-  auto out = "(cd " + shell_word(node.data_dir) + " && mkdir " + target + " && mv";
+  auto out = "(cd " + platform::shell_quoted(node.data_dir) + " && mkdir " + target + " && mv";
   for (const auto& name : files)
-    out += ' ' + shell_word(name);
+    out += ' ' + platform::shell_quoted(name);
   return out + ' ' + target + ") && " + etcd_import_command(node) + " && mv "
-         + shell_word(node.data_dir + "/member") + ' ' + shell_word(node.data_dir + '/' + target);
+         + platform::shell_quoted(node.data_dir + "/member") + ' '
+         + platform::shell_quoted(node.data_dir + '/' + target);
 }
 
 } // namespace

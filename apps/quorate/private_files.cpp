@@ -1,5 +1,7 @@
 #include "apps/quorate/private_files.hpp"
 
+#include "platform/write_all.hpp"
+
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -84,7 +86,7 @@ public:
       give_to_owner_of(from.path, fd);
     else if (from.for_owner_of_folder)
       give_to_owner_of(folder_of(from.path), fd);
-    const bool done = write_all(fd, from.content) && ::fsync(fd) == 0;
+    const bool done = platform::write_all(fd, from.content) && ::fsync(fd) == 0;
     const auto reason = errno;
     ::close(fd);
     errno = reason;
@@ -119,18 +121,6 @@ private:
     const auto mask = ::umask(0);
     ::umask(mask);
     return public_mode & ~mask;
-  }
-
-  static bool write_all(int fd, const std::string& content) {
-    for (std::size_t at = 0; at < content.size();) {
-      const auto written = ::write(fd, content.data() + at, content.size() - at);
-      if (written < 0 && errno == EINTR)
-        continue;
-      if (written < 0)
-        return false;
-      at += static_cast<std::size_t>(written);
-    }
-    return true;
   }
 
   std::string path_;

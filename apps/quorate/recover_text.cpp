@@ -1,9 +1,10 @@
 #include "apps/quorate/recover_text.hpp"
 
+#include "platform/shell_quoted.hpp"
+
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <cctype>
 #include <cstddef>
 #include <string_view>
 #include <tuple>
@@ -62,7 +63,7 @@ void add_failure(const recover::failed_entry& entry, lines& to) {
 /// Names the ways past the entry that fails in `disk`.
 void add_failure_advice(const survivor& disk, lines& to) {
   const auto& entry = *disk.failure;
-  const auto directory = shell_word(disk.directory);
+  const auto directory = platform::shell_quoted(disk.directory);
   const auto to_index = " --to-index " + number(entry.index.value - 1);
   to.emplace_back();
   to.push_back(
@@ -191,19 +192,6 @@ ordered_json as_json(const survivor& disk) {
 
 } // namespace
 
-std::string shell_word(const std::string& text) {
-  const bool plain = !text.empty() && std::all_of(text.begin(), text.end(), [](unsigned char c) {
-    return std::isalnum(c) != 0
-           || std::string_view{"._-/:@%+=,"}.find(static_cast<char>(c)) != std::string_view::npos;
-  });
-  if (plain && text.front() != '-')
-    return text;
-  std::string out{'\''};
-  for (const char c : text)
-    out += c == '\'' ? std::string{"'\\''"} : std::string(1, c);
-  return out + '\'';
-}
-
 std::vector<std::string> text_of(const recover::report& what) {
   lines out;
   for (std::size_t i = 0; i < what.survivors.size(); ++i)
@@ -237,8 +225,8 @@ std::vector<std::string> text_of(const recover::plan& what) {
   out.emplace_back("would continue as a second cluster. When you have ruled that out, run:");
   out.emplace_back();
   out.push_back(
-    "  quorate recover apply " + shell_word(what.from.directory) + " --confirm "
-    + shell_word(what.phrase)
+    "  quorate recover apply " + platform::shell_quoted(what.from.directory) + " --confirm "
+    + platform::shell_quoted(what.phrase)
     + (what.dropped.first ? " --to-index " + number(what.dropped.first.value - 1) : ""));
   return out;
 }

@@ -24,7 +24,4 @@ std::string json_of(const recover::outcome& what, const std::string& directory);
 std::string json_of(const recover::exported_backup& exported, const std::string& file);
 std::string json_of(const error& why);
 
-/// As a POSIX shell takes it for one word.
-std::string shell_word(const std::string& text);
-
 } // namespace quorate::app

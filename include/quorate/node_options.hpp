@@ -193,6 +193,8 @@ struct process_options {
   /// The maximum size of an etcd request that writes, 1 B to 15 MiB. A single value is also limited
   /// to 2 MiB.
   std::uint64_t etcd_request_bytes_max = std::uint64_t{1'536} << 10;
+  /// The highest valid `etcd_request_bytes_max`.
+  static constexpr std::uint64_t etcd_request_bytes_limit = std::uint64_t{15} << 20;
   /// Let the dashboard show and change jobs and durable entities, with the viewer's permissions.
   bool dashboard_data = false;
   /// How long the process keeps serving after SIGTERM has made it unready, so that load balancers

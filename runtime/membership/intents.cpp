@@ -182,8 +182,7 @@ const replace_intent* replacement_by_outsider(const nodes_config& config,
 node_id spare_to_displace(const nodes_config& config, const observations& observed) {
   node_id spare{};
   for (const auto id : config.learners())
-    if (!observed.needs_manual_promotion(id) && !is_reserved_by_operator(config, observed, id)
-        && (!spare || observed.is_caught_up(spare)))
+    if (may_displace(config, observed, id) && (!spare || observed.is_caught_up(spare)))
       spare = id;
   return has_room_for_learner(config) ? node_id{} : spare;
 }
@@ -192,6 +191,7 @@ node_id spare_to_displace(const nodes_config& config, const observations& observ
 intent_decision prepare_replacement(const nodes_config& config, const observations& observed,
                                     const replace_intent& wanted) {
   proposal step;
+  step.event = lifecycle_event::admit;
   step.initiated_by = initiator::operator_;
   step.target_nodes = {wanted.new_member};
   step.reason = "an operator wants it to replace " + to_string(wanted.old_member);

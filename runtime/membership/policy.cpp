@@ -220,10 +220,12 @@ node_id dead_learner_blocking_admission(const nodes_config& config, const observ
   return pick_next_learner(config, observed) != nullptr ? *dead : node_id{};
 }
 
-/// Returns whether the policy may take the learner's place for a better candidate.
-bool may_displace(const nodes_config& config, const observations& observed, node_id learner) {
-  return !observed.needs_manual_promotion(learner)
-         && !is_reserved_by_operator(config, observed, learner);
+/// Returns whether an operator's `replace` has admitted the learner, and may be about to promote
+/// it.
+bool is_reserved_by_operator(const nodes_config& config, const observations& observed,
+                             node_id learner) {
+  return config.find(learner)->by == initiator::operator_ && observed.is_live(learner)
+         && observed.caught_up_for_ms(learner) < observed.liveness_window_ms();
 }
 
 node_id learner_costing_memory(const nodes_config& config, const observations& observed) {
@@ -325,10 +327,9 @@ bool is_within_eviction_budget(const nodes_config& config, const observations& o
   return is_exempt && config.policy().eviction_budget != 0;
 }
 
-bool is_reserved_by_operator(const nodes_config& config, const observations& observed,
-                             node_id learner) {
-  return config.find(learner)->by == initiator::operator_ && observed.is_live(learner)
-         && observed.caught_up_for_ms(learner) < observed.liveness_window_ms();
+bool may_displace(const nodes_config& config, const observations& observed, node_id learner) {
+  return !observed.needs_manual_promotion(learner)
+         && !is_reserved_by_operator(config, observed, learner);
 }
 
 node_id learner_to_evict(const nodes_config& config, const observations& observed) {

@@ -30,10 +30,8 @@ bool waits_for_second_learner(const nodes_config& config, const observations& ob
 bool is_within_eviction_budget(const nodes_config& config, const observations& observed,
                                node_id member, node_id learner);
 
-/// Returns whether an operator's `replace` has admitted the learner, and may be about to promote
-/// it.
-bool is_reserved_by_operator(const nodes_config& config, const observations& observed,
-                             node_id learner);
+/// Returns whether a better candidate may take the learner's place: no operator has asked for it.
+bool may_displace(const nodes_config& config, const observations& observed, node_id learner);
 
 /// Returns the learner that should yield its slot to a waiting node: because the learner is dead,
 /// or because only that node can replace a durable voter or improve the spread over zones. Returns

@@ -130,7 +130,7 @@ void add_etcd_options(process_option_specs& out) {
         {"etcd-request-max", "etcd_request_bytes_max",
          "The maximum size of an etcd request that writes; a single value is also limited to "
          "2 MiB."},
-        value_rule{option_kind::size, 1, std::uint64_t{15} << 20}),
+        value_rule{option_kind::size, 1, process_options::etcd_request_bytes_limit}),
     });
 }
 

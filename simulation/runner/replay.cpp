@@ -1,6 +1,7 @@
 #include "simulation/runner/replay.hpp"
 
-#include <cctype>
+#include "platform/shell_quoted.hpp"
+
 #include <charconv>
 #include <cstdlib>
 #include <filesystem>
@@ -40,18 +41,6 @@ error invalid_variable(const char* name, const char* expected) {
 }
 
 } // namespace
-
-std::string shell_word(const std::string& text) {
-  const auto is_plain = [](unsigned char x) {
-    return std::isalnum(x) != 0 || std::string_view{"-_=./,:"}.find(x) != std::string_view::npos;
-  };
-  if (!text.empty() && std::all_of(text.begin(), text.end(), is_plain))
-    return text;
-  std::string quoted = "'";
-  for (const char character : text)
-    quoted += character == '\'' ? "'\\''" : std::string{character};
-  return quoted + '\'';
-}
 
 std::string program_path() {
   std::error_code problem;
@@ -96,14 +85,14 @@ std::string replay_command(std::uint64_t seed, const fault_selection& faults,
       numbers += (numbers.empty() ? "" : ",") + std::to_string(number);
     command += std::string{faults_variable} + '=' + (numbers.empty() ? "none" : numbers) + ' ';
   }
-  command += shell_word(program_path());
+  command += platform::shell_quoted(program_path());
   if (!test_argument.empty())
-    return command + ' ' + shell_word(test_argument);
+    return command + ' ' + platform::shell_quoted(test_argument);
   std::ifstream arguments{"/proc/self/cmdline"};
   std::string argument;
   std::getline(arguments, argument, '\0'); // The program's name.
   while (std::getline(arguments, argument, '\0'))
-    command += ' ' + shell_word(argument);
+    command += ' ' + platform::shell_quoted(argument);
   return command;
 }
 

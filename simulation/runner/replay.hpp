@@ -19,8 +19,6 @@ struct seed_selection {
 /// Applies the environment to the options. Errors: `invalid_argument`.
 result<seed_selection> select_seeds(const testing::simulation_options& options);
 
-/// Quotes text for the shell, if necessary.
-std::string shell_word(const std::string& text);
 std::string program_path();
 
 /// Returns a shell command. Without a `test_argument`, it repeats this program's arguments.

@@ -123,13 +123,6 @@ TEST(recovery_as_json, is_one_line_whatever_bytes_are_in_the_names) {
             "storage_locked");
 }
 
-TEST(a_shell_word, is_quoted_where_it_has_to_be) {
-  EXPECT_EQ(shell_word("data/n3"), "data/n3");
-  EXPECT_EQ(shell_word(""), "''");
-  EXPECT_EQ(shell_word("-n"), "'-n'");
-  EXPECT_EQ(shell_word("it's $HOME"), "'it'\\''s $HOME'");
-}
-
 } // namespace
 
 } // namespace quorate::app

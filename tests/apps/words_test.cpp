@@ -54,7 +54,7 @@ TEST(base64, is_that_of_rfc_4648) {
 TEST(words_for_a_shell, are_one_word_again) {
   EXPECT_EQ(shell_quoted("db1:7400"), "db1:7400");
   EXPECT_EQ(shell_quoted("[::1]:7400"), "'[::1]:7400'");
-  EXPECT_EQ(shell_quoted("it's"), "'it'\\''s'");
+  EXPECT_EQ(shell_quoted("it's $HOME"), "'it'\\''s $HOME'");
   EXPECT_EQ(shell_quoted(""), "''");
 }
 

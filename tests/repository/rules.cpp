@@ -68,7 +68,7 @@ const std::map<std::string, names> modules_seen_by{
   {"actors", {"quorate", "messages", "runtime", "platform", "actors"}},
   {"network", {"quorate", "messages", "runtime", "platform", "actors", "network"}},
   {"api", {"quorate", "messages", "runtime", "storage", "platform", "actors", "network", "api"}},
-  {"simulation", {"quorate", "simulation"}},
+  {"simulation", {"quorate", "platform", "simulation"}},
   {"postgres", {"quorate", "runtime", "postgres"}},
   {"web", {"quorate", "platform", "web"}},
   {"service", {"quorate", "platform", "web", "service"}},

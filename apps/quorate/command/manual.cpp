@@ -171,17 +171,10 @@ constexpr std::array error_groups{
 
 /// Returns the code's enumerator, and its printed name if that differs.
 std::string error_code_cell(errc code) {
-  constexpr std::array<std::pair<errc, std::string_view>, 5> enumerators{
-    {{errc::response_too_large, "response_too_large"},
-     {errc::response_lost, "response_lost"},
-     {errc::unauthenticated, "unauthenticated"},
-     {errc::permission_denied, "permission_denied"},
-     {errc::auth_disabled, "auth_disabled"}}};
-  auto printed = '`' + std::string{to_string(code)} + '`';
-  for (const auto& [each, name] : enumerators)
-    if (each == code)
-      return '`' + std::string{name} + "`, printed as " + printed;
-  return printed;
+  auto cell = '`' + std::string{enumerator_of(code)} + '`';
+  if (enumerator_of(code) != to_string(code))
+    cell += ", printed as `" + std::string{to_string(code)} + '`';
+  return cell;
 }
 
 /// Commands are in quotes on a terminal.

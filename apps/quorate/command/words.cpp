@@ -126,15 +126,4 @@ bool is_utf8(std::string_view bytes) {
   return true;
 }
 
-std::string shell_quoted(std::string_view word) {
-  static constexpr std::string_view plain = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
-                                            "0123456789_-.,:/=@%+";
-  if (!word.empty() && word.find_first_not_of(plain) == std::string_view::npos)
-    return std::string{word};
-  std::string quoted = "'";
-  for (const char c : word)
-    quoted += c == '\'' ? std::string{"'\\''"} : std::string{c};
-  return quoted + '\'';
-}
-
 } // namespace quorate::app

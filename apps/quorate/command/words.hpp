@@ -3,6 +3,7 @@
 
 #include "quorate/result.hpp"
 #include "quorate/types.hpp"
+#include "platform/shell_quoted.hpp"
 
 #include <cstdint>
 #include <string>
@@ -30,7 +31,6 @@ std::string printable(std::string_view text);
 
 bool is_utf8(std::string_view bytes);
 
-/// As a shell reads it back as one word.
-std::string shell_quoted(std::string_view word);
+using platform::shell_quoted;
 
 } // namespace quorate::app

@@ -1,5 +1,6 @@
 #include "apps/quorate/etcd_config/etcd_command.hpp"
 
+#include "service/config_check.hpp"
 #include "apps/quorate/command/exit_codes.hpp"
 #include "apps/quorate/dev.hpp"
 #include "apps/quorate/etcd_config/translation.hpp"
@@ -116,18 +117,9 @@ etcd_server_starter with_bootstrap(const etcd_server_starter& start_etcd) {
   };
 }
 
-template <class Options>
-void print_non_default_options(const Options& options) {
-  const option_list<Options> defaults;
-  const option_list<Options> actual{options};
-  for (const auto& option : option_list<Options>::all())
-    if (actual.text(option.name) != defaults.text(option.name))
-      std::cout << option.standard_name << " = " << actual.text(option.name) << '\n';
-}
-
 void print_options(const serve_options& options) {
-  print_non_default_options(options.node);
-  print_non_default_options(options.process);
+  service::print_changed_options(options.node, std::cout);
+  service::print_changed_options(options.process, std::cout);
   for (const auto& address : options.etcd_port.extra_urls)
     std::cout << "# clients also at " << address << '\n';
   for (const auto& address : options.etcd_port.metrics_urls)

@@ -108,12 +108,11 @@ result<void> translate_timing_settings(const settings& given, serve_options& opt
 
 result<void> translate_request_limit(const settings& given, serve_options& options) {
   constexpr std::uint64_t value_bytes_max = std::uint64_t{2} << 20;
-  constexpr std::uint64_t request_bytes_max = std::uint64_t{15} << 20;
   auto& limit = options.process.etcd_request_bytes_max;
   const auto bytes = parse_number_setting(given, "max-request-bytes", limit);
   if (!bytes)
     return bytes.error();
-  limit = std::min(*bytes, request_bytes_max);
+  limit = std::min(*bytes, process_options::etcd_request_bytes_limit);
   if (*bytes > value_bytes_max)
     options.warnings.push_back(
       {given.values.at("max-request-bytes").origin,

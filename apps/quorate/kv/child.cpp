@@ -1,5 +1,7 @@
 #include "apps/quorate/kv/child.hpp"
 
+#include "platform/write_all.hpp"
+
 #include <fcntl.h>
 #include <spawn.h>
 #include <sys/mman.h>
@@ -48,15 +50,11 @@ error errno_error(std::string_view message, int number) {
 
 int make_memory_file(const std::string& bytes) {
   const int file = ::memfd_create("quorate", MFD_CLOEXEC);
-  for (std::size_t done = 0; file >= 0 && done < bytes.size();) {
-    const auto written = ::write(file, bytes.data() + done, bytes.size() - done);
-    if (written < 0 && errno != EINTR) {
-      const int error_number = errno;
-      ::close(file);
-      errno = error_number;
-      return -1;
-    }
-    done += written > 0 ? static_cast<std::size_t>(written) : 0;
+  if (file >= 0 && !platform::write_all(file, bytes)) {
+    const int error_number = errno;
+    ::close(file);
+    errno = error_number;
+    return -1;
   }
   if (file >= 0)
     static_cast<void>(::lseek(file, 0, SEEK_SET));
