@@ -107,6 +107,7 @@ quorate_executable(
   OUTPUT procedures
   SOURCES procedures/main.cpp
   LIBRARIES Boost::program_options nlohmann_json::nlohmann_json)
+target_include_directories(quorate_procedures PRIVATE "${PROJECT_SOURCE_DIR}")
 
 # What growing, shrinking and replaced members cost those who write meanwhile.
 quorate_executable(

@@ -13,6 +13,7 @@ from typing import Any, Optional
 
 sys.path += [str(Path(__file__).resolve().parents[2] / "tests" / x) for x in ("etcd/deploy", "support")]
 import hosts  # noqa: E402
+from launching import Process, spawn  # noqa: E402
 from observing import TIMEOUT_SECONDS, metric_in, wait_until  # noqa: E402
 
 NODE_PORT, MONITOR_PORT, API_PORT = 7400, 7401, 8080
@@ -41,18 +42,13 @@ listen saga
 """
 
 
-def spawn(command: list[str], log: Path) -> "subprocess.Popen[bytes]":
-    with open(log, "ab") as output:
-        return subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
-
-
 class Host:
     def __init__(self, network: Any, name: str, logs: Path) -> None:
         self.name, self.log = name, logs / f"{name}.log"
         self.address: str = network.add(name)
         self.link = f"v{network.last}"
         self.command: list[str] = network.on(name).split()
-        self.process: Optional[subprocess.Popen[bytes]] = None
+        self.process: Optional[Process] = None
 
     def start(self) -> None:
         self.process = spawn(self.command, self.log)

@@ -1,19 +1,18 @@
 // calls: measures the cost of a shard call. Two processes each run a node with data on disk; one
 // process owns all shards and echoes each call. Measurements alternate with their baselines: a
 // 64-byte round trip over a plain TCP connection, and puts without concurrent calls.
+#include "bench/benchmark_main.hpp"
 #include "bench/calls/callers.hpp"
 #include "bench/calls/echo.hpp"
 #include "bench/calls/entity_load.hpp"
 #include "bench/calls/two_nodes.hpp"
 
-#include <boost/program_options.hpp>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <cmath>
-#include <csignal>
 #include <cstdint>
 #include <exception>
 #include <functional>
@@ -235,29 +234,16 @@ int run(const settings& options, bool json) {
 } // namespace quorate::bench
 
 int main(int argc, char** argv) {
-  namespace po = boost::program_options;
+  using namespace quorate::bench;
   po::options_description known{"calls [OPTIONS]"};
   auto add = known.add_options();
   add("seconds", po::value<double>()->default_value(5), "of each measurement, 0.1 to 600");
   add("callers", po::value<std::size_t>()->default_value(64),
       "that call at the same time, 1 to 10,000");
   add("json", "for programs");
-  add("help", "this text");
-  po::variables_map given;
-  try {
-    po::store(po::parse_command_line(argc, argv, known), given);
-  } catch (const po::error& wrong) {
-    std::cerr << "calls: " << wrong.what() << '\n';
-    return 2;
-  }
-  const quorate::bench::settings options{given["seconds"].as<double>(),
-                                         given["callers"].as<std::size_t>()};
-  const bool valid = options.seconds >= 0.1 && options.seconds <= 600 && options.caller_count >= 1
-                     && options.caller_count <= 10'000;
-  if (given.count("help") != 0 || !valid) {
-    std::cout << known;
-    return given.count("help") != 0 ? 0 : 2;
-  }
-  std::signal(SIGPIPE, SIG_IGN);
-  return quorate::bench::run(options, given.count("json") != 0);
+  return benchmark_main(argc, argv, known, [](const po::variables_map& given) {
+    const settings options{option_within(given, "seconds", 0.1, 600.0),
+                           option_within<std::size_t>(given, "callers", 1, 10'000)};
+    return run(options, given.count("json") != 0);
+  });
 }

@@ -2,12 +2,12 @@
 // put. Three processes with synced disks host the entities, and one of them also sends the
 // requests.
 #include "actors/framework/mail.hpp"
+#include "bench/benchmark_main.hpp"
 #include "bench/cluster_files.hpp"
 #include "bench/durable/service.hpp"
 #include "bench/kv_load/histogram.hpp"
 #include "bench/own_process.hpp"
 
-#include <boost/program_options.hpp>
 #include <caf/all.hpp>
 #include <unistd.h>
 
@@ -199,22 +199,16 @@ json run_benchmark(double seconds, std::size_t sleepers) {
 
 } // namespace quorate::bench
 
-int main(int argc, char** argv) try {
-  namespace po = boost::program_options;
-  double seconds = 0;
-  std::size_t sleepers = 0;
-  po::options_description known{"Usage: durable [OPTIONS]"};
-  known.add_options()("help", "show this help")("seconds", po::value(&seconds)->default_value(1.5),
-                                                "the duration of one measurement")(
-    "reminders", po::value(&sleepers)->default_value(1'000'000),
-    "the number of passivated entities with a reminder");
-  po::variables_map given;
-  po::store(po::parse_command_line(argc, argv, known), given);
-  po::notify(given);
-  if (given.count("help") != 0 || !(seconds > 0))
-    return std::cout << known, seconds > 0 ? 0 : 2;
-  std::cout << quorate::bench::run_benchmark(seconds, sleepers).dump(2) << '\n';
-} catch (const std::exception& failure) {
-  std::cerr << "durable: " << failure.what() << '\n';
-  return 1;
+int main(int argc, char** argv) {
+  using namespace quorate::bench;
+  po::options_description known{"durable [OPTIONS]"};
+  auto add = known.add_options();
+  add("seconds", po::value<double>()->default_value(1.5), "the duration of one measurement");
+  add("reminders", po::value<std::size_t>()->default_value(1'000'000),
+      "the number of passivated entities with a reminder");
+  return benchmark_main(argc, argv, known, [](const po::variables_map& given) {
+    const auto seconds = option_within(given, "seconds", 0.001, 3'600.0);
+    std::cout << run_benchmark(seconds, given["reminders"].as<std::size_t>()).dump(2) << '\n';
+    return 0;
+  });
 }

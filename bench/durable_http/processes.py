@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any, Callable, NamedTuple
 
 sys.path.append(str(Path(__file__).resolve().parents[2] / "tests/support"))
+import launching  # noqa: E402
 from observing import metric_in, wait_until  # noqa: E402
 
 NODES = (1, 2, 3)
@@ -69,11 +70,9 @@ def wrk(port: int, seconds: int, connections: int = 64, *, path: str = "/counter
     return Run(count, duration_us / 1e6, p50_us)
 
 
-def spawn(cleanup: ExitStack, command: list[Any], directory: str, **environment: str) -> "subprocess.Popen[bytes]":
-    process = cleanup.enter_context(
-        subprocess.Popen(command, cwd=directory, env={**os.environ, **environment}, stdout=subprocess.DEVNULL))
-    cleanup.callback(process.kill)
-    return process
+def spawn(cleanup: ExitStack, command: list[Any], directory: str, **environment: str) -> launching.Process:
+    return launching.spawn(command, None, cleanup, cwd=directory, env=os.environ | environment,
+                           stdout=subprocess.DEVNULL)
 
 
 class Cluster(AbstractContextManager["Cluster"]):
@@ -82,7 +81,7 @@ class Cluster(AbstractContextManager["Cluster"]):
     def __init__(self, program: Path, sets: int = 1, slot: int = 0, **environment: str) -> None:
         self.program, self.environment = program.resolve(), environment
         self.nodes = [node + slot * len(NODES) for node in NODES]
-        self.processes: dict[int, subprocess.Popen[bytes]] = {}
+        self.processes: dict[int, launching.Process] = {}
         with ExitStack() as self.cleanup:
             self.directory = self.cleanup.enter_context(tempfile.TemporaryDirectory())
             for node in self.nodes:
@@ -96,12 +95,9 @@ class Cluster(AbstractContextManager["Cluster"]):
         self.cleanup.close()
 
     def start(self, node: int) -> None:
-        initial = ",".join(f"n{each}=127.0.0.1:{NODE_PORT + each}" for each in self.nodes)
-        self.processes[node] = spawn(
-            self.cleanup,
-            [self.program, f"--name=n{node}", f"--initial-nodes={initial}", f"--data-dir=n{node}", "--log-level=error",
-             f"--http=127.0.0.1:{MONITOR_PORT + node}", f"--api=127.0.0.1:{API_PORT + node}"],
-            self.directory, **self.environment)
+        arguments = launching.member_arguments(node, self.nodes, NODE_PORT, http=MONITOR_PORT, api=API_PORT)
+        self.processes[node] = spawn(self.cleanup, [self.program, *arguments, "--log-level=error"], self.directory,
+                                     **self.environment)
 
     def thread_seconds(self) -> dict[Path, float]:
         """Returns the CPU time of each thread."""

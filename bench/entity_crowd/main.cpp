@@ -2,9 +2,9 @@
 #include "quorate/entities.hpp"
 #include "quorate/local_cluster.hpp"
 #include "actors/framework/mail.hpp"
+#include "bench/benchmark_main.hpp"
 #include "bench/own_process.hpp"
 
-#include <boost/program_options.hpp>
 #include <caf/all.hpp>
 #include <nlohmann/json.hpp>
 #include <unistd.h>
@@ -133,30 +133,18 @@ ordered_json measure_entities(std::uint32_t count, std::uint32_t busy) {
 } // namespace quorate::bench
 
 int main(int argc, char** argv) {
-  namespace po = boost::program_options;
   using namespace quorate::bench;
   po::options_description known{"entity_crowd [OPTIONS]"};
   auto add = known.add_options();
   add("entities", po::value<std::uint32_t>()->default_value(100'000), "1 to 1,000,000");
   add("busy", po::value<std::uint32_t>()->default_value(1'000), "of them; as many at most");
-  add("help", "this text");
-  po::variables_map given;
-  try {
-    po::store(po::parse_command_line(argc, argv, known), given);
-  } catch (const po::error& wrong) {
-    std::cerr << "entity_crowd: " << wrong.what() << '\n';
-    return 2;
-  }
-  const auto count = given["entities"].as<std::uint32_t>();
-  const auto busy = given["busy"].as<std::uint32_t>();
-  const bool valid = count >= 1 && count <= 1'000'000 && busy >= 1 && busy <= count;
-  if (given.count("help") != 0 || !valid) {
-    std::cout << known;
-    return given.count("help") != 0 ? 0 : 2;
-  }
-  const nlohmann::ordered_json out{
-    {"actors", in_own_process([&] { return measure_actors(count); })},
-    {"entities", in_own_process([&] { return measure_entities(count, busy); })}};
-  std::cout << out.dump(2) << '\n';
-  return out["entities"].contains("error") ? 1 : 0;
+  return benchmark_main(argc, argv, known, [](const po::variables_map& given) {
+    const auto count = option_within<std::uint32_t>(given, "entities", 1, 1'000'000);
+    const auto busy = option_within<std::uint32_t>(given, "busy", 1, count);
+    const nlohmann::ordered_json out{
+      {"actors", in_own_process([&] { return measure_actors(count); })},
+      {"entities", in_own_process([&] { return measure_entities(count, busy); })}};
+    std::cout << out.dump(2) << '\n';
+    return out["entities"].contains("error") ? 1 : 0;
+  });
 }

@@ -2,9 +2,9 @@
 // with TLS, data on disk and default timers; one client writes without a pause; the leader is
 // killed (SIGKILL), or stands still (SIGSTOP), again and again. A gap is the longest time between
 // two writes that succeed one after the other.
+#include "bench/benchmark_main.hpp"
 #include "bench/failover/processes.hpp"
 
-#include <boost/program_options.hpp>
 #include <nlohmann/json.hpp>
 #include <unistd.h>
 
@@ -135,35 +135,15 @@ int run(const std::string& quorate, int repetitions, bool json) {
 } // namespace quorate::bench
 
 int main(int argc, char** argv) {
-  namespace po = boost::program_options;
+  using namespace quorate::bench;
   po::options_description known{"failover [OPTIONS]"};
-  known.add_options()("quorate",
-                      po::value<std::string>()->default_value("build/release/apps/quorate/quorate"),
-                      "the command")("repetitions", po::value<int>()->default_value(20),
-                                     "1 to 1,000")("json", "for programs")("help", "this text");
-  po::variables_map given;
-  try {
-    po::store(po::parse_command_line(argc, argv, known), given);
-  } catch (const po::error& wrong) {
-    std::cerr << "failover: " << wrong.what() << '\n';
-    return 2;
-  }
-  const auto repetitions = given["repetitions"].as<int>();
-  if (given.count("help") != 0 || repetitions < 1 || repetitions > 1'000) {
-    std::cout << known;
-    return given.count("help") != 0 ? 0 : 2;
-  }
-  const auto quorate = given["quorate"].as<std::string>();
-  if (::access(quorate.c_str(), X_OK) != 0) {
-    std::cerr << "failover: '" << quorate
-              << "' can't be run; build it, or say with --quorate where the command is\n";
-    return 2;
-  }
-  std::signal(SIGPIPE, SIG_IGN);
-  try {
-    return quorate::bench::run(quorate, repetitions, given.count("json") != 0);
-  } catch (const std::exception& x) {
-    std::cerr << "failover: " << x.what() << '\n';
-    return 1;
-  }
+  auto add = known.add_options();
+  add("quorate", po::value<std::string>()->default_value("build/release/apps/quorate/quorate"),
+      "the command");
+  add("repetitions", po::value<int>()->default_value(20), "1 to 1,000");
+  add("json", "for programs");
+  return benchmark_main(argc, argv, known, [](const po::variables_map& given) {
+    const auto repetitions = option_within(given, "repetitions", 1, 1'000);
+    return run(command_path(given), repetitions, given.count("json") != 0);
+  });
 }

@@ -1,6 +1,7 @@
 // procedures: measures the throughput of contended updates through procedures, compared with
 // compare-and-swap loops and with conflict-free transactions.
-#include <boost/program_options.hpp>
+#include "bench/benchmark_main.hpp"
+
 #include <nlohmann/json.hpp>
 #include <quorate/quorate.hpp>
 
@@ -178,38 +179,20 @@ nlohmann::ordered_json compare_workloads(std::size_t clients, double seconds) {
           {"transfer_ratio", moved.operations_per_second / apart.operations_per_second}};
 }
 
-int run(int argc, char** argv) {
-  namespace po = boost::program_options;
-  po::options_description known{"procedures [OPTIONS]"};
-  auto add = known.add_options();
-  add("clients", po::value<std::size_t>()->default_value(64), "1 to 10,000");
-  add("seconds", po::value<double>()->default_value(3), "for each of the five loads, up to 3,600");
-  add("help", "this text");
-  po::variables_map given;
-  po::store(po::parse_command_line(argc, argv, known), given);
-  const auto clients = given["clients"].as<std::size_t>();
-  const auto seconds = given["seconds"].as<double>();
-  const bool fits = clients >= 1 && clients <= 10'000 && seconds > 0 && seconds <= 3'600;
-  if (given.count("help") != 0 || !fits) {
-    (fits ? std::cout : std::cerr) << known;
-    return fits ? 0 : 2;
-  }
-  std::cout << compare_workloads(clients, seconds).dump(2) << '\n';
-  return 0;
-}
-
 } // namespace
 
 } // namespace quorate::bench
 
 int main(int argc, char** argv) {
-  try {
-    return quorate::bench::run(argc, argv);
-  } catch (const boost::program_options::error& wrong) {
-    std::cerr << "procedures: " << wrong.what() << '\n';
-    return 2;
-  } catch (const std::exception& failure) {
-    std::cerr << "procedures: " << failure.what() << '\n';
-    return 1;
-  }
+  using namespace quorate::bench;
+  po::options_description known{"procedures [OPTIONS]"};
+  auto add = known.add_options();
+  add("clients", po::value<std::size_t>()->default_value(64), "1 to 10,000");
+  add("seconds", po::value<double>()->default_value(3), "for each of the five loads, up to 3,600");
+  return benchmark_main(argc, argv, known, [](const po::variables_map& given) {
+    const auto clients = option_within<std::size_t>(given, "clients", 1, 10'000);
+    const auto seconds = option_within(given, "seconds", 0.001, 3'600.0);
+    std::cout << compare_workloads(clients, seconds).dump(2) << '\n';
+    return 0;
+  });
 }

@@ -1,12 +1,11 @@
 // queue: measures job throughput, the store's cost per job, and the cost of a large backlog.
+#include "bench/benchmark_main.hpp"
 #include "bench/own_process.hpp"
 #include "bench/queue/backlog.hpp"
 #include "bench/queue/throughput.hpp"
 
-#include <boost/program_options.hpp>
 #include <nlohmann/json.hpp>
 
-#include <csignal>
 #include <cstddef>
 #include <exception>
 #include <functional>
@@ -61,7 +60,7 @@ int run(const job_load& load, const backlog_size& many, bool json) {
 } // namespace quorate::bench
 
 int main(int argc, char** argv) {
-  namespace po = boost::program_options;
+  using namespace quorate::bench;
   po::options_description known{"queue [OPTIONS]"};
   auto add = known.add_options();
   add("jobs", po::value<std::size_t>()->default_value(50'000),
@@ -75,25 +74,12 @@ int main(int argc, char** argv) {
   add("timers", po::value<std::size_t>()->default_value(100'000),
       "schedules beside them, up to 1,000,000");
   add("json", "for programs");
-  add("help", "this text");
-  po::variables_map given;
-  try {
-    po::store(po::parse_command_line(argc, argv, known), given);
-  } catch (const po::error& wrong) {
-    std::cerr << "queue: " << wrong.what() << '\n';
-    return 2;
-  }
-  const auto jobs = given["jobs"].as<std::size_t>();
-  const quorate::bench::backlog_size many{given["waiting"].as<std::size_t>(),
-                                          given["timers"].as<std::size_t>()};
-  const auto batch_size = given["batch"].as<std::size_t>();
-  const auto in_flight = given["in-flight"].as<std::size_t>();
-  const bool valid = in_flight >= 3 && jobs <= 10'000'000 && batch_size >= 1 && batch_size <= 1'000
-                     && many.jobs <= 10'000'000 && many.schedules <= 1'000'000;
-  if (given.count("help") != 0 || !valid) {
-    std::cout << known;
-    return given.count("help") != 0 ? 0 : 2;
-  }
-  std::signal(SIGPIPE, SIG_IGN);
-  return quorate::bench::run({jobs, batch_size, in_flight}, many, given.count("json") != 0);
+  return benchmark_main(argc, argv, known, [](const po::variables_map& given) {
+    const auto jobs = option_within<std::size_t>(given, "jobs", 0, 10'000'000);
+    const auto batch_size = option_within<std::size_t>(given, "batch", 1, 1'000);
+    const auto in_flight = option_within<std::size_t>(given, "in-flight", 3, 10'000'000);
+    const backlog_size many{option_within<std::size_t>(given, "waiting", 0, 10'000'000),
+                            option_within<std::size_t>(given, "timers", 0, 1'000'000)};
+    return run({jobs, batch_size, in_flight}, many, given.count("json") != 0);
+  });
 }

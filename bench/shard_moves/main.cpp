@@ -1,19 +1,18 @@
 // shard_moves: measures how long shards have no owner after their process exits, and the cost of
 // many participants. The cluster is three `quorate serve` processes with TLS and data on disk; the
 // participants are its clients. The last figures come from 1,000 participants in one process.
+#include "bench/benchmark_main.hpp"
 #include "bench/failover/processes.hpp"
 #include "bench/own_process.hpp"
 #include "bench/shard_moves/crowd.hpp"
 #include "bench/shard_moves/workers.hpp"
 
-#include <boost/program_options.hpp>
 #include <nlohmann/json.hpp>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <chrono>
-#include <csignal>
 #include <iostream>
 #include <optional>
 #include <stdexcept>
@@ -187,7 +186,7 @@ int run(const std::string& quorate, int repetitions, std::uint32_t processes, bo
 } // namespace quorate::bench
 
 int main(int argc, char** argv) {
-  namespace po = boost::program_options;
+  using namespace quorate::bench;
   po::options_description known{"shard_moves [OPTIONS]"};
   auto add = known.add_options();
   add("quorate", po::value<std::string>()->default_value("build/release/apps/quorate/quorate"),
@@ -196,33 +195,9 @@ int main(int argc, char** argv) {
   add("processes", po::value<std::uint32_t>()->default_value(1'000),
       "that share 4,096 shards; 2 to 4,000");
   add("json", "for programs");
-  add("help", "this text");
-  po::variables_map given;
-  try {
-    po::store(po::parse_command_line(argc, argv, known), given);
-  } catch (const po::error& wrong) {
-    std::cerr << "shard_moves: " << wrong.what() << '\n';
-    return 2;
-  }
-  const auto repetitions = given["repetitions"].as<int>();
-  const auto processes = given["processes"].as<std::uint32_t>();
-  const bool valid = repetitions >= 1 && repetitions <= 1'000 && processes >= 2
-                     && processes <= 4'000;
-  if (given.count("help") != 0 || !valid) {
-    std::cout << known;
-    return given.count("help") != 0 ? 0 : 2;
-  }
-  const auto quorate = given["quorate"].as<std::string>();
-  if (::access(quorate.c_str(), X_OK) != 0) {
-    std::cerr << "shard_moves: '" << quorate
-              << "' can't be run; build it, or say with --quorate where the command is\n";
-    return 2;
-  }
-  std::signal(SIGPIPE, SIG_IGN);
-  try {
-    return quorate::bench::run(quorate, repetitions, processes, given.count("json") != 0);
-  } catch (const std::exception& x) {
-    std::cerr << "shard_moves: " << x.what() << '\n';
-    return 1;
-  }
+  return benchmark_main(argc, argv, known, [](const po::variables_map& given) {
+    const auto repetitions = option_within(given, "repetitions", 1, 1'000);
+    const auto process_count = option_within<std::uint32_t>(given, "processes", 2, 4'000);
+    return run(command_path(given), repetitions, process_count, given.count("json") != 0);
+  });
 }

@@ -7,20 +7,29 @@ import json
 import random
 import signal
 import subprocess
+import sys
 import tempfile
 import threading
 import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
+from functools import partial
 from pathlib import Path
 from typing import Any, Callable, Optional, Sequence
 from urllib.parse import quote
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
+import observing  # noqa: E402
+from launching import Process, kill, last_lines, member_arguments, spawn  # noqa: E402
+
 NODES = (1, 2, 3)
 NODE_PORT, API_PORT, MONITOR_PORT, QUEUE_PORT = 7640, 7650, 7660, 7670
+PORTS = {"api": API_PORT, "http": MONITOR_PORT, "queue_http": QUEUE_PORT}
 LEASE_SECONDS = 2
 TIMEOUT_SECONDS = 180
+
+wait_until = partial(observing.wait_until, interval=0.2, timeout=TIMEOUT_SECONDS)
 
 
 class AuditError(Exception):
@@ -56,19 +65,10 @@ def request(entity_set: str, entity: str, message: str, fields: Any, key: str = 
         time.sleep(0.05)
 
 
-def wait_until(holds: Callable[[], Any], goal: str) -> Any:
-    """Returns the first true result."""
-    deadline = time.monotonic() + TIMEOUT_SECONDS
-    while not (found := holds()):
-        require(time.monotonic() < deadline, f"timed out waiting until {goal}")
-        time.sleep(0.2)
-    return found
-
-
 class Cluster:
     def __init__(self, quorate: str, program: str, directory: Path) -> None:
         self.quorate, self.program, self.directory = quorate, program, directory
-        self.processes: dict[int, subprocess.Popen[bytes]] = {}
+        self.processes: dict[int, Process] = {}
         self.arguments: Sequence[str] = ()  # Further options of each process.
 
     def __enter__(self) -> "Cluster":
@@ -76,21 +76,17 @@ class Cluster:
 
     def __exit__(self, failure: Optional[type], *_: object) -> None:
         for process in self.processes.values():
-            process.kill()
-            process.wait()
+            kill(process)
         for log in sorted(self.directory.glob("*.log")) if failure else ():
-            print(log.name, *log.read_text(errors="replace").splitlines()[-30:], sep="\n")
+            print(log.name, last_lines(log), sep="\n")
+
+    def spawn_command(self, number: int, command: Sequence[Any], **options: Any) -> None:
+        self.processes[number] = spawn(command, self.directory / f"n{number}.log", **options)
 
     def spawn(self, *nodes: int) -> None:
-        initial = ",".join(f"n{node}=127.0.0.1:{NODE_PORT + node}" for node in NODES)
-        for node in nodes:
-            with open(self.directory / f"n{node}.log", "ab") as log:
-                self.processes[node] = subprocess.Popen(
-                    [self.program, "--name", f"n{node}", "--initial-nodes", initial,
-                     "--work-lease", f"{LEASE_SECONDS}s",  # Release 0.4.0 lacks the name --process-ttl.
-                     "--data-dir", str(self.directory / f"n{node}"),
-                     "--api", f"127.0.0.1:{API_PORT + node}", "--http", f"127.0.0.1:{MONITOR_PORT + node}",
-                     "--queue-http", f"127.0.0.1:{QUEUE_PORT + node}", *self.arguments], stderr=log)
+        for node in nodes:  # Release 0.4.0 lacks the name --process-ttl.
+            self.spawn_command(node, [self.program, *member_arguments(node, NODES, NODE_PORT, self.directory, **PORTS),
+                                      f"--work-lease={LEASE_SECONDS}s", *self.arguments])
 
     def start(self, *nodes: int) -> None:
         self.spawn(*nodes)

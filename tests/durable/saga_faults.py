@@ -8,7 +8,6 @@ import itertools
 import json
 import random
 import sqlite3
-import subprocess
 import sys
 import threading
 from collections import Counter
@@ -34,9 +33,7 @@ class Shop:
 
     def start_worker(self, number: int) -> None:
         urls = [f"http://127.0.0.1:{QUEUE_PORT + node}" for node in NODES]
-        with open(self.cluster.directory / "workers.log", "ab") as log:
-            self.cluster.processes[number] = subprocess.Popen(
-                [sys.executable, WORKER, self.database, *urls], stderr=log)
+        self.cluster.spawn_command(number, [sys.executable, WORKER, self.database, *urls])
 
     def kill_worker(self) -> None:
         number = random.choice((11, 12))

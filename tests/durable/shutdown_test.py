@@ -5,7 +5,6 @@ import json
 import re
 import shutil
 import signal
-import subprocess
 import sys
 import tempfile
 import threading
@@ -13,10 +12,11 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing
 from pathlib import Path
 
-from fault_cluster import API_PORT, MONITOR_PORT, NODE_PORT, NODES, QUEUE_PORT, TIMEOUT_SECONDS, fetch, wait_until
+from fault_cluster import (API_PORT, MONITOR_PORT, NODE_PORT, NODES, PORTS, QUEUE_PORT, TIMEOUT_SECONDS, fetch,
+                           wait_until)
+from launching import Process, member_arguments, spawn
 
 MANUAL = Path(__file__).resolve().parents[2] / "docs/deployment.md"
-PORTS = {"--api": API_PORT, "--http": MONITOR_PORT, "--queue-http": QUEUE_PORT}
 
 
 class Service(ExitStack):
@@ -24,18 +24,14 @@ class Service(ExitStack):
         super().__init__()
         self.saga = saga
         self.directory = Path(self.enter_context(tempfile.TemporaryDirectory()))
-        self.processes: dict[int, subprocess.Popen[bytes]] = {}
+        self.processes: dict[int, Process] = {}
 
-    def spawn(self, *command: str) -> "subprocess.Popen[bytes]":
-        process = self.enter_context(subprocess.Popen(command, cwd=self.directory))
-        self.callback(process.kill)
-        return process
+    def spawn(self, *command: str) -> Process:
+        return spawn(command, cleanup=self, cwd=self.directory)
 
     def start(self, node: int, *options: str) -> None:
-        initial = ",".join(f"n{each}=127.0.0.1:{NODE_PORT + each}" for each in NODES)
         self.processes[node] = self.spawn(
-            self.saga, f"--name=n{node}", f"--initial-nodes={initial}", f"--data-dir=n{node}", "--log-level=warning",
-            *(f"{option}=127.0.0.1:{port + node}" for option, port in PORTS.items()), *options)
+            self.saga, *member_arguments(node, NODES, NODE_PORT, **PORTS), "--log-level=warning", *options)
 
     def start_all(self, *options: str) -> None:
         for node in NODES:

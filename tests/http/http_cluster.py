@@ -14,10 +14,10 @@ from contextlib import chdir, closing
 from pathlib import Path
 from typing import Any, Callable, NamedTuple, Optional
 
-from fault_cluster import API_PORT, MONITOR_PORT, NODE_PORT, QUEUE_PORT, TIMEOUT_SECONDS, Cluster, fetch, wait_until
-
-sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
-from observing import metric_in  # noqa: E402
+from fault_cluster import (API_PORT, MONITOR_PORT, NODE_PORT, PORTS, QUEUE_PORT, TIMEOUT_SECONDS, Cluster, fetch,
+                           wait_until)
+from launching import member_arguments
+from observing import metric_in
 
 # The ports of the first process.
 ENTITIES, QUEUES, CONSOLE = API_PORT + 1, QUEUE_PORT + 1, MONITOR_PORT + 1
@@ -111,18 +111,13 @@ class HttpCluster(Cluster):
         self.tls: Optional[ssl.SSLContext] = None
 
     def command_line(self, program: str, node: int = 1, count: int = 1) -> list[str]:
-        initial = ",".join(f"n{each}=127.0.0.1:{NODE_PORT + each}" for each in range(1, count + 1))
-        return [program, f"--name=n{node}", f"--initial-nodes={initial}", f"--data-dir=n{node}", "--process-ttl=2m",
-                "--request-timeout=30s", f"--http=127.0.0.1:{MONITOR_PORT + node}",
-                f"--api=127.0.0.1:{API_PORT + node}", f"--queue-http=127.0.0.1:{QUEUE_PORT + node}",
-                *self.certificate_options(f"n{node}")]
+        return [program, *member_arguments(node, range(1, count + 1), NODE_PORT, **PORTS), "--process-ttl=2m",
+                "--request-timeout=30s", *self.certificate_options(f"n{node}")]
 
     def launch(self, programs: list[str], *options: str) -> None:
         """Starts one process of each program, and waits until all are ready."""
         for node, program in enumerate(programs, 1):
-            with open(f"n{node}.log", "ab") as log:
-                self.processes[node] = subprocess.Popen([*self.command_line(program, node, len(programs)), *options],
-                                                        stderr=log)
+            self.spawn_command(node, [*self.command_line(program, node, len(programs)), *options])
         wait_until(lambda: all(map(self.serves, self.processes)), "the processes are ready")
 
     def serves(self, node: int) -> bool:

@@ -164,8 +164,7 @@ def a_development_node_keeps_its_rows_in_a_backup(cluster: HttpCluster) -> None:
     def start(*options: str) -> None:
         ports = {"LISTEN": NODE_PORT + 1, "API": ENTITIES, "HTTP": CONSOLE}
         environment = os.environ | {f"QUORATE_{name}": f"127.0.0.1:{port}" for name, port in ports.items()}
-        with open("dev.log", "ab") as log:
-            cluster.processes[1] = subprocess.Popen([cluster.chat, "--dev", *options], env=environment, stderr=log)
+        cluster.spawn_command(1, [cluster.chat, "--dev", *options], env=environment)
         wait_until(lambda: cluster.serves(1), "the process is ready")
 
     refused = subprocess.run([cluster.chat, "--dev", "--history=0"], capture_output=True, text=True, check=False)

@@ -343,10 +343,9 @@ def keeps_old_hosts_out(case: Case) -> None:
     case.await_eviction()
     for node in NODES:
         cluster.stop(node, signal.SIGTERM)
-        with open(cluster.directory / f"n{node}.log", "ab") as log:
-            cluster.processes[node] = subprocess.Popen(
-                [cluster.quorate, "serve", "--name", f"n{node}", "--listen", f"127.0.0.1:{NODE_PORT + node}", "--http",
-                 "off", "--data-dir", str(cluster.directory / f"n{node}")], stderr=log)
+        cluster.spawn_command(node, [
+            cluster.quorate, "serve", "--name", f"n{node}", "--listen", f"127.0.0.1:{NODE_PORT + node}", "--http",
+            "off", "--data-dir", cluster.directory / f"n{node}"])
     wait_until(lambda: not cluster.command("shard", "ls", "accounts")["sets"][0]["members"], "the set is empty")
     for name, program, advice in (("old", old_program, "hash"), ("plain", new_program, "durable_options::database")):
         done = subprocess.run(

@@ -1,13 +1,10 @@
-// A process that adds and runs jobs of the queue `chaos`, for the scripts in this directory:
-//
-//   queue_load --cluster ADDRESSES --name NAME    as a client of remote nodes
-//   queue_load --name NAME --initial-nodes ...    with an embedded node
+// A process that adds and runs jobs of the queue `chaos`, for the scripts in this directory.
 //
 // Prints `added NAME` for each acknowledged job. With `--witness`, it checks the queue's history
 // instead (queue_witness.hpp).
 #include "tests/queues/queue_witness.hpp"
+#include "tests/support/cluster_process.hpp"
 
-#include <quorate/node_options_description.hpp>
 #include <quorate/queue.hpp>
 #include <quorate/quorate.hpp>
 #include <unistd.h>
@@ -15,7 +12,6 @@
 #include <algorithm>
 #include <atomic>
 #include <chrono>
-#include <csignal>
 #include <iostream>
 #include <optional>
 #include <random>
@@ -27,11 +23,7 @@ namespace {
 
 namespace po = boost::program_options;
 using namespace std::chrono_literals;
-
-int report_failure(const quorate::error& why) {
-  std::cerr << "queue_load: " << to_string(why) << '\n';
-  return 1;
-}
+using cluster_process::report_failure;
 
 class random_numbers {
 public:
@@ -120,11 +112,10 @@ int run_history_checker(quorate::client store, const std::string& file,
 
 /// Runs until SIGTERM.
 int run_until_signal(const quorate::client& store, const std::string& name,
-                     const po::variables_map& line, const sigset_t& all_signals) {
+                     const po::variables_map& line) {
   std::atomic<bool> stopping{false};
   const auto wait_for_end = [&] {
-    int signal = 0;
-    sigwait(&all_signals, &signal);
+    cluster_process::wait_for_sigterm();
     stopping = true;
   };
   if (line.count("witness") > 0) {
@@ -160,59 +151,16 @@ int run_until_signal(const quorate::client& store, const std::string& name,
   return 0;
 }
 
-int run_as_client(const std::string& addresses, const quorate::node_options& like,
-                  const po::variables_map& line, const sigset_t& stop_signals) {
-  quorate::remote_options remote;
-  for (std::size_t from = 0; from < addresses.size();) {
-    const auto comma = std::min(addresses.find(',', from), addresses.size());
-    remote.addresses.push_back(addresses.substr(from, comma - from));
-    from = comma + 1;
-  }
-  remote.work_name = like.name;
-  remote.work_lease = like.work_lease;
-  remote.deadline = 30s;
-  auto cluster = quorate::remote_cluster::connect(remote);
-  return cluster ? run_until_signal(cluster->client(), like.name, line, stop_signals)
-                 : report_failure(cluster.error());
-}
-
-int run_with_node(const quorate::node_options& options, const po::variables_map& line,
-                  const sigset_t& stop_signals) {
-  auto node = quorate::node::start(options);
-  if (!node)
-    return report_failure(node.error());
-  if (const auto joined = node->wait_until_joined(10min); !joined)
-    return report_failure(joined.error());
-  const auto result = run_until_signal(node->client(), options.name, line, stop_signals);
-  const auto stopped = node->stop();
-  return stopped ? result : report_failure(stopped.error());
-}
-
 } // namespace
 
 int main(int argc, char** argv) {
-  // Block the signal before any thread starts, so that all threads inherit the mask.
-  sigset_t stop_signals;
-  sigemptyset(&stop_signals);
-  sigaddset(&stop_signals, SIGTERM);
-  pthread_sigmask(SIG_BLOCK, &stop_signals, nullptr);
-
-  auto known = quorate::node_options_description();
+  po::options_description known;
   auto add = known.add_options();
-  add("cluster", po::value<std::string>(), "addresses of a cluster elsewhere");
   add("at-a-time", po::value<std::size_t>()->default_value(4), "jobs that it does; 0: none");
   add("adds-while", po::value<std::string>()->default_value("adding"),
       "adds jobs while that file is there");
   add("pause-ms", po::value<std::uint32_t>()->default_value(50), "between two that it adds");
   add("value-bytes", po::value<std::size_t>()->default_value(100), "of each job");
   add("witness", "only looks at what happens, and has a schedule");
-  const auto line = quorate::parse_command_line({argv + 1, argv + argc}, known);
-  if (!line)
-    return report_failure(line.error());
-  const auto options = quorate::read_options<quorate::node_options>(*line);
-  if (!options)
-    return report_failure(options.error());
-  return line->count("cluster") > 0
-           ? run_as_client((*line)["cluster"].as<std::string>(), *options, *line, stop_signals)
-           : run_with_node(*options, *line, stop_signals);
+  return cluster_process::run(argc, argv, known, run_until_signal);
 }

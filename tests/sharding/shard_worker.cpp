@@ -1,21 +1,17 @@
-// A process that joins a shard set, for the test scripts in this directory:
-//
-//   shard_worker --cluster ADDRESSES --name NAME    as a client of remote nodes
-//   shard_worker --name NAME --initial-nodes ...    with an embedded node
+// A process that joins a shard set, for the test scripts in this directory.
 //
 // Prints a line, with the time in milliseconds, when a shard starts or stops, and when the store
 // refuses a fenced write:
 //
 //   1766394000123 begins 7 4711
 #include "tests/sharding/call_load.hpp"
+#include "tests/support/cluster_process.hpp"
 
-#include <quorate/node_options_description.hpp>
 #include <quorate/quorate.hpp>
 #include <unistd.h>
 
 #include <atomic>
 #include <chrono>
-#include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <iostream>
@@ -30,6 +26,7 @@ namespace {
 
 namespace po = boost::program_options;
 using namespace std::chrono_literals;
+using cluster_process::report_failure;
 
 /// Prints with a single write, so that lines of different threads don't interleave.
 void print_event(const std::string& event, const quorate::shard& shard) {
@@ -40,11 +37,6 @@ void print_event(const std::string& event, const quorate::shard& shard) {
                     + std::to_string(shard.token.value) + '\n';
   std::fputs(line.c_str(), stdout);
   static_cast<void>(std::fflush(stdout));
-}
-
-int report_failure(const quorate::error& why) {
-  std::cerr << "shard_worker: " << to_string(why) << '\n';
-  return 1;
 }
 
 /// The shards that this process owns, according to its callbacks.
@@ -97,8 +89,8 @@ int call_once(const quorate::shards& all, const std::string& key) {
 }
 
 /// Joins the shard set, and runs until SIGTERM.
-int run_worker(const quorate::client& store, const std::string& name, const po::variables_map& line,
-               const sigset_t& stop_signal) {
+int run_worker(const quorate::client& store, const std::string& name,
+               const po::variables_map& line) {
   owned_shard_tracker owned;
   quorate::shards_options options;
   options.count = line["shards"].as<std::uint32_t>();
@@ -130,8 +122,7 @@ int run_worker(const quorate::client& store, const std::string& name, const po::
     calls.start(*set, line.count("chains") > 0);
   std::atomic<bool> has_to_end{false};
   std::thread writes{[&] { write_with_delayed_tokens(store, owned, has_to_end); }};
-  int signal = 0;
-  sigwait(&stop_signal, &signal);
+  cluster_process::wait_for_sigterm();
   has_to_end = true;
   writes.join();
   calls.stop();
@@ -139,47 +130,11 @@ int run_worker(const quorate::client& store, const std::string& name, const po::
   return 0;
 }
 
-int run_as_client(const std::string& addresses, const quorate::node_options& like,
-                  const po::variables_map& line, const sigset_t& stop_signal) {
-  quorate::remote_options options;
-  for (std::size_t from = 0; from < addresses.size();) {
-    const auto comma = std::min(addresses.find(',', from), addresses.size());
-    options.addresses.push_back(addresses.substr(from, comma - from));
-    from = comma + 1;
-  }
-  options.work_name = like.name;
-  options.work_lease = like.work_lease;
-  options.tls = like.tls;
-  options.deadline = 30s;
-  auto cluster = quorate::remote_cluster::connect(options);
-  return cluster ? run_worker(cluster->client(), like.name, line, stop_signal)
-                 : report_failure(cluster.error());
-}
-
-int run_with_node(const quorate::node_options& options, const po::variables_map& line,
-                  const sigset_t& stop_signal) {
-  auto node = quorate::node::start(options);
-  if (!node)
-    return report_failure(node.error());
-  if (const auto joined = node->wait_until_joined(1min); !joined)
-    return report_failure(joined.error());
-  const auto result = run_worker(node->client(), options.name, line, stop_signal);
-  const auto stopped = node->stop();
-  return stopped ? result : report_failure(stopped.error());
-}
-
 } // namespace
 
 int main(int argc, char** argv) {
-  // Block SIGTERM before any thread starts, so that all threads inherit the mask.
-  sigset_t stop_signal;
-  sigemptyset(&stop_signal);
-  sigaddset(&stop_signal, SIGTERM);
-  pthread_sigmask(SIG_BLOCK, &stop_signal, nullptr);
-
-  auto known = quorate::node_options_description();
+  po::options_description known;
   auto add = known.add_options();
-  add("cluster", po::value<std::string>(), "addresses of a cluster elsewhere");
   add("shards", po::value<std::uint32_t>()->default_value(12), "how many all processes share");
   add("patience-ms", po::value<std::uint32_t>()->default_value(30'000), "for callbacks");
   add("weight", po::value<std::uint32_t>()->default_value(1), "of this one's part");
@@ -188,13 +143,5 @@ int main(int argc, char** argv) {
   add("ask", po::value<std::string>(), "only make one call, for this key");
   add("dies", "as soon as a shard begins");
   add("hangs", "as soon as a shard begins");
-  const auto line = quorate::parse_command_line({argv + 1, argv + argc}, known);
-  if (!line)
-    return report_failure(line.error());
-  const auto options = quorate::read_options<quorate::node_options>(*line);
-  if (!options)
-    return report_failure(options.error());
-  return line->count("cluster") > 0
-           ? run_as_client((*line)["cluster"].as<std::string>(), *options, *line, stop_signal)
-           : run_with_node(*options, *line, stop_signal);
+  return cluster_process::run(argc, argv, known, run_worker);
 }

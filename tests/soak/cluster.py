@@ -5,11 +5,15 @@ import json
 import os
 import select
 import subprocess
+import sys
 import time
 from contextlib import closing
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Callable, Optional
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
+from launching import Process, kill, spawn  # noqa: E402
 
 Json = dict[str, Any]
 
@@ -74,19 +78,16 @@ class Node:
             "prlimit", f"--data={4 * caps.memory}", "--core=0", *command, "--name", self.name,
             "--listen", f"127.0.0.1:{NODE_PORT + number}", "--http", f"127.0.0.1:{HTTP_PORT + number}",
             "--memory-limit", f"{caps.memory_limit}B", "--work-lease", "5s"]
-        self.process: Optional[subprocess.Popen[bytes]] = None
+        self.process: Optional[Process] = None
         self.port_allowance = 0  # The memory that the manual grants to a busy port, in addition to the cap.
 
     def start(self) -> None:
-        with open(self.log, "ab") as log:
-            self.process = subprocess.Popen(self.command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log,
-                                            bufsize=0)
+        self.process = spawn(self.command, self.log, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)
 
     def kill(self) -> None:
         process, self.process = self.process, None
         if process:
-            process.kill()
-            process.wait()
+            kill(process)
 
     def status(self) -> Optional[Json]:
         response = fetch(HTTP_PORT + self.number, "/status", timeout=2)

@@ -8,15 +8,12 @@ import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import Callable, Iterable
+from typing import Iterable
 
-from cluster import HTTP_PORT, MIB, Caps, Cluster, Response, fetch, retry
+from cluster import HTTP_PORT, MIB, Caps, Cluster, fetch, retry
 from limit_phases import Limits
+from observing import wait_until
 from workload import with_prefix
-
-
-def wait_until(condition: Callable[[], object], goal: str) -> None:
-    retry(lambda: Response(200 if condition() else 0, {}), goal)
 
 
 class SingleNode(unittest.TestCase):
@@ -76,7 +73,7 @@ class SingleNode(unittest.TestCase):
         self.damage_snapshot()
         backup.communicate()
         self.assertNotEqual(backup.returncode, 0)
-        wait_until(lambda: "event=storage_damaged" in self.node.log.read_text(), "waiting for the log line")
+        wait_until(lambda: "event=storage_damaged" in self.node.log.read_text(), "the damage is logged")
 
     def a_damaged_snapshot_is_diagnosed(self) -> None:
         self.put_mebibytes(48)  # The snapshot replaces the start of this log.
@@ -86,8 +83,8 @@ class SingleNode(unittest.TestCase):
         report = subprocess.run([self.cluster.quorate, "recover", "inspect", self.node.disk], capture_output=True)
         self.assertIn(b"the snapshot file fails its checksum", report.stdout)
         self.node.start()
-        wait_until(lambda: "quorate_halted 1" in fetch(HTTP_PORT + 1, "/metrics").body["message"], "scraping the halt")
-        wait_until(self.is_idle, "waiting for idle threads")
+        wait_until(lambda: "quorate_halted 1" in fetch(HTTP_PORT + 1, "/metrics").body["message"], "the metrics say so")
+        wait_until(self.is_idle, "the threads are idle")
 
     def is_idle(self) -> bool:
         def used_ticks() -> int:

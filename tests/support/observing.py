@@ -7,8 +7,9 @@ from typing import Any, Callable
 TIMEOUT_SECONDS = 90
 
 
-def wait_until(holds: Callable[[], Any], goal: str, interval: float = 0.05) -> Any:
-    deadline = time.monotonic() + TIMEOUT_SECONDS
+def wait_until(holds: Callable[[], Any], goal: str, interval: float = 0.05, timeout: float = TIMEOUT_SECONDS) -> Any:
+    """Returns the first true result."""
+    deadline = time.monotonic() + timeout
     while not (value := holds()):
         if time.monotonic() > deadline:
             raise TimeoutError(f"timed out waiting until {goal}")

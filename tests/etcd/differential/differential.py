@@ -63,7 +63,7 @@ def main() -> None:
             comparison = run_seed(seed, arguments)
             counts += comparison.counts
             tolerated += comparison.tolerated
-        except Failure as failure:
+        except (Failure, TimeoutError) as failure:
             print(f"FAILED with --seed {seed} --requests {arguments.requests}: {failure}", flush=True)
             failed_seeds.append(seed)
     print(f"compared: {dict(counts.most_common())}\ntolerated: {dict(tolerated.most_common())}")

@@ -3,17 +3,23 @@
 import base64
 import http.client
 import json
-import subprocess
-import time
+import sys
 from contextlib import closing
+from functools import partial
 from pathlib import Path
-from typing import Any, Callable, Generator
+from typing import Any, Generator
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "support"))
+import observing  # noqa: E402
+from launching import kill, last_lines, member_arguments, spawn  # noqa: E402
 
 Json = dict[str, Any]
 
 TIMEOUT_SECONDS = 120  # Only catches a hang.
 FIRST_PORT = 7700
 DEADLINE_EXCEEDED, UNAVAILABLE = 4, 14
+
+wait_until = partial(observing.wait_until, timeout=TIMEOUT_SECONDS)
 
 
 class Failure(Exception):
@@ -32,14 +38,6 @@ def decode(text: str) -> bytes:
     return base64.b64decode(text)
 
 
-def wait_until(holds: Callable[[], bool], goal: str) -> None:
-    deadline = time.monotonic() + TIMEOUT_SECONDS
-    while not holds():
-        if time.monotonic() > deadline:
-            raise Failure(f"timed out waiting until {goal}")
-        time.sleep(0.05)
-
-
 class Server:
     """One process with an etcd endpoint."""
 
@@ -49,17 +47,14 @@ class Server:
         self.start()
 
     def start(self) -> None:
-        with open(self.log, "ab") as log:
-            self.process = subprocess.Popen(self.command, stdout=log, stderr=log)
+        self.process = spawn(self.command, self.log)
 
     def kill(self) -> None:
-        self.process.kill()
-        self.process.wait()
+        kill(self.process)
 
     def require_running(self) -> None:
         if self.process.poll() is not None:
-            last_lines = "\n".join(self.log.read_text(errors="replace").splitlines()[-20:])
-            raise Failure(f"{self.name} has exited with {self.process.returncode}:\n{last_lines}")
+            raise Failure(f"{self.name} has exited with {self.process.returncode}:\n{last_lines(self.log)}")
 
     def is_ready(self) -> bool:
         try:
@@ -100,8 +95,6 @@ def start_etcd(program: str, directory: Path) -> Server:
 
 
 def start_member(program: str, number: int, members: int, directory: Path) -> Server:
-    nodes = ",".join(f"n{each}=127.0.0.1:{FIRST_PORT + 10 + each}" for each in range(1, members + 1))
-    name, port = f"n{number}", FIRST_PORT + number
-    return Server(name, [
-        program, "serve", "--name", name, "--initial-nodes", nodes, "--data-dir", str(directory / name),
-        "--etcd", f"127.0.0.1:{port}", "--http", "off", "--snapshot-entries", "100"], port, directory)
+    arguments = member_arguments(number, range(1, members + 1), FIRST_PORT + 10, directory, etcd=FIRST_PORT)
+    return Server(f"n{number}", [program, "serve", *arguments, "--http", "off", "--snapshot-entries", "100"],
+                  FIRST_PORT + number, directory)
