@@ -20,6 +20,7 @@ evidence all_is_well() {
   for (const char* name : {"n4", "n5", "n6", "n2"})
     found.replicas.push_back({name, log_index{900}, revision{812}, 0xabcdU});
   found.transitions = {{"park", 1}};
+  found.requests.confirmed = found.requests.stored = {7, 9};
   return found;
 }
 
@@ -64,6 +65,22 @@ TEST(verdict, needs_every_act) {
   EXPECT_THAT(failing(found), HasSubstr("acts: 3 of 4 acts happened"));
   found.acts.push_back({"the last act", false, "nobody came"});
   EXPECT_THAT(failing(found), HasSubstr("3 of 4 acts happened; the last act: nobody came"));
+}
+
+TEST(verdict, needs_each_confirmed_request_once_in_its_own_counter) {
+  auto found = all_is_well();
+  found.requests.stored = {7, 8};
+  EXPECT_THAT(failing(found), HasSubstr("16 requests confirmed to the callers, 15 counted"));
+  found.requests.stored = {8, 8}; // A duplicate hides the loss in the sum.
+  EXPECT_THAT(failing(found), HasSubstr("a counter differs"));
+}
+
+TEST(verdict, needs_requests_of_which_none_has_failed) {
+  auto found = all_is_well();
+  found.requests.failure = "a request has failed";
+  EXPECT_THAT(failing(found), HasSubstr("; a request has failed"));
+  found.requests = {};
+  EXPECT_THAT(failing(found), HasSubstr("requests: 0 requests"));
 }
 
 evidence of_a_continuation() {

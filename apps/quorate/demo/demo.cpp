@@ -2,6 +2,7 @@
 
 #include "apps/quorate/demo/acts.hpp"
 #include "apps/quorate/demo/continuation.hpp"
+#include "apps/quorate/demo/counter_load.hpp"
 #include "apps/quorate/demo/proof.hpp"
 
 #include <chrono>
@@ -47,14 +48,23 @@ local_cluster_options options_for(const demo_settings& settings) {
   return options;
 }
 
-std::vector<act_outcome> play(stage& on, const demo_settings& settings, cast& roles,
-                              const entries& all) {
-  std::vector<act_outcome> outcomes;
+void report_requests(narrator& out, const request_counts& so_far) {
+  out.note(std::to_string(sum_of(so_far.confirmed))
+           + " durable requests confirmed so far; the slowest took "
+           + std::to_string(so_far.latency_max.count()) + " ms");
+}
+
+evidence play(stage& on, const demo_settings& settings, cast& roles, const entries& all) {
+  evidence found;
+  auto& outcomes = found.acts;
   on.out().act(0, "Growth: nodes join automatically up to the target, while the keys are loaded");
   if (auto grown = grow(on, settings, all); !grown) {
     outcomes.push_back({"growth", false, to_string(grown.error())});
-    return outcomes;
+    return found;
   }
+  on.out().note("from now on, callers increment counters, which are durable entities");
+  counter_load requests{on.cluster().client()};
+  report_requests(on.out(), requests.await_progress());
   for (const auto& next : scenes) {
     on.out().act(static_cast<int>(outcomes.size()) + 1, next.title);
     const auto played = next.play(on, settings, roles);
@@ -62,8 +72,10 @@ std::vector<act_outcome> play(stage& on, const demo_settings& settings, cast& ro
       {next.title, static_cast<bool>(played), played ? std::string{} : to_string(played.error())});
     if (!played)
       break; // The following acts rest on this one.
+    report_requests(on.out(), requests.await_progress());
   }
-  return outcomes;
+  found.requests = requests.finish();
+  return found;
 }
 
 } // namespace
@@ -91,7 +103,7 @@ int run_demo(const demo_settings& settings) {
   if (goes_on)
     so_far.continued = go_on(on, settings, *input, missing);
   else
-    so_far.acts = play(on, settings, roles, *input);
+    so_far = play(on, settings, roles, *input);
   const bool ends_early = so_far.continued && !so_far.continued->trouble.empty();
   const auto found = judge(ends_early ? std::move(so_far)
                                       : gather(on, settings, roles, std::move(so_far)));

@@ -36,11 +36,12 @@ po::options_description options_into(demo_settings& settings) {
 void print_demo_help(const po::options_description& options) {
   std::cout
     << "usage: quorate demo [--nodes N] [--target N] [--input FILE] [--data-dir DIR] [--json]\n\n"
-       "Runs a cluster in this process. Nodes join automatically while data is loaded; a\n"
-       "member is parked; the members are reconfigured just after a new node registers;\n"
-       "the leader is killed; the parked node is activated. The demo prints every\n"
-       "transition, and finally verifies the data. With --data-dir you can kill it at any\n"
-       "moment: the next run resumes from the disk.\n\n"
+       "Runs a cluster in this process. Nodes join automatically while data is loaded, and\n"
+       "durable entities then serve requests. Meanwhile a member is parked; the members are\n"
+       "reconfigured just after a new node registers; the leader is killed, and a spare takes\n"
+       "over; the parked node is activated. The demo prints every transition, and finally\n"
+       "verifies the data and the count of the requests. With --data-dir you can kill it at\n"
+       "any moment: the next run resumes from the disk, and verifies the loaded data.\n\n"
     << options
     << "\n"
        "Exit codes: 0 all checks passed, 1 a check failed, 2 usage error or invalid "

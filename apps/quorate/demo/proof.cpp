@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <thread>
 #include <utility>
 
@@ -27,6 +28,22 @@ void look_at_members(const nodes_view& view, const stage& on, const cast& who, e
   }
 }
 
+/// Counts the store's keys, except those that the library keeps for the durable entities.
+result<std::size_t> count_user_keys(client store, const entries& input) {
+  const auto internal = prefix("_quorate/");
+  auto count = static_cast<std::size_t>(
+    std::distance(input.lower_bound(internal.from), input.lower_bound(internal.to)));
+  range_options options;
+  options.count_only = true;
+  for (const auto& keys : {key_range{"", internal.from}, key_range{internal.to, ""}}) {
+    const auto read = store.range(keys, options);
+    if (!read)
+      return read.error();
+    count += read->count;
+  }
+  return count;
+}
+
 void compare_keys(stage& on, const demo_settings& settings, evidence& found) {
   auto trouble = [&found](const std::string& sentence) {
     found.load_trouble += (found.load_trouble.empty() ? "" : "; ") + sentence;
@@ -42,6 +59,10 @@ void compare_keys(stage& on, const demo_settings& settings, evidence& found) {
     found.keys_equal = compared->equal;
   else
     trouble("comparing stopped: " + to_string(compared.error()));
+  if (const auto count = count_user_keys(on.cluster().client(), *anew))
+    found.keys_in_store = *count;
+  else
+    trouble("counting stopped: " + to_string(count.error()));
 }
 
 /// Names of the nodes that have the log by the table and whose process runs.
@@ -89,7 +110,6 @@ void compare_replicas(stage& on, evidence& found) {
       if (states) {
         for (const auto& one : *states)
           found.replicas.push_back({one.name, one.applied, one.store, one.state_hash});
-        found.keys_in_store = states->front().keys;
         found.replica_trouble.clear();
         return;
       }

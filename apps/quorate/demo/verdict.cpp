@@ -1,6 +1,7 @@
 #include "apps/quorate/demo/verdict.hpp"
 
 #include <algorithm>
+#include <numeric>
 
 namespace quorate::app {
 
@@ -37,6 +38,17 @@ check acts_check(const evidence& found) {
   return {"acts", happened == acts_all && found.acts.size() == acts_all,
           std::to_string(happened) + " of " + std::to_string(acts_all) + " acts happened"
             + trouble};
+}
+
+check requests_check(const request_counts& found) {
+  const auto confirmed = sum_of(found.confirmed);
+  auto text = std::to_string(confirmed) + " requests confirmed to the callers, "
+              + std::to_string(sum_of(found.stored)) + " counted by the durable entities";
+  if (!found.failure.empty())
+    return {"requests", false, text + "; " + found.failure};
+  if (found.confirmed != found.stored)
+    return {"requests", false, text + "; a counter differs from its caller's count"};
+  return {"requests", confirmed != 0, text + "; no request failed"};
 }
 
 check continuation_check(const continuation& found) {
@@ -91,8 +103,9 @@ check hashes_check(const evidence& found) {
 
 std::vector<check> checks_of(const evidence& found) {
   if (!found.continued)
-    return {members_check(found), fresh_check(found), acts_check(found), keys_check(found),
-            hashes_check(found)};
+    return {
+      members_check(found),           fresh_check(found), acts_check(found), keys_check(found),
+      requests_check(found.requests), hashes_check(found)};
   std::vector<check> out{continuation_check(*found.continued)};
   if (found.continued->counted)
     out.push_back(found_check(*found.continued));
@@ -105,6 +118,10 @@ std::vector<check> checks_of(const evidence& found) {
 }
 
 } // namespace
+
+std::uint64_t sum_of(const std::vector<std::uint64_t>& counts) {
+  return std::accumulate(counts.begin(), counts.end(), std::uint64_t{0});
+}
 
 verdict judge(const evidence& found) {
   verdict result;

@@ -3,6 +3,7 @@
 
 #include "quorate/types.hpp"
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -35,6 +36,16 @@ struct replica_hash {
   std::uint64_t hash = 0;
 };
 
+/// The increments of the durable counters. Each list has one element per counter.
+struct request_counts {
+  std::vector<std::uint64_t> confirmed; ///< As the callers have counted them.
+  std::vector<std::uint64_t> stored;    ///< The counters' final values.
+  std::chrono::milliseconds latency_max{};
+  std::string failure; ///< Empty if every request has succeeded.
+};
+
+std::uint64_t sum_of(const std::vector<std::uint64_t>& counts);
+
 /// All that the verdict depends on.
 struct evidence {
   std::size_t members = 0;
@@ -50,6 +61,7 @@ struct evidence {
   std::vector<replica_hash> replicas;
   std::string replica_trouble; ///< Why not all of them could be asked at one revision, if so.
   std::map<std::string, std::uint64_t> transitions; ///< Committed ones, by kind.
+  request_counts requests;
 };
 
 /// One thing that had to hold, and a sentence with the numbers.
