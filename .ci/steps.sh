@@ -5,9 +5,9 @@
 # processors, not counting the steps that it needs; split a step that outgrows that.
 step_table=$(cat <<'END'
 format               first       .                        C++ format
-scripts              first       .                        lint of shell, Python and JavaScript
 test                 first       .                        scripts/test
 build                first       .                        all other programs and tests
+scripts              tests       .                        lint of shell, Python and JavaScript
 process-tests        tests       build                    the other tests, most of them with real processes
 simulator            tests       build                    1,500 seeds
 api-reference        tests       build                    Doxygen finds no error

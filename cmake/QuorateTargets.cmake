@@ -15,6 +15,12 @@ if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
         env "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" CCACHE_NOHASHDIR=1 CCACHE_NODEPEND=1
         CCACHE_SLOPPINESS=pch_defines,time_macros "${QUORATE_CCACHE}")
   endif()
+  # Clang needs about 15 % less time with jemalloc and huge pages. GCC gains nothing.
+  find_library(QUORATE_COMPILER_MALLOC libjemalloc.so)
+  mark_as_advanced(QUORATE_COMPILER_MALLOC)
+  if(QUORATE_COMPILER_MALLOC AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND NOT CMAKE_CROSSCOMPILING)
+    list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER env "LD_PRELOAD=${QUORATE_COMPILER_MALLOC}" MALLOC_CONF=thp:always)
+  endif()
 endif()
 
 # Known to GCC and Clang alike. No -Wpedantic: in C++17 it forbids QUORATE_CHECK(condition) without

@@ -55,8 +55,30 @@ function(quorate_add_test_parts name label)
   endforeach()
 endfunction()
 
+# Precompiles GoogleTest and common headers for the tests of the preset `unity` with Clang. All test programs of a `kind`
+# share the result; the other arguments are that kind's compiler options. CMake's own precompiled headers contain the
+# clone's path, so ccache would miss in other clones. These are made only of system headers. Call it in the
+# top directory, to which ccache makes the paths in the dependency file relative.
+function(quorate_precompile_test_headers kind)
+  if(NOT (CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_UNITY_BUILD AND QUORATE_OPTIMIZED STREQUAL "runtime"
+          AND CMAKE_BUILD_TYPE STREQUAL "Debug") OR QUORATE_SANITIZE OR CMAKE_CXX_FLAGS OR CMAKE_DISABLE_PRECOMPILE_HEADERS)
+    return()
+  endif()
+  set(file "${PROJECT_BINARY_DIR}/${kind}_tests.pch")
+  set(includes chrono deque filesystem fstream future list random)
+  list(TRANSFORM includes PREPEND "-include;")
+  get_target_property(directories GTest::gmock INTERFACE_INCLUDE_DIRECTORIES)
+  list(GET directories 0 directory)
+  add_custom_command(
+    OUTPUT "${file}" DEPFILE "${file}.d" VERBATIM
+    COMMAND ${CMAKE_CXX_COMPILER_LAUNCHER} "${CMAKE_CXX_COMPILER}" -std=c++17 -O0 -fPIE -fvisibility=hidden
+            -fvisibility-inlines-hidden -w -fpch-instantiate-templates -DGTEST_HAS_PTHREAD=1 ${ARGN} ${includes}
+            "-I${directory}" -MD -MF "${file}.d" -x c++-header -c "${directory}/gmock/gmock.h" -o "${file}")
+  add_custom_target(${kind}_test_headers DEPENDS "${file}")
+endfunction()
+
 # Declares a GoogleTest program:
-#   quorate_test(NAME raft_tests SOURCES a.cpp b.cpp [ACTORS] [EXPOSED] [PLAIN] [SERIAL]
+#   quorate_test(NAME raft_tests SOURCES a.cpp b.cpp [ACTORS] [EXPOSED] [PLAIN] [SERIAL] [OWN_FLAGS]
 #                [TIMEOUT seconds] [LIBRARIES ...] [LABEL ci|slow])
 #
 # By default the program links the checked runtime, and scripts/test runs it.
@@ -64,10 +86,11 @@ endfunction()
 #   EXPOSED   tests code that parses network input; QUORATE_TESTS=exposed omits all other programs.
 #   PLAIN     links no quorate code; omitted from sanitized builds.
 #   SERIAL    no other test runs at the same time.
+#   OWN_FLAGS has compiler options that exclude the shared precompiled header.
 #   LABEL     `ci`: too slow for scripts/test, so .ci/run runs it. `slow`: likewise, and with sanitizers only in
 #             the long step slow-sanitizers. A test has one label, because gtest_discover_tests drops the others.
 function(quorate_test)
-  cmake_parse_arguments(PARSE_ARGV 0 arg "ACTORS;EXPOSED;PLAIN;SERIAL" "NAME;TIMEOUT;LABEL" "SOURCES;LIBRARIES")
+  cmake_parse_arguments(PARSE_ARGV 0 arg "ACTORS;EXPOSED;PLAIN;SERIAL;OWN_FLAGS" "NAME;TIMEOUT;LABEL" "SOURCES;LIBRARIES")
   if(arg_UNPARSED_ARGUMENTS)
     message(FATAL_ERROR "quorate_test(${arg_NAME}): unknown arguments ${arg_UNPARSED_ARGUMENTS}")
   endif()
@@ -86,11 +109,17 @@ function(quorate_test)
     quorate_compile_settings(${arg_NAME} WITH_CAF)
     target_link_libraries(${arg_NAME} PRIVATE quorate_checked CAF::io)
     quorate_precompile_caf(${arg_NAME})
+    set(kind actor)
   else()
+    set(kind runtime)
     quorate_compile_settings(${arg_NAME})
     if(NOT arg_PLAIN)
       target_link_libraries(${arg_NAME} PRIVATE quorate_runtime_checked)
     endif()
+  endif()
+  if(TARGET ${kind}_test_headers AND NOT arg_OWN_FLAGS)
+    add_dependencies(${arg_NAME} ${kind}_test_headers)
+    target_compile_options(${arg_NAME} PRIVATE -include-pch "${PROJECT_BINARY_DIR}/${kind}_tests.pch")
   endif()
   if((QUORATE_SANITIZE AND arg_PLAIN) OR (QUORATE_TESTS STREQUAL "exposed" AND NOT arg_EXPOSED))
     set_target_properties(${arg_NAME} PROPERTIES EXCLUDE_FROM_ALL ON)

@@ -75,6 +75,9 @@ def read_units(build: Path) -> list[Unit]:
         seen.update(sources)
         preamble = sorted({line for line in lines if line.startswith("#define ")})
         arguments = shlex.split(entry["command"])
+        if "-include-pch" in arguments:  # Only the compiler that wrote a precompiled header can read it.
+            start = arguments.index("-include-pch")
+            del arguments[start:start + 2]
         end = arguments.index("-o")
         if sources:
             path = build / "lint" / (arguments[end + 1] + ".cpp")

@@ -6,7 +6,7 @@ set(lifecycle_model_sources
 set_source_files_properties(${lifecycle_model_sources} PROPERTIES COMPILE_OPTIONS -O2)
 
 quorate_test(
-  NAME model_tests PLAIN TIMEOUT 300 LABEL ci
+  NAME model_tests OWN_FLAGS PLAIN TIMEOUT 300 LABEL ci
   SOURCES lifecycle_model_test.cpp ${lifecycle_model_sources})
 target_include_directories(model_tests PRIVATE "${PROJECT_SOURCE_DIR}")
 
