@@ -1,9 +1,9 @@
 # The tutorial's service as a project of its own, which compiles quorate too (docs/tutorial.md).
 cmake_minimum_required(VERSION 3.24)
-project(shop LANGUAGES CXX)
+project(tickets LANGUAGES CXX)
 include(FetchContent)
 set(QUORATE_BUILD_SERVICE ON)
-FetchContent_Declare(quorate GIT_REPOSITORY "${QUORATE_REPOSITORY}" GIT_TAG 4dc881aec1bb25e00455f5ddd18809c71ec7948c)
+FetchContent_Declare(quorate GIT_REPOSITORY "${QUORATE_REPOSITORY}" GIT_TAG 5e22afd1bb5c1565fb3a2225bb5a4d80c57566de)
 FetchContent_MakeAvailable(quorate)
-add_executable(shop shop.cpp)
-target_link_libraries(shop PRIVATE quorate::service)
+add_executable(tickets tickets.cpp)
+target_link_libraries(tickets PRIVATE quorate::service)

@@ -11,10 +11,20 @@ from ledger_audit import Order, audit
 ACCOUNTS = [f"a{number}" for number in range(12)]
 
 
-def book(account: str, fields: Any, key: str = "") -> Any:
+def book(account: str, message: str, fields: Any, key: str = "") -> Any:
     """Returns the account, or None if the ledger refuses the order."""
-    reply = request("accounts", account, "order", fields, key)
+    reply = request("accounts", account, message, fields, key)
     return reply and {**reply, "entry": int(reply["entry"]), "balance": int(reply["balance"])}
+
+
+def message_for(order: Order) -> tuple[str, Any]:
+    """Returns the name and the fields of a message. A quarter of the orders take the route of release 0.5.0."""
+    amount, name = {"amount": order.amount}, {"name": order.name}
+    reservation = {**amount, **name, "expires_in": random.randint(1, 3000)}
+    if random.random() < 0.25:
+        return "order", {"kind": order.action, **reservation}
+    fields = {"deposit": amount, "transfer": {**amount, "to": order.name}, "reserve": reservation, "capture": name}
+    return order.action, fields[order.action]
 
 
 def is_settled(cluster: Cluster) -> bool:
@@ -35,16 +45,15 @@ def run_client(client: int, orders: dict[str, Order], stop: threading.Event, pau
         if reservations and random.random() < 0.15:
             reservation = reservations.pop()
             order = Order(reservation.account, "capture", 0, reservation.name)
-        fields = {"kind": order.action, "amount": order.amount, "name": order.name,
-                  "expires_in": random.randint(1, 3000)}
-        order.reply = book(order.account, fields, key)
+        message, fields = message_for(order)
+        order.reply = book(order.account, message, fields, key)
         orders[key] = order
         if order.action == "reserve" and order.reply:
             reservations.append(order)
         if random.random() < 0.1:
-            require(book(order.account, fields, key) == order.reply, f"the repetition of {key} gets another reply")
+            require(book(order.account, message, fields, key) == order.reply, f"a retry of {key} gets another reply")
         if random.random() < 0.1 and order.reply:
-            require(book(order.account, {})["entry"] >= order.reply["entry"], f"a read after {key} is stale")
+            require(book(order.account, "show", {})["entry"] >= order.reply["entry"], f"a read after {key} is stale")
 
 
 def run(cluster: Cluster, seconds: float, pause: float, more_faults: Sequence[Callable[[], None]] = ()) -> int:
@@ -55,7 +64,7 @@ def run(cluster: Cluster, seconds: float, pause: float, more_faults: Sequence[Ca
     wait_until(lambda: is_settled(cluster), "all transfers and reminders are delivered")
     wait_until(lambda: 'quorate_durable_commits_total{shards="accounts"}' in fetch(MONITOR_PORT + 1, "/metrics")[1],
                "the metrics show the accounts")
-    accounts = {account: book(account, {}) for account in ACCOUNTS}
+    accounts = {account: book(account, "show", {}) for account in ACCOUNTS}
     journal = {job["name"]: job["value"] for job in cluster.command("queue", "ls", "journal")["jobs"]}
     total = audit(orders, journal, accounts)
     print(f"{len(orders)} orders, {len(journal)} journal entries and the sum {total} are right after {dict(faults)}")

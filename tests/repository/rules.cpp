@@ -229,6 +229,8 @@ std::optional<std::string> wrong_include(const std::string& path, const std::str
     return "includes start at the project's root, not at " + header;
   if (our_modules.count(first_folder(header)) != 0)
     return wrong_module(path, header);
+  if (starts_with(path, "examples/tutorial/") && header == "tickets.hpp")
+    return std::nullopt; // The tutorial is a project of its own.
   if (quoted)
     return "\"" + header + "\" names no module; includes start at the project's root";
   if (starts_with(header, "caf/"))

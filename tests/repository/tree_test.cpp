@@ -204,10 +204,12 @@ TEST(tree, has_a_readme_with_the_figures_of_their_source) {
   const auto readme = text_of("README.md");
   const auto performance = text_of("docs/performance.md");
   const auto operating = text_of("docs/operating.md");
-  ASSERT_TRUE(readme && performance && operating);
-  for (const auto& found : check_performance_figures("README.md", *readme, *performance))
+  const auto availability = text_of("docs/availability.md");
+  ASSERT_TRUE(readme && performance && operating && availability);
+  const auto figures = *performance + *availability;
+  for (const auto& found : check_performance_figures("README.md", *readme, figures))
     ADD_FAILURE() << found;
-  for (const auto& found : check_table_quantities("README.md", *readme, *operating + *performance))
+  for (const auto& found : check_table_quantities("README.md", *readme, *operating + figures))
     ADD_FAILURE() << found;
 }
 

@@ -1,4 +1,4 @@
-// The service of docs/tutorial.md: three equal processes that take orders from a queue.
+// A service whose processes take orders from a queue, and reserve stock with a stored procedure.
 #include <quorate/application.hpp>
 #include <quorate/quorate.hpp>
 
