@@ -177,7 +177,9 @@ function show(x) {
   const name = x.self.cluster || "quorate";
   say(at("cluster"), name);
   document.title = `${level === "good" ? "" : "⚠ "}${name}`;
-  say(at("version"), x.self.version ? `${x.self.name}, version ${x.self.version}` : x.self.name);
+  // A service reports its program's name instead of a version number.
+  const build = /^\d/.test(x.self.version) ? `version ${x.self.version}` : x.self.version;
+  say(at("version"), build ? `${x.self.name}, ${build}` : x.self.name);
   showAge(x);
   showProblems(x);
   showFacts(x);
