@@ -16,6 +16,11 @@ namespace quorate::bench {
 
 namespace po = boost::program_options;
 
+/// A usage error after which the help is printed.
+struct option_out_of_range : po::error {
+  using po::error::error;
+};
+
 /// Returns an option's value. Throws a usage error unless the value is within the bounds.
 template <class T>
 T option_within(const po::variables_map& given, const char* name, T lowest, T highest) {
@@ -24,7 +29,7 @@ T option_within(const po::variables_map& given, const char* name, T lowest, T hi
     return value;
   std::ostringstream message;
   message << "--" << name << " must be from " << lowest << " to " << highest;
-  throw po::error{message.str()};
+  throw option_out_of_range{message.str()};
 }
 
 /// Returns the value of `--quorate`. Throws a usage error unless that file is executable.
@@ -51,6 +56,8 @@ inline int benchmark_main(int argc, char** argv, po::options_description known,
   return measure(given);
 } catch (const std::exception& failure) {
   std::cerr << program_invocation_short_name << ": " << failure.what() << '\n';
+  if (dynamic_cast<const option_out_of_range*>(&failure) != nullptr)
+    std::cout << known;
   return dynamic_cast<const po::error*>(&failure) != nullptr ? 2 : 1;
 }
 

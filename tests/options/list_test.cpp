@@ -109,7 +109,7 @@ TEST(options, have_each_a_name_a_variable_and_a_sentence) {
 TEST(options, are_all_members_but_those_that_no_text_can_name) {
   expect_rows_for_members<node_options>(
     "node_options", {"storage", "on_notice", "procedures", "listen_is_explicit"});
-  expect_rows_for_members<process_options>("process_options", {});
+  expect_rows_for_members<process_options>("process_options", {"etcd_request_bytes_limit"});
   expect_rows_for_members<remote_options>("remote_options", {});
 }
 
