@@ -120,13 +120,20 @@ inline quorate::result<account> on_transfer(account_entity& self, const transfer
   return debit(self, request.amount, request.to);
 }
 
-inline quorate::result<account> on_reserve(account_entity& self, const reserve& request) {
+/// The account receives `on_expiry`, unless the reservation ends before.
+template <class Message>
+quorate::result<account> start_reservation(account_entity& self, const reserve& request,
+                                           const Message& on_expiry) {
   if (request.expires_in.count() <= 0)
     return quorate::refuse("The reservation has no expiry.");
   if (!self->reserved.emplace(request.name, request.amount).second)
     return quorate::refuse("The reservation already exists.");
-  self.set_reminder(request.name, request.expires_in, release{request.name});
+  self.set_reminder(request.name, request.expires_in, on_expiry);
   return debit(self, request.amount, request.name);
+}
+
+inline quorate::result<account> on_reserve(account_entity& self, const reserve& request) {
+  return start_reservation(self, request, release{request.name});
 }
 
 inline quorate::result<account> on_capture(account_entity& self, const capture& request) {

@@ -32,11 +32,8 @@ inline quorate::result<account> on_order(account_entity& self, const order& requ
   case action::transfer:
     self.send(receivers[name], order{action::deposit, amount, self.key()});
     return debit(self, amount, name);
-  case action::reserve: {
-    auto booked = on_reserve(self, {amount, name, expires_in});
-    self.set_reminder(name, expires_in, order{action::release, 0, name}); // Replaces the reminder.
-    return booked;
-  }
+  case action::reserve:
+    return start_reservation(self, {amount, name, expires_in}, order{action::release, 0, name});
   case action::capture:
     return on_capture(self, {name});
   case action::release:

@@ -12,9 +12,8 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing
 from pathlib import Path
 
-from fault_cluster import (API_PORT, MONITOR_PORT, NODE_PORT, NODES, PORTS, QUEUE_PORT, TIMEOUT_SECONDS, fetch,
-                           wait_until)
-from launching import Process, member_arguments, spawn
+from fault_cluster import (API_PORT, MONITOR_PORT, NODE_PORT, NODES, PORTS, QUEUE_PORT, TIMEOUT_SECONDS, Process,
+                           fetch, member_arguments, spawn, wait_until)
 
 MANUAL = Path(__file__).resolve().parents[2] / "docs/deployment.md"
 

@@ -15,9 +15,7 @@ from pathlib import Path
 from typing import Any, Callable, NamedTuple, Optional
 
 from fault_cluster import (API_PORT, MONITOR_PORT, NODE_PORT, PORTS, QUEUE_PORT, TIMEOUT_SECONDS, Cluster, fetch,
-                           wait_until)
-from launching import member_arguments
-from observing import metric_in
+                           member_arguments, observing, wait_until)
 
 # The ports of the first process.
 ENTITIES, QUEUES, CONSOLE = API_PORT + 1, QUEUE_PORT + 1, MONITOR_PORT + 1
@@ -125,7 +123,7 @@ class HttpCluster(Cluster):
         return fetch(MONITOR_PORT + node, "/readyz")[0] == 200
 
     def metric(self, name: str, node: int = 1) -> float:
-        return metric_in(call(MONITOR_PORT + node, "/metrics").text, f"quorate_{name}")
+        return observing.metric_in(call(MONITOR_PORT + node, "/metrics").text, f"quorate_{name}")
 
     def enable_tls(self, *clients: str) -> None:
         """Creates the certificates of one node, the operator and the clients. Call it before `launch`."""

@@ -14,6 +14,7 @@ from typing import Any, Callable, Optional
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
 from launching import Process, kill, spawn  # noqa: E402
+from observing import wait_until  # noqa: E402, F401
 
 Json = dict[str, Any]
 

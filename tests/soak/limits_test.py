@@ -10,9 +10,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Iterable
 
-from cluster import HTTP_PORT, MIB, Caps, Cluster, fetch, retry
+from cluster import HTTP_PORT, MIB, Caps, Cluster, fetch, retry, wait_until
 from limit_phases import Limits
-from observing import wait_until
 from workload import with_prefix
 
 

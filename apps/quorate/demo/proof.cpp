@@ -55,10 +55,9 @@ void compare_keys(stage& on, const demo_settings& settings, evidence& found) {
     return trouble("the input can't be read again: " + anew.error().message);
   found.keys_in_input = anew->size();
   const auto compared = compare(on.cluster().client(), *anew, [&on] { on.pump(); });
-  if (compared)
-    found.keys_equal = compared->equal;
-  else
-    trouble("comparing stopped: " + to_string(compared.error()));
+  if (!compared)
+    return trouble("comparing stopped: " + to_string(compared.error()));
+  found.keys_equal = compared->equal;
   if (const auto count = count_user_keys(on.cluster().client(), *anew))
     found.keys_in_store = *count;
   else
