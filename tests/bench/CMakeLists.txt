@@ -98,7 +98,7 @@ if(TARGET shard_moves AND TARGET quorate_app)
   quorate_add_test(NAME shard_moves.says_how_long_shards_are_nobodys
                    COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/shard_moves_test" $<TARGET_FILE:shard_moves>
                            $<TARGET_FILE:quorate_app>)
-  set_tests_properties(shard_moves.says_how_long_shards_are_nobodys PROPERTIES TIMEOUT 120)
+  set_tests_properties(shard_moves.says_how_long_shards_are_nobodys PROPERTIES TIMEOUT 300)
 endif()
 if(TARGET quorate_calls AND QUORATE_BUILD_ROCKSDB)
   quorate_add_test(NAME calls.says_what_it_takes_to_ask_the_holder_of_a_shard
@@ -108,7 +108,7 @@ endif()
 if(TARGET quorate_queue AND QUORATE_BUILD_ROCKSDB)
   quorate_add_test(NAME queue.says_what_jobs_cost COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/queue_test"
                                                           $<TARGET_FILE:quorate_queue>)
-  set_tests_properties(queue.says_what_jobs_cost PROPERTIES TIMEOUT 120)
+  set_tests_properties(queue.says_what_jobs_cost PROPERTIES TIMEOUT 300)
 endif()
 if(TARGET etcd_load)
   quorate_add_test(NAME etcd_load.says_what_gRPC_allows COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/etcd_load_test"

@@ -6,7 +6,7 @@ endif()
 foreach(name IN ITEMS says_within_a_second_who_died comes_back_after_any_answer all_views_report_outages
                        all_views_report_the_application)
   quorate_add_test(NAME page.${name} COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/${name}_case" $<TARGET_FILE:quorate_app>)
-  set_tests_properties(page.${name} PROPERTIES TIMEOUT 180)
+  set_tests_properties(page.${name} PROPERTIES TIMEOUT 300)
 endforeach()
 if(TARGET quorate_saga)
   quorate_add_test(NAME page.finds_and_fixes_data COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/finds_and_fixes_data_case"

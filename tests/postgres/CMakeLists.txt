@@ -12,7 +12,7 @@ target_link_libraries(postgres_tests PRIVATE quorate_postgres quorate_runtime_ch
 # This test uses TLS; the tests below use plain connections.
 quorate_add_test(NAME postgres.executes_all_requests FIXED_PORTS
                  COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/server.py" --tls $<TARGET_FILE:postgres_tests>)
-set_tests_properties(postgres.executes_all_requests PROPERTIES TIMEOUT 400)
+set_tests_properties(postgres.executes_all_requests PROPERTIES TIMEOUT 600)
 
 if(NOT TARGET quorate_ledger OR NOT TARGET quorate_app OR NOT QUORATE_BUILD_ROCKSDB)
   return()

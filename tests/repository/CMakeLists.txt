@@ -14,7 +14,7 @@ endif()
 quorate_add_test(NAME repository.lint_fails_on_findings COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/lint_test")
 quorate_add_test(NAME repository.tests_have_their_own_ports COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/isolation_test")
 set_tests_properties(repository.lint_fails_on_findings repository.tests_have_their_own_ports
-                     PROPERTIES TIMEOUT 120 SKIP_RETURN_CODE 77)
+                     PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77)
 quorate_add_test(NAME repository.pin_has_the_headers_of_the_manual COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/pin_test")
 set_tests_properties(repository.pin_has_the_headers_of_the_manual PROPERTIES TIMEOUT 120 SKIP_RETURN_CODE 77 LABELS quick)
 

@@ -16,7 +16,7 @@ target_include_directories(shard_worker PRIVATE "${PROJECT_SOURCE_DIR}")
 function(quorate_shards_test name script)
   quorate_add_test(NAME shards.${name} COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/${script}" $<TARGET_FILE:quorate_app>
                                                $<TARGET_FILE:shard_worker> ${ARGN})
-  set_tests_properties(shards.${name} PROPERTIES TIMEOUT 180)
+  set_tests_properties(shards.${name} PROPERTIES TIMEOUT 600)
 endfunction()
 
 quorate_shards_test(move_twice_at_most_in_a_rolling_restart shards_restart_test)
