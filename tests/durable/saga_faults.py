@@ -20,20 +20,24 @@ from fault_cluster import NODES, QUEUE_PORT, Cluster, fetch, main, request, requ
 
 SKUS = ("tea", "cups", "a/b", "café")
 CARD_LIMIT_CENTS = 100_000
-WORKER = Path(__file__).parents[2] / "examples/saga/payments.py"
 
 
 class Shop:
+    worker = Path(__file__).parents[2] / "examples/saga/payments.py"
+    restock_share = 0.25
+    unconfirmed_counts = [(0, 0), (0, 1), (1, 1)]  # The possible charges and refunds of an unconfirmed order.
+
     def __init__(self, cluster: Cluster, pause: float) -> None:
         self.cluster, self.pause = cluster, pause
         self.database = cluster.directory / "payments.db"
         self.placed: dict[str, Any] = {}
         self.restocks: list[tuple[str, int]] = []
         self.cancellations: dict[str, str] = {}
+        self.numbers = itertools.count()
 
     def start_worker(self, number: int) -> None:
         urls = [f"http://127.0.0.1:{QUEUE_PORT + node}" for node in NODES]
-        self.cluster.spawn_command(number, [sys.executable, WORKER, self.database, *urls])
+        self.cluster.spawn_command(number, [sys.executable, self.worker, self.database, *urls])
 
     def kill_worker(self) -> None:
         number = random.choice((11, 12))
@@ -58,12 +62,18 @@ class Shop:
         # If this request fails, the claim expires, and a worker completes the charge.
         post("complete", claim=job["claim"], result=f"receipt for {key}")
 
+    def open(self) -> None:
+        self.cluster.command("queue", "settings", "payments", "--keep-done", "24h")
+        self.cancel_during_charge()
+        self.start_worker(11)
+        self.start_worker(12)
+
     def run_client(self, client: int, stop: threading.Event) -> None:
-        for number in itertools.count():
+        for number in self.numbers:
             if stop.wait(random.uniform(0, 2 * self.pause)):
                 return
             key = f"c{client}-{number}"
-            if random.random() < 0.25:
+            if random.random() < self.restock_share:
                 sku, count = random.choice(SKUS), random.randint(1, 18)
                 request("stock", sku, "restock", {"count": count}, key)
                 self.restocks.append((sku, count))
@@ -83,6 +93,15 @@ class Shop:
         sets = self.cluster.command("entity", "ls")["sets"]
         require(not any(x["dead_letters"] for x in sets), "there are dead letters")
         return not any(x["messages"] for x in sets) and not self.cluster.command("queue", "ls", "payments")["jobs"]
+
+    def await_finished_orders(self) -> None:
+        while (backlog := self.backlog()) > 0:  # On a slow machine, the workers fall minutes behind.
+            wait_until(lambda: self.backlog() < backlog, "the workers make progress")
+        # A message and a job can each cause the other, so one look at both could miss either.
+        wait_until(lambda: all(self.is_settled() for _ in range(3)), "all orders have finished")
+
+    def payment_id(self, key: str, order: Any) -> str:
+        return order["payment"]
 
     @staticmethod
     def count_by_order(done: list[Any], job_type: str) -> Counter[str]:
@@ -109,13 +128,14 @@ class Shop:
             require(stock == expected and stock["available"] >= 0, f"the stock of {sku} is {stock}, not {expected}")
         with closing(sqlite3.connect(self.database)) as provider:
             charges = dict(provider.execute("SELECT * FROM charges WHERE cents != 0"))
-        owed = {x["payment"]: self.placed[key]["cents"] for key, x in orders.items() if x["status"] == "confirmed"}
+        owed = {self.payment_id(key, order): self.placed[key]["cents"]
+                for key, order in orders.items() if order["status"] == "confirmed"}
         require(charges == owed, f"these payments are wrong: {list(charges.items() ^ owed.items())[:10]}")
         done = self.cluster.command("queue", "ls", "payments", "done")["jobs"]
         charged, refunded = self.count_by_order(done, "charge"), self.count_by_order(done, "refund")
         for key, order in orders.items():
             counts = charged[key], refunded[key]
-            allowed = [(1, 0)] if order["status"] == "confirmed" else [(0, 0), (0, 1), (1, 1)]
+            allowed = [(1, 0)] if order["status"] == "confirmed" else self.unconfirmed_counts
             require(counts in allowed, f"{key} is {order['status']}, but has completed {counts} charges and refunds")
         require(len(owed) > 0 and len(charged & refunded) > 0, "no order is confirmed, or no charge is refunded")
         statuses = dict(Counter(x["status"] for x in orders.values()))
@@ -124,16 +144,10 @@ class Shop:
 
 def run(cluster: Cluster, seconds: float, pause: float) -> None:
     shop = Shop(cluster, pause)
-    cluster.command("queue", "settings", "payments", "--keep-done", "24h")
-    shop.cancel_during_charge()
-    shop.start_worker(11)
-    shop.start_worker(12)
+    shop.open()
     faults = run_under_faults([cluster.rolling_restart, cluster.pause, cluster.kill, shop.kill_worker], seconds,
                               shop.run_client, lambda: len(shop.placed))
-    while (backlog := shop.backlog()) > 0:  # On a slow machine, the workers fall minutes behind.
-        wait_until(lambda: shop.backlog() < backlog, "the workers make progress")
-    # A message and a job can each cause the other, so one look at both could miss either.
-    wait_until(lambda: all(shop.is_settled() for _ in range(3)), "all orders have finished")
+    shop.await_finished_orders()
     print(shop.audit(), "after", dict(faults))
 
 

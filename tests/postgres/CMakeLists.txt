@@ -34,3 +34,7 @@ set_tests_properties(postgres.works_through_pgbouncer postgres.detects_a_failove
                      postgres.notices_a_store_from_copied_directories postgres.moves_to_a_logical_replica
                      postgres.ledger_survives_twenty_minutes_of_faults PROPERTIES LABELS long)
 set_tests_properties(postgres.keeps_old_hosts_out postgres.upgrades_and_rolls_back_its_hosts PROPERTIES LABELS long-released)
+quorate_add_test(NAME postgres.upgrades_and_rolls_back_a_loaded_saga FIXED_PORTS
+                 COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/saga_upgrade.py" $<TARGET_FILE:quorate_app>
+                         $<TARGET_FILE:quorate_saga> "${PROJECT_SOURCE_DIR}/build/released/0.5.0")
+set_tests_properties(postgres.upgrades_and_rolls_back_a_loaded_saga PROPERTIES TIMEOUT 1200 LABELS long-released)
