@@ -11,15 +11,15 @@ scripts              tests       .                        lint of shell, Python 
 process-tests        tests       build                    the other tests, most of them with real processes
 simulator            tests       build                    1,500 seeds
 api-reference        tests       build                    Doxygen finds no error
-sanitizers-build     background  .                        the code that parses network input, with ASan and UBSan
 package-build        background  .                        library, command and etcd server, by GCC
 lint                 background  .                        clang-tidy
-sanitizers           last        sanitizers-build         the tests of that code
-fuzzers              last        sanitizers-build         3 seconds for each fuzzer
 demo                 last        package-build            scripts/demo
 package              long        build,package-build      installation, and each way of embedding
 model                long        .                        the formal model, by Spin
 all-seeds            long        build                    the gate's seeded tests, with all of their seeds
+sanitizers-build     long        .                        the code that parses network input, with ASan and UBSan
+sanitizers           long        sanitizers-build         the tests of that code
+fuzzers              long        sanitizers-build         3 seconds for each fuzzer
 all-sanitizers-build long        .                        all code and tests, with ASan and UBSan
 all-sanitizers       long        all-sanitizers-build     these tests, except the slow ones
 slow-sanitizers      long        all-sanitizers-build     the slow ones
@@ -96,10 +96,6 @@ simulate() { # SKIPPED-SEEDS SEEDS [OPTION...]
 step_simulator() { simulate 0 1500; }
 step_api_reference() { quietly cmake --build --preset unity --target api_reference; }
 
-step_sanitizers_build() { build asan; }
-step_sanitizers() { ctest --preset asan --label-exclude slow; }
-step_fuzzers() { scripts/fuzz --seconds 3; }
-
 step_package_build() { build package-check all quorate_demo; }
 step_demo() { QUORATE_PRESET=package-check scripts/demo; }
 
@@ -107,6 +103,10 @@ step_demo() { QUORATE_PRESET=package-check scripts/demo; }
 
 step_package() { QUORATE_PRESET=package-check scripts/package-test; }
 step_model() { scripts/model; }
+
+step_sanitizers_build() { build asan; }
+step_sanitizers() { ctest --preset asan --label-exclude slow; }
+step_fuzzers() { scripts/fuzz --seconds 3; }
 
 step_all_sanitizers_build() { build asan-all; }
 step_all_sanitizers() { ctest --preset asan-all --label-exclude 'slow|long'; }
