@@ -6,6 +6,7 @@ a linted file that no translation unit of the build includes. Clean results are 
 """
 
 import argparse
+import ctypes.util
 import functools
 import hashlib
 import json
@@ -178,6 +179,8 @@ def main() -> int:
     linted = linted_files(options.baseline)
     version = subprocess.run([CLANG_TIDY, "--version"], check=True, stdout=subprocess.PIPE, text=True).stdout
     cache = open_cache()
+    if jemalloc := ctypes.util.find_library("jemalloc"):  # With huge pages, it saves clang-tidy about 15 % of its time.
+        os.environ.update(LD_PRELOAD=jemalloc, MALLOC_CONF="thp:always")
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         units, missing = select(read_units(build), linted, pool)
         unchecked = missing - {ROOT / NEEDS_CAF_1}
