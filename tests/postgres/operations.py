@@ -246,6 +246,7 @@ def upgrades_and_rolls_back_its_hosts(case: Case) -> None:
     new_program, old_program = cluster.program, f"{sys.argv[4]}/0.5.0/ledger"
     cluster.program = old_program
     case.start_with_evicted_accounts(url)
+    cluster.arguments = [*cluster.arguments, "--feature-level=6"]
     for cluster.program in (new_program, old_program, new_program):
         for node in NODES:
             case.deposit(1)
