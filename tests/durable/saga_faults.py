@@ -20,10 +20,11 @@ from fault_cluster import NODES, QUEUE_PORT, Cluster, fetch, main, request, requ
 
 SKUS = ("tea", "cups", "a/b", "café")
 CARD_LIMIT_CENTS = 100_000
+WORKER = Path(__file__).parents[2] / "examples/saga/payments.py"
 
 
 class Shop:
-    worker = Path(__file__).parents[2] / "examples/saga/payments.py"
+    worker = WORKER
     restock_share = 0.25
     unconfirmed_counts = [(0, 0), (0, 1), (1, 1)]  # The possible charges and refunds of an unconfirmed order.
 
