@@ -102,6 +102,10 @@ class Cluster:
         code = process.wait(TIMEOUT_SECONDS)
         require(code == (0 if signal_number == signal.SIGTERM else -signal_number), f"n{node} exits with {code}")
 
+    def restart(self, node: int) -> None:
+        self.stop(node, signal.SIGTERM)
+        self.start(node)
+
     def kill(self) -> None:
         victims = random.sample(NODES, random.choice((1, 1, 1, 2, 3)))
         for node in victims:
@@ -117,8 +121,7 @@ class Cluster:
 
     def rolling_restart(self) -> None:
         for node in NODES:
-            self.stop(node, signal.SIGTERM)
-            self.start(node)
+            self.restart(node)
 
     def command(self, *arguments: str) -> Any:
         addresses = ",".join(f"127.0.0.1:{NODE_PORT + node}" for node in NODES)

@@ -251,8 +251,7 @@ def upgrades_and_rolls_back_its_hosts(case: Case) -> None:
         for node in NODES:
             case.deposit(1)
             case.await_eviction()
-            cluster.stop(node, signal.SIGTERM)
-            cluster.start(node)
+            cluster.restart(node)
     case.require_balances(10)
     audits = [cluster.command("entity", "reconcile", "accounts", "--postgres", url) for _ in range(2)]
     require(audits[0]["unaudited_partitions"] > audits[1]["unaudited_partitions"] == 0, f"wrong audits: {audits}")
@@ -337,8 +336,7 @@ def keeps_old_hosts_out(case: Case) -> None:
     case.use(case.server.url())
     for node in NODES:
         require(not cluster.command("entity", "ls")["sets"][0]["has_database"], "the set is attached beside 0.4.0")
-        cluster.stop(node, signal.SIGTERM)
-        cluster.start(node)
+        cluster.restart(node)
         time.sleep(3)
     case.deposit(1)
     case.await_eviction()

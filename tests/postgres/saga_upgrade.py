@@ -3,7 +3,6 @@
 Usage: saga_upgrade.py QUORATE SAGA RELEASE, where RELEASE is the output directory of `scripts/build-release 0.5.0`.
 """
 
-import signal
 import sys
 import tempfile
 from pathlib import Path
@@ -43,9 +42,7 @@ class UpgradedShop(Shop):
         nodes = iter(NODES)
 
         def restart_next() -> None:
-            node = next(nodes)
-            self.cluster.stop(node, signal.SIGTERM)
-            self.cluster.start(node)
+            self.cluster.restart(next(nodes))
 
         run_under_faults([restart_next] * len(NODES), 0, self.run_client, lambda: len(self.placed) + len(self.restocks))
         wait_until(lambda: self.cluster.command("status")["feature_level"] == level, f"the feature level is {level}")
