@@ -146,7 +146,8 @@ public:
   }
 
 private:
-  static constexpr auto settling_time = slot_length / 2;
+  /// Covers a step's chain of commits with three slow syncs, which take up to 50 ms each.
+  static constexpr auto settling_time = slot_length * 2 / 3;
 
   /// Messages of different senders have no specified order: a blocked inbox sorts them by the last
   /// revision that each sender's host has seen. A write on each host makes that the order of time.

@@ -11,8 +11,7 @@ namespace {
 
 constexpr auto round_length = slots_per_round * slot_length;
 constexpr int retention_slots = 50;
-/// A full minute starts in slot zero of a round, or in this slot.
-constexpr int other_cron_slot = 100;
+static_assert(round_length == std::chrono::minutes{1}, "Cron reminders are due in slot zero.");
 
 /// Returns the time until the slot comes up in this round or the next.
 std::chrono::milliseconds delay_until(const entity& self, int slot) {
@@ -66,7 +65,7 @@ public:
     out_.options.shards.count = 1 + below_(4);
     out_.reads_questions = below_(2) == 0;
     out_.takes_late_replies = below_(2) == 0;
-    used_slots_.set(0).set(other_cron_slot);
+    used_slots_.set(0);
     while (used_slots_.count() < slots_per_round * 2 / 3) {
       now_ = take_slot(now_ + (below_(30) == 0 ? 2 * retention_slots : below_(5)));
       out_.steps.push_back(next_step());

@@ -15,7 +15,7 @@
 
 namespace handler_programs {
 
-inline constexpr std::chrono::milliseconds slot_length{200};
+inline constexpr std::chrono::milliseconds slot_length{300};
 inline constexpr int slots_per_round = 200;
 
 struct journal {
