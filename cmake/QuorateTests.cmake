@@ -69,8 +69,10 @@ function(quorate_precompile_test_headers kind)
   list(TRANSFORM includes PREPEND "-include;")
   get_target_property(directories GTest::gmock INTERFACE_INCLUDE_DIRECTORIES)
   list(GET directories 0 directory)
+  # An upgraded header has its package's date, so Ninja may take it as unchanged while Clang refuses the old result.
+  file(GLOB package_database /var/lib/dpkg/status)
   add_custom_command(
-    OUTPUT "${file}" DEPFILE "${file}.d" VERBATIM
+    OUTPUT "${file}" DEPFILE "${file}.d" DEPENDS ${package_database} VERBATIM
     COMMAND ${CMAKE_CXX_COMPILER_LAUNCHER} "${CMAKE_CXX_COMPILER}" -std=c++17 -O0 -fPIE -fvisibility=hidden
             -fvisibility-inlines-hidden -w -fpch-instantiate-templates -DGTEST_HAS_PTHREAD=1 ${ARGN} ${includes}
             "-I${directory}" -MD -MF "${file}.d" -x c++-header -c "${directory}/gmock/gmock.h" -o "${file}")
