@@ -100,9 +100,11 @@ TEST_F(traced_saga, passes_the_callers_context_on_unchanged) {
   EXPECT_EQ(run_job(), caller);
   EXPECT_TRUE(becomes([this] { return shipped_in == caller; }));
   const auto keys = store.range(prefix("_quorate/")).value();
-  for (const auto& entry : keys.entries)
-    if (entry.key.find("/entities/") == std::string::npos)
+  for (const auto& entry : keys.entries) {
+    if (entry.key.find("/entities/") == std::string::npos) {
       EXPECT_EQ(entry.value.find(caller), std::string::npos) << entry.key;
+    }
+  }
 }
 
 TEST_F(traced_saga, ignores_an_invalid_context) {
