@@ -1,7 +1,6 @@
 #include "runtime/machine/write_admission.hpp"
 
 #include "runtime/base/limits.hpp"
-#include "runtime/kv/commands.hpp"
 #include "runtime/kv/internal_keys.hpp"
 #include "runtime/kv/key_names.hpp"
 #include "runtime/kv/key_ranges.hpp"

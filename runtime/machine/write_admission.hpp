@@ -5,6 +5,7 @@
 #include "quorate/bytes.hpp"
 #include "quorate/result.hpp"
 #include "runtime/base/work_budget.hpp"
+#include "runtime/kv/commands.hpp"
 
 #include <array>
 #include <cstdint>
