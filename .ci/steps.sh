@@ -30,7 +30,7 @@ differential         long        build                    100 seeds of random re
 soak                 long        build                    20 minutes of load and kills under caps on memory and disk
 ledger               long        build                    durable entities under 20 minutes of faults
 saga                 long        build                    the saga under 20 minutes of faults; a client generated from OpenAPI
-availability         long        build                    the saga behind haproxy: failed requests in crashes and deployments
+availability         long        .                        the saga behind haproxy: failed requests in crashes and deployments
 postgres             long        build                    the ledger with PostgreSQL under 20 minutes of faults; PgBouncer; failovers
 leases               long        build                    leases under 50 leader failures
 simulated-stack      long        build                    quorate::simulation: many seeds of the API's tests
@@ -168,8 +168,10 @@ step_soak() {
     ${QUORATE_SOAK_SEED:+--seed "$QUORATE_SOAK_SEED"}
 }
 
+# The targets are for an optimized build.
 step_availability() {
-  bench/availability/availability.py build/unity/apps/quorate/quorate build/unity/examples/saga \
+  build release quorate_app quorate_saga
+  bench/availability/availability.py build/release/apps/quorate/quorate build/release/examples/saga \
     --streams 1000 --logs build/availability --json build/availability.json
 }
 
