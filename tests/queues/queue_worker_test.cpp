@@ -226,9 +226,8 @@ TEST_P(a_worker_with_writes, writes_nothing_after_a_cancellation) {
 
 INSTANTIATE_TEST_SUITE_P(with_a_dispatcher, a_worker_with_writes, ::testing::Values(true));
 
-/// With one poll per result, the last results of a large batch would time out, and be retried
-/// forever.
-TEST(a_refused_result, is_isolated_in_few_polls_that_claim_no_jobs) {
+/// Returns a worker whose handlers have all returned `writes`, and the job's name as their result.
+queue_worker worker_with_finished_jobs(int job_count, const kv::txn& writes) {
   worker_options options;
   options.queue = "jobs";
   options.concurrency = 1'000;
@@ -236,12 +235,66 @@ TEST(a_refused_result, is_isolated_in_few_polls_that_claim_no_jobs) {
   worker.set_lease(lease_id{1});
   kv::poll_reply assigned;
   assigned.last_received_token = revision{5};
-  for (int job = 0; job < 64; ++job)
+  for (int job = 0; job < job_count; ++job)
     assigned.jobs.emplace_back().claim = {std::to_string(job), revision{5}};
   worker.on_store_reply(worker.take_effects(0, 0).requests.at(0).first, kv::store_reply{assigned},
                         0);
   for (const auto& each : worker.take_effects(0, 0).jobs_to_start)
-    worker.on_handler_returned(each.id, each.job.claim.name, {});
+    worker.on_handler_returned(each.id, each.job.claim.name, writes);
+  return worker;
+}
+
+class a_worker_whose_commits_timed_out : public ::testing::Test {
+protected:
+  void SetUp() override {
+    const auto sent = next_commits();
+    ASSERT_EQ(sent.size(), 64U);
+    time_out(sent);
+  }
+
+  /// Returns the commits that the worker sends after the longest backoff.
+  std::vector<queue_worker::request_id> next_commits() {
+    now_ms += 1'000;
+    std::vector<queue_worker::request_id> out;
+    for (const auto& [id, request] : worker.take_effects(now_ms, 0).requests)
+      if (std::holds_alternative<kv::change>(request.content))
+        out.push_back(id);
+    return out;
+  }
+
+  void time_out(const std::vector<queue_worker::request_id>& commits) {
+    for (const auto id : commits)
+      worker.on_store_reply(id, make_error(errc::outcome_unknown), now_ms);
+  }
+
+  queue_worker worker = worker_with_finished_jobs(64, {{{{}, {put("key", {})}, {}}}});
+  std::uint64_t now_ms = 0;
+};
+
+TEST_F(a_worker_whose_commits_timed_out, sends_one_at_a_time_until_the_store_replies) {
+  const auto first = next_commits();
+  ASSERT_EQ(first.size(), 1U);
+  EXPECT_TRUE(next_commits().empty());
+  time_out(first);
+  EXPECT_EQ(worker.due_ms(), now_ms + 40) << "the backoff has doubled once";
+  const auto second = next_commits();
+  ASSERT_EQ(second.size(), 1U);
+  EXPECT_TRUE(second != first) << "a failing commit doesn't block the other commits";
+  worker.on_store_reply(second.front(), kv::store_reply{kv::change_result{}}, now_ms);
+  EXPECT_EQ(next_commits().size(), 63U);
+}
+
+TEST_F(a_worker_whose_commits_timed_out, drains_within_one_timeout_after_its_lease_has_ended) {
+  worker.set_lease({});
+  worker.drain();
+  time_out(next_commits());
+  EXPECT_TRUE(worker.is_drained());
+}
+
+/// With one poll per result, the last results of a large batch would time out, and be retried
+/// forever.
+TEST(a_refused_result, is_isolated_in_few_polls_that_claim_no_jobs) {
+  auto worker = worker_with_finished_jobs(64, {});
   int polls = 0;
   for (std::size_t recorded = 0; recorded < 64 && polls < 100; ++polls) {
     const auto sent = worker.take_effects(10, 0).requests.at(0);

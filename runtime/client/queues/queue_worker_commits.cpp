@@ -31,11 +31,22 @@ void queue_worker::start_commit(attempt_id id, pending_result done, kv::txn writ
   unsent_commits_.push_back(request);
 }
 
+/// After a failure, sends one commit at a time until a commit succeeds. A request that has timed
+/// out may still wait in the leader's log, so resending all commits would keep a slow store
+/// overloaded. The commits of an ended lease don't wait, because they get only one more request.
 void queue_worker::send_commits(std::uint64_t now_ms) {
-  if (commit_backoff_.may_send(now_ms))
-    for (const auto id : std::exchange(unsent_commits_, {}))
-      effects_.requests.emplace_back(id,
-                                     sharding::request{kv::change{commits_.at(id).transaction}});
+  if (!commit_backoff_.may_send(now_ms))
+    return;
+  bool has_commit_in_flight = commits_.size() > unsent_commits_.size();
+  for (const auto id : std::exchange(unsent_commits_, {})) {
+    const auto& commit = commits_.at(id);
+    if (commit_backoff_.has_failed() && has_commit_in_flight && commit.lease == lease_) {
+      unsent_commits_.push_back(id);
+      continue;
+    }
+    effects_.requests.emplace_back(id, sharding::request{kv::change{commit.transaction}});
+    has_commit_in_flight = true;
+  }
 }
 
 void queue_worker::on_commit_reply(request_id id, sharding::store_response response,
@@ -44,7 +55,7 @@ void queue_worker::on_commit_reply(request_id id, sharding::store_response respo
   const bool has_lease = commits_.at(id).lease == lease_;
   if (!written && has_lease && needs_another_request(written.error().code)) {
     commits_.at(id).may_be_applied = true;
-    if (unsent_commits_.empty())
+    if (commit_backoff_.may_send(now_ms)) // Commits that fail together count as one failure.
       commit_backoff_.record_failure(now_ms);
     return unsent_commits_.push_back(id);
   }
