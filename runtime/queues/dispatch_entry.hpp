@@ -80,6 +80,9 @@ public:
   std::size_t completed_job_count() const noexcept {
     return completed_job_count_;
   }
+  std::size_t transaction_count() const noexcept {
+    return transactions_.size();
+  }
   std::vector<kv::txn> take_transactions() noexcept {
     return std::move(transactions_);
   }

@@ -17,6 +17,9 @@ namespace {
 constexpr std::uint64_t worker_timeout_ms = 3'000;
 /// After this time, a timeout whose write was lost is proposed again.
 constexpr std::uint64_t timeout_retry_ms = 1'000;
+/// Checks pause while a check's write has waited this long in the log. Each check repeats its write
+/// after a second, which would multiply the backlog of a slow log.
+constexpr std::uint64_t check_write_delay_ms_max = 500;
 
 /// Returns what the asker of a completed job gets.
 result<std::string_view> outcome_for_asker(const kv::attempt_result& attempt, bool has_room) {
@@ -125,10 +128,29 @@ void queue_dispatcher::build_log_entry(const leader_state& leader, base::random&
       record_job_results(leader, rng, poll, entry);
     ++next;
   }
-  fail_timed_out_attempts(leader, rng, entry);
-  state_.run_maintenance(leader, rng, has_active_worker(leader.now_ms), entry,
-                         current_reservation_.job_names);
+  state_.run_maintenance(leader, rng, entry, current_reservation_.job_names);
+  if (should_run_checks(leader))
+    run_checks(leader, rng, entry);
   assign_ready_jobs(leader, rng, entry);
+}
+
+bool queue_dispatcher::should_run_checks(const leader_state& leader) const {
+  if (!state_.is_check_due(leader.wall_ms, has_active_worker(leader.now_ms))
+      && !state_.attempts().deadlines().has_due_entry(leader.now_ms))
+    return false;
+  const auto oldest = std::find_if(unapplied_reservations_.begin(), unapplied_reservations_.end(),
+                                   [](const auto& x) { return x.checked_at_ms.has_value(); });
+  return oldest == unapplied_reservations_.end()
+         || leader.now_ms < *oldest->checked_at_ms + check_write_delay_ms_max;
+}
+
+void queue_dispatcher::run_checks(const leader_state& leader, base::random& rng,
+                                  dispatch_entry& entry) {
+  const auto transactions_before = entry.transaction_count();
+  fail_timed_out_attempts(leader, rng, entry);
+  state_.run_checks(leader, rng, has_active_worker(leader.now_ms), entry);
+  if (entry.transaction_count() != transactions_before)
+    current_reservation_.checked_at_ms = leader.now_ms;
 }
 
 void queue_dispatcher::record_job_results(const leader_state& leader, base::random& rng,
@@ -334,8 +356,7 @@ void queue_dispatcher::add_new_claims_to_reply(const kv::poll_request& request,
 bool queue_dispatcher::has_pending_work(const leader_state& leader) const {
   const bool has_ready_job = startable_job_count() != 0
                              && state_.index().next_ready_job() != nullptr;
-  return state_.is_maintenance_due(leader.wall_ms, has_active_worker(leader.now_ms))
-         || state_.attempts().deadlines().has_due_entry(leader.now_ms)
+  return state_.is_maintenance_due(leader.wall_ms) || should_run_checks(leader)
          || std::any_of(open_polls_.begin(), open_polls_.end(), [&](const auto& entry) {
               return !entry.second.are_results_processed
                      || (has_ready_job && unapplied_reservations_.empty()

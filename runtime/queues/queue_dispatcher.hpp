@@ -96,6 +96,7 @@ private:
     log_index index{};
     std::vector<std::string> job_names;
     std::vector<std::pair<lease_id, std::size_t>> claim_counts_by_worker;
+    std::optional<std::uint64_t> checked_at_ms; ///< Set if the entry has writes of `run_checks`.
   };
   struct available_worker;
 
@@ -108,6 +109,9 @@ private:
   kv::txn_block record_completion(const leader_state& leader, base::random& rng,
                                   const stored_job& job, const kv::attempt_result& attempt,
                                   dispatch_entry& entry) const;
+  bool should_run_checks(const leader_state& leader) const;
+  /// Fails the attempts that have timed out, and runs the checks of `queue_state`.
+  void run_checks(const leader_state& leader, base::random& rng, dispatch_entry& entry);
   void fail_timed_out_attempts(const leader_state& leader, base::random& rng,
                                dispatch_entry& entry);
 

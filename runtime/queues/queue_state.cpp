@@ -88,15 +88,13 @@ void queue_state::update_watched_attempt(const std::string& name, const leader_s
 
 // -- maintenance ----------------------------------------------------------------------------------
 
-bool queue_state::is_maintenance_due(std::uint64_t wall_ms, bool has_worker) const noexcept {
-  return !unrecorded_crashes_.empty() || index_.is_delayed_job_due(wall_ms)
-         || replies_.is_check_due(wall_ms) || details_check_times_.has_due_entry(wall_ms)
-         || (has_worker && schedule_check_times_.has_due_entry(wall_ms));
+bool queue_state::is_maintenance_due(std::uint64_t wall_ms) const noexcept {
+  return !unrecorded_crashes_.empty() || index_.is_delayed_job_due(wall_ms);
 }
 
-void queue_state::run_maintenance(const leader_state& leader, base::random& rng, bool has_worker,
+void queue_state::run_maintenance(const leader_state& leader, base::random& rng,
                                   dispatch_entry& entry, std::vector<std::string>& reserved) {
-  if (!is_maintenance_due(leader.wall_ms, has_worker))
+  if (!is_maintenance_due(leader.wall_ms))
     return;
   entry.add_work(work_per_job
                  * index_.make_due_jobs_ready(leader.wall_ms, delayed_jobs_per_step_max));
@@ -111,7 +109,17 @@ void queue_state::run_maintenance(const leader_state& leader, base::random& rng,
     index_.set_job_reserved(crash.key(), true, leader.wall_ms);
     reserved.push_back(std::move(crash.key()));
   }
-  entry.add(std::exchange(batch, txn_builder{}));
+  entry.add(std::move(batch));
+}
+
+bool queue_state::is_check_due(std::uint64_t wall_ms, bool has_worker) const noexcept {
+  return replies_.is_check_due(wall_ms) || details_check_times_.has_due_entry(wall_ms)
+         || (has_worker && schedule_check_times_.has_due_entry(wall_ms));
+}
+
+void queue_state::run_checks(const leader_state& leader, base::random& rng, bool has_worker,
+                             dispatch_entry& entry) {
+  txn_builder batch;
   for (std::size_t i = 0; i < limits::jobs_per_batch_max && replies_.is_check_due(leader.wall_ms)
                           && entry.has_capacity(batch.estimated_bytes());
        ++i) {

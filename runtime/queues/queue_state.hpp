@@ -32,13 +32,20 @@ public:
     schedule_check_times_.make_all_due();
   }
 
-  /// Returns whether maintenance is due. Due schedules count only if the queue has a worker,
-  /// because they don't fire otherwise.
-  bool is_maintenance_due(std::uint64_t wall_ms, bool has_worker) const noexcept;
+  /// Returns whether a delayed job is due, or a crash has to be recorded.
+  bool is_maintenance_due(std::uint64_t wall_ms) const noexcept;
   /// Adds a bounded amount of due maintenance writes to `entry`. Appends to `reserved` the names of
   /// the jobs that must not be dispatched until the entry is applied.
-  void run_maintenance(const leader_state& leader, base::random& rng, bool has_worker,
-                       dispatch_entry& entry, std::vector<std::string>& reserved);
+  void run_maintenance(const leader_state& leader, base::random& rng, dispatch_entry& entry,
+                       std::vector<std::string>& reserved);
+
+  /// Returns whether a reply, a removal or a schedule is due. Due schedules count only if the queue
+  /// has a worker, because they don't fire otherwise.
+  bool is_check_due(std::uint64_t wall_ms, bool has_worker) const noexcept;
+  /// Runs a bounded number of due checks, and adds their writes to `entry`. A check is due again
+  /// after a second unless its write has taken effect.
+  void run_checks(const leader_state& leader, base::random& rng, bool has_worker,
+                  dispatch_entry& entry);
 
   /// Reads a waiting job. The result is valid until the store changes, and while `name` lives.
   std::optional<stored_job> find_job(const kv::store& store, const std::string& name) const;

@@ -79,6 +79,9 @@ public:
       ++applied_index_.value;
       dispatcher_->update_index(make_leader_state());
     }
+    step_without_applying();
+  }
+  void step_without_applying() {
     dispatcher_->step(make_leader_state(), [this](kv::dispatch entry) -> result<log_index> {
       unapplied_entries_.push_back(std::move(entry));
       ++proposed_entry_count;

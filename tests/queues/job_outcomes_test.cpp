@@ -25,6 +25,15 @@ protected:
     auto request = single_request(worker, job, kind, text);
     return leader.send_poll(request);
   }
+  std::size_t count_proposals_while_the_log_stalls() {
+    const auto entries_before = leader.proposed_entry_count;
+    for (int second = 0; second < 10; ++second) {
+      leader.now_ms += 1'000;
+      leader.wall_ms += 1'000;
+      leader.step_without_applying();
+    }
+    return leader.proposed_entry_count - entries_before;
+  }
   result_status status_of(std::uint64_t request) {
     leader.run_for(0);
     return leader.replies.at(request).value().results.at(0);
@@ -91,6 +100,12 @@ TEST_F(a_claimed_job, times_out_at_a_leader_that_has_never_seen_its_worker) {
   EXPECT_EQ(parse_job_details(leader.value_of(leader.keys.details_key("job"))).crashes, 0U);
 }
 
+TEST_F(a_claimed_job, has_its_timeout_proposed_once_although_the_log_is_slow) {
+  EXPECT_EQ(count_proposals_while_the_log_stalls(), 1U);
+  leader.run_for(0);
+  EXPECT_FALSE(is_claimed());
+}
+
 // -- retention ------------------------------------------------------------------------------------
 
 TEST_F(a_claimed_job, keeps_its_result_for_the_retention_of_its_queue) {
@@ -108,6 +123,13 @@ TEST_F(a_claimed_job, gets_a_retention_from_the_next_leader_after_committing_wit
   EXPECT_TRUE(leader.store.find_content(leader.keys.done_key("job"))->lease);
   EXPECT_EQ(leader.value_of(leader.keys.done_key("job")), "result");
   EXPECT_FALSE(leader.has_key(leader.keys.details_key("job")));
+}
+
+TEST_F(a_claimed_job, has_its_retention_proposed_once_although_the_log_is_slow) {
+  leader.execute(complete_job_with_writes(leader.keys, job.claim, {}, {{kv::txn_block{}}}));
+  EXPECT_EQ(count_proposals_while_the_log_stalls(), 1U);
+  leader.run_for(0);
+  EXPECT_TRUE(leader.store.find_content(leader.keys.done_key("job"))->lease);
 }
 
 TEST(job_results, are_dropped_under_memory_pressure_while_their_names_stay) {
