@@ -1,11 +1,10 @@
 #include "runtime/queues/job_replies.hpp"
 
+#include "runtime/queues/check_timing.hpp"
+
 namespace quorate::queues {
 
 namespace {
-
-/// After this time, a reply whose write was lost is proposed again.
-constexpr std::uint64_t reply_retry_ms = 1'000;
 
 /// Returns the outcome of a job that was added at the revision `created`, and has ended.
 result<std::string_view> outcome_in(const kv::store& store, const queue_keys& keys,
@@ -80,7 +79,7 @@ void job_replies::check_next(const kv::store& store, const job_write_context& co
       mark_as_answered(block, store, context.keys.failed_key(name));
     batch.add(std::move(block));
     // The key's deletion makes the job due again, if the job has further keys.
-    return check_times_.set_due_time(name, context.wall_ms + reply_retry_ms);
+    return check_times_.set_due_time(name, context.wall_ms + check_retry_ms);
   }
 }
 

@@ -1,6 +1,7 @@
 #include "runtime/queues/queue_dispatcher.hpp"
 
 #include "runtime/base/mutants.hpp"
+#include "runtime/queues/check_timing.hpp"
 #include "runtime/queues/outcome_marks.hpp"
 #include "runtime/queues/recorded_results.hpp"
 
@@ -15,11 +16,6 @@ namespace {
 
 /// A worker counts as present for this long after its last poll.
 constexpr std::uint64_t worker_timeout_ms = 3'000;
-/// After this time, a timeout whose write was lost is proposed again.
-constexpr std::uint64_t timeout_retry_ms = 1'000;
-/// Checks pause while a check's write has waited this long in the log. Each check repeats its write
-/// after a second, which would multiply the backlog of a slow log.
-constexpr std::uint64_t check_write_delay_ms_max = 500;
 
 /// Returns what the asker of a completed job gets.
 result<std::string_view> outcome_for_asker(const kv::attempt_result& attempt, bool has_room) {
@@ -206,14 +202,12 @@ kv::txn_block queue_dispatcher::record_completion(const leader_state& leader, ba
 void queue_dispatcher::fail_timed_out_attempts(const leader_state& leader, base::random& rng,
                                                dispatch_entry& entry) {
   auto& deadlines = state_.attempts().deadlines();
-  if (!deadlines.has_due_entry(leader.now_ms))
-    return;
   txn_builder batch;
   for (std::size_t i = 0; i < limits::jobs_per_batch_max && deadlines.has_due_entry(leader.now_ms)
                           && entry.has_capacity(batch.estimated_bytes());
        ++i) {
     const auto name = deadlines.earliest_name();
-    deadlines.set_due_time(name, leader.now_ms + timeout_retry_ms);
+    deadlines.set_due_time(name, leader.now_ms + check_retry_ms);
     const auto* claim = leader.store.find_content(state_.keys().claim_key(name));
     const auto job = state_.find_job(leader.store, name);
     if (claim == nullptr || !job)

@@ -1,5 +1,7 @@
 #include "runtime/queues/queue_state.hpp"
 
+#include "runtime/queues/check_timing.hpp"
+
 #include <algorithm>
 #include <limits>
 #include <utility>
@@ -17,9 +19,6 @@ constexpr std::size_t details_checks_per_step_max = 1'000;
 constexpr std::size_t work_per_job = 5;
 /// The work of parsing a schedule and looking up its time zone.
 constexpr std::size_t work_per_schedule = 100;
-
-/// After this time, a removal whose write was lost is proposed again.
-constexpr std::uint64_t removal_retry_ms = 1'000;
 
 } // namespace
 
@@ -192,7 +191,7 @@ void queue_state::clean_up_job_details(const leader_state& leader, dispatch_entr
     removal.then.emplace_back(std::move(attach));
   }
   batch.add(std::move(removal));
-  details_check_times_.set_due_time(name, leader.wall_ms + removal_retry_ms);
+  details_check_times_.set_due_time(name, leader.wall_ms + check_retry_ms);
 }
 
 // -- observers ------------------------------------------------------------------------------------

@@ -1,6 +1,7 @@
 #include "runtime/queues/schedule_firing.hpp"
 
 #include "runtime/base/mutants.hpp"
+#include "runtime/queues/check_timing.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -9,8 +10,6 @@ namespace quorate::queues {
 
 namespace {
 
-/// After this time, an occurrence whose write was lost or refused is proposed again.
-constexpr std::uint64_t occurrence_retry_ms = 1'000;
 /// Interval for retrying a rule that can't be parsed, because an operator may install a missing
 /// time zone.
 constexpr std::uint64_t invalid_schedule_retry_ms = 10'000;
@@ -41,7 +40,7 @@ std::uint64_t schedule_firing::fire_if_due(const queue_keys& keys, const schedul
   if (first_due_ms > wall_ms)
     return first_due_ms;
   if (schedule.is_store_full)
-    return record_problem(name, "is postponed: the store is full.", wall_ms + occurrence_retry_ms);
+    return record_problem(name, "is postponed: the store is full.", wall_ms + check_retry_ms);
 
   const auto due_ms = record->runs_missed_occurrences
                         ? first_due_ms
@@ -62,7 +61,7 @@ std::uint64_t schedule_firing::fire_if_due(const queue_keys& keys, const schedul
   else
     batch.add(std::move(advance), add_job(keys, scheduled_job_name(name, due_ms),
                                           {record->priority, 0, due_ms, record->value}, 0));
-  return wall_ms + occurrence_retry_ms;
+  return wall_ms + check_retry_ms;
 }
 
 std::uint64_t schedule_firing::effective_due_ms(const std::string& name, const schedule_rule& rule,
