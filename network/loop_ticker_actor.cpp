@@ -1,5 +1,7 @@
 #include "network/loop_ticker_actor.hpp"
 
+#include "actors/framework/mail.hpp"
+
 #include <caf/all.hpp>
 
 #include <algorithm>
@@ -39,9 +41,26 @@ void loop_ticker_actor::rang() {
   ring();
 }
 
+void loop_ticker_actor::schedule_flush(const caf::actor& receiver) {
+  if (flushes_.timer == nullptr)
+    flushes_.timer = loop_timer::make(system(), flushes_);
+  if (flushes_.timer == nullptr)
+    return actors::ticker_actor::schedule_flush(receiver);
+  flushes_.receivers.push_back(receiver);
+  flushes_.timer->ring_in(std::chrono::milliseconds{0});
+}
+
+void loop_ticker_actor::pending_flushes::rang() {
+  for (const auto& receiver : std::exchange(receivers, {}))
+    actors::anon_send(receiver, actors::flush{});
+}
+
 void loop_ticker_actor::on_exit() {
   if (auto* timer = std::exchange(timer_, nullptr))
     timer->close();
+  if (auto* timer = std::exchange(flushes_.timer, nullptr))
+    timer->close();
+  flushes_.receivers.clear();
   actors::ticker_actor::on_exit();
 }
 

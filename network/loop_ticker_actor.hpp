@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 namespace quorate::network {
 
@@ -18,14 +19,25 @@ public:
 protected:
   void wait() override;
   void ring() override;
+  void schedule_flush(const caf::actor& receiver) override;
   void on_exit() override;
 
 private:
+  /// The actors that wait for a `flush`. The timer expires immediately, but only a poll reports
+  /// that.
+  struct pending_flushes final : timer_owner {
+    void rang() override;
+
+    loop_timer* timer = nullptr;
+    std::vector<caf::actor> receivers;
+  };
+
   void rang() override;
 
   loop_timer* timer_ = nullptr;
   std::optional<std::uint64_t> armed_ms_;
   std::uint64_t beat_ms_ = 0; ///< When the last beat was due.
+  pending_flushes flushes_;
 };
 
 } // namespace quorate::network
