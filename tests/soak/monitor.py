@@ -1,18 +1,21 @@
 """Watches the processes for exhausted caps, exits, halts and elections."""
 
 import os
+import re
 import shutil
 import threading
 import time
 from collections import Counter
+from datetime import datetime
 from pathlib import Path
 from typing import Optional
 
 from cluster import MIB, Cluster, Failure, Node
-from overload import OverloadDetector
+from overload import LOOKBACK_SECONDS, OverloadDetector
 
 SAMPLE_SECONDS = 0.2
 DISK_FULL_BYTES = 2 * MIB  # Less than the largest value.
+DISK_EVENT = re.compile(r"^time=(\S+)Z level=\w+ event=disk room=", re.MULTILINE)
 
 
 def directory_bytes(directory: Path) -> int:
@@ -34,14 +37,12 @@ class Monitor:
         self.peak_disk: Counter[str] = Counter()
         self.peak_file_pages: Counter[int] = Counter()
         self.excused_elections = 0
-        self.low_disk_events = 0
         self.lock = threading.Lock()
         self.expected_term: Optional[int] = None  # None during a fault, until the cluster has recovered.
 
     def expect_term(self, term: Optional[int]) -> None:
         with self.lock:
             self.expected_term = term
-            self.low_disk_events = self.count_low_disk_events()
 
     def watch_resources(self, stop: threading.Event) -> None:
         last_sample = asleep_since = time.monotonic()
@@ -92,25 +93,25 @@ class Monitor:
         with self.lock:
             if self.expected_term is None or term <= self.expected_term:
                 return
-            is_overload, evidence = self.overload.judge()
-            if not is_overload and self.has_new_low_disk():
+            self.expected_term = term
+            seen_at = time.monotonic()
+            # The load that fills a disk also looks like overload, so the disks are checked first.
+            if self.has_recent_disk_event():
                 print(f"A low disk explains the leadership transfer to term {term}.", flush=True)
-                self.expected_term = term
                 return
+            is_overload, evidence = self.overload.judge(seen_at)
             if not is_overload:
                 raise Failure(f"an election without a fault has started term {term}: {evidence}")
             print(f"The machine is overloaded, which explains the election of term {term}: {evidence}", flush=True)
-            self.expected_term = term
             self.excused_elections += 1
 
-    def has_new_low_disk(self) -> bool:
-        """Returns whether a member has logged a low disk since the last expected change of the term."""
+    def has_recent_disk_event(self) -> bool:
+        """Returns whether a disk has just become low, or has recovered, so that its member can take over."""
+        since = time.time() - LOOKBACK_SECONDS
         time.sleep(1)  # The log line may follow the transfer.
-        before, self.low_disk_events = self.low_disk_events, self.count_low_disk_events()
-        return self.low_disk_events > before
-
-    def count_low_disk_events(self) -> int:
-        return sum(member.log.read_bytes().count(b"event=disk room=low") for member in self.cluster.members)
+        return any(datetime.fromisoformat(f"{logged_at}+00:00").timestamp() >= since
+                   for member in self.cluster.members
+                   for logged_at in DISK_EVENT.findall(member.log.read_text(errors="replace")))
 
     def summary(self) -> str:
         return (f"peak memory {max(self.peak_memory.values(), default=0) // MIB} MiB, "

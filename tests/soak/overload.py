@@ -78,13 +78,12 @@ class OverloadDetector:
         last = self.samples[-1] if self.samples else None
         return not last or last.at < since or last.longest_run + last.longest_wait >= STARVED_SECONDS
 
-    def judge(self) -> tuple[bool, str]:
-        """Returns whether overload explains an election that was just seen, and the evidence."""
-        now = time.monotonic()
+    def judge(self, seen_at: float) -> tuple[bool, str]:
+        """Returns whether overload explains the election seen at the monotonic time `seen_at`, and the evidence."""
         # On a busy machine, a long computation may still be in progress, and hasn't had much CPU time yet.
-        while time.monotonic() < now + LOOKBACK_SECONDS and self.is_computing(now):
+        while time.monotonic() < seen_at + LOOKBACK_SECONDS and self.is_computing(seen_at):
             time.sleep(0.2)
-        recent = [sample for sample in list(self.samples) if sample.at > now - LOOKBACK_SECONDS]
+        recent = [sample for sample in list(self.samples) if sample.at > seen_at - LOOKBACK_SECONDS]
         if not recent:
             return True, f"the soak itself hasn't run for {LOOKBACK_SECONDS} s"
         run, wait = max(each.longest_run for each in recent), max(each.longest_wait for each in recent)
