@@ -227,9 +227,15 @@ compare_traces() { # OPTION...
   gcc=$(build/gcc/tests/sim/quorate_sim "$@" --trace | tail -n 1)
   [[ $clang == "trace hash "* && $clang == "$gcc" ]] || fail "quorate_sim $* ends with '$clang', but with GCC with '$gcc'."
 }
+hash_database_traces() { # BUILD-DIRECTORY
+  "$1/tests/sim/sim_database_tests" --gtest_filter=database_seeds.replay_identically | grep '^trace hash ' >"$1/database-traces.txt"
+}
 step_gcc_seeds() {
   configure_gcc
-  cmake --build build/gcc -j 2 --target quorate_sim
+  cmake --build build/gcc -j 2 --target quorate_sim sim_database_tests
+  hash_database_traces build/unity
+  hash_database_traces build/gcc
+  diff build/{unity,gcc}/database-traces.txt || fail "these seeds of sim_database_tests replay differently with GCC."
   printf '%s\n' '--seed '{1..300} '--workload '{calls,durable}' --seed '{1..100} | two_at_a_time compare_traces
 }
 

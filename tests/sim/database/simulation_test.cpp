@@ -9,6 +9,7 @@
 #include <gtest/gtest.h>
 
 #include <cstdlib>
+#include <iostream>
 #include <optional>
 
 namespace quorate::sim {
@@ -67,6 +68,22 @@ TEST(simulated_database, never_yields_an_empty_or_older_state) {
                            "adopted by a new store",
                            "adopted by a restored store"})
     EXPECT_TRUE(count < 200 || situations[each] > 0) << each;
+}
+
+std::uint64_t hash_trace(std::uint64_t seed) {
+  trace lines{trace::mode::keep};
+  database_coverage situations;
+  EXPECT_EQ(run_database_seed(seed, lines, situations), std::nullopt) << "seed " << seed;
+  return lines.hash();
+}
+
+// The CI step gcc-seeds compares the printed hashes between compilers.
+TEST(database_seeds, replay_identically) {
+  for (std::uint64_t seed = 1; seed <= base::scaled(100); ++seed) {
+    const auto hash = hash_trace(seed);
+    EXPECT_EQ(hash_trace(seed), hash) << "seed " << seed;
+    std::cout << "trace hash " << hash << " of seed " << seed << '\n';
+  }
 }
 
 /// Runs a seed that must pass, and returns how often it has met `situation`.

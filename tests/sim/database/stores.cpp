@@ -49,11 +49,15 @@ void simulated_stores::submit(std::function<void()> run, std::function<void(bool
     return ms(rng_.below(rng_.chance(3) ? 60 * delay_ms_max : delay_ms_max));
   };
   if (rng_.chance(failure_percent)) {
-    if (rng_.chance(60))
-      time.after(delay() * (rng_.chance(50) ? 1 : 100), std::move(run));
+    if (rng_.chance(60)) {
+      const auto usual_delay = delay();
+      time.after(usual_delay * (rng_.chance(50) ? 1 : 100), std::move(run));
+    }
     return time.after(delay(), [done = std::move(then)] { done(true); });
   }
-  time.after(delay(), [this, reply_delay = delay(), run = std::move(run), then = std::move(then)] {
+  const auto request_delay = delay();
+  const auto reply_delay = delay();
+  time.after(request_delay, [this, reply_delay, run = std::move(run), then = std::move(then)] {
     run();
     time.after(reply_delay, [then] { then(false); });
   });
