@@ -242,17 +242,18 @@ private:
 
   template <class Message, detail::message_handler_kind Kind, class Handler>
   durable_behavior& add_handler(Handler handler) {
-    using entity = std::conditional_t<Kind == detail::message_handler_kind::write,
-                                      durable_entity<State>, const durable_entity<State>>;
+    using self_type = std::conditional_t<Kind == detail::message_handler_kind::write,
+                                         durable_entity<State>, const durable_entity<State>>;
     program_.messages.push_back(program::type_of<Message>());
     program_.replies.push_back(&detail::description_of<reply_to<Message>>());
     program_.message_kinds.push_back(Kind);
-    handlers_.emplace_back([function = std::move(handler)](entity& self, std::string_view bytes) {
-      Message message{};
-      return fields::read_tagged(bytes, message)
-               ? encoded_reply{invoke<Message>(function, self, message)}
-               : encoded_reply{};
-    });
+    handlers_.emplace_back(
+      [function = std::move(handler)](self_type& self, std::string_view bytes) {
+        Message message{};
+        return fields::read_tagged(bytes, message)
+                 ? encoded_reply{invoke<Message>(function, self, message)}
+                 : encoded_reply{};
+      });
     return *this;
   }
 
