@@ -6,7 +6,7 @@ built=$(realpath "${0%/*}/../..")/build/released/$2/quorate
 . "${0%/*}/../cases/lib.sh"
 new=$quorate
 old=$where/quorate-$2
-declare -A levels=([0.1.0]=2 [0.2.0]=3 [0.3.0]=4 [0.4.0]=5 [0.5.0]=6)
+declare -A levels=([0.1.0]=2 [0.2.0]=3 [0.3.0]=4 [0.4.0]=5 [0.5.0]=6 [0.6.0]=7)
 old_level=${levels[$2]}
 new_level=7
 if [[ -f $released ]]; then

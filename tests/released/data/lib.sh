@@ -1,4 +1,4 @@
-# Helpers for the scripts in this directory. Usage: SCRIPT QUORATE EXAMPLE, where EXAMPLE hosts the entities in
+# Helpers for the scripts in this directory. Usage: SCRIPT QUORATE EXAMPLE..., where the examples host the entities in
 # the data of $release.
 archive=$(realpath "${0%/*}")/$release.tar.gz
 example=$(realpath "$2")
@@ -49,6 +49,22 @@ prints() {
 # shows SET KEY TEXT: waits until the entity has the text in its state.
 shows() { within 60 has_state "$@" || wrong "$1/$2 lacks $3: $("$quorate" entity show "$1" "$2" 2>&1)"; }
 has_state() { "$quorate" entity show "$1" "$2" | grep "^state " | grep -F "$3"; }
+
+start_members() {
+  local i
+  for i in 1 2 3; do member $i --initial-nodes "n1=$(address 1),n2=$(address 2),n3=$(address 3)" "$@"; done
+  healthy
+}
+
+charges() { "$quorate" queue ls payments waiting | grep -o 'charge/[^ ]*'; }
+has_charges() { (($(charges | wc -l) == $1)); }
+
+# place ORDER CHARGES: orders one tea from the saga n4, and waits until that many charges are waiting.
+place() {
+  request 4 "$1" "orders/$1/place" '{"wanted": {"tea": 1}, "cents": 5, "timeout_ms": 600000}' || wrong "the saga fails"
+  within 60 has_charges "$2" || wrong "the order $1 isn't charged"
+  must entity rm orders "$1" --reminder timeout # It would be overdue in the test, and race with the payment.
+}
 
 # record_keys: saves the backup's revision, and the keys at that revision.
 record_keys() {
