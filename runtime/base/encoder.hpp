@@ -20,6 +20,7 @@
 #include "runtime/base/limits.hpp"
 #include "runtime/base/variants.hpp"
 
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -148,8 +149,10 @@ private:
   }
 
   bool write_fixed64(std::uint64_t x) {
-    for (int shift = 0; shift < 64; shift += 8)
-      write_byte(static_cast<std::uint8_t>(x >> shift));
+    std::array<char, sizeof x> bytes{};
+    for (std::size_t i = 0; i < bytes.size(); ++i)
+      bytes[i] = static_cast<char>(x >> (8 * i));
+    out_->append(bytes.data(), bytes.size());
     return true;
   }
 

@@ -50,7 +50,8 @@ private:
     return with_values_ && !content.value.is_shared();
   }
 
-  void flush_into_one_buffer() {
+  /// In a unity build, GCC would otherwise not inline the appends, and would move each record.
+  [[gnu::flatten]] void flush_into_one_buffer() {
     std::size_t length = 0;
     for (std::size_t i = 0; i < pending_count_; ++i)
       length += needs_value_copy(*pending_[i].content) ? pending_[i].content->value.size() : 0;
