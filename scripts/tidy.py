@@ -3,6 +3,8 @@
 
 A file is linted if it is in ALWAYS_LINTED or if the baseline commit didn't have it. The run fails on a finding, and on
 a linted file that no translation unit of the build includes. Clean results are cached by content for all clones.
+
+With --since, only the sources that differ from that commit are linted, and one user of each header that differs.
 """
 
 import argparse
@@ -17,12 +19,13 @@ import subprocess
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 # Since version 22, clang-tidy doesn't search system headers, which took most of its time.
 CLANG_TIDY = "clang-tidy-22"
 ALWAYS_LINTED = ("include/quorate/", "messages/", "runtime/", "storage/")
+SETTINGS = "^(CLANG_TIDY|ALWAYS_LINTED) ="
 # This example compiles only with CAF 1.x, which Debian doesn't have. It is linted in a build that has CAF 1.x.
 NEEDS_CAF_1 = "examples/embedding/caf_main.cpp"
 CACHE_DAYS = 30
@@ -44,9 +47,15 @@ class Unit:
     def text(self) -> str:
         return "\n".join(self.preamble + [f'#include "{source}"' for source in self.sources]) + "\n"
 
+    def is_test(self) -> bool:
+        return all(map(is_test, self.sources))
+
     def config(self) -> Path:
-        is_test = all(source.is_relative_to(ROOT / "tests") for source in self.sources)
-        return ROOT / "tests/.clang-tidy" if is_test else ROOT / ".clang-tidy"
+        return ROOT / "tests/.clang-tidy" if self.is_test() else ROOT / ".clang-tidy"
+
+
+def is_test(file: Path) -> bool:
+    return file.is_relative_to(ROOT / "tests")
 
 
 def git(*arguments: str) -> list[str]:
@@ -60,6 +69,19 @@ def linted_files(baseline: str) -> set[Path]:
     names += git("ls-files", "-z", "--others", "--exclude-standard", *patterns)
     names += [name for name in git("ls-files", "-z", *patterns) if name.startswith(ALWAYS_LINTED)]
     return {ROOT / name for name in names if (ROOT / name).exists()}
+
+
+def changed_files(linted: set[Path], commit: str) -> set[Path]:
+    """Returns the linted files that differ from the commit, or all of them if the commit's results don't apply."""
+    if subprocess.run(["git", "cat-file", "-e", f"{commit}^{{commit}}"], stderr=subprocess.DEVNULL).returncode != 0:
+        print(f"linting all files, because the commit {commit} is missing", flush=True)
+        return linted
+    diff = ("diff", "-z", "--name-only", "--no-renames", commit)
+    changed = {ROOT / name for name in git(*diff) + git("ls-files", "-z", "--others", "--exclude-standard")}
+    if any(file.name == ".clang-tidy" for file in changed) or git(*diff, f"-G{SETTINGS}", "--", "scripts/tidy.py"):
+        print(f"linting all files, because the configuration differs from that of {commit}", flush=True)
+        return linted
+    return linted & changed
 
 
 def read_units(build: Path) -> list[Unit]:
@@ -102,27 +124,36 @@ def scan(unit: Unit) -> Unit:
     return unit
 
 
-def select(units: list[Unit], linted: set[Path], pool: ThreadPoolExecutor) -> tuple[list[Unit], set[Path]]:
-    """Returns the units to lint, and the linted files that no unit includes.
+def user_of(header: Path, sources: list[Path]) -> Path | None:
+    """Returns a source that includes the header directly: the header's own source, or else the first."""
+    name = str(header.relative_to(ROOT)).removeprefix("include/")
+    include = re.compile(f'^#include ["<]{re.escape(name)}[">]', re.MULTILINE)
+    own_first = sorted(sources, key=lambda source: source != header.with_suffix(".cpp"))
+    return next((source for source in own_first if include.search(source.read_text())), None)
 
-    Exempt sources are left out, unless only they include a linted header.
+
+def select(units: list[Unit], wanted: set[Path], pool: ThreadPoolExecutor) -> tuple[list[Unit], set[Path]]:
+    """Returns the units that cover the wanted files, and the wanted files that no unit includes.
+
+    Other sources are left out, unless a wanted header needs them.
     """
-    def part(unit: Unit, is_linted: bool) -> Unit:
-        sources = [source for source in unit.sources if (source in linted) == is_linted]
-        path = unit.path if is_linted else unit.path.with_suffix(".exempt.cpp")
-        return Unit(path, unit.command, unit.directory, unit.preamble, sources)
+    def scan_parts(sources: set[Path], suffix: str) -> list[Unit]:
+        parts = [replace(unit, path=unit.path.with_suffix(suffix), sources=[x for x in unit.sources if x in sources])
+                 for unit in units]
+        return list(pool.map(scan, [part for part in parts if part.sources]))
 
-    def scan_parts(is_linted: bool) -> list[Unit]:
-        parts = [part(unit, is_linted) for unit in units]
-        return list(pool.map(scan, [each for each in parts if each.sources]))
-
-    selected = scan_parts(is_linted=True)
-    missing = linted.difference(*(unit.dependencies for unit in selected))
-    for unit in scan_parts(is_linted=False) if missing else []:
-        if not missing.isdisjoint(unit.dependencies):
-            selected.append(unit)
-            missing.difference_update(unit.dependencies)
-    return selected, missing
+    selected = scan_parts(wanted, ".cpp")
+    # Tests have fewer checks, so a test covers a header of the product only if the product doesn't include it.
+    missing = wanted - {file for unit in selected for file in unit.dependencies if is_test(file) or not unit.is_test()}
+    others = [source for unit in units for source in unit.sources if source not in wanted]
+    product = [source for source in others if not is_test(source)]
+    users = {user for file in missing if (user := user_of(file, others if is_test(file) else product))}
+    for sources, suffix in (users, ".users.cpp"), (set(others) - users, ".others.cpp"):
+        for unit in scan_parts(sources, suffix) if missing else []:
+            if not missing.isdisjoint(unit.dependencies):
+                selected.append(unit)
+                missing.difference_update(unit.dependencies)
+    return selected, missing.difference(*(unit.dependencies for unit in selected))
 
 
 @functools.cache
@@ -174,15 +205,17 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path, help="the directory of compile_commands.json")
     parser.add_argument("baseline", help="the commit whose files are exempt")
+    parser.add_argument("--since", help="a commit whose files have passed")
     options = parser.parse_args()
     build = options.build.resolve()
     linted = linted_files(options.baseline)
+    wanted = changed_files(linted, options.since) if options.since else linted
     version = subprocess.run([CLANG_TIDY, "--version"], check=True, stdout=subprocess.PIPE, text=True).stdout
     cache = open_cache()
     if jemalloc := ctypes.util.find_library("jemalloc"):  # With huge pages, it saves clang-tidy about 15 % of its time.
         os.environ.update(LD_PRELOAD=jemalloc, MALLOC_CONF="thp:always")
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        units, missing = select(read_units(build), linted, pool)
+        units, missing = select(read_units(build), wanted, pool)
         unchecked = missing - {ROOT / NEEDS_CAF_1}
         for file in sorted(unchecked):
             print(f"{file.relative_to(ROOT)}: no translation unit includes this file, so it can't be linted; "
@@ -191,7 +224,7 @@ def main() -> int:
     hits = outcomes.count("cached")
     summary = f"lint cache: {hits} hits in {len(units)} units ({100 * hits // max(len(units), 1)} %)"
     (build / "lint-summary.txt").write_text(summary + "\n")
-    print(f"{len(linted) - len(missing)} of {len(linted)} files linted, {outcomes.count('failed')} units failed")
+    print(f"{len(wanted) - len(missing)} of {len(linted)} files linted, {outcomes.count('failed')} units failed")
     print(summary)
     return 1 if unchecked or "failed" in outcomes else 0
 
