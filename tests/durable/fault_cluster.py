@@ -100,7 +100,7 @@ class Cluster:
         process = self.processes[node]
         process.send_signal(signal_number)
         code = process.wait(TIMEOUT_SECONDS)
-        require(code == (0 if signal_number == signal.SIGTERM else -signal_number), f"n{node} exits with {code}")
+        require(code == (-signal_number if signal_number == signal.SIGKILL else 0), f"n{node} exits with {code}")
 
     def restart(self, node: int) -> None:
         self.stop(node, signal.SIGTERM)

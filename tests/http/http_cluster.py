@@ -6,6 +6,7 @@ import json
 import resource
 import selectors
 import shlex
+import signal
 import ssl
 import subprocess
 import sys
@@ -189,3 +190,6 @@ def main(tests: dict[str, Callable[[HttpCluster], None]]) -> None:
     programs = [str(Path(path).resolve()) for path in sys.argv[1:5]]
     with tempfile.TemporaryDirectory() as directory, chdir(directory), HttpCluster(*programs) as cluster:
         tests[sys.argv[5]](cluster)
+        # The sanitizers then see a shutdown after every test, and ASan reports leaks.
+        if 1 in cluster.processes and cluster.processes[1].poll() is None:
+            cluster.stop(1, signal.SIGINT)

@@ -51,18 +51,22 @@ def start(cluster: HttpCluster) -> Workers:
     return Workers(cluster)
 
 
-def two_thousand_idle_workers_are_served_without_threads(cluster: HttpCluster) -> None:
+def idle_workers_are_served_until_the_shutdown(cluster: HttpCluster, count: int = 100) -> None:
     def thread_count() -> int:
         return len(os.listdir(f"/proc/{cluster.processes[1].pid}/task"))
 
     workers = start(cluster)
     threads_max = thread_count() + EXTRA_THREADS_MAX
-    workers.start(2_000)
+    workers.start(count)
     assert thread_count() <= threads_max, (thread_count(), threads_max)
-    workers.check_each_job_is_claimed_once(200)
+    workers.check_each_job_is_claimed_once(count // 10)
     assert thread_count() <= threads_max, (thread_count(), threads_max)
     cluster.stop(1, signal.SIGTERM)  # The drain would close these polls before they time out.
-    assert [response.json() for response in workers.polls.await_responses()] == [{"job": None}] * 1_800
+    assert [response.json() for response in workers.polls.await_responses()] == [{"job": None}] * (count - count // 10)
+
+
+def two_thousand_idle_workers_are_served_without_threads(cluster: HttpCluster) -> None:
+    idle_workers_are_served_until_the_shutdown(cluster, 2_000)
 
 
 def workers_that_disconnect_leave_no_claim_and_no_lease(cluster: HttpCluster) -> None:
