@@ -50,7 +50,7 @@ private:
     return with_values_ && !content.value.is_shared();
   }
 
-  /// In a unity build, GCC would otherwise not inline the appends, and would move each record.
+  /// In a unity build, GCC would otherwise not inline the appends.
   [[gnu::flatten]] void flush_into_one_buffer() {
     std::size_t length = 0;
     for (std::size_t i = 0; i < pending_count_; ++i)
@@ -61,15 +61,16 @@ private:
       if (needs_value_copy(*pending_[i].content))
         copied += pending_[i].content->value.view();
     const shared_bytes buffer{std::move(copied)};
-    std::size_t offset = 0;
+    const char* next_value = buffer.view().data();
     for (std::size_t i = 0; i < pending_count_; ++i) {
       const auto& [key, content] = pending_[i];
-      const bool is_copied = needs_value_copy(*content);
-      records_.push_back(record_of(*key, *content, with_values_ && !is_copied));
-      if (!is_copied)
-        continue;
-      records_.back().value = buffer.share(buffer.view().substr(offset, content->value.size()));
-      offset += content->value.size();
+      if (needs_value_copy(*content)) {
+        const std::string_view value{next_value, content->value.size()};
+        records_.emplace_back(record_of(*key, *content, false)).value = buffer.share(value);
+        next_value += value.size();
+      } else {
+        records_.push_back(record_of(*key, *content, with_values_));
+      }
     }
   }
 
