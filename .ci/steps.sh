@@ -1,71 +1,72 @@
-# The steps of .ci/run, which sources this file. Step NAME is the function step_NAME; step NAME-2 is `step_NAME 2`.
+# The steps of .ci/run, which sources this file. Step NAME is the function step_NAME.
 #
-# The columns are the name, the tier, the steps that must pass before, and the description. The gate runs the tier
-# `first`, then `tests` and `background` at the same time, then `last`. A long step must fit into 30 minutes on two
-# processors, not counting the steps that it needs; split a step that outgrows that.
+# The columns are the name, the tier, the inputs, the steps that must pass before, and the description. The gate runs the
+# tier `first`, and then `tests` and `background` at the same time. The release check runs the tier `long` in this order:
+# first the steps that find the most faults, and last the packaging, which every fix would invalidate. A step of the tier
+# `needed` runs only for another step.
+#
+# A long step should fit into 30 minutes on two processors, not counting the steps that it needs, because an interruption
+# loses the running step.
 step_table=$(cat <<'END'
-format               first       .                        C++ format
-test                 first       .                        scripts/test
-build                first       .                        all other programs and tests
-scripts              tests       .                        lint of shell, Python and JavaScript
-process-tests        tests       build                    the other tests, most of them with real processes
-simulator            tests       build                    1,500 seeds
-api-reference        tests       build                    Doxygen finds no error
-package-build        background  .                        library, command and etcd server, by GCC
-lint                 background  .                        clang-tidy
-demo                 last        package-build            scripts/demo
-package              long        build,package-build      installation, and each way of embedding
-model                long        .                        the formal model, by Spin
-all-seeds            long        build                    the gate's seeded tests, with all of their seeds
-sanitizers-build     long        .                        the code that parses network input, with ASan and UBSan
-sanitizers           long        sanitizers-build         the tests of that code
-fuzzers              long        sanitizers-build         3 seconds for each fuzzer
-all-sanitizers-build long        .                        all code and tests, with ASan and UBSan
-all-sanitizers       long        all-sanitizers-build     these tests, except the slow ones
-slow-sanitizers      long        all-sanitizers-build     the slow ones
-tsan                 long        .                        the runtime's threads, with TSan
-slow-tests           long        build                    the tests with the label `slow`, with five times the seeds
-etcd-clients         long        build                    Patroni, Restate, Node.js, migration from etcd, Kubernetes
-differential         long        build                    100 seeds of random requests to etcd and to quorate
-soak                 long        build                    20 minutes of load and kills under caps on memory and disk
-ledger               long        build                    durable entities under 20 minutes of faults
-saga                 long        build                    the saga under 20 minutes of faults; a client generated from OpenAPI
-availability         long        .                        the saga behind haproxy: failed requests in crashes and deployments
-postgres             long        build                    the ledger with PostgreSQL under 20 minutes of faults; PgBouncer; failovers
-leases               long        build                    leases under 50 leader failures
-simulated-stack      long        build                    quorate::simulation: many seeds of the API's tests
-simulated-examples   long        build                    quorate::simulation: many seeds of the examples
-simulated-saga       long        build                    quorate::simulation: 500 seeds of the saga
-simulated-events     long        build                    quorate::simulation: 200 seeds of what callers notice of a fault or deployment
-simulated-hour       long        build                    quorate::simulation: an hour of virtual time
-long-tests           long        build                    all other tests with the label `long`
-released             long        build                    upgrades from releases that are built from their commits
-more-seeds-1         long        build                    10,000 seeds of the simulator
-more-seeds-2         long        build                    the next 10,000
-more-seeds-3         long        build                    the next 10,000
-durable-seeds        long        build                    20,000 seeds of the simulator's durable workload
-database-seeds       long        build                    20,000 seeds of entities with a database, with restores and failovers
-mutants              long        build                    the simulator finds the planted bugs; renews the known seeds
-plain-fuzzers        long        .                        a minute for each fuzzer, without sanitizers
-release              long        build                    the steps demo and package, fully optimized
-simulation-targets   long        release                  the figures of docs/simulation.md
-bare-system          long        release                  the Debian packages on a minimal system
-fetch                long        .                        a service compiles quorate through FetchContent
-pinned               long        build                    the tutorial, with FetchContent from the commit that it pins
-gcc-build-1          long        .                        all programs and tests, optimized by GCC: first half
-gcc-build-2          long        .                        second half
-gcc-tests            long        gcc-build-1,gcc-build-2  the tests of the gate in that build
-gcc-seeds            long        build                    the simulator's seeds replay identically with GCC
-clang-files-1        long        .                        each source compiles by itself with Clang: first half
-clang-files-2        long        .                        second half
-dev-command          long        .                        each source of the library and the command compiles by itself with GCC
-dev-files-1          long        dev-command              each other source and test does: first quarter
-dev-files-2          long        dev-command              second quarter
-dev-files-3          long        dev-command              third quarter
-dev-files-4          long        dev-command              fourth quarter
-dev                  long        dev-files-1,dev-files-2,dev-files-3,dev-files-4  the preset `dev` links
+format             first       .           .           C++ format
+test               first       .           .           scripts/test
+build              first       .           .           the other programs and tests, except most benchmarks
+demo               first       .           build       scripts/demo
+process-tests      tests       .           build       the other tests; those of HTTP, streams and shutdown with ASan
+simulator          tests       .           build       1,500 seeds
+lint               background  .           .           clang-tidy, for the changed files
+gcc-syntax         background  .           .           GCC accepts the library, the command and the etcd server
+scripts            background  .           .           lint of shell, Python and JavaScript
+api-reference      background  .           build       Doxygen finds no error
+more-seeds         long        simulator   build       30,000 seeds of the simulator
+durable-seeds      long        simulator   build       20,000 seeds of the simulator's durable workload
+database-seeds     long        simulator   build       20,000 seeds of entities with a database, with restores and failovers
+soak               long        code        build       20 minutes of load and kills under caps on memory and disk
+simulated-stack    long        code        build       quorate::simulation: many seeds of the API's tests
+simulated-examples long        code        build       quorate::simulation: many seeds of the examples
+simulated-saga     long        code        build       quorate::simulation: 500 seeds of the saga
+simulated-events   long        code        build       quorate::simulation: 200 seeds of what callers notice of a fault or deployment
+simulated-hour     long        code        build       quorate::simulation: an hour of virtual time
+all-seeds          long        code        build       the gate's seeded tests, with all of their seeds
+slow-tests         long        code        build       the tests with the label `slow`, with five times the seeds
+differential       long        code        build       100 seeds of random requests to etcd and to quorate
+gate               long        all         .           the gate
+tsan               long        code        .           durable services with TSan: requests, streams, jobs and shutdowns
+asan-build         needed      .           .           the test programs and the fuzzers, with ASan and UBSan
+asan               long        code        asan-build  these tests, except the slow tests
+asan-slow          long        code        asan-build  the slow tests
+fuzzers            long        code        asan-build  a minute for each fuzzer
+saga               long        all         build       the saga under 20 minutes of faults; a client generated from OpenAPI
+postgres           long        code        build       the ledger with PostgreSQL under 20 minutes of faults; PgBouncer; failovers
+leases             long        code        build       leases under 50 leader failures
+etcd-clients       long        all         build       Patroni, Restate, Node.js, migration from etcd, Kubernetes
+long-tests         long        all         build       all other tests with the label `long`
+released           long        code        build       upgrades from the releases that have no committed command
+benchmarks         long        code        build       each benchmark builds, and measures for a moment
+mutants            long        simulator   build       the simulator finds the planted bugs; renews the known seeds
+model              long        model       .           the formal model, by Spin
+lint-all           long        code        .           clang-tidy, for all files
+single-files       long        code        .           GCC accepts each source of the product by itself
+gcc-build          needed      .           .           the checked build by GCC, with the CAF 1.x in $QUORATE_CAF_DIR
+gcc                long        code        build,gcc-build  the gate's tests in that build; seeds replay as with Clang
+availability       long        all         .           the saga behind haproxy: failed requests in crashes and deployments
+simulation-targets long        simulation  .           the figures of docs/simulation.md
+package            long        all         build       the optimized demo, the installation, and each way of embedding
+bare-system        long        all         package     the Debian packages on a minimal system
+fetch              long        all         build       the tutorial and the embedding example compile quorate through FetchContent
 END
 )
+
+# The files of each kind of inputs, as git pathspecs. The release check repeats a step that has passed only if they have changed.
+# `code` omits what dating a release and moving the pin change. The step `mutants` writes the known seeds.
+unrelated=':!*.md :!tests/sim/known_seeds.txt'
+tools='.ci CMakeLists.txt CMakePresets.json cmake'
+declare -A pathspecs=(
+  [all]='. :!tests/sim/known_seeds.txt'
+  [code]=". $unrelated :!examples/embedding/CMakeLists.txt :!examples/tutorial/CMakeLists.txt"
+  [simulator]="$tools include messages runtime etcd/rpc/watches/pure service/readiness.* tests/*.hpp tests/sim tests/history $unrelated"
+  [simulation]="$tools actors api include messages network platform runtime simulation tests/simulation scripts/simulation-targets $unrelated"
+  [model]="docs/internals/model scripts/model $unrelated")
 
 # -- the gate -----------------------------------------------------------------------------------------------------------
 
@@ -83,7 +84,7 @@ step_build() {
 # The excluded tests have the label `slow`, so the step slow-tests runs them.
 step_process_tests() {
   QUORATE_SEEDS_PERCENT=20 ctest --preset unity -j 6 --label-exclude 'quick|long' \
-    --exclude-regex 'compare\.measures|hosts_with_faults\.(have|hear|lose_their|are_[^k]|grow)'
+    --exclude-regex 'hosts_with_faults\.(have|hear|lose_their|are_[^k]|grow)'
 }
 
 # The seeds depend on the state of the code: a change gets new seeds, and a rerun gets the same seeds.
@@ -96,27 +97,37 @@ simulate() { # SKIPPED-SEEDS SEEDS [OPTION...]
 step_simulator() { simulate 0 1500; }
 step_api_reference() { quietly cmake --build --preset unity --target api_reference; }
 
-step_package_build() { build package-check all quorate_demo; }
-step_demo() { QUORATE_PRESET=package-check scripts/demo; }
+step_demo() { scripts/demo; }
+
+# check_gcc_syntax PRESET [CMAKE-OPTION...]: checks each translation unit of the preset, without generating code.
+check_gcc_syntax() {
+  local directory=build/syntax-$1
+  quietly cmake --preset "$@" -B "$directory" -DCMAKE_CXX_COMPILER=g++ -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON
+  quietly ninja -C "$directory" cmake_object_order_depends_target_quorate_{etcd,service} # The generated sources.
+  jq -r '.[] | select(.file | endswith(".pb.cc") | not) | .command + " -fsyntax-only"' "$directory/compile_commands.json" \
+    | env --chdir="$directory" xargs -d '\n' -n 1 -P "$(compile_jobs)" sh -c
+}
+step_gcc_syntax() { check_gcc_syntax package; }
 
 # -- the long steps -----------------------------------------------------------------------------------------------------
 
-step_package() { QUORATE_PRESET=package-check scripts/package-test; }
+step_gate() { .ci/run; }
 step_model() { scripts/model; }
+step_lint_all() { QUORATE_LINT_SINCE='' scripts/check cxx; }
 
-step_sanitizers_build() { build asan; }
-step_sanitizers() { ctest --preset asan --label-exclude slow; }
-step_fuzzers() { scripts/fuzz --seconds 3; }
+# A unity build hides a missing include, and a name that shadows another name.
+step_single_files() { check_gcc_syntax release -DCMAKE_UNITY_BUILD=OFF; }
 
-step_all_sanitizers_build() { build asan-all; }
-step_all_sanitizers() { ctest --preset asan-all --label-exclude 'slow|long'; }
-step_slow_sanitizers() { ctest --preset asan-all --label-regex 'slow|long'; }
+step_asan_build() { build asan; }
+step_asan() { ctest --preset asan --label-exclude 'slow|long'; }
+step_asan_slow() { ctest --preset asan --label-regex 'slow|long'; }
+step_fuzzers() { scripts/fuzz --seconds 60; }
 
-# The optimizer would take longer than the test.
 step_tsan() {
-  quietly cmake --preset tsan "-DCMAKE_CXX_FLAGS_DEBUG=-O0 -g1"
-  cmake --build --preset tsan --target thread_tests
+  scripts/build-caf-tsan
+  build tsan http_programs thread_tests
   build/tsan/tests/driver/thread_tests
+  ctest --preset tsan
 }
 
 # By directory instead of by preset, because the preset shortens the tests.
@@ -127,7 +138,7 @@ step_slow_tests() { QUORATE_SEEDS_PERCENT=500 unity_tests --label-regex slow; }
 
 # The tests with the label `long` that have a step of their own. The step long-tests runs all others.
 declare -A long_tests=(
-  [etcd-clients]='^etcd_clients\.' [ledger]='^ledger\.' [leases]='^leases\.' [simulated-hour]='^simulation\.whole_hour'
+  [etcd-clients]='^etcd_clients\.' [leases]='^leases\.' [simulated-hour]='^simulation\.whole_hour'
   [simulated-stack]='^simulation\.(durable_differential|failover|features|jobs|reports|shutdown|stack)_'
   [simulated-examples]='^simulation\.examples_'
   [postgres]='^postgres\.' [saga]='^saga\.' [simulated-saga]='^simulation\.saga_' [simulated-events]='^simulation\.any_event_')
@@ -138,7 +149,6 @@ step_etcd_clients() {
   command -v npm >/dev/null || scripts/install-packages nodejs npm
   long_tests_of etcd-clients
 }
-step_ledger() { long_tests_of ledger; }
 step_saga() {
   command -v npm >/dev/null || scripts/install-packages nodejs npm
   quietly npm install --prefix build/openapi --no-audit --no-fund swagger-typescript-api@13.2.7 @apidevtools/swagger-cli@4.0.4
@@ -170,18 +180,25 @@ step_soak() {
 
 # The targets are for an optimized build.
 step_availability() {
-  build release quorate_app quorate_saga
-  bench/availability/availability.py build/release/apps/quorate/quorate build/release/examples/saga \
+  quietly cmake --preset package -DQUORATE_BUILD_EXAMPLES=ON
+  cmake --build --preset package --target quorate_app quorate_saga
+  bench/availability/availability.py build/package/apps/quorate/quorate build/package/examples/saga \
     --streams 1000 --logs build/availability --json build/availability.json
 }
 
 step_released() {
   scripts/build-release 0.4.0
   scripts/build-release 0.5.0
+  scripts/build-release 0.6.0
   unity_tests --label-regex long-released
 }
 
-step_more_seeds() { simulate $((1500 + 10000 * ($1 - 1))) 10000; }
+step_benchmarks() {
+  cmake --build --preset unity --target benchmarks
+  unity_tests --label-regex long-benchmarks
+}
+
+step_more_seeds() { simulate 1500 30000; }
 step_durable_seeds() { simulate 0 20000 --workload durable; }
 
 step_database_seeds() {
@@ -195,30 +212,22 @@ step_mutants() {
   build/unity/tests/sim/quorate_mutants --cpu-seconds-each 600 --jobs 2 --known tests/sim/known_seeds.txt
 }
 
-step_plain_fuzzers() { scripts/fuzz --plain --seconds 60; }
-
-step_release() {
-  scripts/demo
+step_package() {
+  QUORATE_PRESET=package scripts/demo
   scripts/package-test
 }
-step_simulation_targets() { scripts/simulation-targets build/package-test/prefix-static; }
+step_simulation_targets() {
+  build package
+  quietly cmake --install build/package --prefix "$PWD/build/package/installed"
+  scripts/simulation-targets build/package/installed
+}
 step_bare_system() { scripts/bare-system; }
 step_fetch() { scripts/package-test --fetch; }
-step_pinned() { scripts/package-test --pinned; }
 
-# compile_part DIRECTORY PART PARTS: compiles a share of a build's objects.
-compile_part() {
-  ninja -C "$1" -t inputs all | grep '\.o$' | sort -u | awk "NR % $3 == $2 - 1" | xargs -d '\n' ninja -C "$1" -j 2 -k 0
-}
-
-configure_gcc() { quietly cmake --preset unity -B build/gcc -DCMAKE_CXX_COMPILER=g++ -DQUORATE_OPTIMIZED=all; }
-step_gcc_build() { # PART
-  configure_gcc
-  compile_part build/gcc "$1" 2
-}
-step_gcc_tests() {
+step_gcc_build() {
+  [[ ${QUORATE_CAF_DIR:-} ]] || fail "QUORATE_CAF_DIR isn't set; let it name the directory lib/cmake/CAF of a static CAF 1.x."
+  quietly cmake --preset unity -B build/gcc -DCMAKE_CXX_COMPILER=g++ "-DCAF_DIR=$QUORATE_CAF_DIR"
   cmake --build build/gcc -j 2
-  QUORATE_HOSTS_SECONDS=4 ctest --test-dir build/gcc --label-exclude long -j 4 --output-on-failure
 }
 
 compare_traces() { # OPTION...
@@ -230,25 +239,10 @@ compare_traces() { # OPTION...
 hash_database_traces() { # BUILD-DIRECTORY
   "$1/tests/sim/sim_database_tests" --gtest_filter=database_seeds.replay_identically | grep '^trace hash ' >"$1/database-traces.txt"
 }
-step_gcc_seeds() {
-  configure_gcc
-  cmake --build build/gcc -j 2 --target quorate_sim sim_database_tests
+step_gcc() {
+  QUORATE_HOSTS_SECONDS=4 ctest --test-dir build/gcc --label-exclude long -j 4 --output-on-failure
   hash_database_traces build/unity
   hash_database_traces build/gcc
   diff build/{unity,gcc}/database-traces.txt || fail "these seeds of sim_database_tests replay differently with GCC."
   printf '%s\n' '--seed '{1..300} '--workload '{calls,durable}' --seed '{1..100} | two_at_a_time compare_traces
 }
-
-# A unity build hides a missing include, and a name that shadows another name.
-step_clang_files() { # PART
-  quietly cmake --preset dev -B build/clang-files -DCMAKE_CXX_COMPILER=clang++ -DCMAKE_CXX_FLAGS_DEBUG=-O0 \
-    -DQUORATE_BUILD_TESTS=OFF
-  compile_part build/clang-files "$1" 2
-}
-# Some objects wait for whole programs, so the first quarter would otherwise build the library and the command too.
-step_dev_command() { build dev quorate_app; }
-step_dev_files() { # PART
-  quietly cmake --preset dev
-  compile_part build/dev "$1" 4
-}
-step_dev() { build dev; }

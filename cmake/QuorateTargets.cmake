@@ -143,6 +143,9 @@ endfunction()
 
 # Precompiles CAF for a target, or shares the one of quorate_actors.
 function(quorate_precompile_caf target)
+  if(CMAKE_UNITY_BUILD AND NOT QUORATE_BUILD_TESTS)
+    return() # Too few units include CAF to repay the precompilation.
+  endif()
   if(QUORATE_CCACHE AND CMAKE_UNITY_BUILD AND NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     return() # Clang's precompiled header contains the clone's path, so ccache would miss all of its users elsewhere.
   endif()
@@ -167,23 +170,37 @@ function(quorate_public_library target)
 endfunction()
 
 # Adds source files of a module in runtime/ to the libraries compiled from them: there are two, or one
-# that has both names. In a unity build each module is compiled as one file.
+# that has both names.
 function(quorate_runtime_sources)
   list(TRANSFORM ARGN PREPEND "${CMAKE_CURRENT_SOURCE_DIR}/" OUTPUT_VARIABLE sources)
-  get_filename_component(module "${CMAKE_CURRENT_SOURCE_DIR}" NAME)
   if(NOT QUORATE_CHECKED)
     target_sources(quorate_runtime PRIVATE ${sources})
   endif()
   if(TARGET quorate_runtime_checked)
     target_sources(quorate_runtime_checked PRIVATE ${sources})
   endif()
-  set_source_files_properties(${sources} DIRECTORY "${PROJECT_SOURCE_DIR}" PROPERTIES UNITY_GROUP ${module})
+  set_source_files_properties(${sources} DIRECTORY "${PROJECT_SOURCE_DIR}" PROPERTIES UNITY_GROUP ${quorate_runtime_unit})
 endfunction()
 
 # Enters the modules below `parent`.
 function(quorate_add_modules parent)
   foreach(module IN LISTS ARGN)
     add_subdirectory("${PROJECT_SOURCE_DIR}/${parent}/${module}" "${PROJECT_BINARY_DIR}/${parent}/${module}")
+  endforeach()
+endfunction()
+
+# Enters modules of the runtime. A unity build compiles all modules with the same unit name as one file.
+function(quorate_add_runtime_unit quorate_runtime_unit parent)
+  quorate_add_modules(${parent} ${ARGN})
+endfunction()
+
+# GCC stops inlining when a large unit has grown by 40 %, which costs a write a sixth more instructions than with single files.
+# A higher limit nearly doubles a unit's compile time, so only the hottest units of the runtime get it. The option belongs to the
+# generated file, because CMake excludes a source with its own options from a unit.
+function(quorate_raise_inlining_limit)
+  foreach(unit IN LISTS ARGN)
+    set_source_files_properties("${PROJECT_BINARY_DIR}/CMakeFiles/quorate_runtime.dir/Unity/unity_${unit}_cxx.cxx"
+                                PROPERTIES COMPILE_OPTIONS $<$<CXX_COMPILER_ID:GNU>:--param=inline-unit-growth=150>)
   endforeach()
 endfunction()
 

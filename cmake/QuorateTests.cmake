@@ -23,6 +23,13 @@ function(quorate_add_test)
   endif()
 endfunction()
 
+# Declares a test of the services of tests/sanitizers, which have ASan in the gate and TSan in the long step `tsan`:
+#   quorate_add_sanitized_test(name command...)
+function(quorate_add_sanitized_test name)
+  quorate_add_test(NAME ${name} FIXED_PORTS COMMAND "${PROJECT_SOURCE_DIR}/tests/sanitizers/fail_on_reports" ${ARGN})
+  set_tests_properties(${name} PROPERTIES LABELS sanitized TIMEOUT 600)
+endfunction()
+
 # scripts/test builds these targets, and so does `scripts/test MODULE` for the current directory of tests/.
 function(quorate_quick_targets)
   file(RELATIVE_PATH module "${PROJECT_SOURCE_DIR}/tests" "${CMAKE_CURRENT_SOURCE_DIR}")
@@ -80,19 +87,18 @@ function(quorate_precompile_test_headers kind)
 endfunction()
 
 # Declares a GoogleTest program:
-#   quorate_test(NAME raft_tests SOURCES a.cpp b.cpp [ACTORS] [EXPOSED] [PLAIN] [SERIAL] [OWN_FLAGS]
+#   quorate_test(NAME raft_tests SOURCES a.cpp b.cpp [ACTORS] [PLAIN] [SERIAL] [OWN_FLAGS]
 #                [TIMEOUT seconds] [LIBRARIES ...] [LABEL ci|slow])
 #
 # By default the program links the checked runtime, and scripts/test runs it.
 #   ACTORS    links the actors and CAF; omitted where they aren't built.
-#   EXPOSED   tests code that parses network input; QUORATE_TESTS=exposed omits all other programs.
 #   PLAIN     links no quorate code; omitted from sanitized builds.
 #   SERIAL    no other test runs at the same time.
 #   OWN_FLAGS has compiler options that exclude the shared precompiled header.
 #   LABEL     `ci`: too slow for scripts/test, so .ci/run runs it. `slow`: likewise, and with sanitizers only in
-#             the long step slow-sanitizers. A test has one label, because gtest_discover_tests drops the others.
+#             the long step asan-slow. A test has one label, because gtest_discover_tests drops the others.
 function(quorate_test)
-  cmake_parse_arguments(PARSE_ARGV 0 arg "ACTORS;EXPOSED;PLAIN;SERIAL;OWN_FLAGS" "NAME;TIMEOUT;LABEL" "SOURCES;LIBRARIES")
+  cmake_parse_arguments(PARSE_ARGV 0 arg "ACTORS;PLAIN;SERIAL;OWN_FLAGS" "NAME;TIMEOUT;LABEL" "SOURCES;LIBRARIES")
   if(arg_UNPARSED_ARGUMENTS)
     message(FATAL_ERROR "quorate_test(${arg_NAME}): unknown arguments ${arg_UNPARSED_ARGUMENTS}")
   endif()
@@ -123,7 +129,7 @@ function(quorate_test)
     add_dependencies(${arg_NAME} ${kind}_test_headers)
     target_compile_options(${arg_NAME} PRIVATE -include-pch "${PROJECT_BINARY_DIR}/${kind}_tests.pch")
   endif()
-  if((QUORATE_SANITIZE AND arg_PLAIN) OR (QUORATE_TESTS STREQUAL "exposed" AND NOT arg_EXPOSED))
+  if(QUORATE_SANITIZE AND arg_PLAIN)
     set_target_properties(${arg_NAME} PROPERTIES EXCLUDE_FROM_ALL ON)
     return()
   endif()

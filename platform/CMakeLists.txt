@@ -9,7 +9,6 @@ if(QUORATE_BUILD_ACTORS) # Only then is Boost required.
   target_include_directories(quorate_platform SYSTEM PRIVATE "${QUORATE_BOOST_INCLUDE_DIR}")
 endif()
 quorate_compile_settings(quorate_platform)
-quorate_even_parts(quorate_platform 1)
 target_include_directories(quorate_platform PRIVATE "${PROJECT_SOURCE_DIR}/include" "${PROJECT_SOURCE_DIR}")
 target_include_directories(quorate_platform SYSTEM PRIVATE
                            $<TARGET_PROPERTY:nlohmann_json::nlohmann_json,INTERFACE_INCLUDE_DIRECTORIES>)

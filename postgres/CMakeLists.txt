@@ -3,7 +3,6 @@
 add_library(quorate_postgres STATIC connection.cpp database.cpp libpq.cpp read_statements.cpp refusals.cpp schema.cpp
                                     write_statements.cpp)
 quorate_compile_settings(quorate_postgres)
-quorate_even_parts(quorate_postgres 1)
 target_include_directories(quorate_postgres PRIVATE "${PROJECT_SOURCE_DIR}/include" "${PROJECT_SOURCE_DIR}")
 target_include_directories(quorate_postgres SYSTEM PRIVATE "${QUORATE_LIBPQ_INCLUDE_DIR}")
 target_link_libraries(quorate_postgres PRIVATE ${CMAKE_DL_LIBS})

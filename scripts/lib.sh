@@ -110,12 +110,35 @@ configure_unity() {
   CXX=$compiler QUORATE_WERROR=$werror cmake --preset unity "$@"
 }
 
+# The benchmarks would need more packages than those of scripts/test.
+configure_unity_once() {
+  [[ -f build/unity/build.ninja ]] || step "configuring" quietly configure_unity -DQUORATE_BUILD_BENCH=OFF
+}
+
+# One compiler per processor, but at most one per 2 GiB of memory, because the units are large.
+compile_jobs() {
+  local fitting
+  fitting=$(awk '/^MemTotal:/ { print int($2 / 2^21 + 0.5) }' /proc/meminfo)
+  echo "${CMAKE_BUILD_PARALLEL_LEVEL:-$((fitting < 1 ? 1 : fitting < $(nproc) ? fitting : $(nproc)))}"
+}
+
 # build PRESET [TARGET...]: configures and builds; nothing to do takes a second.
 build() {
   local preset=$1
   shift
   step "configuring $preset" quietly cmake --preset "$preset"
   step "building $preset${*:+: $*}" cmake --build --preset "$preset" ${1:+--target "$@"}
+}
+
+# shellcheck disable=SC1091
+debian_suite() (. /etc/os-release && echo "$VERSION_CODENAME")
+
+debian_mirror() {
+  local mirror
+  # shellcheck disable=SC2016
+  mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Origin: Debian' "Codename: $(debian_suite)")
+  [[ $mirror ]] || fail "apt has no packages of $(debian_suite) on this machine; run apt-get update."
+  head -n 1 <<<"$mirror"
 }
 
 # Our C++ files, committed or new, one a line.

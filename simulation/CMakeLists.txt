@@ -44,7 +44,6 @@ add_library(
   write_kinds.cpp)
 add_library(quorate::simulation ALIAS quorate_simulation)
 quorate_compile_settings(quorate_simulation OPTIMIZED)
-quorate_even_parts(quorate_simulation 1)
 set_target_properties(quorate_simulation PROPERTIES EXPORT_NAME simulation INTERPROCEDURAL_OPTIMIZATION OFF)
 target_include_directories(quorate_simulation PRIVATE "${PROJECT_SOURCE_DIR}")
 # With these macros, glibc's headers define or rename the functions that libc/ defines.

@@ -5,6 +5,8 @@ add_executable(quorate_micro kv.cpp kv_history.cpp kv_watches.cpp main.cpp membe
                              stores.cpp wire.cpp)
 target_link_libraries(quorate_micro PRIVATE quorate_runtime benchmark::benchmark)
 quorate_compile_settings(quorate_micro)
+# In one unit, a new benchmark would change what the compiler inlines in the other benchmarks.
+set_target_properties(quorate_micro PROPERTIES UNITY_BUILD OFF)
 
 # A program of its own, because counting allocations would change the instructions of the others.
 add_executable(quorate_counts counts.cpp)

@@ -43,7 +43,7 @@ endif()
 if(TARGET join_storm)
   quorate_add_test(NAME join_storm.says_what_a_node_costs
                    COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/join_storm_test" $<TARGET_FILE:join_storm>)
-  set_tests_properties(join_storm.says_what_a_node_costs PROPERTIES TIMEOUT 180)
+  set_tests_properties(join_storm.says_what_a_node_costs PROPERTIES TIMEOUT 180 LABELS long-benchmarks)
 endif()
 
 # The comparison with others: its pure parts, and quorate alone, which needs no other packages.
@@ -64,12 +64,12 @@ if(Python3_FOUND)
                      COMMAND "${Python3_EXECUTABLE}" "${compare}/compare" --no-peers --rounds 1 --seconds 0.5
                              --only start,put-1 --binaries "${PROJECT_BINARY_DIR}" --directory "${CMAKE_CURRENT_BINARY_DIR}")
     # It measures time, so it gets the processors for itself.
-    set_tests_properties(compare.measures_quorate_alone PROPERTIES TIMEOUT 180 RUN_SERIAL TRUE LABELS slow)
+    set_tests_properties(compare.measures_quorate_alone PROPERTIES TIMEOUT 180 RUN_SERIAL TRUE LABELS long-benchmarks)
     if(TARGET etcd_load)
       quorate_add_test(NAME large_store.measures_every_phase
                        COMMAND "${Python3_EXECUTABLE}" "${compare}/large_store.py" --keys 20000
                                --binaries "${PROJECT_BINARY_DIR}" --directory "${CMAKE_CURRENT_BINARY_DIR}")
-      set_tests_properties(large_store.measures_every_phase PROPERTIES TIMEOUT 300 LABELS long
+      set_tests_properties(large_store.measures_every_phase PROPERTIES TIMEOUT 300 LABELS long-benchmarks
                                                                        PASS_REGULAR_EXPRESSION "restore +[0-9]+ MB")
     endif()
   endif()
@@ -86,49 +86,49 @@ endif()
 if(TARGET membership_churn)
   quorate_add_test(NAME membership_churn.says_what_changes_of_members_cost
                    COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/membership_churn_test" $<TARGET_FILE:membership_churn>)
-  set_tests_properties(membership_churn.says_what_changes_of_members_cost PROPERTIES TIMEOUT 120)
+  set_tests_properties(membership_churn.says_what_changes_of_members_cost PROPERTIES TIMEOUT 120 LABELS long-benchmarks)
 endif()
 if(TARGET quorate_failover AND TARGET quorate_app)
   quorate_add_test(NAME failover.says_how_long_a_writer_waits
                    COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/failover_test" $<TARGET_FILE:quorate_failover>
                            $<TARGET_FILE:quorate_app>)
-  set_tests_properties(failover.says_how_long_a_writer_waits PROPERTIES TIMEOUT 120)
+  set_tests_properties(failover.says_how_long_a_writer_waits PROPERTIES TIMEOUT 120 LABELS long-benchmarks)
 endif()
 if(TARGET shard_moves AND TARGET quorate_app)
   quorate_add_test(NAME shard_moves.says_how_long_shards_are_nobodys
                    COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/shard_moves_test" $<TARGET_FILE:shard_moves>
                            $<TARGET_FILE:quorate_app>)
-  set_tests_properties(shard_moves.says_how_long_shards_are_nobodys PROPERTIES TIMEOUT 300)
+  set_tests_properties(shard_moves.says_how_long_shards_are_nobodys PROPERTIES TIMEOUT 300 LABELS long-benchmarks)
 endif()
 if(TARGET quorate_calls AND QUORATE_BUILD_ROCKSDB)
   quorate_add_test(NAME calls.says_what_it_takes_to_ask_the_holder_of_a_shard
                    COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/calls_test" $<TARGET_FILE:quorate_calls>)
-  set_tests_properties(calls.says_what_it_takes_to_ask_the_holder_of_a_shard PROPERTIES TIMEOUT 120)
+  set_tests_properties(calls.says_what_it_takes_to_ask_the_holder_of_a_shard PROPERTIES TIMEOUT 120 LABELS long-benchmarks)
 endif()
 if(TARGET quorate_queue AND QUORATE_BUILD_ROCKSDB)
   quorate_add_test(NAME queue.says_what_jobs_cost COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/queue_test"
                                                           $<TARGET_FILE:quorate_queue>)
-  set_tests_properties(queue.says_what_jobs_cost PROPERTIES TIMEOUT 300)
+  set_tests_properties(queue.says_what_jobs_cost PROPERTIES TIMEOUT 300 LABELS long-benchmarks)
 endif()
 if(TARGET etcd_load)
   quorate_add_test(NAME etcd_load.says_what_gRPC_allows COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/etcd_load_test"
                                                                 $<TARGET_FILE:etcd_load> $<TARGET_FILE:etcd_ceiling>)
-  set_tests_properties(etcd_load.says_what_gRPC_allows PROPERTIES TIMEOUT 120)
+  set_tests_properties(etcd_load.says_what_gRPC_allows PROPERTIES TIMEOUT 120 LABELS long-benchmarks)
 endif()
 if(TARGET quorate_scale)
   quorate_add_test(NAME scale.says_how_the_cost_of_an_operation_grows
                    COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/scale_test" $<TARGET_FILE:quorate_scale>)
-  set_tests_properties(scale.says_how_the_cost_of_an_operation_grows PROPERTIES TIMEOUT 120)
+  set_tests_properties(scale.says_how_the_cost_of_an_operation_grows PROPERTIES TIMEOUT 120 LABELS long-benchmarks)
 endif()
 
 # It fails by itself unless counter and accounts are what the calls have said.
 if(TARGET quorate_procedures)
   quorate_add_test(NAME procedures.are_measured_beside_transactions
                    COMMAND quorate_procedures --clients 8 --seconds 0.2)
-  set_tests_properties(procedures.are_measured_beside_transactions PROPERTIES TIMEOUT 120)
+  set_tests_properties(procedures.are_measured_beside_transactions PROPERTIES TIMEOUT 120 LABELS long-benchmarks)
 endif()
 
 if(TARGET quorate_durable AND QUORATE_BUILD_ROCKSDB)
   quorate_add_test(NAME durable.measures_all_workloads COMMAND quorate_durable --seconds 0.2 --reminders 1000)
-  set_tests_properties(durable.measures_all_workloads PROPERTIES TIMEOUT 300 RUN_SERIAL TRUE LABELS long)
+  set_tests_properties(durable.measures_all_workloads PROPERTIES TIMEOUT 300 RUN_SERIAL TRUE LABELS long-benchmarks)
 endif()

@@ -27,21 +27,21 @@ foreach(page durable durable-http waiting)
   set_tests_properties(manual.${page}_guide_prints_what_it_shows PROPERTIES TIMEOUT 400)
 endforeach()
 foreach(name ledger saga)
-  set(faults "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/${name}_faults.py" $<TARGET_FILE:quorate_app>
-             $<TARGET_FILE:quorate_${name}>)
-  quorate_add_test(NAME ${name}.survives_a_kill_a_pause_and_restarts FIXED_PORTS COMMAND ${faults} --seconds 0)
-  quorate_add_test(NAME ${name}.survives_twenty_minutes_of_faults FIXED_PORTS COMMAND ${faults} --seconds 1200)
-  set_tests_properties(${name}.survives_a_kill_a_pause_and_restarts PROPERTIES TIMEOUT 400)
-  set_tests_properties(${name}.survives_twenty_minutes_of_faults PROPERTIES TIMEOUT 1800 RUN_SERIAL TRUE LABELS long)
+  set(${name}_faults "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/${name}_faults.py" $<TARGET_FILE:quorate_app>)
 endforeach()
+quorate_add_test(NAME ledger.survives_a_kill_a_pause_and_restarts FIXED_PORTS
+                 COMMAND ${ledger_faults} $<TARGET_FILE:quorate_ledger> --seconds 0)
+set_tests_properties(ledger.survives_a_kill_a_pause_and_restarts PROPERTIES TIMEOUT 400)
+quorate_add_sanitized_test(saga.survives_a_kill_a_pause_and_restarts ${saga_faults} $<TARGET_FILE:tested_saga> --seconds 0)
+quorate_add_test(NAME saga.survives_twenty_minutes_of_faults FIXED_PORTS
+                 COMMAND ${saga_faults} $<TARGET_FILE:quorate_saga> --seconds 1200)
+set_tests_properties(saga.survives_twenty_minutes_of_faults PROPERTIES TIMEOUT 1800 RUN_SERIAL TRUE LABELS long)
 foreach(name serves_unready_during_the_shutdown_delay answers_its_requests_when_it_stops_without_a_quorum
              fails_no_request_in_a_rolling_restart)
-  quorate_add_test(NAME saga.${name} FIXED_PORTS
-                   COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/shutdown_test.py"
-                           $<TARGET_FILE:quorate_saga> ${name})
-  set_tests_properties(saga.${name} PROPERTIES TIMEOUT 400)
+  quorate_add_sanitized_test(saga.${name} "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/shutdown_test.py"
+                             $<TARGET_FILE:tested_saga> ${name})
 endforeach()
-set_tests_properties(saga.fails_no_request_in_a_rolling_restart PROPERTIES LABELS long)
+set_property(TEST saga.fails_no_request_in_a_rolling_restart APPEND PROPERTY LABELS long)
 quorate_add_test(NAME saga.has_ports_with_their_own_certificates
                  COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/own_certificates_case" $<TARGET_FILE:quorate_app>
                          $<TARGET_FILE:quorate_saga>)

@@ -24,5 +24,5 @@ endif()
 if(TARGET entity_crowd)
   quorate_add_test(NAME entity_crowd.says_what_entities_cost COMMAND entity_crowd --entities 1000 --busy 10)
   set_tests_properties(entity_crowd.says_what_entities_cost
-                       PROPERTIES TIMEOUT 60 PASS_REGULAR_EXPRESSION "\"asked_a_second\": [1-9]")
+                       PROPERTIES TIMEOUT 60 LABELS long-benchmarks PASS_REGULAR_EXPRESSION "\"asked_a_second\": [1-9]")
 endif()

@@ -6,9 +6,6 @@
 // contain nothing but the target, because libFuzzer looks over all there is after each input.
 #pragma once
 
-#include "runtime/tls/session.hpp"
-
-#include <memory>
 #include <string_view>
 
 namespace quorate::fuzz {
@@ -31,14 +28,5 @@ void run_established(std::string_view bytes);
 void run_request(std::string_view bytes);
 void run_fields(std::string_view bytes);
 void run_json(std::string_view bytes);
-
-/// A target whose inputs all find a session in the same state, which may take long to reach.
-struct session_target {
-  std::unique_ptr<tls::session> (*reach)();
-  void (*hear)(tls::session& x, std::string_view bytes);
-};
-
-extern const session_target dialer_target;
-extern const session_target established_target;
 
 } // namespace quorate::fuzz

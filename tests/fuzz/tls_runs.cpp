@@ -3,12 +3,14 @@
 #include "runtime/base/limits.hpp"
 #include "runtime/tls/certificate.hpp"
 #include "runtime/tls/openssl.hpp"
+#include "runtime/tls/session.hpp"
 #include "tests/fuzz/targets.hpp"
 #include "tests/tls/connected.hpp"
 
 #include <openssl/pem.h>
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 namespace quorate::fuzz {
@@ -114,11 +116,8 @@ void run_certificate(std::string_view bytes) {
 
 // -- connections ----------------------------------------------------------------------------------
 
-const session_target dialer_target{dialer_that_has_begun, hear_unknown};
-const session_target established_target{established_acceptor, hear_unsealed};
-
 void run_dialer(std::string_view bytes) {
-  dialer_target.hear(*dialer_target.reach(), bytes);
+  hear_unknown(*dialer_that_has_begun(), bytes);
 }
 
 void run_acceptor(std::string_view bytes) {
@@ -127,7 +126,7 @@ void run_acceptor(std::string_view bytes) {
 }
 
 void run_established(std::string_view bytes) {
-  established_target.hear(*established_target.reach(), bytes);
+  hear_unsealed(*established_acceptor(), bytes);
 }
 
 } // namespace quorate::fuzz

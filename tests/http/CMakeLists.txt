@@ -4,13 +4,21 @@ if(NOT TARGET quorate_ledger OR NOT TARGET quorate_app OR NOT QUORATE_BUILD_ROCK
   return()
 endif()
 
-# Declares a test for each of the named functions of a script.
+add_custom_target(http_programs ALL)
+add_dependencies(http_programs quorate_app tested_chat tested_ledger tested_saga)
+
+# Declares a test for each of the named functions of a script. The functions after UNSANITIZED are too slow with a sanitizer.
 function(quorate_http_tests python script)
-  foreach(name IN LISTS ARGN)
-    quorate_add_test(NAME http.${name} FIXED_PORTS
-                     COMMAND "${python}" -B "${CMAKE_CURRENT_SOURCE_DIR}/${script}" $<TARGET_FILE:quorate_app>
-                             $<TARGET_FILE:quorate_ledger> $<TARGET_FILE:quorate_saga> $<TARGET_FILE:quorate_chat>
-                             ${name})
+  cmake_parse_arguments(PARSE_ARGV 2 arg "" "" UNSANITIZED)
+  set(command "${python}" -B "${CMAKE_CURRENT_SOURCE_DIR}/${script}" $<TARGET_FILE:quorate_app>)
+  foreach(name IN LISTS arg_UNPARSED_ARGUMENTS arg_UNSANITIZED)
+    if(name IN_LIST arg_UNSANITIZED)
+      quorate_add_test(NAME http.${name} FIXED_PORTS COMMAND ${command} $<TARGET_FILE:quorate_ledger>
+                                                             $<TARGET_FILE:quorate_saga> $<TARGET_FILE:quorate_chat> ${name})
+    else()
+      quorate_add_sanitized_test(http.${name} ${command} $<TARGET_FILE:tested_ledger> $<TARGET_FILE:tested_saga>
+                                 $<TARGET_FILE:tested_chat> ${name})
+    endif()
     set_tests_properties(
       http.${name} PROPERTIES TIMEOUT 600
                               ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/durable:${PROJECT_SOURCE_DIR}/tests/page")
@@ -19,7 +27,7 @@ endfunction()
 
 quorate_http_tests("${Python3_EXECUTABLE}" grant_matrix_test.py
                    each_grant_permits_only_its_routes
-                   each_grant_permits_only_its_commands)
+                   UNSANITIZED each_grant_permits_only_its_commands)
 quorate_http_tests("${Python3_EXECUTABLE}" access_test.py
                    auth_status_names_the_roles_that_may_read_but_not_call
                    a_command_without_credentials_is_refused
@@ -38,9 +46,10 @@ quorate_http_tests("${Python3_EXECUTABLE}" ingress_test.py
                    a_port_with_its_own_certificate_accepts_tls_1_2
                    bad_origins_and_hosts_are_refused_at_the_start)
 quorate_http_tests("${Python3_EXECUTABLE}" idle_workers_test.py
-                   two_thousand_idle_workers_are_served_without_threads
+                   idle_workers_are_served_until_the_shutdown
                    workers_that_disconnect_leave_no_claim_and_no_lease
-                   polls_that_time_out_leave_no_lease)
+                   polls_that_time_out_leave_no_lease
+                   UNSANITIZED two_thousand_idle_workers_are_served_without_threads)
 quorate_http_tests("${Python3_EXECUTABLE}" routing_test.py
                    any_process_accepts_any_set
                    a_mistyped_path_creates_no_set_and_no_label)
@@ -52,6 +61,9 @@ quorate_http_tests("${Python3_EXECUTABLE}" waiting_test.py
                    a_slow_reader_holds_bounded_memory_and_misses_nothing
                    idle_streams_need_no_threads_and_delay_no_shutdown
                    a_development_node_keeps_its_rows_in_a_backup)
+quorate_http_tests("${Python3_EXECUTABLE}" disconnect_test.py
+                   resets_and_erasures_leave_no_waiter
+                   clients_connect_during_starts_and_shutdowns)
 # Selenium is a package of the system's Python, as in tests/page.
 quorate_http_tests(/usr/bin/python3 browser_test.py only_pages_of_allowed_origins_call_entities)
 quorate_http_tests(/usr/bin/python3 chat_test.py

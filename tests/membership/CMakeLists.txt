@@ -6,3 +6,4 @@ quorate_test(
           random_walk_test.cpp records_test.cpp refusal_rate_limiter_test.cpp registration_queue_test.cpp situation_set.cpp situations.cpp stand_in_driver.cpp
           table_situations.cpp table_test.cpp transition_order_test.cpp unnamed_node_test.cpp
           added_learners_test.cpp labels_test.cpp repair_test.cpp rollout_test.cpp zones_test.cpp)
+quorate_even_parts(membership_tests 2) # Two of the files define the same name.

@@ -1,6 +1,6 @@
 # Tests with a real PostgreSQL server, which server.py starts. scripts/test runs none of them.
 find_package(Python3 COMPONENTS Interpreter)
-if(NOT TARGET quorate_postgres OR NOT Python3_FOUND OR QUORATE_TESTS STREQUAL "exposed")
+if(NOT TARGET quorate_postgres OR NOT Python3_FOUND)
   return()
 endif()
 set(python env "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/durable" "${Python3_EXECUTABLE}" -B)

@@ -13,7 +13,8 @@ endif()
 
 quorate_add_test(NAME repository.lint_fails_on_findings COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/lint_test")
 quorate_add_test(NAME repository.tests_have_their_own_ports COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/isolation_test")
-set_tests_properties(repository.lint_fails_on_findings repository.tests_have_their_own_ports
+quorate_add_test(NAME repository.release_check_resumes COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/release_check_test")
+set_tests_properties(repository.lint_fails_on_findings repository.tests_have_their_own_ports repository.release_check_resumes
                      PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77)
 quorate_add_test(NAME repository.pin_has_the_headers_of_the_manual COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/pin_test")
 set_tests_properties(repository.pin_has_the_headers_of_the_manual PROPERTIES TIMEOUT 120 SKIP_RETURN_CODE 77 LABELS quick)

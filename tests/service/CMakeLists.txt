@@ -16,4 +16,3 @@ quorate_test(
           ../support/json_schema.cpp ../network/network.cpp ../network/raw_peer.cpp ../support/http_client.cpp
   ACTORS
   LIBRARIES quorate_service nlohmann_json::nlohmann_json)
-quorate_even_parts(service_tests 1)

@@ -6,7 +6,6 @@ quorate_test(
   NAME web_tests
   SOURCES http1_test.cpp http2_test.cpp connection_slots_test.cpp misbehaving_clients_test.cpp port_memory_test.cpp secure_test.cpp server_test.cpp
           served.cpp ../support/http_client.cpp ../network/files.cpp
-  ACTORS EXPOSED
+  ACTORS
   LIBRARIES quorate_web)
-quorate_even_parts(web_tests 1)
 target_include_directories(web_tests SYSTEM PRIVATE "${QUORATE_BOOST_INCLUDE_DIR}")
