@@ -103,9 +103,9 @@ step_demo() { scripts/demo; }
 check_gcc_syntax() {
   local directory=build/syntax-$1
   quietly cmake --preset "$@" -B "$directory" -DCMAKE_CXX_COMPILER=g++ -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON
-  quietly ninja -C "$directory" cmake_object_order_depends_target_quorate_{etcd,service} # The generated sources.
-  jq -r '.[] | select(.file | endswith(".pb.cc") | not) | .command + " -fsyntax-only"' "$directory/compile_commands.json" \
-    | env --chdir="$directory" xargs -d '\n' -n 1 -P "$(compile_jobs)" sh -c
+  ninja -C "$directory" -t targets rule CUSTOM_COMMAND | grep -E '\.(cc|cpp)$' | quietly xargs ninja -C "$directory"
+  jq -r '.[] | select(.file | endswith(".pb.cc") | not) | "ccache \(.command) -fsyntax-only"' "$directory/compile_commands.json" \
+    | env --chdir="$directory" "CCACHE_BASEDIR=$PWD" CCACHE_NOHASHDIR=1 xargs -d '\n' -n 1 -P "$(compile_jobs)" sh -c
 }
 step_gcc_syntax() { check_gcc_syntax package; }
 

@@ -81,16 +81,6 @@ void hear_unsealed(tls::session& x, std::string_view bytes) {
   QUORATE_CHECK(taken || !x.write("more"));
 }
 
-std::unique_ptr<tls::session> dialer_that_has_begun() {
-  auto x = std::make_unique<tls::session>(own(), tls::side::dialer);
-  x->start();
-  return x;
-}
-
-std::unique_ptr<tls::session> established_acceptor() {
-  return std::make_unique<tls::session>(std::move(tls::established().acceptor));
-}
-
 } // namespace
 
 // -- identities -----------------------------------------------------------------------------------
@@ -117,7 +107,9 @@ void run_certificate(std::string_view bytes) {
 // -- connections ----------------------------------------------------------------------------------
 
 void run_dialer(std::string_view bytes) {
-  hear_unknown(*dialer_that_has_begun(), bytes);
+  tls::session dialer{own(), tls::side::dialer};
+  dialer.start();
+  hear_unknown(dialer, bytes);
 }
 
 void run_acceptor(std::string_view bytes) {
@@ -126,7 +118,8 @@ void run_acceptor(std::string_view bytes) {
 }
 
 void run_established(std::string_view bytes) {
-  hear_unsealed(*established_acceptor(), bytes);
+  auto sessions = tls::established();
+  hear_unsealed(sessions.acceptor, bytes);
 }
 
 } // namespace quorate::fuzz

@@ -15,13 +15,13 @@ function(quorate_http_tests python script)
     if(name IN_LIST arg_UNSANITIZED)
       quorate_add_test(NAME http.${name} FIXED_PORTS COMMAND ${command} $<TARGET_FILE:quorate_ledger>
                                                              $<TARGET_FILE:quorate_saga> $<TARGET_FILE:quorate_chat> ${name})
+      set_tests_properties(http.${name} PROPERTIES TIMEOUT 600)
     else()
       quorate_add_sanitized_test(http.${name} ${command} $<TARGET_FILE:tested_ledger> $<TARGET_FILE:tested_saga>
                                  $<TARGET_FILE:tested_chat> ${name})
     endif()
     set_tests_properties(
-      http.${name} PROPERTIES TIMEOUT 600
-                              ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/durable:${PROJECT_SOURCE_DIR}/tests/page")
+      http.${name} PROPERTIES ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/durable:${PROJECT_SOURCE_DIR}/tests/page")
   endforeach()
 endfunction()
 

@@ -77,6 +77,26 @@ write_archive() {
   right "$archive has $(wc -c <"$archive") bytes"
 }
 
+stop_after_snapshots() {
+  local i
+  for i in {1..45}; do must kv put filler "$i"; done
+  for i in 1 2 3; do stop $i; done
+}
+
+# archive_with_undelivered_reply CHARGE KEY-PREFIX...: cancels the charge, whose reply stays in the paused order's inbox. Then
+# checks that the entities have keys with each prefix, crashes all processes, and writes the archive.
+archive_with_undelivered_reply() {
+  local i part
+  must entity pause orders
+  must queue cancel payments "$1"
+  must backup save backup
+  crash 4
+  record_keys
+  for part in "${@:2}"; do prints "$part" kv ls _quorate/1/entities/; done
+  for i in 1 2 3; do crash $i; done
+  write_archive
+}
+
 check_keys() {
   # A later build may add fields to an entry.
   all_keys "$(<revision)" | jq --slurpfile old keys.json 'map(with_entries(select(.key | in($old[0][0]))))' \
