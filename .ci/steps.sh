@@ -26,6 +26,7 @@ simulated-stack    long        code        build       quorate::simulation: many
 simulated-examples long        code        build       quorate::simulation: many seeds of the examples
 simulated-saga     long        code        build       quorate::simulation: 500 seeds of the saga
 simulated-events   long        code        build       quorate::simulation: 200 seeds of what callers notice of a fault or deployment
+simulated-overload long        code        build       quorate::simulation: 200 seeds of overload, slow disks and hung handlers
 simulated-hour     long        code        build       quorate::simulation: an hour of virtual time
 all-seeds          long        code        build       the gate's seeded tests, with all of their seeds
 slow-tests         long        code        build       the tests with the label `slow`, with five times the seeds
@@ -50,6 +51,7 @@ single-files       long        code        .           GCC accepts each source o
 gcc-build          needed      .           .           the checked build by GCC, with the CAF 1.x in $QUORATE_CAF_DIR
 gcc                long        code        build,gcc-build  the gate's tests in that build; seeds replay as with Clang
 availability       long        all         .           the saga behind haproxy: failed requests in crashes and deployments
+overload           long        code        .           goodput and latency during overloads, disk faults and backlogs
 simulation-targets long        simulation  .           the figures of docs/simulation.md
 package            long        all         build       the optimized demo, the installation, and each way of embedding
 bare-system        long        all         package     the Debian packages on a minimal system
@@ -140,7 +142,7 @@ step_slow_tests() { QUORATE_SEEDS_PERCENT=500 unity_tests --label-regex slow; }
 declare -A long_tests=(
   [etcd-clients]='^etcd_clients\.' [leases]='^leases\.' [simulated-hour]='^simulation\.whole_hour'
   [simulated-stack]='^simulation\.(durable_differential|failover|features|jobs|reports|shutdown|stack)_'
-  [simulated-examples]='^simulation\.examples_'
+  [simulated-examples]='^simulation\.examples_' [simulated-overload]='^simulation\.any_lasting_fault_'
   [postgres]='^postgres\.' [saga]='^saga\.' [simulated-saga]='^simulation\.saga_' [simulated-events]='^simulation\.any_event_')
 long_tests_of() { unity_tests --label-regex '^long$' --tests-regex "${long_tests[$1]}"; }
 
@@ -163,6 +165,7 @@ step_simulated_stack() { long_tests_of simulated-stack; }
 step_simulated_examples() { long_tests_of simulated-examples; }
 step_simulated_saga() { long_tests_of simulated-saga; }
 step_simulated_events() { long_tests_of simulated-events; }
+step_simulated_overload() { long_tests_of simulated-overload; }
 step_simulated_hour() { long_tests_of simulated-hour; }
 step_long_tests() { unity_tests --label-regex '^long$' --exclude-regex "$(IFS='|' && echo "${long_tests[*]}")"; }
 
@@ -184,6 +187,12 @@ step_availability() {
   cmake --build --preset package --target quorate_app quorate_saga
   bench/availability/availability.py build/package/apps/quorate/quorate build/package/examples/saga \
     --streams 1000 --logs build/availability --json build/availability.json
+}
+
+step_overload() {
+  build release quorate_app overload_service
+  bench/availability/lasting.py build/release/apps/quorate/quorate build/release/bench/overload_service \
+    --logs build/overload --json build/overload.json
 }
 
 step_released() {

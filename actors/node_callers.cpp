@@ -46,16 +46,18 @@ void node_actor::handle(client_requests& requests) {
     }
     const auto kind = class_of_content(request.content);
     reads_ += kind == driver::request_class::read ? 1 : 0;
-    const auto* store = std::get_if<kv::request>(&request.content);
-    const auto token = callers_.add(
-      {current_sender(),
-       request.client,
-       request.attempt,
-       {},
-       store != nullptr ? slow_.track(*store, last, asked_ms) : driver::tracked_request{},
-       kind,
-       now,
-       request.by.user});
+    const auto* one_key = std::get_if<kv::request>(&request.content);
+    const auto* store = std::get_if<kv::store_request>(&request.content);
+    const auto token = callers_.add({current_sender(),
+                                     request.client,
+                                     request.attempt,
+                                     {},
+                                     one_key != nullptr ? slow_.track(*one_key, last, asked_ms)
+                                     : store != nullptr ? slow_.track(*store, last, asked_ms)
+                                                        : driver::tracked_request{},
+                                     kind,
+                                     now,
+                                     request.by.user});
     std::visit(
       [&](auto& content) {
         using type = std::decay_t<decltype(content)>;

@@ -1,6 +1,7 @@
 // Reads the facts for the health checks from the store, within a budget.
 #include "quorate/health.hpp"
 #include "api/queues/queue_requests.hpp"
+#include "runtime/durable/entity_reports.hpp"
 #include "runtime/durable/keys.hpp"
 #include "runtime/health/readings.hpp"
 #include "runtime/kv/internal_keys.hpp"
@@ -168,9 +169,11 @@ result<void> add_shard_set(fact_reader& reader, const std::string& name,
                            std::vector<shard_set_facts>& out) {
   using kind = sharding::shard_key_kind;
   constexpr std::size_t error_name_bytes_max = 64;
+  constexpr std::uint64_t crash_loop_deaths_min = 3;
   const sharding::shard_keys keys{name};
   std::vector<key_range> ranges{only(keys.layout_key()), prefix(keys.successor_key({})),
-                                prefix(keys.unreachable_reports_prefix())};
+                                prefix(keys.unreachable_reports_prefix()),
+                                prefix(keys.death_count_key({}))};
   for (const auto report : {kind::failing_requests, kind::refused_partitions})
     ranges.push_back(prefix(keys.health_report_key(report)));
   const auto entries = reader.read_together(ranges);
@@ -192,8 +195,11 @@ result<void> add_shard_set(fact_reader& reader, const std::string& name,
     else if (key->kind == kind::refused_partitions)
       set.refusing_hosts.push_back(
         {key->process, sharding::parse_decimal(entry.value).value_or(0)});
-    else
+    else if (key->kind == kind::failing_requests)
       set.failing_callers.push_back({key->process, entry.value.substr(0, error_name_bytes_max)});
+    else if (key->kind == kind::death_count
+             && sharding::parse_decimal(entry.value) >= crash_loop_deaths_min)
+      set.crashing_hosts.push_back(key->process);
     if (!added)
       return added;
   }
@@ -230,12 +236,22 @@ result<void> read_queue_facts(fact_reader& reader, std::vector<queue_facts>& out
   return {};
 }
 
+result<void> add_durable_set(fact_reader& reader, const std::string& name,
+                             std::vector<durable_set_facts>& out) {
+  const auto count = reader.count(prefix(durable::set_keys{name}.prefix(durable::folder::dead)));
+  const auto reports = count ? reader.read_together({durable::entity_report_keys(name)})
+                             : count.error();
+  if (!reports)
+    return reports.error();
+  durable_set_facts set{name, *count, durable::read_entity_reports(*reports)};
+  if (set.dead_letters != 0 || !set.troubled_entities.empty())
+    out.push_back(std::move(set));
+  return {};
+}
+
 result<void> read_durable_set_facts(fact_reader& reader, std::vector<durable_set_facts>& out) {
   return reader.for_each_set(std::string{kv::entity_keys}, [&](const std::string& name) {
-    const auto count = reader.count(prefix(durable::set_keys{name}.prefix(durable::folder::dead)));
-    if (count && *count != 0)
-      out.push_back({name, *count});
-    return count ? result<void>{} : count.error();
+    return add_durable_set(reader, name, out);
   });
 }
 

@@ -79,6 +79,8 @@ quorate_executable(
 
 if(TARGET quorate_with_service)
   quorate_executable(NAME quorate_durable_http OUTPUT durable_http SOURCES durable_http/main.cpp LIBRARIES quorate::service)
+  quorate_executable(NAME overload_service SOURCES availability/overload_service.cpp LIBRARIES quorate::service)
+  target_include_directories(overload_service PRIVATE "${PROJECT_SOURCE_DIR}")
 endif()
 
 quorate_executable(NAME saga_load SOURCES saga_load/main.cpp LIBRARIES nlohmann_json::nlohmann_json)

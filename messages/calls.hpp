@@ -47,6 +47,9 @@ struct request {
   /// since release 0.6.0.
   bool needs_relay = false;
   std::string traceparent{}; ///< Releases before 0.6.0 ignore it.
+  /// Makes this message a notice that the caller of an earlier call to `key` has left. A notice has
+  /// no fencing token, so every release answers it with a refusal.
+  std::uint64_t cancelled_call_id = 0;
 };
 
 /// The shard owner's reply.
@@ -77,6 +80,7 @@ void late_fields(Visitor& f, request& x) {
   f(3, x.depth);
   f(4, x.needs_relay);
   f(5, x.traceparent);
+  f(6, x.cancelled_call_id);
 }
 
 template <class Inspector>

@@ -177,10 +177,13 @@ struct envelope {
   body content;
   sender_state state{};
   // The driver sets and reads the remaining members.
+  /// Never `slow_disk`, which release 0.6.0 can't decode.
   replica_condition sender_condition = replica_condition::ready;
   /// From a leader: the result of comparing the state hashes, if it changes the receiver's
   /// condition.
   std::optional<bool> is_receiver_diverged{};
+  bool has_slow_disk = false;
+  std::uint64_t commit_latency_ms = 0; ///< From a leader. Zero if commits take less than a tick.
 };
 
 /// `append 7@3 +2 commit 6`: for traces and golden files.
@@ -287,15 +290,18 @@ inspected<Inspector, envelope> inspect(Inspector& f, envelope& x) {
                             f.field("state", x.state));
 }
 
-/// Since feature level 7 (runtime/wire/late_fields.hpp).
+/// See runtime/wire/late_fields.hpp.
 template <class Visitor>
 void late_fields(Visitor& f, envelope& x) {
   f(100, x.sender_condition);
   f(101, x.is_receiver_diverged);
+  f(102, x.has_slow_disk);
+  f(103, x.commit_latency_ms);
 }
 
 inline bool has_usual_late_fields(const envelope& x) noexcept {
-  return x.sender_condition == replica_condition::ready && !x.is_receiver_diverged;
+  return x.sender_condition == replica_condition::ready && !x.is_receiver_diverged
+         && !x.has_slow_disk && x.commit_latency_ms == 0;
 }
 
 } // namespace quorate::raft

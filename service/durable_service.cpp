@@ -2,10 +2,12 @@
 
 #include "service/config_check.hpp"
 #include "service/durable/entity_server.hpp"
+#include "service/durable/shutdown.hpp"
 
 #include <quorate/error_kind.hpp>
 #include <quorate/option_list.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <deque>
 #include <memory>
@@ -137,7 +139,9 @@ result<void> durable_service::serve(application& app, const std::string& address
                       "serve ignores `database` and `option`; call run instead.");
   std::deque<durable_entities> sets;
   std::vector<const durable_entities*> served;
+  auto patience = sets_.empty() ? shards_options{}.patience : std::chrono::milliseconds{};
   for (const auto& set : sets_) {
+    patience = std::max(patience, set.options.shards.patience);
     const auto joined = start_part(app, sets, [&] { return set.join(app.client(), set.options); });
     if (!joined || !*joined)
       return joined ? result<void>{} : joined.error();
@@ -160,6 +164,7 @@ result<void> durable_service::serve(application& app, const std::string& address
                               + server->address());
   }
   report_readiness_until_shutdown(app, sets);
+  stop_service_parts(app, patience, {std::move(sets), std::move(workers), std::move(server)});
   return {};
 }
 

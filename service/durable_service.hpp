@@ -98,7 +98,8 @@ public:
   /// For a service with its own `run_application`, which should set
   /// `application_hooks::reports_ready`: joins the sets, starts the workers, turns ready, and
   /// serves HTTP at `address`, which may be `off`, until shutdown is requested. Then completes the
-  /// requests in progress, and hands off the shards. The port uses `own_tls`, from any CA, or else
+  /// requests in progress, and hands off the shards. If a handler then outlasts the sets'
+  /// `patience`, **the process exits with code 1**. The port uses `own_tls`, from any CA, or else
   /// the node's TLS. Errors: the permanent errors of `durable_entities::join`; `invalid_argument`;
   /// `address_unusable`.
   result<void> serve(application& app, const std::string& address,

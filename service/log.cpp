@@ -108,12 +108,15 @@ public:
     std::optional<node_status> before;
     const bool hangs = disk_hangs(status);
     const bool crowded = memory_taken(status) >= memory_taken_alarm;
+    const bool is_slow = condition_of(status) == replica_condition::slow_disk;
     bool hung_before = false;
+    bool was_slow = false;
     bool crowded_before = false;
     std::vector<shard_log_filter::line> shard_changes;
     {
       std::lock_guard<std::mutex> guard{mutex_};
       hung_before = std::exchange(disk_hangs_, hangs);
+      was_slow = std::exchange(is_disk_slow_, is_slow);
       crowded_before = std::exchange(memory_crowded_, crowded);
       before = std::move(status_);
       shard_changes = shard_lines_.next_lines_to_log(status);
@@ -143,6 +146,8 @@ public:
             {{"event", "disk"}, {"room", text_of(to_string(status.room))}});
     if (hangs != hung_before)
       write(hangs ? level::warn : level::info, {{"event", "disk"}, {"hangs", hangs}});
+    if (is_slow != was_slow)
+      write(is_slow ? level::warn : level::info, {{"event", "disk"}, {"slow", is_slow}});
     if (crowded != crowded_before)
       write(crowded ? level::warn : level::info,
             {{"event", "memory"}, {"taken_percent", static_cast<int>(100 * memory_taken(status))}});
@@ -252,6 +257,7 @@ private:
   std::optional<node_status> status_; ///< The latest one.
   shard_log_filter shard_lines_;
   bool disk_hangs_ = false;
+  bool is_disk_slow_ = false;
   bool memory_crowded_ = false;
   std::string certificate_failure_;
   diagnostics_log trouble_lines_;

@@ -109,6 +109,21 @@ void add_histogram(families& out, std::string_view name, std::string_view help,
   family(out, name, help, MetricType::Histogram).metric.push_back(std::move(metric));
 }
 
+/// Splits the label SET/MESSAGE. These counters have no released name in milliseconds.
+void add_message_counters(families& out, const counter_info& info,
+                          const std::vector<const counter*>& group) {
+  const auto unit = info.name.rfind("_ms_total");
+  const bool is_time = unit != std::string_view::npos;
+  auto& made = family(out, text_of(info.name.substr(0, unit)) + (is_time ? "_seconds_total" : ""),
+                      info.help, MetricType::Counter);
+  for (const auto* each : group) {
+    const auto slash = each->label.rfind('/');
+    add(made, static_cast<double>(each->value) / (is_time ? 1'000 : 1),
+        {label("shards", each->label.substr(0, slash)),
+         label("message", each->label.substr(slash + 1))});
+  }
+}
+
 void add_counters(families& out, const std::vector<counter>& counters) {
   const auto groups = grouped(counters);
   for (const auto& [name, group] : groups) {
@@ -118,6 +133,10 @@ void add_counters(families& out, const std::vector<counter>& counters) {
       const auto sum = groups.find(std::string{base}.append(total_suffix));
       add_histogram(out, base, info.help, group,
                     sum == groups.end() ? 0 : sum->second.front()->value);
+      continue;
+    }
+    if (info.label == "shards/message") {
+      add_message_counters(out, info, group);
       continue;
     }
     const bool is_total = info.type == counter_type::total;
@@ -239,6 +258,13 @@ constexpr problem_metric problem_metrics[] = {
    "Processes whose requests to durable entities keep failing."},
   {health_check::refused_partitions, "shards",
    "Hosts that refuse partitions of the set's database."},
+  {health_check::overloaded_entities, "shards",
+   "Hosts whose requests wait for over half of the time that they may wait."},
+  {health_check::hung_handlers, "shards",
+   "Hosts with a durable handler that hasn't returned in time."},
+  {health_check::overdue_deliveries, "shards",
+   "Hosts with a message or reminder that is a minute overdue."},
+  {health_check::crash_loops, "shards", "Processes that keep dying while they own shards."},
   {health_check::unserved_jobs, "queue",
    "Ready jobs of a queue that has no worker and isn't paused."},
   {health_check::failed_jobs, "queue", "Jobs in the queue's dead-letter list."},

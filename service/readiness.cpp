@@ -51,8 +51,10 @@ check applied_is_current(const node_status& status, std::uint64_t lag_max) {
 }
 
 check disk_answers(const node_status& status) {
-  const bool ok = !disk_hangs(status);
-  return {"disk_answers", ok, ok ? "the disk responds" : "the disk is stuck"};
+  if (disk_hangs(status))
+    return {"disk_answers", false, "the disk is stuck"};
+  const bool ok = condition_of(status) != replica_condition::slow_disk;
+  return {"disk_answers", ok, ok ? "the disk responds" : "the disk is much slower than a quorum"};
 }
 
 check not_parked(const node_status& status, bool started_parked) {

@@ -17,6 +17,9 @@ result<void> disk::write(storage::write_batch batch) {
 
 result<storage::write_sequence> disk::sync() {
   std::this_thread::sleep_for(random_.between(200us, random_.one_in(100) ? 50ms : 2ms));
+  if (slowdown_.latency > nanos::zero())
+    std::this_thread::sleep_until(
+      std::min(std::chrono::steady_clock::now() + slowdown_.latency, slowdown_.until));
   persist_prefix(unsynced_.size());
   return last_accepted_;
 }

@@ -9,9 +9,16 @@
 
 namespace quorate::simulated {
 
+struct disk_slowdown {
+  nanos latency{};
+  std::chrono::steady_clock::time_point until{};
+};
+
 class disk final : public storage::store {
 public:
-  explicit disk(random_stream& random) : random_(random) {
+  disk(random_stream& random, const disk_slowdown& slowdown)
+    : random_(random),
+      slowdown_(slowdown) {
     // nop
   }
 
@@ -28,6 +35,7 @@ private:
   void persist_prefix(std::size_t count);
 
   random_stream& random_;
+  const disk_slowdown& slowdown_;
   storage::image durable_;
   std::vector<storage::write_batch> unsynced_;
   storage::write_sequence last_accepted_{};

@@ -77,8 +77,13 @@ std::vector<std::string> supervisor::enabled_processes() const {
 std::shared_ptr<disk> supervisor::open_disk(const std::string& path) {
   auto& opened = disks_[os().current_host().name][path];
   if (opened == nullptr)
-    opened = std::make_shared<disk>(disk_random_);
+    opened = std::make_shared<disk>(disk_random_, disk_slowdowns_[os().current_host().name]);
   return opened;
+}
+
+void supervisor::slow_down_disks(const std::string& name, disk_slowdown slowdown) {
+  require_known(name);
+  disk_slowdowns_[name] = slowdown;
 }
 
 /// A node recovers from each of these faults by itself, so every simulation has them. They become

@@ -229,6 +229,13 @@ void simulation::cut_link(const std::string& first, const std::string& second,
   state_.inject(fault_kind::cut_link, {first, second}, duration);
 }
 
+void simulation::slow_disk(const std::string& name, milliseconds latency, milliseconds duration) {
+  note("the disk of " + name + " becomes slow");
+  const auto until = std::chrono::steady_clock::now() + saturate(duration);
+  const system_call call;
+  state_.processes.slow_down_disks(name, {saturate(latency), until});
+}
+
 void simulation::crash(const std::string& name, milliseconds downtime) {
   state_.inject(fault_kind::crash, {name}, downtime);
 }

@@ -97,4 +97,8 @@ void exchange::on_disconnect(std::function<void()> callback) {
     });
 }
 
+void exchange::post(std::function<void()> task) {
+  tasks_->post(std::move(task));
+}
+
 } // namespace quorate::web

@@ -87,6 +87,9 @@ public:
   /// complete. A half-close also triggers the callback, but that client still gets its response.
   void on_disconnect(std::function<void()> callback);
 
+  /// Runs `task` on the server's thread, unless the server has stopped. The task must not block.
+  void post(std::function<void()> task);
+
 private:
   const std::shared_ptr<task_queue> tasks_;
   const std::shared_ptr<port_memory> memory_;

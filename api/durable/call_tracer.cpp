@@ -1,6 +1,6 @@
 #include "api/durable/call_tracer.hpp"
 
-#include "runtime/schema/stored_type.hpp"
+#include "runtime/durable/handler_monitor.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -33,9 +33,7 @@ std::shared_ptr<committed_call> describe_call(const std::string& set,
   auto report = std::make_shared<committed_call>();
   report->set = set;
   report->key = input.key;
-  report->message = durable::split_tag(input.envelope.is_reply() ? input.envelope.subject
-                                                                 : input.message.view())
-                      .type;
+  report->message = durable::message_name_of(input);
   report->trigger = trigger_of(input);
   report->traceparent = input.traceparent;
   return report;

@@ -125,7 +125,7 @@ void start_request(const durable_entities::state& target, std::string key,
   std::make_shared<api::pending_request>(
     api::pending_request::destination{target.set, process.shard_call_host(), std::move(key)},
     std::move(*message), metadata, options, std::move(done))
-    ->start();
+    ->start(options.on_start);
 }
 
 result<void> check_may_wait_for(const std::string& set, const std::string& key) {
@@ -205,6 +205,7 @@ result<durable_entities> durable_entities::join_program(const client& store,
         if (const auto alive = weak.lock())
           alive->add_counters(counters);
       });
+    (*set)->calls()->set_cancellation_observer(host->cancellation_observer());
     host->start_health_reports(*set);
     (*set)->set_drain_callback(host->drain_callback());
   }
@@ -237,6 +238,10 @@ durable_entities::durable_entities(std::shared_ptr<state> implementation)
 durable_entities::durable_entities(durable_entities&&) noexcept = default;
 durable_entities& durable_entities::operator=(durable_entities&&) noexcept = default;
 durable_entities::~durable_entities() = default;
+
+void durable_entities::drain() {
+  state_->set->drain(true);
+}
 
 const shards& durable_entities::processes() const noexcept {
   return state_->processes;

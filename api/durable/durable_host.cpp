@@ -6,10 +6,8 @@
 #include "api/replies.hpp"
 #include "api/sharding/calls/call_host.hpp"
 #include "api/sharding/calls/incoming_call.hpp"
-#include "api/sharding/participant_actor.hpp"
 #include "api/sharding/sharding_host.hpp"
 #include "api/simulation_hooks.hpp"
-#include "runtime/base/tables/metrics.hpp"
 #include "runtime/durable/database/row_json.hpp"
 
 #include <utility>
@@ -53,10 +51,12 @@ durable_host::durable_host(std::shared_ptr<client::state> store, const std::stri
   : store_(std::move(store)),
     handlers_(set, std::move(program)),
     handler_threads_max_(options.shards.handler_threads_max),
+    backlog_bytes_max_(options.staged_bytes_max),
     on_problem_(options.on_problem),
     tracer_(options.on_committed_call ? std::make_shared<call_tracer>(options.on_committed_call)
                                       : nullptr),
     callbacks_(store_->handle().make_callback_queue()),
+    posted_events_(store_->handle().make_callback_queue()),
     crash_reporter_(store_->sharding().shared_crash_reporter()),
     database_(options.database),
     database_threads_(std::make_shared<thread_pool>(thread_pool::thread_lifetime::transient)),
@@ -82,10 +82,10 @@ void durable_host::update(Event event) {
   if (actors::process_exit::is_exiting()) // Callbacks then run inline, and would lock twice.
     return;
   std::unique_lock lock{mutex_};
-  const auto now_ms = actors::boottime_ms();
-  engine_.set_time({now_ms, actors::unix_time_ms()});
+  now_ms_ = actors::boottime_ms();
+  engine_.set_time({now_ms_, actors::unix_time_ms()});
   event();
-  perform_effects(lock, now_ms);
+  perform_effects(lock, now_ms_);
 }
 
 /// Returns a callback that passes its arguments to `event` within `update`, if the host exists.
@@ -94,6 +94,15 @@ auto durable_host::updater(Event event) {
   return [weak = weak_from_this(), event](auto&&... arguments) {
     if (const auto self = weak.lock())
       self->update([&] { event(std::forward<decltype(arguments)>(arguments)...); });
+  };
+}
+
+/// Like `updater`, but runs `event` on a callback thread, in order. The store's callbacks need
+/// that, because they run on the node's thread, and the engine's work grows with the users' data.
+template <class Event>
+auto durable_host::posted_updater(Event event) {
+  return [queue = posted_events_, run = updater(event)](auto argument) {
+    queue->add_job([run, posted = std::move(argument)]() mutable { run(std::move(posted)); });
   };
 }
 
@@ -112,6 +121,12 @@ std::function<void(std::uint32_t)> durable_host::drain_callback() {
   return updater([this](std::uint32_t shard) { engine_.drain(shard); });
 }
 
+std::function<void(calls::cancelled_call)> durable_host::cancellation_observer() {
+  return posted_updater([this](const calls::cancelled_call& call) {
+    engine_.cancel(call.key, durable::call_id{call.id.value});
+  });
+}
+
 void durable_host::close() {
   update([this] { engine_.release_all(); });
   callbacks_->close();
@@ -125,10 +140,8 @@ void durable_host::perform_effects(std::unique_lock<std::mutex>& lock, std::uint
   auto effects = engine_.take_effects();
   update_watches(effects);
   set_timer(now_ms);
-  std::vector<pending_call> replied;
-  replied.reserve(effects.replies.size());
-  for (const auto& [id, reply] : effects.replies)
-    replied.push_back(std::move(calls_.extract(id).mapped()));
+  std::vector<std::string> new_backlogs;
+  const auto replies = take_replies(effects, new_backlogs);
   const bool starts_thread = engine_.has_runnable() && may_start_handler()
                              && !std::exchange(is_thread_starting_, true);
   auto ended_turn = effects.ends_turn ? std::exchange(turn_, nullptr) : nullptr;
@@ -144,21 +157,67 @@ void durable_host::perform_effects(std::unique_lock<std::mutex>& lock, std::uint
     store_->handle().submit(
       std::visit([](auto& x) { return client_side::client_request{std::move(x)}; },
                  request.content),
-      updater([this, sent = id](client_side::client_reply reply) {
+      posted_updater([this, sent = id](client_side::client_reply reply) {
         engine_.on_reply(sent, extract_store_reply(std::move(reply)));
       }));
   for (auto& [id, request] : effects.database_requests)
     submit_to_database(id, std::move(request));
   if (starts_thread)
     callbacks_->run_concurrently([self = shared_from_this()] { self->run_handlers(); });
-  for (std::size_t i = 0; i < replied.size(); ++i) {
-    const auto& reply = effects.replies[i].second;
-    replied[i].call->answer(reply ? handlers_.messages().reply_in(replied[i].form, reply->view())
-                                  : reply.error());
-  }
+  for (const auto& reply : replies)
+    send_reply(reply);
+  for (const auto& key : new_backlogs)
+    callbacks_->run_concurrently([self = shared_from_this(), key] { self->send_backlog(key); });
   publish(std::move(effects.committed_calls), now_ms);
   for (auto& problem : effects.problems)
     report(std::move(problem), now_ms);
+}
+
+/// Returns the replies that this thread sends. Converting a reply takes time in proportion to its
+/// size, so further replies go to their entity's backlog, where they delay no other entity.
+std::vector<durable_host::unsent_reply> durable_host::take_replies(
+  durable::effects& effects, std::vector<std::string>& new_backlogs) {
+  std::size_t budget_bytes = std::size_t{32} << 10;
+  std::vector<unsent_reply> out;
+  out.reserve(effects.replies.size());
+  for (auto& [id, content] : effects.replies) {
+    unsent_reply reply{std::move(calls_.extract(id).mapped()), std::move(content)};
+    const auto& key = incoming_call::state::details(*reply.to.call).content.key;
+    if (reply.bytes() <= budget_bytes && reply_backlogs_.count(key) == 0) {
+      budget_bytes -= reply.bytes();
+      out.push_back(std::move(reply));
+      continue;
+    }
+    const auto [backlog, is_new] = reply_backlogs_.try_emplace(key);
+    if (is_new)
+      new_backlogs.push_back(key);
+    backlog_bytes_ += reply.bytes();
+    backlog->second.push_back(std::move(reply));
+  }
+  return out;
+}
+
+void durable_host::send_reply(const unsent_reply& reply) const {
+  const auto& [to, content] = reply;
+  to.call->answer(content ? handlers_.messages().reply_in(to.form, content->view())
+                          : content.error());
+}
+
+void durable_host::send_backlog(const std::string& key) {
+  for (;;) {
+    std::optional<unsent_reply> next;
+    update([&] {
+      auto& backlog = reply_backlogs_.at(key);
+      if (backlog.empty())
+        return void(reply_backlogs_.erase(key));
+      next = std::move(backlog.front());
+      backlog.pop_front();
+      backlog_bytes_ -= next->bytes();
+    });
+    if (!next)
+      return;
+    send_reply(*next);
+  }
 }
 
 void durable_host::submit_to_database(durable::request_id id, durable::database_request request) {
@@ -182,7 +241,7 @@ void durable_host::update_watches(durable::effects& effects) {
     watches_.emplace(id, client_id);
     store_->handle().open_watch(
       std::move(request), false,
-      updater([this, id, client_id](const client_side::watch_notification& event) {
+      posted_updater([this, id, client_id](const client_side::watch_notification& event) {
         engine_.on_watch(id, event);
         if (std::holds_alternative<kv::watch_batch>(event))
           store_->handle().acknowledge_watch(client_id);
@@ -253,9 +312,11 @@ void durable_host::on_call(incoming_call call) {
       "The call is not a request to a durable entity. All processes that join under this name must use quorate::durable_entities.");
   const bool only_reads = input && input->only_reads;
   durable::reply_form form;
-  auto request = input ? handlers_.accept(std::move(*input),
-                                          incoming_call::state::metadata(call).view(), form)
-                       : input.error();
+  auto request = input
+                   ? handlers_.accept(std::move(*input),
+                                      incoming_call::state::details(call).content.metadata.view(),
+                                      form)
+                   : input.error();
   if (request)
     return start_request(std::move(call), std::move(*request), form);
   // Neither invalid JSON nor a caller's retry as a read is the service's problem.
@@ -272,21 +333,23 @@ void durable_host::on_call(incoming_call call) {
 /// commit, so the requests of a hot entity share a transaction.
 void durable_host::start_request(incoming_call call, durable::incoming_request request,
                                  durable::reply_form form) {
-  request.traceparent = parse_traceparent(incoming_call::state::traceparent(call));
+  const auto& details = incoming_call::state::details(call);
+  request.traceparent = parse_traceparent(details.content.traceparent);
+  request.arrived_ms = details.arrived_ms;
+  request.start_by_ms = details.start_by_ms;
   if (request.waiter)
     incoming_call::state::declare_waiting(call);
   const auto pending = std::make_shared<incoming_call>(std::move(call));
   std::optional<durable::invocation> started;
   bool accepts_more = false;
   update([&] {
-    const durable::call_id id{++last_call_};
+    const durable::call_id id{details.id.value};
     calls_.emplace(id, pending_call{pending, form});
     const bool are_others_ready = engine_.has_runnable();
     accepts_more = engine_.request(id, std::string{pending->key()}, std::move(request),
-                                   incoming_call::state::deadline_ms(*pending));
-    if (!are_others_ready && may_start_handler())
-      started = engine_.next_invocation();
-    handler_threads_ += started ? 1 : 0;
+                                   details.deadline_ms);
+    if (!are_others_ready)
+      started = take_invocation();
   });
   if (started) {
     auto outcome = run_handler(*started);
@@ -313,14 +376,21 @@ void durable_host::run_handlers() {
       } else {
         is_thread_starting_ = false;
       }
-      if (may_start_handler())
-        current = engine_.next_invocation();
-      handler_threads_ += current ? 1 : 0;
+      current = take_invocation();
     });
     if (!current)
       return;
     outcome = run_handler(*current);
   }
+}
+
+/// Runs within `update`.
+std::optional<durable::invocation> durable_host::take_invocation() {
+  auto out = may_start_handler() ? engine_.next_invocation() : std::nullopt;
+  handler_threads_ += out ? 1 : 0;
+  if (out && out->call)
+    incoming_call::state::set_handler_start(*calls_.at(out->call).call, now_ms_);
+  return out;
 }
 
 durable::handler_result durable_host::run_handler(durable::invocation& input) {
@@ -353,74 +423,6 @@ void durable_host::fail_crashed_request(const durable::invocation& input) {
     update([&] { is_pending = calls_.count(input.call) != 0; });
     std::this_thread::sleep_for(flush_time);
   }
-}
-
-// -- monitoring -----------------------------------------------------------------------------------
-
-void durable_host::publish_exposed_messages(const shard_set_listener& set) {
-  store_->sharding().send_if_started(report_health{&set, sharding::shard_key_kind::exposed_messages,
-                                                   handlers_.exposed().to_record()});
-}
-
-void durable_host::start_health_reports(const std::weak_ptr<const shard_set_listener>& set) {
-  if (database_ != nullptr)
-    schedule_health_report(set, 0);
-}
-
-/// Polls the engine, so that requests pay nothing. `reported` is the count that was last published.
-void durable_host::schedule_health_report(const std::weak_ptr<const shard_set_listener>& set,
-                                          std::uint64_t reported) {
-  auto poll = [weak = weak_from_this(), set, reported] {
-    const auto self = weak.lock();
-    const auto listener = set.lock();
-    if (self == nullptr || listener == nullptr || actors::process_exit::is_exiting())
-      return;
-    std::unique_lock lock{self->mutex_};
-    const auto count = self->engine_.counts_of_database()->refused_partitions;
-    lock.unlock();
-    if (count != reported)
-      self->store_->sharding().send_if_started(
-        report_health{listener.get(), sharding::shard_key_kind::refused_partitions,
-                      count != 0 ? std::optional{std::to_string(count)} : std::nullopt});
-    self->schedule_health_report(set, count);
-  };
-  store_->sharding().shard_call_host()->run_after(std::chrono::seconds{1}, std::move(poll));
-}
-
-void durable_host::add_counters(std::vector<counter>& counters) {
-  using base::metric;
-  std::unique_lock lock{mutex_};
-  engine_.set_time({actors::boottime_ms(), actors::unix_time_ms()});
-  const auto counts = engine_.counts();
-  const auto database = engine_.counts_of_database();
-  lock.unlock();
-  const auto add = [&](metric name, std::uint64_t value) {
-    base::append_counter(counters, name, value, handlers_.set());
-  };
-  add(metric::durable_changes_total, counts.changes_total);
-  add(metric::durable_commits_total, counts.commits_total);
-  add(metric::durable_dead_letters_total, counts.dead_letters_total);
-  add(metric::durable_overdue_ms, counts.overdue_ms);
-  add(metric::durable_problems_total, counts.problems_total);
-  add(metric::durable_refused_total, counts.refused_total);
-  add(metric::durable_rows_loaded_total, counts.rows_loaded_total);
-  add(metric::durable_scheduled, counts.scheduled);
-  add(metric::durable_staged_bytes, counts.staged_bytes);
-  add(metric::durable_waiting_requests, counts.waiting_requests);
-  add(metric::durable_waits_total, counts.waits_total);
-  add(metric::entities_active, counts.active);
-  add(metric::entities_activated_total, counts.activated_total);
-  add(metric::entities_passivated_total, counts.activated_total - counts.active);
-  if (!database)
-    return;
-  add(metric::durable_database_errors_total, database->errors_total);
-  add(metric::durable_database_loads_total, database->loads_total);
-  add(metric::durable_evicted_total, database->evicted_total);
-  add(metric::durable_export_lag_ms, database->export_lag_ms);
-  add(metric::durable_exported_total, database->exported_total);
-  add(metric::durable_refused_partitions, database->refused_partitions);
-  add(metric::durable_refused_rows, database->refused_rows);
-  add(metric::durable_unexported, database->unexported);
 }
 
 } // namespace quorate::api

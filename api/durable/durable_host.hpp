@@ -11,10 +11,12 @@
 #include "api/durable/turn_queue.hpp"
 #include "api/facade.hpp"
 #include "runtime/durable/engine.hpp"
+#include "runtime/sharding/calls/started_call.hpp"
 
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -27,7 +29,8 @@ class shard_set_listener;
 
 durable::engine_options engine_options_of(const std::string& set, const durable_options& options);
 
-/// Thread safety: all methods may be called from any thread. No user code runs under the lock.
+/// Thread safety: all methods may be called from any thread. No user code runs under the lock, and
+/// the node's thread never takes the lock.
 class durable_host : public std::enable_shared_from_this<durable_host> {
 public:
   /// `cluster` is needed only with a database.
@@ -41,11 +44,12 @@ public:
   shard_callbacks callbacks();
   /// Returns the callback for `shards::state::set_drain_callback`, which doesn't either.
   std::function<void(std::uint32_t)> drain_callback();
+  std::function<void(calls::cancelled_call)> cancellation_observer();
   const handler_table& handlers() const noexcept {
     return handlers_;
   }
   void add_counters(std::vector<counter>& counters);
-  /// Keeps the refused partitions of the database, if any, published for the health check, as long
+  /// Keeps the troubled entities and the refused partitions published for the health check, as long
   /// as this host and `set` exist. Call it once.
   void start_health_reports(const std::weak_ptr<const shard_set_listener>& set);
   /// Publishes the record for `hosted_messages`, for as long as the process is in the set.
@@ -58,35 +62,58 @@ private:
     std::shared_ptr<incoming_call> call;
     durable::reply_form form;
   };
+  struct unsent_reply {
+    pending_call to;
+    result<shared_bytes> content;
+
+    std::size_t bytes() const noexcept {
+      return content ? content->size() : 0;
+    }
+  };
+  /// The values of the keys by which this host reports to the health check.
+  struct health_reports {
+    std::optional<std::string> troubled_entities;
+    std::optional<std::string> refused_partitions;
+  };
 
   template <class Event>
   void update(Event event);
   template <class Event>
   auto updater(Event event);
+  template <class Event>
+  auto posted_updater(Event event);
   void perform_effects(std::unique_lock<std::mutex>& lock, std::uint64_t now_ms);
+  std::vector<unsent_reply> take_replies(durable::effects& effects,
+                                         std::vector<std::string>& new_backlogs);
+  void send_reply(const unsent_reply& reply) const;
+  void send_backlog(const std::string& key);
   void update_watches(durable::effects& effects);
   void submit_to_database(durable::request_id id, durable::database_request request);
   void set_timer(std::uint64_t now_ms);
   void on_call(incoming_call call);
   void start_request(incoming_call call, durable::incoming_request request,
                      durable::reply_form form);
+  std::optional<durable::invocation> take_invocation();
   durable::handler_result run_handler(durable::invocation& input);
   void run_handlers();
   bool may_start_handler() const noexcept {
-    return handler_threads_ < handler_threads_max_ && !is_crashing_;
+    return handler_threads_ < handler_threads_max_ && backlog_bytes_ < backlog_bytes_max_
+           && !is_crashing_;
   }
   void fail_crashed_request(const durable::invocation& input);
   void publish(std::vector<std::shared_ptr<committed_call>> calls, std::uint64_t now_ms);
   void report(durable::problem problem, std::uint64_t now_ms);
   void schedule_health_report(const std::weak_ptr<const shard_set_listener>& set,
-                              std::uint64_t reported);
+                              health_reports published);
 
   const std::shared_ptr<client::state> store_;
   handler_table handlers_;
   const std::size_t handler_threads_max_;
+  const std::size_t backlog_bytes_max_;
   const std::function<void(const std::string&, const error&)> on_problem_;
   const std::shared_ptr<call_tracer> tracer_; ///< Null without `on_committed_call`.
   const std::shared_ptr<callback_queue> callbacks_;
+  const std::shared_ptr<callback_queue> posted_events_; ///< Apart from callbacks, which may block.
   const std::shared_ptr<crash_reporter> crash_reporter_;
   const std::shared_ptr<entity_database> database_;
   const std::shared_ptr<thread_pool> database_threads_; ///< Apart from the handlers' threads.
@@ -95,7 +122,9 @@ private:
   std::mutex mutex_; ///< Guards the members below.
   durable::engine engine_;
   std::unordered_map<durable::call_id, pending_call> calls_;
-  std::uint64_t last_call_ = 0;
+  std::unordered_map<std::string, std::deque<unsent_reply>> reply_backlogs_; ///< By entity.
+  std::size_t backlog_bytes_ = 0;
+  std::uint64_t now_ms_ = 0;                               ///< The time of the current `update`.
   std::unordered_map<kv::watch_id, kv::watch_id> watches_; ///< From the engine's id to the
                                                            ///< client's.
   turn_queue::turn turn_;

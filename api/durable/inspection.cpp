@@ -5,6 +5,7 @@
 #include "api/durable/type_registry.hpp"
 #include "api/queues/queue_requests.hpp"
 #include "runtime/durable/edits.hpp"
+#include "runtime/durable/entity_reports.hpp"
 #include "runtime/durable/keys.hpp"
 #include "runtime/kv/internal_keys.hpp"
 #include "runtime/kv/key_names.hpp"
@@ -66,6 +67,10 @@ result<durable_set_info> count_durable_keys(client& store, const std::string& se
   if (!with_reminders)
     return with_reminders.error();
   out.with_reminders = *with_reminders;
+  const auto reports = store.range(durable::entity_report_keys(set));
+  if (!reports)
+    return reports.error();
+  out.troubled_entities = durable::read_entity_reports(reports->entries);
   // Neither a role that may read only the entities' keys, nor an unreadable record, hides the sets.
   const auto control = api::read_control_record(store, set);
   if (!control && control.error().code != errc::not_authorised

@@ -25,8 +25,8 @@ pending_request::pending_request(destination to, shared_bytes message, shared_by
     content_{options.only_reads ? std::string{} : options.idempotency_key, std::move(message)},
     attributes_{std::move(metadata), parse_traceparent(options.traceparent),
                 durable::error_in_reply},
-    deadline_ms_(actors::boottime_ms()
-                 + static_cast<std::uint64_t>(clamp_timeout(options.timeout).count())),
+    started_ms_(actors::boottime_ms()),
+    deadline_ms_(started_ms_ + static_cast<std::uint64_t>(clamp_timeout(options.timeout).count())),
     expects_wait_(options.expects_wait),
     on_wait_(options.on_wait),
     done_(std::move(done)),
@@ -43,6 +43,15 @@ std::uint64_t pending_request::remaining_ms() const {
   return deadline_ms_ - std::min(actors::boottime_ms(), deadline_ms_);
 }
 
+void pending_request::start(const decltype(request_options::on_start)& on_start) {
+  if (on_start)
+    on_start([weak = weak_from_this()] {
+      if (const auto self = weak.lock())
+        self->on_caller_left();
+    });
+  expects_wait_ ? on_reply(make_error(errc::not_ready)) : attempt();
+}
+
 void pending_request::attempt() {
   if (is_stopped_)
     return finish(last_failure_);
@@ -51,6 +60,7 @@ void pending_request::attempt() {
     return;
   auto attributes = attributes_;
   attributes.is_waiting = retry_.is_waiting();
+  attributes.assigned_id = attributes.is_waiting ? nullptr : &attempt_id_;
   set->call_shard_owner(
     to_.key, durable::write_request({content_, waiter_, retry_.only_reads()}),
     std::chrono::milliseconds{retry_.attempt_timeout_ms(remaining_ms())},
@@ -58,6 +68,8 @@ void pending_request::attempt() {
     std::move(attributes));
   if (is_stopped_) // The stop may have overtaken the attempt.
     send_stop();
+  if (is_cancelled_)
+    cancel_attempt();
 }
 
 void pending_request::on_reply(const result<std::string>& reply) {
@@ -92,12 +104,27 @@ void pending_request::send_stop() const {
   }
 }
 
+void pending_request::on_caller_left() {
+  const auto delay_ms = durable::cancellation_delay_ms(actors::boottime_ms() - started_ms_);
+  to_.timers->run_after(std::chrono::milliseconds{delay_ms}, [weak = weak_from_this()] {
+    if (const auto self = weak.lock())
+      self->cancel_attempt();
+  });
+}
+
+void pending_request::cancel_attempt() {
+  is_cancelled_ = true;
+  if (const auto set = to_.set.lock())
+    set->calls()->update_state_machine(
+      [this](auto& calls, std::uint64_t) { calls.outbound().cancel(wire::call_id{attempt_id_}); });
+}
+
 void pending_request::finish(result<std::string> outcome) {
   if (!outcome && retry_.is_in_doubt() && outcome.error().code != errc::outcome_unknown)
     outcome = make_error(errc::outcome_unknown,
                          "An earlier attempt may have taken effect. The last attempt: "
                            + to_string(outcome.error()));
-  if (const auto set = outcome ? nullptr : to_.set.lock())
+  if (const auto set = outcome || is_cancelled_ ? nullptr : to_.set.lock())
     set->on_request_failed(outcome.error().code);
   run_completion(std::exchange(done_, nullptr), std::move(outcome));
 }

@@ -1,7 +1,8 @@
 // A request to a durable entity at its caller, from its first attempt to its outcome.
 // `durable::request_retry` decides on the attempts.
 //
-// Thread safety: one attempt runs at a time. The function for `on_wait` may be called concurrently.
+// Thread safety: one attempt runs at a time. The functions for `on_start` and `on_wait` may be
+// called concurrently.
 #pragma once
 
 #include "quorate/durable.hpp"
@@ -33,9 +34,7 @@ public:
   ~pending_request();
 
   /// With `expects_wait`, skips the first attempt, which may not wait.
-  void start() {
-    expects_wait_ ? on_reply(make_error(errc::not_ready)) : attempt();
-  }
+  void start(const decltype(request_options::on_start)& on_start);
 
 private:
   void attempt();
@@ -43,11 +42,14 @@ private:
   void on_reply(const result<std::string>& reply);
   void begin_wait();
   void send_stop() const;
+  void on_caller_left();
+  void cancel_attempt();
   void finish(result<std::string> outcome);
 
   const destination to_;
   const durable::request_record content_;
   const call_attributes attributes_;
+  const std::uint64_t started_ms_;
   const std::uint64_t deadline_ms_;
   const bool expects_wait_;
   decltype(request_options::on_wait) on_wait_;
@@ -56,6 +58,8 @@ private:
   error last_failure_;
   durable::waiter_id waiter_; ///< Constant once it is set.
   std::atomic<bool> is_stopped_{false};
+  std::atomic<bool> is_cancelled_{false};
+  std::atomic<std::uint64_t> attempt_id_{0}; ///< Of the last attempt that may not wait.
 };
 
 } // namespace quorate::api

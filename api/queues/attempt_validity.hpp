@@ -27,6 +27,9 @@ public:
       is_lost_ = true;
     return !is_lost_;
   }
+  bool is_lost() const noexcept {
+    return is_lost_;
+  }
   void set_lost() noexcept {
     is_lost_ = true;
   }

@@ -12,6 +12,7 @@
 #include "runtime/base/limits.hpp"
 #include "runtime/queues/outcome_marks.hpp"
 
+#include <algorithm>
 #include <atomic>
 #include <condition_variable>
 #include <exception>
@@ -105,6 +106,12 @@ public:
       return;
     std::unique_lock lock{mutex_};
     state_changed_.wait(lock, [this] { return is_drained_ && undelivered_report_count_ == 0; });
+  }
+
+  bool has_wanted_jobs() {
+    const std::lock_guard guard{mutex_};
+    return std::any_of(running_attempts_.begin(), running_attempts_.end(),
+                       [](const auto& x) { return !x.second->is_lost(); });
   }
 
   /// Drains the worker, and waits for running user callbacks.
@@ -370,6 +377,10 @@ queue_workers::~queue_workers() {
 
 void queue_workers::drain() {
   state_->drain();
+}
+
+bool queue_workers::has_wanted_jobs() const {
+  return state_->has_wanted_jobs();
 }
 
 } // namespace quorate

@@ -28,6 +28,8 @@ result<void> check_shard_set_options(const std::string& name, const shards_optio
     return refuse("shards_options::patience must be greater than zero.");
   if (options.mailbox_max == 0 || options.handler_threads_max == 0)
     return refuse("shards_options::mailbox_max and handler_threads_max must be greater than zero.");
+  if (options.queue_delay_max.count() < 0)
+    return refuse("shards_options::queue_delay_max must not be negative.");
   return {};
 }
 
@@ -93,7 +95,10 @@ shards::state::state(std::shared_ptr<client::state> store, const std::string& na
       callbacks_.on_call || has_entities ? client_->sharding().options().address : "")),
     shard_calls_(client_->sharding().shard_call_host()->add_shard_set(
       {{name, options_.layout(), options_.callback_timeout_ms, options.mailbox_max, has_entities,
-        options.handler_threads_max},
+        options.handler_threads_max,
+        options.queue_delay_max.count() > 0
+          ? static_cast<std::uint64_t>(options.queue_delay_max.count())
+          : calls::never},
        static_cast<std::uint64_t>(client_->sharding().options().lease_ttl.count()),
        callbacks_.on_call,
        make_reachability_reporter(client_, this)},

@@ -3,18 +3,14 @@
 
 import argparse
 import json
-import os
-import resource
 import shutil
-import subprocess
 import sys
-import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from fnmatch import fnmatch
 from pathlib import Path
 from typing import Any
 
-from deployment import Deployment, hosts
+from deployment import Deployment, enter_private_network, report_violations, run_isolated
 from events import events_of
 from measurement import measure
 
@@ -56,25 +52,11 @@ def parse_arguments() -> argparse.Namespace:
 
 
 def child_main(arguments: argparse.Namespace, name: str, directory: str) -> None:
-    hosts.isolate()
-    files_max = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))  # Each waiting request has a connection.
+    enter_private_network()
     logs = Path(directory, "logs")
     saga = [arguments.saga, *arguments.saga_options.split()]
     deployment = Deployment(arguments.quorate, saga, name.split("/")[0], Path(directory), logs)
     print(json.dumps(measure(deployment, RUNS[name], arguments.seconds, arguments.rate, arguments.streams)))
-
-
-def run_child(arguments: argparse.Namespace, name: str) -> dict[str, Any]:
-    with tempfile.TemporaryDirectory() as directory:
-        logs = Path(directory, "logs")
-        logs.mkdir()
-        child = subprocess.run([sys.executable, *sys.argv, "--child", name, directory], capture_output=True, text=True)
-        if arguments.logs:
-            shutil.copytree(logs, arguments.logs / name, dirs_exist_ok=True)
-    if child.returncode != 0:
-        return {"event": name, "violations": [f"the run failed:\n{child.stdout}{child.stderr}"]}
-    return {"event": name} | json.loads(child.stdout)
 
 
 def cells(result: dict[str, Any]) -> list[str]:
@@ -100,7 +82,6 @@ def cells(result: dict[str, Any]) -> list[str]:
 
 
 def main() -> int:
-    os.environ["PATH"] += ":/usr/sbin:/sbin"
     arguments = parse_arguments()
     if arguments.child:
         child_main(arguments, *arguments.child)
@@ -110,14 +91,12 @@ def main() -> int:
     for alone in (False, True):
         with ThreadPoolExecutor(1 if alone else arguments.jobs) as pool:
             names = [x for x in arguments.runs if RUNS[x].runs_alone == alone]
-            for result in pool.map(lambda name: run_child(arguments, name), names):
+            for result in pool.map(lambda name: run_isolated(name, arguments.logs), names):
                 print("|", " | ".join(cells(result)), "|", flush=True)
                 results.append(result)
                 if arguments.json:
                     arguments.json.write_text(json.dumps(results, indent=1) + "\n")
-    violations = [f"{x['event']}: {violation}\n" for x in results for violation in x["violations"]]
-    sys.stderr.writelines(violations)
-    return 1 if violations else 0
+    return report_violations(results)
 
 
 if __name__ == "__main__":

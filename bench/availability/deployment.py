@@ -1,11 +1,14 @@
-"""The saga on test hosts behind haproxy. Everything runs in the private network of `hosts.isolate`."""
+"""The saga on test hosts behind haproxy. Everything runs in the private network of `enter_private_network`."""
 
 import http.client
 import json
 import os
 import re
+import resource
+import shutil
 import subprocess
 import sys
+import tempfile
 from collections import Counter
 from contextlib import closing
 from pathlib import Path
@@ -16,13 +19,14 @@ import hosts  # noqa: E402
 from launching import Process, spawn  # noqa: E402
 from observing import TIMEOUT_SECONDS, metric_in, wait_until  # noqa: E402
 
+os.environ["PATH"] += ":/usr/sbin:/sbin"
+
 NODE_PORT, MONITOR_PORT, API_PORT = 7400, 7401, 8080
 
 # The server timeout exceeds the service's request timeout, so that callers see the service's own errors.
 HAPROXY = f"""
 global
   nbthread 1
-  maxconn 4000
 listen saga
   bind 127.0.0.1:{API_PORT}
   mode http
@@ -37,9 +41,36 @@ listen saga
   retries 3
   retry-on conn-failure
   option redispatch 1
+  option abortonclose
   option httpchk GET /readyz
   default-server check port {MONITOR_PORT} inter 500ms fall 2 rise 1
 """
+
+
+def run_isolated(name: str, kept_logs: Optional[Path]) -> dict[str, Any]:
+    """Runs this script again with `--child NAME DIRECTORY`, and returns the JSON object that the child prints."""
+    with tempfile.TemporaryDirectory() as directory:
+        logs = Path(directory, "logs")
+        logs.mkdir()
+        child = subprocess.run([sys.executable, *sys.argv, "--child", name, directory], capture_output=True, text=True)
+        if kept_logs:
+            shutil.copytree(logs, kept_logs / name, dirs_exist_ok=True)
+    if child.returncode != 0:
+        return {"event": name, "violations": [f"the run failed:\n{child.stdout}{child.stderr}"]}
+    return {"event": name} | json.loads(child.stdout)
+
+
+def enter_private_network() -> None:
+    hosts.isolate()
+    files_max = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))  # Each waiting request has a connection.
+
+
+def report_violations(results: list[dict[str, Any]]) -> int:
+    """Returns the exit code."""
+    violations = [f"{x['event']}: {violation}\n" for x in results for violation in x["violations"]]
+    sys.stderr.writelines(violations)
+    return 1 if violations else 0
 
 
 class Host:
@@ -48,10 +79,11 @@ class Host:
         self.address: str = network.add(name)
         self.link = f"v{network.last}"
         self.command: list[str] = network.on(name).split()
+        self.environment: dict[str, str] = {}
         self.process: Optional[Process] = None
 
     def start(self) -> None:
-        self.process = spawn(self.command, self.log)
+        self.process = spawn(self.command, self.log, env=os.environ | self.environment)
 
     def signal(self, number: int) -> None:
         assert self.process
@@ -93,6 +125,8 @@ class Host:
 class Deployment:
     """The processes need no cleanup, because they exit with the PID namespace."""
 
+    set_count = 2
+
     def __init__(self, quorate: str, saga: list[str], layout: str, data: Path, logs: Path) -> None:
         for name in [x for x in os.environ if x.startswith("QUORATE_")]:
             del os.environ[name]
@@ -132,7 +166,8 @@ class Deployment:
     def is_balanced(self) -> bool:
         names = {x.name for x in self.backends if x.process}
         sets = [Counter(shard["holder"] for shard in x["shards"]) for x in self.ask("shard", "ls").get("sets", [])]
-        return len(sets) == 2 and all(set(x) == names and max(x.values()) - min(x.values()) <= 1 for x in sets)
+        return len(sets) == self.set_count and all(
+            set(x) == names and max(x.values()) - min(x.values()) <= 1 for x in sets)
 
     def ask(self, *arguments: str) -> Any:
         command = [self.quorate, *arguments, "--json", "--address", self.seeds, "--timeout", "3s"]

@@ -87,7 +87,7 @@ groups:
           severity: warning
         annotations:
           summary: A disk is slow
-          description: "Check the disk; every write waits for it."
+          description: "Check the disk. If its node still leads, run `quorate leader transfer`."
       - alert: QuorateDiskStuck
         expr: quorate_storage_stalls_total > quorate_storage_stalls_ended_total
         for: 1m
@@ -230,6 +230,37 @@ groups:
         annotations:
           summary: Requests to durable entities keep failing
           description: "quorate status names the caller and the error (docs/troubleshooting.md#requests-keep-failing)."
+      - alert: QuorateEntitiesOverloaded
+        expr: max by (job, shards) (quorate_health_overloaded_entities) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: Requests to a set arrive faster than they are handled
+          description: "quorate status names a key and its message (docs/troubleshooting.md#entities-are-overloaded)."
+      - alert: QuorateHandlerHung
+        expr: max by (job, shards) (quorate_health_hung_handlers) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: A durable handler hangs
+          description: "quorate status names its key and message (docs/troubleshooting.md#a-handler-hangs)."
+      - alert: QuorateDeliveriesOverdue
+        expr: max by (job, shards) (quorate_health_overdue_deliveries) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: Messages or reminders are overdue
+          description: "quorate status names the entity (docs/troubleshooting.md#deliveries-are-overdue)."
+      - alert: QuorateHostCrashLoop
+        expr: max by (job, shards) (quorate_health_crash_loops) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: A host keeps crashing
+          description: "quorate status names the host (docs/troubleshooting.md#a-host-keeps-crashing)."
       - alert: QuorateServerErrors
         # The window is shorter than `for`, so that one burst, as in a failover, doesn't fire the alert.
         expr: >-

@@ -139,13 +139,20 @@ inline void finish(order_entity& self, phase status) {
   self.erase_after(std::chrono::hours{30 * 24});
 }
 
+/// Charges go first. Otherwise the refunds of expired orders would make further orders expire.
+inline void enqueue_refund(order_entity& self, const refund& job) {
+  quorate::job_options options;
+  options.priority = -1;
+  self.enqueue(payments, job, options);
+}
+
 /// Gives up an unfinished order. A charge that has started may have succeeded, so it is refunded.
 inline void abandon(order_entity& self, phase status) {
   if (is_final(self->status))
     return;
   if (self->status == phase::paying) {
     self.cancel_question("charge");
-    self.enqueue(payments, refund{self.key(), self->payment});
+    enqueue_refund(self, {self.key(), self->payment});
   }
   finish(self, status);
 }
@@ -189,7 +196,7 @@ inline void on_reserved(order_entity& self, const quorate::result<void>& held) {
 /// Step 3: confirms the order, or declines it.
 inline void on_charged(order_entity& self, const quorate::result<std::string>& receipt) {
   if (self->status != phase::paying) { // An earlier release has left the question open.
-    self.enqueue(payments, refund{self.key(), self->payment});
+    enqueue_refund(self, {self.key(), self->payment});
   } else if (receipt) {
     self->receipt = *receipt;
     finish(self, phase::confirmed);
@@ -205,7 +212,7 @@ inline void on_charged(order_entity& self, const quorate::result<std::string>& r
 inline void on_late_charge(order_entity& self, const charge& asked,
                            const quorate::result<std::string>& receipt) {
   if (asked.payment != self->payment && !is_refusal(receipt))
-    self.enqueue(payments, refund{asked.order, asked.payment});
+    enqueue_refund(self, {asked.order, asked.payment});
 }
 
 /// Also stores the cancellation of an unknown order, because it may have overtaken `place`.

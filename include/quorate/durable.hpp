@@ -92,6 +92,10 @@ struct request_options {
   std::function<void(std::function<void()> stop_waiting)> on_wait{};
   /// Saves a round trip if the handler usually waits. `on_wait` is then called before the handler.
   bool expects_wait = false;
+  /// Called once before the request is sent. Must not block. Its argument declares that the caller
+  /// has left, and may be called at any time, from any thread. A request that is held up in a queue
+  /// then fails with `overloaded`; any other request continues.
+  std::function<void(std::function<void()> cancel)> on_start{};
 };
 
 /// A handler's answer to `durable_entities::request_json`.
@@ -226,6 +230,10 @@ public:
 
   /// Returns the set's name.
   const std::string& name() const noexcept;
+
+  /// Hands off this process's shards, as the destructor does, but doesn't wait for a hung handler.
+  /// The process can still send requests. Drain all sets before you destroy the first set.
+  void drain();
 
   /// Returns the underlying shard set, for queries about ownership.
   const quorate::shards& sharding() const noexcept {

@@ -26,6 +26,35 @@
 
 namespace quorate {
 
+/// What `assess_health` looks for.
+enum class health_check : std::uint8_t {
+  unowned_shards,        ///< Shards that no process owns.
+  unserved_jobs,         ///< Ready jobs in a queue that has no worker and isn't paused.
+  failed_jobs,           ///< The dead letters of a queue.
+  dead_letters,          ///< The dead letters of durable entities.
+  critical_zones,        ///< Zones whose failure would lose the quorum.
+  expiring_certificates, ///< Certificates that expire within `certificate_warning_s`.
+  unreachable_owners,    ///< Hosts that a caller can't connect to, or that have been superseded.
+  failing_requests,      ///< Processes whose requests to durable entities keep failing.
+  refused_partitions,    ///< Hosts whose database is behind, wrong, or newer than the store.
+  overloaded_entities, ///< Hosts whose requests wait for over half of the time that they may wait.
+  hung_handlers,       ///< Hosts with a durable handler that has exceeded the set's `patience`.
+  overdue_deliveries,  ///< Hosts with a message or reminder that is a minute overdue.
+  crash_loops,         ///< Processes that keep dying while they own shards.
+};
+
+inline constexpr std::array all_health_checks{
+  health_check::unowned_shards,     health_check::unserved_jobs,
+  health_check::failed_jobs,        health_check::dead_letters,
+  health_check::critical_zones,     health_check::expiring_certificates,
+  health_check::unreachable_owners, health_check::failing_requests,
+  health_check::refused_partitions, health_check::overloaded_entities,
+  health_check::hung_handlers,      health_check::overdue_deliveries,
+  health_check::crash_loops};
+
+/// Returns the name of the enumerator.
+QUORATE_EXPORT std::string_view to_string(health_check check) noexcept;
+
 // -- facts ----------------------------------------------------------------------------------------
 
 /// A caller's report that it can't connect to a host.
@@ -58,6 +87,8 @@ struct shard_set_facts {
   std::vector<std::string> superseded_hosts{};
   std::vector<failing_caller> failing_callers{};
   std::vector<refusing_host> refusing_hosts{};
+  /// The processes that have died three times, without ten quiet minutes in between or since.
+  std::vector<std::string> crashing_hosts{};
 };
 
 /// A queue that has ready or failed jobs.
@@ -70,10 +101,19 @@ struct queue_facts {
   bool is_served = false;
 };
 
-/// A set of durable entities that has dead letters.
+/// A host's example of a problem with its durable entities.
+struct troubled_entity {
+  health_check check = health_check::overloaded_entities;
+  std::string process{};
+  std::string key{};
+  std::string message{}; ///< The name of the message type; empty if it is unknown.
+};
+
+/// A set of durable entities that has a problem.
 struct durable_set_facts {
   std::string name{};
   std::uint64_t dead_letters = 0;
+  std::vector<troubled_entity> troubled_entities{};
 };
 
 /// A listing that may have been cut short.
@@ -132,29 +172,6 @@ QUORATE_EXPORT health_facts unknown_health_facts(const error& cause);
 
 // -- findings -------------------------------------------------------------------------------------
 
-/// What `assess_health` looks for.
-enum class health_check : std::uint8_t {
-  unowned_shards,        ///< Shards that no process owns.
-  unserved_jobs,         ///< Ready jobs in a queue that has no worker and isn't paused.
-  failed_jobs,           ///< The dead letters of a queue.
-  dead_letters,          ///< The dead letters of durable entities.
-  critical_zones,        ///< Zones whose failure would lose the quorum.
-  expiring_certificates, ///< Certificates that expire within `certificate_warning_s`.
-  unreachable_owners,    ///< Hosts that a caller can't connect to, or that have been superseded.
-  failing_requests,      ///< Processes whose requests to durable entities keep failing.
-  refused_partitions,    ///< Hosts whose database is behind, wrong, or newer than the store.
-};
-
-inline constexpr std::array all_health_checks{
-  health_check::unowned_shards,     health_check::unserved_jobs,
-  health_check::failed_jobs,        health_check::dead_letters,
-  health_check::critical_zones,     health_check::expiring_certificates,
-  health_check::unreachable_owners, health_check::failing_requests,
-  health_check::refused_partitions};
-
-/// Returns the name of the enumerator.
-QUORATE_EXPORT std::string_view to_string(health_check check) noexcept;
-
 inline constexpr std::int64_t certificate_warning_s = std::int64_t{14} * 86'400;
 inline constexpr std::size_t problems_per_check_max = 100;
 
@@ -166,6 +183,8 @@ struct health_problem {
   std::uint64_t count = 0;
   bool is_outage = false; ///< True if work has stopped; false if it is at risk, or needs attention.
   std::string message{};
+  /// An affected entity, or empty. `message` omits the key, which only readers of the set may see.
+  std::string key{};
 };
 
 /// Checks that couldn't be completed for one cause.

@@ -16,7 +16,8 @@ namespace quorate {
 struct slow_request {
   /// The sequence number of this slow request, counted since the node started.
   std::uint64_t number = 0;
-  std::string what{};         ///< `put`, `erase`, `get` or `open_session`.
+  /// `put`, `erase`, `get`, `range`, `txn`, `call`, `open_session`, or `write` for another change.
+  std::string what{};
   std::string key{};          ///< The key, shortened if it is long; empty: none.
   std::uint64_t took_ms = 0;  ///< The total latency, or the latency so far.
   std::uint64_t queue_ms = 0; ///< The time until the write reached the node's disk.

@@ -275,6 +275,9 @@ public:
 
   /// Stops taking jobs, and waits until the running jobs have finished and are recorded or lost.
   void drain();
+  /// Returns whether a handler is running a job that hasn't timed out, and is neither cancelled nor
+  /// lost.
+  bool has_wanted_jobs() const;
 
 private:
   std::shared_ptr<state> state_;

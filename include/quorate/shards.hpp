@@ -61,6 +61,9 @@ struct shards_options {
   /// call, which another handler makes, handlers with an outstanding call of their own don't count,
   /// up to eight times as many threads. If all of those wait, it fails with `overloaded`.
   std::size_t handler_threads_max = 512;
+  /// A call that would wait longer for its handler fails with `overloaded`. Zero: only the call's
+  /// timeout limits the wait.
+  std::chrono::milliseconds queue_delay_max{};
 };
 
 /// The owner of a shard.

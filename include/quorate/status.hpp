@@ -100,8 +100,9 @@ inline constexpr double memory_taken_alarm = 0.8;
 /// choice of a leader count only replicas that are `ready`.
 enum class replica_condition : std::uint8_t {
   ready = 1,
-  loading = 2,  ///< The replica loads its snapshot, or replays its log.
-  diverged = 3, ///< The replica's data differs from the data of a majority of the voters.
+  loading = 2,   ///< The replica loads its snapshot, or replays its log.
+  diverged = 3,  ///< The replica's data differs from the data of a majority of the voters.
+  slow_disk = 4, ///< The replica's disk is stuck, or much slower than the disks of a quorum.
 };
 
 /// Returns `ready` also for a node without a log.

@@ -3,6 +3,7 @@
 #include "runtime/client/caller.hpp"
 #include "runtime/client/replies.hpp"
 #include "runtime/client/requests.hpp"
+#include "runtime/kv/internal_keys.hpp"
 
 #include <utility>
 #include <variant>
@@ -63,7 +64,7 @@ void caller::send_direct_probe(const std::string& address, std::uint64_t now_ms)
   outgoing_request out;
   out.address = address;
   out.attempt_id = direct_probe_attempt_;
-  out.content = kv::request{kv::read_request{"?", kv::consistency::linearizable}};
+  out.content = kv::request{kv::read_request{kv::leader_probe_key, kv::consistency::linearizable}};
   out.deadline_ms = now_ms + options_.deadline_ms;
   effects_.requests.push_back(std::move(out));
 }

@@ -1,6 +1,7 @@
 // Checks for a new leader while a node is slow to reply to a request.
 #include "runtime/client/caller.hpp"
 #include "runtime/client/replies.hpp"
+#include "runtime/kv/internal_keys.hpp"
 
 #include <algorithm>
 
@@ -54,7 +55,7 @@ void caller::send_leader_probe(const std::string& address, std::uint64_t now_ms)
   outgoing_request out;
   out.address = address;
   out.attempt_id = leader_probe_.attempt_id;
-  out.content = kv::request{kv::read_request{"?", kv::consistency::linearizable}};
+  out.content = kv::request{kv::read_request{kv::leader_probe_key, kv::consistency::linearizable}};
   out.deadline_ms = leader_probe_.attempt_deadline_ms;
   effects_.requests.push_back(std::move(out));
 }

@@ -216,8 +216,10 @@ replica_condition condition_of(const node_status& x) noexcept {
   if (counter_value(x, metric::load_remaining_bytes) != 0
       || counter_value(x, metric::load_remaining_entries) != 0)
     return replica_condition::loading;
-  return counter_value(x, metric::local_state_diverged) != 0 ? replica_condition::diverged
-                                                             : replica_condition::ready;
+  if (counter_value(x, metric::local_state_diverged) != 0)
+    return replica_condition::diverged;
+  return counter_value(x, metric::storage_slow) != 0 ? replica_condition::slow_disk
+                                                     : replica_condition::ready;
 }
 
 double memory_taken(const node_status& x) noexcept {

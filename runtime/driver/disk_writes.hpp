@@ -34,6 +34,9 @@ public:
   storage::write_sequence last_submitted() const noexcept {
     return last_submitted_;
   }
+  storage::write_sequence last_durable() const noexcept {
+    return last_durable_;
+  }
   bool is_durable(storage::write_sequence sequence) const noexcept {
     return last_durable_ >= sequence;
   }

@@ -131,10 +131,15 @@ void driver::tick(std::uint64_t now_ms) {
   }
   if (node_.replica != nullptr) {
     node_.replica->tick(node_.now_ms, node_.space.local_space());
-    if (node_.replica->core.current_status().role == raft::role_kind::leader)
+    const auto log = node_.replica->core.current_status();
+    if (log.role == raft::role_kind::leader)
       last_led_ms_ = now_ms;
-    if (node_.replica->is_loading())
-      fail_confirmed_reads(); // Another node can serve them sooner.
+    node_.replica->disk_speed.tick(disk_, log);
+    if (!node_.can_serve()) { // Another node can serve these clients sooner.
+      fail_confirmed_reads();
+      if (node_.replica->disk_speed.is_slow())
+        watches_.cancel_all(node_.not_leader());
+    }
   }
   if (node_.replica != nullptr && !is_loading_snapshot()) {
     watches_.tick(now_ms - std::max(last_led_ms_, node_.last_leader_contact.received_ms));
@@ -155,6 +160,9 @@ void driver::tick(std::uint64_t now_ms) {
       report_to_controller();
     announce_leader_to_outsiders();
     transfer_leader_if_disk_full();
+    // The core itself hands over after a stall.
+    if (!disk_.is_stalled() && node_.replica->disk_speed.take_transfer_attempt())
+      transfer_leadership(node_.successors(true));
     probe_for_other_clusters();
     if (hashes_.is_transfer_due())
       transfer_leadership(hashes_.start_transfer(node_.successors(false)));

@@ -118,10 +118,12 @@ void driver::on(const std::string& from, raft::envelope& m) {
     outbox_.stats().count_message_dropped();
     return;
   }
-  if (is_leader_message(m.content))
+  if (is_leader_message(m.content)) {
     node_.last_leader_contact.record_message(m, node_.now_ms);
+    node_.replica->disk_speed.set_commit_latency_ms(m.commit_latency_ms);
+  }
   node_.space.set_peer_space(node_.replica->core.active_config(), m.from, m.state.room);
-  node_.replica->set_peer_condition(m.from, m.sender_condition);
+  node_.replica->record_peer_condition(m);
   if (m.state.watched)
     housekeeper_.record_watch_activity();
   if (m.is_receiver_diverged && hashes_.accept_result(m)) {
@@ -147,7 +149,9 @@ void driver::send_raft_message(raft::envelope m) {
   const bool is_to_leader = m.to.id == node_.outsider.cluster_view().leader;
   m.state = {node_.space.local_space(), housekeeper_.take_watched_flag(is_to_leader)};
   if (!mutated(mutant::loading_replica_is_ready))
-    m.sender_condition = node_.replica->condition();
+    node_.replica->add_condition_to(m);
+  if (is_leader_message(m.content))
+    m.commit_latency_ms = node_.replica->disk_speed.commit_latency_ms();
   m.is_receiver_diverged = hashes_.result_for(m.to);
   send(to, std::move(m));
 }
@@ -188,11 +192,6 @@ void driver::check_disk_stall() {
   const auto timeout_ms = raft::disk_stuck_election_timeouts * node_.election_timeout_ms();
   if (disk_.update_stall_state(is_waiting_for_disk(), node_.awake_ms, timeout_ms))
     outbox_.stats().count_disk_stall(disk_.is_stalled());
-  // A stalled follower can't apply the entries that its reads wait for, so redirect them to the
-  // leader.
-  if (disk_.is_stalled() && node_.replica != nullptr
-      && node_.replica->core.current_status().role != raft::role_kind::leader)
-    fail_confirmed_reads();
 }
 
 // -- the Raft core's ready state ------------------------------------------------------------------

@@ -169,6 +169,7 @@ ops::node_status driver::status() const {
   }
   queues_.add_counters(out.counters);
   hashes_.add_counters(out.counters);
+  append_counter(out.counters, metric::storage_slow, node_.replica->disk_speed.is_slow() ? 1U : 0U);
   append_counter(out.counters, metric::memory_limit_bytes, context_.memory_limit());
   append_counter(out.counters, metric::memory_reclaimable_bytes, memory_.reclaimable_bytes());
   add_consensus_counters(node_.replica->core, out);

@@ -23,7 +23,7 @@ const state_loader* local_node::snapshot_loader() const noexcept {
 }
 
 bool local_node::can_serve() const noexcept {
-  return replica != nullptr && replica->condition() == replica_condition::ready;
+  return replica != nullptr && (leadership || replica->condition() == replica_condition::ready);
 }
 
 std::string local_node::address_of(node_id id) const {
@@ -82,17 +82,20 @@ std::uint64_t local_node::heartbeat_ms() const {
   return std::max(settings.heartbeat_ms, nodes * 1'000 / settings.heartbeats_per_second_max);
 }
 
-std::vector<node_id> local_node::successors(bool only_with_space) const {
+std::vector<node_id> local_node::successors(bool only_sound_disks) const {
   auto peers = replica->core.peers();
+  const auto is_slow = [this](const raft::peer_status& x) {
+    return replica->condition_of_peer(x.peer.id) == replica_condition::slow_disk;
+  };
   const auto is_ineligible = [&](const raft::peer_status& x) {
     return x.ticks_since_contact >= settings.consensus.election_ticks
            || processes.has_shut_down(x.peer.storage)
-           || replica->condition_of_peer(x.peer.id) != replica_condition::ready
-           || (only_with_space && !space.has_enough_space(x.peer.id));
+           || (replica->condition_of_peer(x.peer.id) != replica_condition::ready && !is_slow(x))
+           || (only_sound_disks && (is_slow(x) || !space.has_enough_space(x.peer.id)));
   };
   peers.erase(std::remove_if(peers.begin(), peers.end(), is_ineligible), peers.end());
-  const auto rank = [this](const raft::peer_status& x) {
-    return std::tuple{!x.is_stalled, space.has_enough_space(x.peer.id), x.match};
+  const auto rank = [&](const raft::peer_status& x) {
+    return std::tuple{!x.is_stalled, !is_slow(x), space.has_enough_space(x.peer.id), x.match};
   };
   std::stable_sort(peers.begin(), peers.end(),
                    [&](const auto& a, const auto& b) { return rank(a) > rank(b); });

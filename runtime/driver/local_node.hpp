@@ -65,9 +65,10 @@ struct local_node {
   /// receives at most `heartbeats_per_second_max` in total.
   std::uint64_t heartbeat_ms() const;
 
-  /// Returns the ready candidates for a leadership transfer, best first. Peers whose disk isn't
-  /// stalled are preferred, then peers with enough free space, then peers with the longest log.
-  std::vector<node_id> successors(bool only_with_space) const;
+  /// Returns the candidates for a leadership transfer, best first. Peers whose disk is neither
+  /// stalled nor slow are preferred, then peers with enough free space, then peers with the longest
+  /// log. A sound disk has enough free space, and isn't slow.
+  std::vector<node_id> successors(bool only_sound_disks) const;
 
   /// Returns the error for proposals while disk space is low, or `none`.
   error check_disk_space() const;
@@ -100,7 +101,8 @@ struct local_node {
   state_loader* snapshot_loader() noexcept {
     return const_cast<state_loader*>(std::as_const(*this).snapshot_loader());
   }
-  /// Returns whether the node has a replica that can serve clients.
+  /// Returns whether the node has a replica that can serve clients. A leader serves even with a
+  /// slow disk, because no other node could serve its requests.
   bool can_serve() const noexcept;
 
   disk_io io;

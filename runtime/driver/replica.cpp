@@ -159,7 +159,9 @@ std::uint64_t replica::snapshot_bytes_max() const noexcept {
 replica_condition replica::condition() const noexcept {
   if (is_loading())
     return replica_condition::loading;
-  return is_diverged ? replica_condition::diverged : replica_condition::ready;
+  if (is_diverged)
+    return replica_condition::diverged;
+  return disk_speed.is_slow() ? replica_condition::slow_disk : replica_condition::ready;
 }
 
 replica_condition replica::condition_of_peer(node_id peer) const {
@@ -167,7 +169,17 @@ replica_condition replica::condition_of_peer(node_id peer) const {
   return found != unready_peers.end() ? found->second : replica_condition::ready;
 }
 
-void replica::set_peer_condition(const raft::replica& peer, replica_condition reported) {
+void replica::add_condition_to(raft::envelope& outgoing) const {
+  if (const auto own = condition(); own == replica_condition::slow_disk)
+    outgoing.has_slow_disk = true;
+  else
+    outgoing.sender_condition = own;
+}
+
+void replica::record_peer_condition(const raft::envelope& incoming) {
+  const auto& peer = incoming.from;
+  const auto reported = incoming.has_slow_disk ? replica_condition::slow_disk
+                                               : incoming.sender_condition;
   if (reported == replica_condition::ready)
     unready_peers.erase(peer.id);
   else if (raft::has_replica(core.active_config(), peer))

@@ -6,6 +6,7 @@
 #include "runtime/base/work_budget.hpp"
 #include "runtime/driver/auth_replay.hpp"
 #include "runtime/driver/effects.hpp"
+#include "runtime/driver/health/slow_disk_detector.hpp"
 #include "runtime/driver/options.hpp"
 #include "runtime/driver/pending_requests.hpp"
 #include "runtime/driver/snapshots/catch_up_io.hpp"
@@ -114,7 +115,8 @@ struct replica {
   replica_condition condition() const noexcept;
   /// Returns what the peer has reported in its last message. Older releases report nothing.
   replica_condition condition_of_peer(node_id peer) const;
-  void set_peer_condition(const raft::replica& peer, replica_condition reported);
+  void add_condition_to(raft::envelope& outgoing) const;
+  void record_peer_condition(const raft::envelope& incoming);
 
   const options& settings;
   disk_io& io;
@@ -130,6 +132,7 @@ struct replica {
   std::map<node_id, std::string> peer_addresses; ///< Peer addresses learned from their messages.
   std::map<node_id, replica_condition> unready_peers;
   bool is_diverged = false; ///< See `hash_comparer`.
+  slow_disk_detector disk_speed{settings.tick_ms, settings.consensus.election_ticks};
 
   // -- pending requests ---------------------------------------------------------------------------
 

@@ -23,11 +23,14 @@ quorate_runtime_sources(
   engine_control.cpp
   engine_database.cpp
   engine_handlers.cpp
+  engine_overload.cpp
   engine_reminders.cpp
   engine_waiting.cpp
   entity_reader.cpp
+  entity_reports.cpp
   entity_rows.cpp
   group_commit.cpp
+  handler_monitor.cpp
   invariants.cpp
   keys.cpp
   message_types.cpp

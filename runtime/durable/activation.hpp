@@ -28,6 +28,8 @@ struct task {
   delivery content;
   call_id call{};
   std::uint64_t deadline_ms = never;
+  std::uint64_t arrived_ms = 0;      ///< See `incoming_request`.
+  std::uint64_t start_by_ms = never; ///< Likewise.
   std::string idempotency_key;
   std::uint64_t request_hash = 0;
   std::optional<std::size_t> type_index; ///< See `incoming_request`.
@@ -149,6 +151,9 @@ struct activation {
   std::size_t decoded_bytes() const noexcept {
     return decoded != nullptr ? 8 * decoded->source.size() : 0;
   }
+  std::list<task>::iterator first_unstarted() noexcept {
+    return std::next(mailbox.begin(), is_running && !is_result_stale ? 1 : 0);
+  }
   bool exists() const noexcept {
     return !state.empty() || !rows.empty();
   }
@@ -166,6 +171,10 @@ using activation_map = std::map<activation_id, activation>;
 inline activation* find_activation(activation_map& activations, activation_id id) {
   const auto found = activations.find(id);
   return found != activations.end() ? &found->second : nullptr;
+}
+
+inline error shard_not_owned_error() {
+  return make_error(errc::unreachable, "The entity's shard moved before the request was handled.");
 }
 
 /// Estimates the memory of a request, without its reply.

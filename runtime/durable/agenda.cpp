@@ -54,9 +54,11 @@ std::uint64_t agenda::due_in_ms(instant now) const noexcept {
 }
 
 agenda::wakeup agenda::pop(instant now) {
-  const auto first = to_steady_ms(by_wall_time_.earliest_ms(), now) < by_steady_time_.earliest_ms()
-                       ? *by_wall_time_.entries.begin()
-                       : *by_steady_time_.entries.begin();
+  const bool is_reminder_due = by_wall_time_.earliest_ms() <= now.wall_ms;
+  const bool is_inbox_due = by_steady_time_.earliest_ms() <= now.steady_ms;
+  has_popped_reminder_ = is_reminder_due && !(is_inbox_due && has_popped_reminder_);
+  const auto first = has_popped_reminder_ ? *by_wall_time_.entries.begin()
+                                          : *by_steady_time_.entries.begin();
   const auto& due = first->second;
   wakeup out{first->first, due.steady_ms != never,
              std::min(to_steady_ms(due.wall_ms, now), due.waiting_since_ms)};
@@ -64,9 +66,14 @@ agenda::wakeup agenda::pop(instant now) {
   return out;
 }
 
-std::uint64_t agenda::waiting_since_ms(instant now) const noexcept {
-  return std::min(
-    {to_steady_ms(by_wall_time_.earliest_ms(), now), by_age_.earliest_ms(), now.steady_ms});
+agenda::wakeup agenda::oldest(instant now) const {
+  const auto reminder_ms = to_steady_ms(by_wall_time_.earliest_ms(), now);
+  const auto since_ms = std::min(reminder_ms, by_age_.earliest_ms());
+  if (since_ms >= now.steady_ms)
+    return {{}, false, now.steady_ms};
+  const auto first = since_ms == reminder_ms ? *by_wall_time_.entries.begin()
+                                             : *by_age_.entries.begin();
+  return {first->first, false, since_ms};
 }
 
 } // namespace quorate::durable

@@ -45,10 +45,12 @@ public:
 
   /// Returns the time until the next entry is due: zero if it is due, or `never`.
   std::uint64_t due_in_ms(instant now) const noexcept;
-  /// Removes and returns the entry that has been due for longest, which must exist.
+  /// Removes and returns a due entry, which must exist. Reminders and inboxes take turns, so that
+  /// reminders that are due together delay no message.
   wakeup pop(instant now);
-  /// Returns the steady time since which the oldest due or blocked delivery waits, at most `now`.
-  std::uint64_t waiting_since_ms(instant now) const noexcept;
+  /// Returns the entry of the oldest due or blocked delivery, or else an entry that waits since
+  /// `now`.
+  wakeup oldest(instant now) const;
   std::size_t size() const noexcept {
     return entries_.size();
   }
@@ -92,6 +94,7 @@ private:
   index<&times::wall_ms> by_wall_time_;
   index<&times::steady_ms> by_steady_time_;
   index<&times::waiting_since_ms> by_age_;
+  bool has_popped_reminder_ = false;
 };
 
 } // namespace quorate::durable

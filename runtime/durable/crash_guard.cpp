@@ -13,6 +13,8 @@ namespace {
 
 /// Bounds a record, which has to fit into the reserve of a full store.
 constexpr std::size_t listed_key_bytes_max = std::size_t{16} << 10;
+/// Bounds the deliveries that have to run alone after one more crash.
+constexpr std::size_t turn_size_max = 256;
 
 } // namespace
 
@@ -35,6 +37,8 @@ std::vector<std::string> crash_guard::on_record(std::uint32_t shard, std::string
     if (is_new)
       out.push_back(each.entity);
   }
+  if (!out.empty())
+    turn_size_ = 1;
   return out;
 }
 
@@ -98,13 +102,19 @@ crash_guard::verdict crash_guard::admit_suspect(const address& entity, listed_en
     const auto known = entry.crashes.find(delivery_hash);
     if (known != entry.crashes.end() && known->second + crashes_to_find_suspects >= crashes_max_)
       return verdict::dead_letter;
-    if (turn_ != turn::granted && !mutated(mutant::durable_suspects_run_together)) {
+    const bool may_share = known == entry.crashes.end()
+                           && crashes_to_find_suspects + 1 < crashes_max_;
+    if (turn_ == turn::granted) {
+      turn_ = turn::used;
+      turn_vacancies_ = may_share ? turn_size_ - 1 : 0;
+    } else if (turn_ == turn::used && may_share && turn_vacancies_ > 0) {
+      --turn_vacancies_;
+    } else if (!mutated(mutant::durable_suspects_run_together)) {
       waiting_suspects_.insert(entity);
       return verdict::wait;
     }
     waiting_suspects_.erase(entity);
-    isolated_ = entity;
-    turn_ = turn_ == turn::granted ? turn::used : turn_;
+    isolated_.insert(entity);
     ++entry.crashes[delivery_hash];
     entry.counted = delivery_hash;
     entry.version = change(entity.first);
@@ -126,22 +136,16 @@ void crash_guard::leave(const address& entity, bool has_returned) {
 }
 
 void crash_guard::on_stuck(const address& entity) {
-  if (waiting_suspects_.erase(entity) != 0 || isolated_ == entity)
-    has_progressed_ = true;
-  if (isolated_ == entity)
-    isolated_.reset();
+  has_progressed_ |= waiting_suspects_.erase(entity) + isolated_.erase(entity) != 0;
 }
 
 void crash_guard::on_abandoned(const address& entity, activation_id handler) {
-  if (isolated_ == entity)
-    abandoned_ = handler;
+  if (isolated_.count(entity) != 0)
+    abandoned_.insert(handler);
 }
 
-void crash_guard::end_abandoned(activation_id handler) noexcept {
-  if (handler != abandoned_)
-    return;
-  abandoned_ = {};
-  has_progressed_ = true;
+void crash_guard::end_abandoned(activation_id handler) {
+  has_progressed_ |= abandoned_.erase(handler) != 0;
 }
 
 void crash_guard::on_dead_letter(const address& entity, std::uint64_t delivery_hash) {
@@ -170,6 +174,8 @@ bool crash_guard::take_turn_request() noexcept {
 bool crash_guard::take_ended_turn() noexcept {
   if (turn_ == turn::used ? is_isolating() : turn_ != turn::granted || !waiting_suspects_.empty())
     return false;
+  if (turn_ == turn::used)
+    turn_size_ = std::min(2 * turn_size_, turn_size_max);
   turn_ = turn::none;
   return true;
 }

@@ -5,7 +5,9 @@
 //
 // 1. Before it runs deliveries that it has inherited, it lists their entities in the record.
 // 2. Entities that the predecessor has listed are suspects. Their deliveries run one at a time, and
-//    the record counts a crash for each delivery before its handler starts.
+//    the record counts a crash for each delivery before its handler starts. After each such turn,
+//    twice as many deliveries may share the next turn. A delivery that has a counted crash, or that
+//    one crash would dead-letter, always runs alone.
 // 3. A delivery with too many crashes is dead-lettered.
 //
 // Without a crash, a shard costs one write when it is acquired, and one when it is released.
@@ -20,7 +22,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -70,13 +71,13 @@ public:
   /// Precedes `remove_shard` if the entity's handler is running, and may still crash the process.
   void on_abandoned(const address& entity, activation_id handler);
   /// Must be called when any handler has returned or is stuck.
-  void end_abandoned(activation_id handler) noexcept;
+  void end_abandoned(activation_id handler);
   /// Forgets a delivery's crashes, so that it runs again after an operator's retry.
   void on_dead_letter(const address& entity, std::uint64_t delivery_hash);
   /// Forgets an entity whose deliveries have been attempted. A suspect stays unless `is_complete`.
   void end_wakeup(const address& entity, bool is_complete);
 
-  // -- The sets of a process take turns, so that only one suspect runs in the process.
+  // -- The sets of a process take turns, so that only the suspects of one turn run in the process.
 
   /// Returns true once when a suspect needs a turn.
   bool take_turn_request() noexcept;
@@ -118,7 +119,7 @@ private:
 
   /// Returns whether a crash now would be blamed on a suspect, or may be caused by one.
   bool is_isolating() const noexcept {
-    return isolated_ || abandoned_ || !acquittals_.empty();
+    return !isolated_.empty() || !abandoned_.empty() || !acquittals_.empty();
   }
   listed_entity* find(const address& entity);
   verdict admit_suspect(const address& entity, listed_entity& entry, std::uint64_t delivery_hash);
@@ -137,8 +138,10 @@ private:
   std::uint64_t rewrite_ms_ = never;
 
   std::set<address> waiting_suspects_;
-  std::optional<address> isolated_;
-  activation_id abandoned_{}; ///< An isolated handler that has outlasted its shard.
+  std::set<address> isolated_;
+  std::set<activation_id> abandoned_; ///< The isolated handlers that have outlasted their shards.
+  std::size_t turn_size_ = 1;         ///< How many deliveries may share a turn.
+  std::size_t turn_vacancies_ = 0;    ///< How many more deliveries may join the used turn.
   /// The shards whose stored record counts a crash that hasn't happened, and the version without
   /// it.
   std::map<std::uint32_t, std::uint64_t> acquittals_;

@@ -17,10 +17,6 @@ constexpr std::size_t mailbox_window_bytes = std::size_t{1} << 20;
 /// Bounds how long a step of the wall clock goes unnoticed.
 constexpr std::uint64_t clock_check_ms = 10'000;
 
-error shard_not_owned() {
-  return make_error(errc::unreachable, "The entity's shard moved before the request was handled.");
-}
-
 } // namespace
 
 result<void> check_request_keys(std::string_view key, std::string_view idempotency_key) {
@@ -39,6 +35,7 @@ engine::engine(engine_options options, base::random rng)
     writer_(options_.set, options_.reply_retention_ms, rng),
     fence_(options_.set, effects_),
     guard_(keys_, options_.crashes_max),
+    monitor_(options_.handler_timeout_ms, effects_),
     reader_(keys_, activations_, effects_, last_request_, reader_callbacks()),
     wakeups_(clock_, agenda_, guard_, reader_) {
   if (options_.database)
@@ -97,7 +94,7 @@ void engine::release(std::uint32_t shard) {
                make_error(errc::outcome_unknown,
                           "The entity's shard moved before the write was confirmed."));
     while (!entity.mailbox.empty())
-      complete(entity, entity.mailbox, shard_not_owned());
+      complete(entity, entity.mailbox, shard_not_owned_error());
     if (entity.is_delivering)
       guard_.on_abandoned(entity.location, entity.id);
     wakeups_.remove(entity);
@@ -123,7 +120,7 @@ bool engine::request(call_id call, std::string key, incoming_request content,
     return refuse(valid.error());
   const auto shard = shard_of(key);
   if (shards_.count(shard) == 0)
-    return refuse(shard_not_owned());
+    return refuse(shard_not_owned_error());
   if (request_bytes_ + fence_.held_bytes() >= options_.staged_bytes_max) {
     ++counts_.refused_total;
     return refuse(make_error(errc::overloaded,
@@ -133,6 +130,8 @@ bool engine::request(call_id call, std::string key, incoming_request content,
   auto& added = entity.mailbox.emplace_back();
   added.call = call;
   added.deadline_ms = deadline_ms;
+  added.arrived_ms = content.arrived_ms;
+  added.start_by_ms = content.start_by_ms;
   added.content.message = std::move(content.message);
   added.idempotency_key = std::move(content.idempotency_key);
   added.request_hash = content.hash;
@@ -363,9 +362,9 @@ effects engine::take_effects() {
     apply_control();
   if (database_)
     advance_database();
-  if (now().steady_ms >= stuck_check_ms_)
-    report_stuck_handlers();
+  check_hung_handlers();
   resume_due_requests();
+  sweep_mailboxes();
   do
     start_wakeups();
   while (readmit());
@@ -389,8 +388,8 @@ effects engine::take_effects() {
 }
 
 std::uint64_t engine::due_ms() const {
-  auto out = std::min(
-    {writer_.due_ms(), scanner_.due_ms(), guard_.due_ms(), waiting_.due_ms(), stuck_check_ms_});
+  auto out = std::min({writer_.due_ms(), scanner_.due_ms(), guard_.due_ms(), waiting_.due_ms(),
+                       monitor_.due_ms(), sweep_ms_});
   if (database_)
     out = std::min(out, database_due_ms());
   if (!idle_.empty())
@@ -407,10 +406,7 @@ engine_counts engine::counts() const {
   out.scheduled = agenda_.size();
   out.waiting_requests = waiting_.size();
   out.rows_loaded_total = reader_.rows_loaded_total();
-  auto since_ms = agenda_.waiting_since_ms(now());
-  for (const auto id : wakeups_.active())
-    since_ms = std::min(since_ms, activations_.at(id).wakeup->waiting_since_ms);
-  out.overdue_ms = now().steady_ms - since_ms;
+  out.overdue_ms = now().steady_ms - oldest_wakeup().waiting_since_ms;
   return out;
 }
 

@@ -20,6 +20,7 @@
 #include "runtime/durable/database/loader.hpp"
 #include "runtime/durable/delivery_clock.hpp"
 #include "runtime/durable/group_commit.hpp"
+#include "runtime/durable/handler_monitor.hpp"
 #include "runtime/durable/read_fence.hpp"
 #include "runtime/durable/shard_scanner.hpp"
 #include "runtime/durable/waiting_requests.hpp"
@@ -93,13 +94,16 @@ public:
   void release(std::uint32_t shard);
   void release_all();
   /// Precedes `release` in a hand-off: from now on, the shard's waiting requests fail with
-  /// `not_ready`, so that their callers repeat them at the next owner.
+  /// `not_ready`, so that their callers repeat them at the next owner. The requests that a slow
+  /// handler holds up fail with `unreachable`.
   void drain(std::uint32_t shard);
 
   /// Returns false if the key's next request should wait for this request's reply.
   bool request(call_id call, std::string key, incoming_request content, std::uint64_t deadline_ms);
   /// Fails the request with `not_ready`, now or when its handler would make it wait.
   void stop_waiting(const std::string& key, const waiter_id& waiter);
+  /// Fails a request whose caller has left, unless its handler has started.
+  void cancel(const std::string& key, call_id call);
   bool has_runnable() const noexcept {
     return !runnable_.empty() && writer_.staged_bytes() < options_.staged_bytes_max;
   }
@@ -125,6 +129,11 @@ public:
   std::uint64_t due_ms() const;
   engine_counts counts() const;
   std::optional<database_counts> counts_of_database() const;
+  const handler_monitor::times_by_message& times_by_message() const noexcept {
+    return monitor_.times();
+  }
+  /// Returns at most one entity for each health check.
+  std::vector<troubled_entity> troubled_entities() const;
 
 private:
   struct owned_shard {
@@ -193,7 +202,14 @@ private:
   void write_state(activation& entity, handler_result& outcome, change_set& changes);
   void remove_message(activation& entity, const std::string& inbox_key, change_set& changes);
   void stage(activation& entity, change_set changes);
-  void report_stuck_handlers();
+
+  // -- engine_overload.cpp
+  template <class Predicate>
+  void fail_unstarted(activation& entity, Predicate is_selected, error (*reason)());
+  void sweep_mailboxes();
+  void abandon_requests(activation& entity);
+  void check_hung_handlers();
+  agenda::wakeup oldest_wakeup() const;
 
   // -- engine_waiting.cpp
   void end_wait(const task& request);
@@ -256,8 +272,8 @@ private:
   activation_map activations_;
   std::map<address, activation*> by_address_;
   std::deque<activation_id> runnable_;
-  std::map<activation_id, std::uint64_t> handler_deadlines_;
-  std::uint64_t stuck_check_ms_ = never;
+  handler_monitor monitor_;
+  std::uint64_t sweep_ms_ = never;
   std::list<activation*> idle_; ///< The least recently used entity first.
   std::size_t cached_bytes_ = 0;
   std::size_t decoded_bytes_ = 0; ///< A part of `cached_bytes_`.

@@ -91,7 +91,14 @@ void engine::apply_control() {
 // -- crashes --------------------------------------------------------------------------------------
 
 void engine::on_owner_record(std::uint32_t shard, std::string_view stored) {
-  for (auto& key : guard_.on_record(shard, stored))
+  auto suspects = guard_.on_record(shard, stored);
+  if (!suspects.empty())
+    report(
+      suspects.front(), errc::precondition_failed,
+      "The last owners of shard " + std::to_string(shard)
+        + " crashed during deliveries, which now run in isolation, and more slowly. Suspected entities: "
+        + std::to_string(suspects.size()) + '.');
+  for (auto& key : suspects)
     // The record may come from a time with another shard count.
     if (shard_of(key) == shard)
       agenda_.hint_deliveries({shard, std::move(key)}, now().steady_ms, now().steady_ms);

@@ -4,6 +4,7 @@
 #include "runtime/base/mutants.hpp"
 #include "runtime/durable/engine.hpp"
 #include "runtime/queues/transitions.hpp"
+#include "runtime/sharding/calls/started_call.hpp"
 
 namespace quorate::durable {
 
@@ -65,31 +66,30 @@ std::optional<invocation> engine::next_invocation() {
                        : is_ready(*entity) && has_request(*entity) && prepare_request(*entity)) {
       entity->is_running = true;
       entity->is_delivering = takes_delivery;
-      const auto deadline_ms = now().steady_ms + options_.handler_timeout_ms;
-      handler_deadlines_.emplace(entity->id, deadline_ms);
-      stuck_check_ms_ = std::min(stuck_check_ms_, deadline_ms);
       const auto& next = entity->mailbox.front();
       auto envelope = takes_delivery ? next.content.open() : kv::envelope{};
       auto message = takes_delivery ? envelope.content : next.content.message;
       auto traceparent = takes_delivery ? envelope.traceparent : next.traceparent;
       if (entity->decoded != nullptr && !entity->decoded->is_of(entity->state))
         entity->decoded = nullptr;
-      return invocation{entity->id,
-                        entity->location.second,
-                        entity->token,
-                        entity->state,
-                        std::move(message),
-                        next.idempotency_key,
-                        now().wall_ms,
-                        std::move(envelope),
-                        next.type_index,
-                        writer_.next_unique_id(),
-                        next.call,
-                        view_questions(*entity),
-                        std::move(traceparent),
-                        next.origin == task::source::reminder,
-                        entity->rows.view(),
-                        std::move(entity->decoded)};
+      invocation out{entity->id,
+                     entity->location.second,
+                     entity->token,
+                     entity->state,
+                     std::move(message),
+                     next.idempotency_key,
+                     now().wall_ms,
+                     std::move(envelope),
+                     next.type_index,
+                     writer_.next_unique_id(),
+                     next.call,
+                     view_questions(*entity),
+                     std::move(traceparent),
+                     next.origin == task::source::reminder,
+                     entity->rows.view(),
+                     std::move(entity->decoded)};
+      monitor_.on_started(out, next, now());
+      return out;
     }
     advance(*entity);
   }
@@ -106,6 +106,10 @@ bool engine::prepare_request(activation& entity) {
   if (now().steady_ms >= next.deadline_ms)
     return fail(
       make_error(errc::deadline_exceeded, "The request expired in the entity's mailbox."));
+  if (now().steady_ms >= next.start_by_ms || monitor_.would_finish_late(next, now().steady_ms)) {
+    ++counts_.refused_total;
+    return fail(calls::waited_too_long_error());
+  }
   if (next.idempotency_key.empty())
     return !settle_wait(entity);
   const auto& earlier = entity.lookups.at(next.idempotency_key).reply;
@@ -144,26 +148,10 @@ bool engine::prepare_delivery(activation& entity) {
   return !refusal && !is_poison && !settle_wait(entity);
 }
 
-void engine::report_stuck_handlers() {
-  stuck_check_ms_ = never;
-  for (auto& [id, deadline_ms] : handler_deadlines_) {
-    if (now().steady_ms >= deadline_ms) {
-      deadline_ms = never;
-      guard_.end_abandoned(id);
-      if (const auto* entity = find(id)) {
-        report(*entity, "The entity is unavailable",
-               make_error(errc::deadline_exceeded, "Its handler hasn't returned in time."));
-        guard_.on_stuck(entity->location);
-      }
-    }
-    stuck_check_ms_ = std::min(stuck_check_ms_, deadline_ms);
-  }
-}
-
 // -- staging results ------------------------------------------------------------------------------
 
 void engine::finished(activation_id id, handler_result outcome) {
-  handler_deadlines_.erase(id);
+  monitor_.on_returned(id, now().steady_ms);
   guard_.end_abandoned(id);
   auto* entity = find(id);
   if (entity == nullptr)

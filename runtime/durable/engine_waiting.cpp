@@ -116,6 +116,7 @@ void engine::park_request(activation& entity, const handler_result& outcome) {
     return;
   }
   request.has_waited = true;
+  request.start_by_ms = never;
   request.has_seen_entity = entity.exists();
   request.is_fenced = false;
   const auto due_ms = std::min(wait_end_ms(request), rerun_ms(outcome, now()));
@@ -129,20 +130,22 @@ void engine::resume_requests(activation& entity, std::list<task> woken) {
   for (const auto& each : woken)
     admit(entity, each);
   auto& mailbox = entity.mailbox;
-  const bool is_first_running = entity.is_running && !entity.is_result_stale;
-  mailbox.splice(std::find_if(std::next(mailbox.begin(), is_first_running ? 1 : 0), mailbox.end(),
+  mailbox.splice(std::find_if(entity.first_unstarted(), mailbox.end(),
                               [](const task& x) { return !x.has_waited; }),
                  woken);
 }
 
+/// Resumes an entity's requests together, because each resumption scans the mailbox.
 void engine::resume_due_requests() {
-  while (auto due = waiting_.take_due(now().steady_ms)) {
-    if (now().steady_ms >= wait_end_ms(due->second)) {
+  std::map<address, std::list<task>> by_entity;
+  while (auto due = waiting_.take_due(now().steady_ms))
+    if (now().steady_ms >= wait_end_ms(due->second))
       end_wait(due->second);
-      continue;
-    }
-    auto& entity = activate(std::move(due->first));
-    resume_requests(entity, {std::move(due->second)});
+    else
+      by_entity[std::move(due->first)].push_back(std::move(due->second));
+  for (auto& [location, requests] : by_entity) {
+    auto& entity = activate(location);
+    resume_requests(entity, std::move(requests));
     advance(entity);
   }
 }

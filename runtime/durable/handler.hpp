@@ -32,6 +32,8 @@ struct incoming_request {
   std::optional<std::size_t> type_index{}; ///< In `message_types`, unless the type is unknown.
   std::string traceparent{};
   waiter_id waiter{}; ///< Unless it is set, a handler's wait fails the request with `not_ready`.
+  std::uint64_t arrived_ms = 0; ///< When the request reached this process; zero if that is unknown.
+  std::uint64_t start_by_ms = UINT64_MAX; ///< The request fails with `overloaded` at this time.
 };
 
 /// The ids of an entity's open questions, by their names.

@@ -18,6 +18,14 @@
 
 namespace quorate::durable {
 
+/// Returns how much longer a request stays in a queue if its caller leaves at that age. A caller
+/// that leaves at once hasn't timed out: it wants no reply, or has only half-closed its connection.
+constexpr std::uint64_t cancellation_delay_ms(std::uint64_t age_ms) noexcept {
+  constexpr std::uint64_t caller_timeout_ms_min = 200;
+  constexpr std::uint64_t grace_ms = 1'000;
+  return age_ms < caller_timeout_ms_min ? grace_ms - age_ms : 0;
+}
+
 class request_retry {
 public:
   enum class kind : std::uint8_t { at_most_once, idempotent, read };

@@ -87,6 +87,37 @@ health_problems find_refused_partitions(const std::vector<shard_set_facts>& sets
   return out;
 }
 
+health_problems find_crash_loops(const std::vector<shard_set_facts>& sets) {
+  health_problems out;
+  for (const auto& set : sets)
+    if (const auto& hosts = set.crashing_hosts; !hosts.empty())
+      out.push_back({health_check::crash_loops, set.name, hosts.size(), false,
+                     "The shard set " + in_quotes(set.name) + " has "
+                       + counted_noun(hosts.size(), "host") + " in a crash loop. Read the log of "
+                       + in_quotes(hosts.front()) + '.'});
+  return out;
+}
+
+health_problems find_troubled_entities(const std::vector<durable_set_facts>& sets,
+                                       health_check check, const char* predicate) {
+  const auto is_of_check = [check](const troubled_entity& x) { return x.check == check; };
+  health_problems out;
+  for (const auto& set : sets) {
+    const auto& all = set.troubled_entities;
+    const auto first = std::find_if(all.begin(), all.end(), is_of_check);
+    if (first == all.end())
+      continue;
+    const auto count = static_cast<std::uint64_t>(std::count_if(first, all.end(), is_of_check));
+    out.push_back(
+      {check, set.name, count, check == health_check::hung_handlers,
+       "The durable entities " + in_quotes(set.name) + ' ' + predicate + " at "
+         + counted_noun(count, "host") + ": " + in_quotes(first->process)
+         + (first->message.empty() ? "" : ", with the message " + in_quotes(first->message)) + '.',
+       first->key});
+  }
+  return out;
+}
+
 health_problems find_unserved_jobs(const std::vector<queue_facts>& queues) {
   health_problems out;
   for (const auto& queue : queues)
@@ -247,6 +278,14 @@ std::string_view to_string(health_check check) noexcept {
     return "failing_requests";
   case health_check::refused_partitions:
     return "refused_partitions";
+  case health_check::overloaded_entities:
+    return "overloaded_entities";
+  case health_check::hung_handlers:
+    return "hung_handlers";
+  case health_check::overdue_deliveries:
+    return "overdue_deliveries";
+  case health_check::crash_loops:
+    return "crash_loops";
   }
   return "?";
 }
@@ -265,6 +304,12 @@ health_findings assess_health(const health_facts& facts) {
   add_problems(out, find_unreachable_owners(shard_sets.items));
   add_problems(out, find_refused_partitions(shard_sets.items));
   add_problems(out, find_failing_requests(shard_sets.items));
+  add_problems(out, find_crash_loops(shard_sets.items));
+  for (const auto& [check, predicate] :
+       {std::pair{health_check::hung_handlers, "have a hung handler"},
+        std::pair{health_check::overloaded_entities, "are overloaded"},
+        std::pair{health_check::overdue_deliveries, "have overdue deliveries"}})
+    add_problems(out, find_troubled_entities(durable_sets.items, check, predicate));
   add_problems(out, find_unserved_jobs(queues.items));
   add_problems(out, find_failed_jobs(queues.items));
   add_problems(out, find_dead_letters(durable_sets.items));
@@ -278,9 +323,12 @@ health_findings assess_health(const health_facts& facts) {
   gap_collector gaps;
   gaps.add(shard_sets.failure, "shards",
            {health_check::unowned_shards, health_check::unreachable_owners,
-            health_check::failing_requests, health_check::refused_partitions});
+            health_check::failing_requests, health_check::refused_partitions,
+            health_check::crash_loops});
   gaps.add(queues.failure, "queues", {health_check::unserved_jobs, health_check::failed_jobs});
-  gaps.add(durable_sets.failure, "durable entities", {health_check::dead_letters});
+  gaps.add(durable_sets.failure, "durable entities",
+           {health_check::dead_letters, health_check::overloaded_entities,
+            health_check::hung_handlers, health_check::overdue_deliveries});
   if (!zones)
     gaps.add(zones.error(), "zones", {health_check::critical_zones});
   if (!facts.nodes)

@@ -9,7 +9,7 @@ namespace quorate::health {
 
 inline bool has_no_problem(const shard_set_facts& set) noexcept {
   return set.unowned.empty() && set.unreachable_hosts.empty() && set.superseded_hosts.empty()
-         && set.failing_callers.empty() && set.refusing_hosts.empty();
+         && set.failing_callers.empty() && set.refusing_hosts.empty() && set.crashing_hosts.empty();
 }
 
 inline bool lacks_worker(const queue_facts& queue) noexcept {

@@ -42,10 +42,24 @@ inline constexpr std::string_view shard_set_keys = "_quorate/1/shards/";
 /// may call the set while it can watch that key, which needs both read and write access.
 inline constexpr std::string_view call_key_suffix = "call";
 
+/// The folder of a set of durable entities in which its hosts report their troubled entities.
+inline constexpr std::string_view entity_report_folder = "troubled/";
+
+/// Returns the part of the key after `prefix` and a set's name, or else an empty string.
+constexpr std::string_view key_within_set(std::string_view prefix, std::string_view key) noexcept {
+  if (key.substr(0, prefix.size()) != prefix)
+    return {};
+  const auto slash = key.find('/', prefix.size());
+  return slash != std::string_view::npos ? key.substr(slash + 1) : std::string_view{};
+}
+
 constexpr bool is_call_key(std::string_view key) noexcept {
-  const auto slash = key.find('/', shard_set_keys.size());
-  return key.substr(0, shard_set_keys.size()) == shard_set_keys && slash != std::string_view::npos
-         && key.substr(slash + 1) == call_key_suffix;
+  return key_within_set(shard_set_keys, key) == call_key_suffix;
+}
+
+constexpr bool is_entity_report_key(std::string_view key) noexcept {
+  return key_within_set(entity_keys, key).substr(0, entity_report_folder.size())
+         == entity_report_folder;
 }
 
 constexpr bool is_process_key(std::string_view key) noexcept {
@@ -56,7 +70,10 @@ constexpr bool is_process_key(std::string_view key) noexcept {
 constexpr bool may_use_memory_reserve(std::string_view key) noexcept {
   return key.substr(0, internal_keys_prefix.size()) == internal_keys_prefix
          && key.substr(0, job_key_prefix.size()) != job_key_prefix
-         && key.substr(0, entity_keys.size()) != entity_keys;
+         && (key.substr(0, entity_keys.size()) != entity_keys || is_entity_report_key(key));
 }
+
+/// Clients read this key to find out whether a node leads, or is reachable.
+inline constexpr const char* leader_probe_key = "?";
 
 } // namespace quorate::kv

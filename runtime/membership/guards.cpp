@@ -245,6 +245,7 @@ bool observation_guard_holds(guard g, const move& subject, const guard_context& 
     return (row != nullptr && row->lost)
            || (seen.is_unresponsive(subject.id)
                && seen.ms_since_last_contact(subject.id) >= policy.replace_after_ms)
+           || seen.slow_disk_for_ms(subject.id) >= policy.replace_after_ms
            || improves_zone_balance(subject, context);
   case guard::replacement_on:
     return policy.replace_after_ms != 0;

@@ -86,6 +86,8 @@ void observations::record_report(const nodes_seen& report) {
     if (replica.caught_up && !node.caught_up)
       node.caught_up_since_ms = now_ms_;
     node.caught_up = replica.caught_up;
+    if (replica.condition != node.condition)
+      node.condition_since_ms = now_ms_;
     node.condition = replica.condition;
     node.needs_manual_promotion = replica.awaits_promotion;
   }
@@ -143,6 +145,13 @@ bool observations::is_live(node_id id) const {
 
 bool observations::is_ready(node_id id) const {
   return id == leader_ || (is_live(id) && find(id)->condition == replica_condition::ready);
+}
+
+std::optional<std::uint64_t> observations::slow_disk_for_ms(node_id id) const {
+  const auto* node = find(id);
+  if (node == nullptr || node->condition != replica_condition::slow_disk || !is_live(id))
+    return std::nullopt;
+  return now_ms_ - node->condition_since_ms;
 }
 
 bool observations::is_unresponsive(node_id id) const {

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -37,6 +38,7 @@ struct node_observation {
   bool wants_join = true;
   bool needs_manual_promotion = false;
   replica_condition condition = replica_condition::ready;
+  std::uint64_t condition_since_ms = 0;
 };
 
 /// Thread safety: not thread-safe. Complexity: O(log nodes) per call; memory O(observed nodes).
@@ -84,6 +86,8 @@ public:
   bool is_live(node_id id) const;
   /// Returns whether the node is live, and its condition is `ready`.
   bool is_ready(node_id id) const;
+  /// Returns how long a live node has reported a slow disk; nullopt if it doesn't report that.
+  std::optional<std::uint64_t> slow_disk_for_ms(node_id id) const;
   /// Returns whether the node has had no contact within its window. A shutdown notice counts as
   /// contact, so a restarting node gets the same grace period as a crashed node.
   bool is_unresponsive(node_id id) const;

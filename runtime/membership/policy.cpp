@@ -70,7 +70,8 @@ proposal make_replacement_proposal(node_id member, node_id learner, std::string 
   return proposed;
 }
 
-/// Replaces lost voters first, then dead voters, and then voters of a zone that has too many.
+/// Replaces lost voters first, then dead voters, voters with a slow disk, and voters of a zone that
+/// has too many.
 std::optional<proposal> propose_member_replacement(const nodes_config& config,
                                                    const observations& observed,
                                                    const std::vector<node_id>& ready) {
@@ -99,6 +100,11 @@ std::optional<proposal> propose_member_replacement(const nodes_config& config,
       return make_replacement_proposal(id, successor_of(id),
                                        "silent for " + std::to_string(silent_ms) + " ms");
   }
+  for (auto id : config.members())
+    if (const auto slow_ms = observed.slow_disk_for_ms(id);
+        slow_ms >= policy.replace_after_ms && is_allowed(id, successor_of(id)))
+      return make_replacement_proposal(id, successor_of(id),
+                                       "slow disk for " + std::to_string(*slow_ms) + " ms");
   for (const auto learner : ready)
     if (const auto voter = voter_in_overfull_zone(config, observed, learner);
         voter && is_allowed(voter, learner))

@@ -87,8 +87,8 @@ enum class guard : std::uint8_t {
   /// The learner is unreachable or lags without progress for `transition_timeout`, or a better
   /// candidate needs its slot (`learner_to_evict`).
   learner_stuck,
-  /// The member has been unresponsive for `replace_after_ms`, has lost its disk, or is in a zone
-  /// with too many voters (zones.hpp).
+  /// The member has been unresponsive or had a slow disk for `replace_after_ms`, has lost its disk,
+  /// or is in a zone with too many voters (zones.hpp).
   member_replaceable,
   replacement_on, ///< Automatic replacement is enabled (`replace_after_ms` is not zero).
   leader_settled, ///< The leader has been leading for at least `leader_settle_ms`.

@@ -78,6 +78,9 @@ std::string shard_keys::assignment_key(std::string_view process, std::uint32_t n
 }
 
 std::string shard_keys::health_report_key(shard_key_kind kind, std::string_view process) const {
+  if (kind == shard_key_kind::troubled_entities)
+    return std::string{kv::entity_keys} + prefix_.substr(kv::shard_set_keys.size())
+           + std::string{kv::entity_report_folder} + escape_name(process);
   const auto found = std::find_if(health_report_folders.begin(), health_report_folders.end(),
                                   [kind](const auto& x) { return x.first == kind; });
   QUORATE_CHECK(found != health_report_folders.end(), static_cast<int>(kind));

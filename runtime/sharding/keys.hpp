@@ -50,6 +50,9 @@ enum class shard_key_kind : std::uint8_t {
   failing_requests,   ///< A caller's requests keep failing. The value is the error's name.
   refused_partitions, ///< A host refuses partitions of its database. The value is their number.
   exposed_messages,   ///< The messages that a host of durable entities accepts as JSON.
+  /// A host's troubled entities. The value has their keys, so it is stored with the set's entities,
+  /// which a caller may not read.
+  troubled_entities,
 };
 
 /// The kinds of keys by which a member reports a problem or its abilities, with their folders.
@@ -121,7 +124,8 @@ public:
   std::string unreachable_reports_prefix() const {
     return prefix_ + "unreachable/";
   }
-  /// `kind` must be in `health_report_folders`. If `process` is empty, returns the keys' prefix.
+  /// `kind` must be in `health_report_folders`, or `troubled_entities`. If `process` is empty,
+  /// returns the keys' prefix.
   std::string health_report_key(shard_key_kind kind, std::string_view process = {}) const;
   std::string host_key(std::string_view process) const {
     return prefix_ + "host/" + escape_name(process);

@@ -25,6 +25,9 @@ void member_txn_factory::append_report_deletions(kv::txn_block& block) const {
   block.then.push_back(erase(keys_.quota_key(process_)));
   for (const auto& [kind, folder] : health_report_folders)
     block.then.push_back(erase(keys_.health_report_key(kind, process_)));
+  if (reports_entities_)
+    block.then.push_back(
+      erase(keys_.health_report_key(shard_key_kind::troubled_entities, process_)));
   block.then.emplace_back(kv::erase_step{kv::prefix_range(keys_.unreachable_report_key(process_))});
 }
 

@@ -15,10 +15,13 @@ namespace quorate::sharding {
 
 class member_txn_factory {
 public:
-  member_txn_factory(const shard_keys& keys, const std::string& process, lease_id lease) noexcept
+  /// Only a member that `reports_entities` has the permission to delete that report.
+  member_txn_factory(const shard_keys& keys, const std::string& process, lease_id lease,
+                     bool reports_entities) noexcept
     : keys_(keys),
       process_(process),
-      lease_(lease) {
+      lease_(lease),
+      reports_entities_(reports_entities) {
     // nop
   }
 
@@ -54,6 +57,7 @@ private:
   const shard_keys& keys_;
   const std::string& process_;
   lease_id lease_;
+  bool reports_entities_;
 };
 
 } // namespace quorate::sharding

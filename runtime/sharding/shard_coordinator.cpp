@@ -115,6 +115,7 @@ void shard_coordinator::apply_key_change(const shard_key& key,
   case shard_key_kind::failing_requests:
   case shard_key_kind::refused_partitions:
   case shard_key_kind::exposed_messages:
+  case shard_key_kind::troubled_entities:
     return;
   case shard_key_kind::plan_version:
     plan_version_ = number();

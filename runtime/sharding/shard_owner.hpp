@@ -99,6 +99,7 @@ public:
   void set_route(const std::string& owner, route_kind route);
   /// Publishes a problem for the health checks, or withdraws it if `value` is nullopt.
   void set_health_report(shard_key_kind kind, const std::optional<std::string>& value) {
+    reports_entities_ = reports_entities_ || kind == shard_key_kind::troubled_entities;
     fault_reports_.set(keys_.health_report_key(kind, process_name_), value);
   }
 
@@ -261,6 +262,7 @@ private:
   bool last_report_failed_ = false;
   start_breaker circuit_breaker_;
   member_reports fault_reports_;
+  bool reports_entities_ = false;
   revision last_release_revision_{};
   retry_backoff backoff_;
   request_kind request_in_flight_ = request_kind::none;

@@ -81,7 +81,7 @@ std::uint64_t shard_owner::due_ms() const {
 }
 
 member_txn_factory shard_owner::txn_factory() const {
-  return {keys_, process_name_, lease_};
+  return {keys_, process_name_, lease_, reports_entities_};
 }
 
 /// Batches releases and claims. Releases have priority, because other processes wait for them.

@@ -102,6 +102,9 @@ void entity_server::send(const json_call_ptr& call, const durable_entities& set,
   const auto wait = std::make_shared<wait_state>();
   request_options options{std::string{request.field("Idempotency-Key")},
                           preferred.value_or(std::chrono::seconds{0}), call->traceparent()};
+  options.on_start = [&call](std::function<void()> cancel) {
+    call->exchange()->on_disconnect(std::move(cancel));
+  };
   options.on_wait = [waits = waits_, call, wait, preferred](std::function<void()> stop_waiting) {
     if (preferred && preferred->count() == 0)
       return stop_waiting();

@@ -41,6 +41,9 @@ public:
   const std::string& address() const noexcept {
     return port_.address();
   }
+  std::chrono::milliseconds drain_timeout() const noexcept {
+    return port_.drain_timeout();
+  }
 
 private:
   json_route route_to(const durable_entities& set, const std::string& message, bool is_stream);

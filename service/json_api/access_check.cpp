@@ -16,6 +16,13 @@ error login_overload_error() {
   return make_error(errc::overloaded, "Too many requests wait for their login.");
 }
 
+/// Continues a request on the server's thread, because the store's callbacks run on the node's
+/// thread.
+void resume_request(web::exchange& exchange, const std::shared_ptr<callback_gate>& gate,
+                    std::function<void()> then) {
+  exchange.post([gate, next = std::move(then)] { gate->pass(next); });
+}
+
 } // namespace
 
 access_check::access_check(const client& store, std::shared_ptr<callback_gate> gate)
@@ -36,7 +43,10 @@ void access_check::authorize(const web::exchange_ptr& exchange, const std::strin
   auth_.admit(user, clearance::any_user, read_level::local,
               [this, gate = gate_, exchange, user,
                done = std::move(done)](const result<access_status>& admitted) {
-                gate->pass([&] { admitted ? done(user) : log_in(exchange, {}, done); });
+                resume_request(*exchange, gate,
+                               [this, exchange, user, done, is_admitted = admitted.has_value()] {
+                                 is_admitted ? done(user) : log_in(exchange, {}, done);
+                               });
               });
 }
 
@@ -53,9 +63,11 @@ void access_check::log_in(const web::exchange_ptr& exchange, const std::string& 
                   : authorizer_.authorize(exchange->request(), clearance::any_user);
     if (!user || set.empty())
       return done(std::move(user));
-    auth_.admit_calls(*user, set, [gate = gate_, user, done](const result<void>& permitted) {
-      gate->pass([&] { done(permitted ? user : permitted.error()); });
-    });
+    auth_.admit_calls(
+      *user, set, [gate = gate_, exchange, user, done](const result<void>& permitted) {
+        resume_request(*exchange, gate,
+                       [done, permitted, user] { done(permitted ? user : permitted.error()); });
+      });
   };
   const auto lane = web::claimed_user(request) + '/' + request.from.name;
   if (!logins_.run(lane, [gate = gate_, task] { gate->pass(task); }))

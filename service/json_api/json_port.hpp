@@ -68,6 +68,10 @@ public:
   const std::string& address() const noexcept {
     return server_->address();
   }
+  /// Returns how long `stop` waits for responses.
+  std::chrono::milliseconds drain_timeout() const noexcept {
+    return drain_timeout_;
+  }
 
 private:
   std::chrono::milliseconds drain_timeout_{};

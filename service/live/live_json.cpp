@@ -272,6 +272,8 @@ std::string local_node_problem_message(const dashboard_inputs& inputs) {
     return "This node has halted: " + inputs.node->halted.message;
   if (disk_hangs(*inputs.node))
     return "This node's disk is stuck.";
+  if (condition_of(*inputs.node) == replica_condition::slow_disk)
+    return "This node's disk is much slower than the other disks.";
   return inputs.wait_reason.code != errc::none ? inputs.wait_reason.message : std::string{};
 }
 

@@ -312,8 +312,13 @@ queue_response handle_claim(queue_request& request) {
     call->respond_with(is_batch ? batch_json_text(jobs)
                                 : single_job_json_text(jobs.empty() ? "null" : jobs.front()));
   };
+  // Writing the jobs as JSON would delay the node's thread, which delivers them.
+  auto post = [exchange = request.call->exchange(),
+               respond](result<std::vector<claimed_job>> claimed) {
+    exchange->post([respond, jobs = std::move(claimed)] { respond(jobs); });
+  };
   (*poll)->on_cancel(queue{request.store, name}.claim_batch(static_cast<std::size_t>(count_max),
-                                                            options, std::move(respond)));
+                                                            options, std::move(post)));
   return std::string{};
 }
 

@@ -3,6 +3,7 @@
 # of the failure.
 set -uo pipefail
 quorate=$(realpath "$1")
+support=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../support")
 where=$(mktemp -d)
 # Reserve a block of ports below the ephemeral range, for cases that run without tests/isolated. A lock on a directory
 # is the reservation; it ends with the case's processes.
@@ -101,35 +102,7 @@ found() {
 # Prints the number of the leader.
 leader() { "$quorate" status | awk '/^LEADER/ { print substr($3, 2) }'; }
 
-# slow_disk: builds slow.so for LD_PRELOAD, which delays each sync while the file $SLOW_DISK exists. The file contains
-# the delay in milliseconds; an empty file blocks the sync for as long as it stays empty.
+# Builds slow.so from tests/support/slow_disk.c.
 slow_disk() {
-  cat >slow.c <<'C'
-#define _GNU_SOURCE
-#include <dlfcn.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <unistd.h>
-static void lag(void) {
-  const char* name = getenv("SLOW_DISK");
-  FILE* file;
-  while (name != NULL && (file = fopen(name, "r")) != NULL) {
-    int ms = 0;
-    int said = fscanf(file, "%d", &ms);
-    fclose(file);
-    usleep(said == 1 ? ms * 1000 : 50000);
-    if (said == 1)
-      return;
-  }
-}
-int fdatasync(int f) {
-  lag();
-  return ((int (*)(int))dlsym(RTLD_NEXT, "fdatasync"))(f);
-}
-int fsync(int f) {
-  lag();
-  return ((int (*)(int))dlsym(RTLD_NEXT, "fsync"))(f);
-}
-C
-  cc -shared -fPIC -o slow.so slow.c -ldl || wrong "slow.so doesn't compile"
+  cc -shared -fPIC -o slow.so "$support/slow_disk.c" -ldl || wrong "slow.so doesn't compile"
 }

@@ -2,6 +2,8 @@
 #include "runtime/driver/health/slow_requests.hpp"
 
 #include "runtime/kv/commands.hpp"
+#include "runtime/kv/internal_keys.hpp"
+#include "runtime/kv/txn_builder.hpp"
 
 #include <gtest/gtest.h>
 
@@ -68,6 +70,23 @@ TEST_F(slow_request_tracking, attributes_a_slow_linearizable_read_to_the_quorum)
   EXPECT_EQ(last_record().what, "get");
   EXPECT_EQ(last_record().key, "a");
   EXPECT_EQ(last_record().quorum_ms, 800u);
+}
+
+TEST_F(slow_request_tracking, names_the_first_written_key_of_a_transaction) {
+  const kv::change commit{txns::single_block_txn({{}, {txns::put("state", "v")}, {}})};
+  const kv::store_request request{kv::make_change_request({{}, 1, 1, commit})};
+  tracker.on_reply(tracker.track(request, log_index{1}, 100), errc::none, 900);
+  ASSERT_EQ(tracker.total_count(), 1u);
+  EXPECT_EQ(last_record().what, "txn");
+  EXPECT_EQ(last_record().key, "state");
+}
+
+TEST_F(slow_request_tracking, ignores_long_polls_and_the_leader_probe) {
+  const kv::request probe{kv::read_request{kv::leader_probe_key, kv::consistency::linearizable}};
+  tracker.on_reply(tracker.track(probe, log_index{1}, 100), errc::none, 900);
+  tracker.on_reply(tracker.track(kv::store_request{kv::poll_request{}}, log_index{1}, 100),
+                   errc::none, 900);
+  EXPECT_EQ(tracker.total_count(), 0u);
 }
 
 TEST_F(slow_request_tracking, reports_a_pending_request_once) {

@@ -2,6 +2,7 @@
 #include "quorate/durable/description.hpp"
 #include "quorate/durable/row_key.hpp"
 #include "runtime/base/shard_of.hpp"
+#include "runtime/durable/entity_reports.hpp"
 #include "runtime/durable/keys.hpp"
 #include "runtime/durable/records.hpp"
 #include "runtime/durable/row_set.hpp"
@@ -45,6 +46,8 @@ TEST(durable_format, has_stable_keys_and_records) {
   EXPECT_EQ(keys.commit_marker(12), "_quorate/1/commits/a%2Fb/12");
   EXPECT_FALSE(kv::may_use_memory_reserve(keys.key(folder::state, "x")));
   EXPECT_TRUE(kv::may_use_memory_reserve(keys.commit_marker(0)));
+  EXPECT_TRUE(kv::may_use_memory_reserve(entity_report_keys("troubled").from + "n1"));
+  EXPECT_FALSE(kv::may_use_memory_reserve(set_keys{"troubled"}.key(folder::state, "troubled/")));
   EXPECT_EQ(write_record(reminder_list{{"n", 5, 2, "m", "x"}}), "D\1\1n\5\2\1m\1x");
   EXPECT_EQ(write_record(request_record{"k", "m"}), "D\1k\1m");
   EXPECT_EQ(write_record(reply_record{7, 3, "r"}), "D\7\3\1r");

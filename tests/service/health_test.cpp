@@ -4,6 +4,7 @@
 #include "quorate/access_control.hpp"
 #include "quorate/local_cluster.hpp"
 #include "quorate/queue.hpp"
+#include "runtime/durable/entity_reports.hpp"
 #include "runtime/durable/keys.hpp"
 #include "runtime/health/certificate_counters.hpp"
 #include "runtime/health/readings.hpp"
@@ -201,6 +202,24 @@ TEST_F(application_facts_of_a_cluster, name_unreachable_and_superseded_hosts_and
       "The shard set 'feeds' has 1 unreachable host: a new process waits for the lease of 'host' to expire.",
       "Requests to 'carts' keep failing at 1 caller: 'web' gets overloaded.",
       "The shard set 'carts' has 1 unreachable host: 'a' can't connect to 'b', and uses a relay."));
+}
+
+TEST_F(application_facts_of_a_cluster, name_crash_loops_and_troubled_entities_without_their_keys) {
+  const sharding::shard_keys carts{"carts"};
+  put_all({carts.death_count_key("looping")}, "3");
+  put_all({carts.death_count_key("crashed twice")}, "2");
+  put_all({carts.health_report_key(sharding::shard_key_kind::troubled_entities, "n/1")},
+          durable::write_entity_report({{health_check::hung_handlers, {}, "a/\xFF", "pay"},
+                                        {health_check::overdue_deliveries, {}, "b", {}}})
+            .value());
+  const health_facts facts{read_application_facts(store, timeout)};
+  EXPECT_THAT(
+    finding_messages(facts),
+    ElementsAre(
+      "The durable entities 'carts' have a hung handler at 1 host: 'n/1', with the message 'pay'.",
+      "The shard set 'carts' has 1 host in a crash loop. Read the log of 'looping'.",
+      "The durable entities 'carts' have overdue deliveries at 1 host: 'n/1'."));
+  EXPECT_EQ(assess_health(facts).problems.at(0).key, "a/\xFF");
 }
 
 TEST_F(application_facts_of_a_cluster, are_incomplete_beyond_the_budget_or_the_timeout) {

@@ -1,7 +1,7 @@
 quorate_test(NAME sharding_tests SOURCES faulty_processes_test.cpp keys_test.cpp known_owners_test.cpp layout_test.cpp
                                          fenced_hosts_test.cpp plan_test.cpp shard_owner_test.cpp shards_test.cpp world.cpp)
 quorate_test(NAME calls_tests SOURCES inbound_calls_test.cpp nested_calls_test.cpp outbound_calls_test.cpp
-                                      shard_calls_test.cpp)
+                                      overload_test.cpp shard_calls_test.cpp)
 quorate_test(NAME sharding_api_tests SOURCES calls_api_test.cpp shards_api_test.cpp ACTORS)
 
 # The remaining tests pause, kill and restart real processes.

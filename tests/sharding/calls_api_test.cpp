@@ -173,7 +173,9 @@ TEST_F(shard_call_api, times_out_calls_that_wait_for_each_other) {
   self = &holder;
   const auto reply = join_as_caller().call("a", "", 5s);
   ASSERT_FALSE(reply);
-  EXPECT_EQ(reply.error().code, errc::outcome_unknown);
+  // The innermost call is refused shortly before the call that waits for it times out.
+  EXPECT_TRUE(reply.error().code == errc::overloaded
+              || reply.error().code == errc::outcome_unknown);
 }
 
 TEST_F(shard_call_api, waits_for_an_owner_until_the_deadline) {

@@ -5,16 +5,6 @@
 namespace simulation_test {
 namespace {
 
-int random_worker_count(simulation& world) {
-  return world.random(2) == 0 ? 0 : 3;
-}
-
-std::string random_name(simulation& world, std::vector<std::string> names,
-                        const std::string& except = {}) {
-  names.erase(std::remove(names.begin(), names.end(), except), names.end());
-  return names[world.random(names.size())];
-}
-
 bool reports(loaded_service& service, health_check check) {
   return service.health().problem_counts.at(static_cast<std::size_t>(check)) > 0;
 }

@@ -146,6 +146,52 @@ std::string loaded_service::restock(const std::string& host, std::size_t key, in
   return {};
 }
 
+void loaded_service::start_orders() {
+  world_.start("payments", [&world = world_](const node_options& options) {
+    with_client(world, options, true, [&world](const client& store) {
+      const auto workers = queue{store, "payments"}
+                             .work(4, [](const job&) { return result<std::string>{"receipt"}; })
+                             .value();
+      world.wait_for_stop();
+    });
+  });
+  for (std::size_t article = 0; article < key_count; ++article)
+    httplib::Client{hosts_.front(), 8080}.Post("/stock/article" + std::to_string(article)
+                                                 + "/restock",
+                                               R"({"count": 10000})", "application/json");
+  for (const auto& host : hosts_)
+    loads_.emplace_back(400ms, [this, host] { order(host); });
+}
+
+void loaded_service::order(const std::string& host) {
+  if (!states_.at(host).is_in_rotation)
+    return;
+  const auto started = world_.elapsed();
+  const auto path = "/orders/" + std::to_string(++last_order_);
+  const nlohmann::json wanted{{"article" + std::to_string(world_.random(key_count)), 1}};
+  httplib::Client connection{host, 8080};
+  connection.set_read_timeout(12s);
+  auto response = connection.Post(path + "/place", {{"Idempotency-Key", "1"}},
+                                  nlohmann::json{{"wanted", wanted}, {"cents", 1}}.dump(),
+                                  "application/json");
+  if (response && response->status == 200)
+    response = connection.Get(path + "/progress");
+  const auto text = response ? response->body : "no response";
+  outcomes_.push_back({host, true, started, world_.elapsed() - started,
+                       text.find("confirmed") != std::string::npos ? "" : path + ": " + text,
+                       true});
+}
+
+loaded_service::duration loaded_service::median_latency(duration since, bool of_orders) const {
+  std::vector<duration> latencies;
+  for (const auto& each : outcomes_)
+    if (each.started >= since && each.is_order == of_orders)
+      latencies.push_back(each.latency);
+  world_.require(!latencies.empty(), "No request has finished.");
+  std::sort(latencies.begin(), latencies.end());
+  return latencies[latencies.size() / 2];
+}
+
 void loaded_service::await_all_keys() {
   for (std::size_t key = 0; key < key_count; ++key)
     world_.eventually(

@@ -12,6 +12,16 @@
 
 namespace simulation_test {
 
+inline int random_worker_count(simulation& world) {
+  return world.random(2) == 0 ? 0 : 3;
+}
+
+inline std::string random_name(simulation& world, std::vector<std::string> names,
+                               const std::string& except = {}) {
+  names.erase(std::remove(names.begin(), names.end(), except), names.end());
+  return names[world.random(names.size())];
+}
+
 /// Checks all the time that replies are linearizable, and that no host fails requests for 15 s
 /// while it is ready and the cluster is healthy.
 class loaded_service {
@@ -42,6 +52,11 @@ public:
   std::vector<std::uint64_t> tokens();
   /// Waits until each key has been served once.
   void await_all_keys();
+  /// Adds a payment worker, and callers that place an order and follow its stream. An order needs
+  /// messages and a job, and counts as one request with an idempotency key.
+  void start_orders();
+  /// Returns the median latency of the requests or orders that have started since that time.
+  duration median_latency(duration since, bool of_orders) const;
 
   /// Stops the load, and checks that each acknowledged request was counted once.
   void finish();
@@ -56,6 +71,7 @@ private:
     duration started{};
     duration latency{};
     std::string failure;
+    bool is_order = false;
   };
   struct counter {
     int newest = 0; ///< The highest value in any reply.
@@ -74,6 +90,7 @@ private:
   void send(const std::string& host, bool has_key);
   /// Returns the failure, or an empty string.
   std::string restock(const std::string& host, std::size_t key, int count, bool has_key);
+  void order(const std::string& host);
 
   simulation& world_;
   const bool has_workers_;
@@ -82,6 +99,7 @@ private:
   std::array<counter, key_count> counters_{};
   std::vector<outcome> outcomes_;
   int last_idempotency_key_ = 0;
+  int last_order_ = 0;
   std::list<background_load> loads_;
 };
 

@@ -4,6 +4,8 @@
 #include "quorate/bytes.hpp"
 #include "quorate/errc.hpp"
 
+#include <atomic>
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -15,6 +17,8 @@ struct call_attributes {
   /// Returns the error that is encoded in a reply, for the metrics. May be null.
   errc (*error_in_reply)(std::string_view) = nullptr;
   bool is_waiting = false; ///< The call may wait for long on purpose, so the metrics omit it.
+  std::atomic<std::uint64_t>* assigned_id = nullptr; ///< Gets the call's id before the call is
+                                                     ///< sent.
 };
 
 } // namespace quorate::api

@@ -6,7 +6,7 @@ namespace quorate {
 
 void incoming_call::state::reply(result<std::string> outcome) {
   if (!has_replied_.exchange(true))
-    shard_set_->complete_call(id_, std::move(outcome));
+    shard_set_->complete_call(call_.id, std::move(outcome), handler_started_ms_);
 }
 
 incoming_call::incoming_call(std::shared_ptr<state> from) : state_(std::move(from)) {

@@ -16,32 +16,27 @@ public:
   state(std::shared_ptr<api::shard_set_calls> set, calls::started_call call, std::string caller,
         shard held)
     : shard_set_(std::move(set)),
-      id_(call.id),
-      deadline_ms_(call.deadline_ms),
-      request_(std::move(call.content)),
+      call_(std::move(call)),
       caller_(std::move(caller)),
       shard_(std::move(held)) {
     // nop
   }
 
-  /// Returns when the caller stops waiting, on the clock of `actors::boottime_ms`.
-  static std::uint64_t deadline_ms(const incoming_call& call) noexcept {
-    return call.state_->deadline_ms_;
+  /// The times are on the clock of `actors::boottime_ms`.
+  static const calls::started_call& details(const incoming_call& call) noexcept {
+    return call.state_->call_;
   }
-  static const shared_bytes& metadata(const incoming_call& call) noexcept {
-    return call.state_->request_.metadata;
-  }
-  /// The caller's text, which may be invalid.
-  static const std::string& traceparent(const incoming_call& call) noexcept {
-    return call.state_->request_.traceparent;
+  /// See `inbound_calls::complete_call`.
+  static void set_handler_start(const incoming_call& call, std::uint64_t now_ms) noexcept {
+    call.state_->handler_started_ms_ = now_ms;
   }
   /// See `inbound_calls::declare_waiting`.
   static void declare_waiting(const incoming_call& call) {
     call.state_->shard_set_->update_state_machine(
-      [id = call.state_->id_](auto& all, std::uint64_t) { all.inbound().declare_waiting(id); });
+      [id = details(call).id](auto& all, std::uint64_t) { all.inbound().declare_waiting(id); });
   }
   const calls::request& request() const noexcept {
-    return request_;
+    return call_.content;
   }
   const std::string& caller() const noexcept {
     return caller_;
@@ -51,16 +46,15 @@ public:
   }
   void reply(result<std::string> outcome);
   void unblock_key() {
-    shard_set_->unblock_key(id_);
+    shard_set_->unblock_key(call_.id);
   }
 
 private:
   const std::shared_ptr<api::shard_set_calls> shard_set_;
-  const calls::started_call_id id_;
-  const std::uint64_t deadline_ms_;
-  const calls::request request_;
+  const calls::started_call call_;
   const std::string caller_;
   const shard shard_;
+  std::atomic<std::uint64_t> handler_started_ms_{0};
   std::atomic<bool> has_replied_{false};
 };
 

@@ -118,6 +118,10 @@ bool shard_set_calls::apply_effects_locked(calls::shard_calls::effects todo,
       });
   for (const auto& each : todo.reachability_changes)
     deferred.notifications.emplace_back([this, each] { settings_.on_reachability_change(each); });
+  if (cancellation_observer_)
+    for (const auto& each : todo.cancelled_calls)
+      deferred.notifications.emplace_back(
+        [observer = cancellation_observer_, each] { observer(each); });
   return !todo.calls_to_send.empty();
 }
 
@@ -213,6 +217,8 @@ void shard_set_calls::start_call(std::string key, std::string input,
       refused = id.error();
       return;
     }
+    if (attributes.assigned_id != nullptr)
+      *attributes.assigned_id = id->value;
     waiting_count_ += attributes.is_waiting ? 1 : 0;
     pending_calls_.emplace(id->value,
                            pending_call{std::exchange(done, nullptr), since,
@@ -284,7 +290,8 @@ void shard_set_calls::run_handlers() {
   }
 }
 
-void shard_set_calls::complete_call(calls::started_call_id id, result<std::string> reply) {
+void shard_set_calls::complete_call(calls::started_call_id id, result<std::string> reply,
+                                    std::uint64_t handler_started_ms) {
   if (reply && reply->size() > limits::shard_call_bytes_max)
     reply = make_error(errc::answer_too_long, "The call was handled, but its reply has "
                                                 + std::to_string(reply->size())
@@ -292,7 +299,7 @@ void shard_set_calls::complete_call(calls::started_call_id id, result<std::strin
   auto content = reply ? calls::reply{shared_bytes{std::move(*reply)}}
                        : calls::reply{reply.error()};
   update_state_machine([&](auto& state, std::uint64_t now) {
-    state.inbound().complete_call(id, std::move(content), now);
+    state.inbound().complete_call(id, std::move(content), now, handler_started_ms);
   });
 }
 
@@ -331,8 +338,11 @@ void shard_set_calls::await_one_way_messages() {
 // -- the whole set --------------------------------------------------------------------------------
 
 void shard_set_calls::add_counters(std::vector<counter>& counters) {
-  if (counter_source_)
-    counter_source_(counters);
+  std::unique_lock lock{mutex_};
+  const auto source = counter_source_;
+  lock.unlock();
+  if (source)
+    source(counters);
   using base::metric;
   const auto add = [&](metric name, std::uint64_t value) {
     base::append_counter(counters, name, value, options().shard_set_name);

@@ -72,7 +72,13 @@ public:
 
   void start_call(std::string key, std::string input, std::chrono::milliseconds timeout,
                   reply_callback done, call_attributes attributes);
-  void complete_call(calls::started_call_id id, result<std::string> reply);
+  void complete_call(calls::started_call_id id, result<std::string> reply,
+                     std::uint64_t handler_started_ms = 0);
+  /// For a handler that has a queue of its own. Must be called before the join.
+  void set_cancellation_observer(std::function<void(calls::cancelled_call)> observer) {
+    const std::lock_guard guard{mutex_};
+    cancellation_observer_ = std::move(observer);
+  }
   void unblock_key(calls::started_call_id id);
 
   /// Starts accepting calls for a shard, after its `on_begin` has returned.
@@ -111,6 +117,7 @@ public:
   void add_counters(std::vector<counter>& counters);
   /// Adds further counters to those of the set. Must be called before the join.
   void set_counter_source(std::function<void(std::vector<counter>&)> source) {
+    const std::lock_guard guard{mutex_};
     counter_source_ = std::move(source);
   }
   using connection_observer = std::function<void(const std::string&, sharding::connection_event)>;
@@ -152,7 +159,6 @@ private:
   const std::shared_ptr<call_host> host_;
   const std::shared_ptr<callback_queue> callback_queue_;
   std::function<void()> wake_entities_;
-  std::function<void(std::vector<counter>&)> counter_source_;
   wait_group pending_one_way_messages_;
   std::atomic<std::uint64_t> lost_message_count_{0};
   std::atomic<std::uint32_t> shard_count_{settings_.inbound.layout.count};
@@ -160,6 +166,8 @@ private:
   std::mutex mutex_; ///< Guards the members below.
   calls::shard_calls state_machine_;
   connection_observer connection_observer_;
+  std::function<void(std::vector<counter>&)> counter_source_;
+  std::function<void(calls::cancelled_call)> cancellation_observer_;
   std::unordered_map<std::uint64_t, pending_call> pending_calls_; ///< By call id.
   std::size_t waiting_count_ = 0;                                 ///< Among the `pending_calls_`.
   std::map<std::uint32_t, shard> shards_;

@@ -92,6 +92,8 @@ void add_node_problems(cluster_health& summary, const node_row& row, const nodes
   else if (health == "disk_hangs")
     summary.reasons.push_back("The disk of " + label
                               + " is stuck: operations neither complete nor fail.");
+  else if (health == "disk_slow")
+    summary.reasons.push_back("The disk of " + label + " is much slower than the other disks.");
   else if (health == "mistaken")
     summary.reasons.push_back("A different node responds at the address of " + label
                               + ", or its disk is empty.");
@@ -215,7 +217,9 @@ std::string health_of(const node_row& row, const answers& replies) {
   if (disk_hangs(status))
     return "disk_hangs";
   if (const auto condition = condition_of(status); condition != replica_condition::ready)
-    return condition == replica_condition::loading ? "loading" : "diverged";
+    return condition == replica_condition::loading    ? "loading"
+           : condition == replica_condition::diverged ? "diverged"
+                                                      : "disk_slow";
   if (!has_persisted_health_probe(row, replies))
     return "silent";
   if (status.room == disk_room::low)

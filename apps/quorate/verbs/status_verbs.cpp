@@ -156,7 +156,8 @@ std::string format_findings(const health_findings& findings) {
   else
     text += findings.unknown.empty() ? "none\n" : "unknown\n";
   for (const auto& problem : findings.problems)
-    text += "  " + printable(problem.message) + '\n';
+    text += "  " + printable(problem.message)
+            + (problem.key.empty() ? "" : " The key is '" + printable(problem.key) + "'.") + '\n';
   if (findings.unlisted_problems != 0)
     text += "  " + std::to_string(findings.unlisted_problems) + " more aren't listed.\n";
   for (const auto& gap : findings.unknown)
@@ -226,6 +227,9 @@ json_object cluster_report_to_json(const cluster_report& report) {
   body["all_healthy"] = health.reasons.empty() && report.findings.is_healthy();
   body.update(
     service::health_object(report.findings, report.facts.certificates, report.facts.now_s));
+  for (std::size_t i = 0; i < report.findings.problems.size(); ++i)
+    if (const auto& key = report.findings.problems[i].key; !key.empty())
+      service::set_bytes_field(body["problems"][i], "key", key);
   return body;
 }
 

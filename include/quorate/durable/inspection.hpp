@@ -5,6 +5,7 @@
 
 #include <quorate/client.hpp>
 #include <quorate/export.hpp>
+#include <quorate/health.hpp>
 #include <quorate/result.hpp>
 
 #include <cstddef>
@@ -26,6 +27,7 @@ struct durable_set_info {
   bool has_database = false;
   std::uint64_t stored_replies = 0; ///< Replies that are stored under idempotency keys.
   std::uint64_t rows = 0;
+  std::vector<troubled_entity> troubled_entities{};
 };
 
 /// Returns all sets. The leader counts their keys, in O(keys).

@@ -105,6 +105,10 @@ public:
   /// Separates two processes from each other only.
   void cut_link(const std::string& first, const std::string& second,
                 std::chrono::milliseconds duration);
+  /// Adds `latency` to each sync of the process's node. A sync that is still waiting completes when
+  /// the fault ends, so a latency of at least `duration` makes the disk hang.
+  void slow_disk(const std::string& name, std::chrono::milliseconds latency,
+                 std::chrono::milliseconds duration);
   /// Kills a process without running destructors. Its connections close, and its disk keeps only a
   /// random prefix of the unsynced writes.
   void crash(const std::string& name, std::chrono::milliseconds downtime);

@@ -1,6 +1,7 @@
 #include "runtime/driver/health/slow_requests.hpp"
 
 #include "runtime/kv/commands.hpp"
+#include "runtime/kv/internal_keys.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -14,13 +15,31 @@ std::string truncated_key(const std::string& key) {
   return key.substr(0, slow_requests::key_bytes_max);
 }
 
+std::string first_key_of(const kv::txn& transaction) {
+  for (const auto& block : transaction.blocks)
+    for (const auto& step : block.then) {
+      if (const auto* put = std::get_if<kv::put_step>(&step))
+        return truncated_key(put->key);
+      if (const auto* erase = std::get_if<kv::erase_step>(&step))
+        return truncated_key(erase->keys.from);
+      if (const auto* range = std::get_if<kv::range_query>(&step))
+        return truncated_key(range->keys.from);
+    }
+  return {};
+}
+
 void set_operation_and_key(slow_request& record, const tracked_request& request) {
-  if (request.command.empty()) {
-    record.what = request.key.empty() ? "open_session" : "get";
+  if (request.operation != nullptr) {
+    record.what = request.operation;
     record.key = request.key;
     return;
   }
   record.what = "write";
+  if (const auto change = kv::read_change_request({request.command}))
+    if (const auto* transaction = std::get_if<kv::txn>(&change->content)) {
+      record.what = "txn";
+      record.key = first_key_of(*transaction);
+    }
   const auto found = kv::read_write_request({request.command});
   if (!found)
     return;
@@ -40,18 +59,31 @@ void slow_requests::tick(const raft::status& now, std::uint64_t now_ms) {
 
 tracked_request slow_requests::track(const kv::request& request, log_index last,
                                      std::uint64_t now_ms) const {
-  tracked_request out;
-  if (!is_enabled())
-    return out;
-  out.arrived_ms = now_ms;
-  if (const auto* read = std::get_if<kv::read_request>(&request)) {
-    out.key = truncated_key(read->key);
-    return out;
-  }
-  out.estimated_log_index = log_index{last.value + 1};
+  const auto* read = std::get_if<kv::read_request>(&request);
+  if (!is_enabled() || (read != nullptr && read->key == kv::leader_probe_key))
+    return {};
+  if (read != nullptr)
+    return {now_ms, {}, {}, truncated_key(read->key), "get"};
+  const log_index next{last.value + 1};
   if (const auto* write = std::get_if<kv::write_request>(&request))
-    out.command = write->command;
-  return out;
+    return {now_ms, next, write->command, {}};
+  return {now_ms, next, {}, {}, "open_session"};
+}
+
+tracked_request slow_requests::track(const kv::store_request& request, log_index last,
+                                     std::uint64_t now_ms) const {
+  if (!is_enabled())
+    return {};
+  const log_index next{last.value + 1};
+  if (const auto* change = std::get_if<kv::change_request>(&request))
+    return {now_ms, next, change->command, {}};
+  if (const auto* call = std::get_if<kv::procedure_request>(&request))
+    return {now_ms, next, {}, truncated_key(call->content.name), "call"};
+  if (const auto* range = std::get_if<kv::range_request>(&request))
+    return {now_ms, {}, {}, truncated_key(range->query.keys.from), "range"};
+  if (const auto* read = std::get_if<kv::txn_read_request>(&request))
+    return {now_ms, {}, {}, first_key_of(read->transaction), "txn"};
+  return {};
 }
 
 void slow_requests::check_oldest_pending(const tracked_request& oldest, std::uint64_t now_ms) {

@@ -7,6 +7,7 @@
 
 #include "quorate/node_troubles.hpp"
 #include "messages/kv.hpp"
+#include "messages/store.hpp"
 #include "runtime/raft/core.hpp"
 
 #include <cstddef>
@@ -21,8 +22,9 @@ struct tracked_request {
   std::uint64_t arrived_ms = 0; ///< Arrival time; 0 if the request isn't tracked.
   /// For a write, a close lower bound of the log index that the write gets.
   log_index estimated_log_index{};
-  shared_bytes command; ///< The command of a write.
-  std::string key;      ///< The truncated key of a read.
+  shared_bytes command;            ///< The command of a write.
+  std::string key;                 ///< The truncated key of a read, or the name of a procedure.
+  const char* operation = nullptr; ///< Null if `command` has the operation.
 };
 
 /// Thread safety: not thread-safe. Complexity: O(1), and O(samples) for a slow request whose
@@ -53,6 +55,9 @@ public:
   /// Returns the tracking record for a new request. `last` is the last log index before the
   /// request.
   tracked_request track(const kv::request& request, log_index last, std::uint64_t now_ms) const;
+  /// Tracks only ranges, transactions, other changes and procedures, so no long poll.
+  tracked_request track(const kv::store_request& request, log_index last,
+                        std::uint64_t now_ms) const;
 
   void on_reply(const tracked_request& x, errc outcome, std::uint64_t now_ms) {
     if (x.arrived_ms != 0 && now_ms - x.arrived_ms >= threshold_ms_)

@@ -28,6 +28,8 @@ std::string describe_log_progress(const observations& seen, node_id id) {
   const auto* node = seen.find(id);
   if (!seen.is_live(id) || node == nullptr)
     return describe_last_contact(seen, id);
+  if (seen.slow_disk_for_ms(id))
+    return "its disk is slow";
   if (!seen.is_ready(id))
     return node->condition == replica_condition::loading ? "loading its data"
                                                          : "its data has diverged";
@@ -145,6 +147,9 @@ std::string describe_member_failure(const move& subject, const guard_context& co
   const auto* row = context.config->find(subject.id);
   if (row != nullptr && row->lost)
     return "its disk is lost";
+  if (const auto slow_ms = seen.slow_disk_for_ms(subject.id))
+    return "slow disk for " + duration_text(*slow_ms) + " of "
+           + duration_text(context.config->policy().replace_after_ms);
   if (!seen.is_unresponsive(subject.id))
     return guard_holds(guard::member_replaceable, subject, context)
              ? "it is live, but its zone has too many voters"

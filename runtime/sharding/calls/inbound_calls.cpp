@@ -95,14 +95,15 @@ void inbound_calls::fail_for_lost_shard(running_call& running) {
 }
 
 void inbound_calls::unblock_key_queue(running_call& running) {
-  if (const auto queue = std::exchange(running.blocked_queue, std::nullopt)) {
-    (*queue)->second.blocking_call = {};
-    mark_queue_ready_or_erase(*queue);
+  if (std::exchange(running.blocks_queue, false)) {
+    running.queue->second.blocking_call = {};
+    mark_queue_ready_or_erase(running.queue);
   }
 }
 
 void inbound_calls::remove_running_call(running_call_map::iterator running) {
   unblock_key_queue(running->second);
+  remove_from_unanswered(running->second);
   if (options_.has_entities)
     entity_input_.finished_calls.push_back(running->first);
   const auto shard = draining_shards_.find(running->second.shard);
@@ -122,8 +123,10 @@ void inbound_calls::unblock_key(started_call_id id) {
 }
 
 void inbound_calls::declare_waiting(started_call_id id) {
-  if (const auto running = running_calls_.find(id); running != running_calls_.end())
+  if (const auto running = running_calls_.find(id); running != running_calls_.end()) {
     waiting_count_ += std::exchange(running->second.is_waiting, true) ? 0 : 1;
+    remove_from_unanswered(running->second);
+  }
 }
 
 void inbound_calls::on_nested_call_started(std::uint32_t shard, started_call_id handler) {
@@ -138,12 +141,14 @@ void inbound_calls::on_nested_call_completed(std::uint32_t shard, started_call_i
   threads_.on_nested_call_completed(handler);
 }
 
-void inbound_calls::complete_call(started_call_id id, reply content, std::uint64_t now_ms) {
+void inbound_calls::complete_call(started_call_id id, reply content, std::uint64_t now_ms,
+                                  std::uint64_t handler_started_ms) {
   const auto running = running_calls_.find(id);
   if (running == running_calls_.end())
     return;
   if (now_ms >= lease_valid_until_ms_)
     fail_for_lost_shard(running->second);
+  record_reply(running->second, content, handler_started_ms, now_ms);
   send_reply(running->second, std::move(content));
   if (const auto shard = draining_shards_.find(running->second.shard);
       shard != draining_shards_.end())

@@ -12,13 +12,14 @@
 // A call starts only before its deadline, and while this process certainly owns the shard. A reply
 // leaves only while the process owns the shard; otherwise the caller gets `outcome_unknown`. Calls
 // for one key start one at a time, and keys take turns, those with the deepest nested call first.
+// A call whose reply would come too late fails with `overloaded`; see `queue_forecast`.
 //
 // A draining shard still accepts the nested calls that may be needed to finish a running call:
 // those that are deeper than its shallowest running call. That depth only rises, so the drain ends
 // under any load, and a drain waits only for drains at a greater depth, so drains form no cycle.
 //
 // Thread safety: not thread-safe. Complexity: O(log calls) per event; O(calls) when a connection
-// closes or a shard drains, and once per second while calls are queued.
+// closes or a shard drains, and one to ten times per second while calls are queued.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -30,6 +31,7 @@
 #include "runtime/client/store_request.hpp"
 #include "runtime/sharding/calls/call_budget.hpp"
 #include "runtime/sharding/calls/handler_threads.hpp"
+#include "runtime/sharding/calls/queue_forecast.hpp"
 #include "runtime/sharding/calls/started_call.hpp"
 
 #include <cstddef>
@@ -56,6 +58,7 @@ struct inbound_options {
   /// `next_call`.
   bool has_entities = false;
   std::size_t handler_threads_max = SIZE_MAX; ///< See `handler_threads`.
+  std::uint64_t queue_delay_ms_max = never;
 
   /// How long a drain waits for deferred replies, and accepts nested calls.
   std::uint64_t drain_timeout_ms() const noexcept {
@@ -107,6 +110,8 @@ public:
   void on_request(caller_id caller, wire::call_id id, request content, std::uint64_t now_ms);
   /// Drops a disconnected caller's queued calls, and suppresses the replies to its running calls.
   void on_disconnect(caller_id caller);
+  /// Drops the call that the notice names, unless that call has started.
+  void on_cancellation(caller_id caller, const request& notice, std::uint64_t now_ms);
 
   // -- handlers -------------------------------------------------------------------------------------
 
@@ -118,7 +123,9 @@ public:
   /// and then call `on_handler_returned`.
   std::optional<started_call> next_call(std::uint64_t now_ms);
   void on_handler_returned(started_call_id id);
-  void complete_call(started_call_id id, reply content, std::uint64_t now_ms);
+  /// A handler that has a queue of its own passes the time at which the call left that queue.
+  void complete_call(started_call_id id, reply content, std::uint64_t now_ms,
+                     std::uint64_t handler_started_ms = 0);
   /// Lets the next call for the same key start before this call has a reply.
   void unblock_key(started_call_id id);
   /// Declares that the call may wait for long on purpose. It then counts as neither stuck nor in
@@ -154,6 +161,7 @@ public:
     std::vector<outgoing_reply> replies;
     std::vector<outgoing_refusal> refusals;
     std::vector<drained_shard> drained_shards;
+    std::vector<cancelled_call> cancelled_calls;
   };
   effects take_effects() {
     reject_starved_calls();
@@ -190,6 +198,12 @@ private:
     /// because the nested call waits for them.
     std::uint32_t depth = 0;
     std::optional<ready_queue_map::iterator> ready_position;
+    std::list<started_call_id> started_calls; ///< Those that have no reply, and aren't waiting.
+    queue_forecast forecast;
+
+    std::size_t unanswered_count() const noexcept {
+      return calls.size() + started_calls.size();
+    }
   };
 
   struct running_call {
@@ -199,8 +213,14 @@ private:
     std::uint32_t depth = 0;
     std::string key;
     std::uint64_t started_ms = 0;
-    std::optional<key_queue_map::iterator> blocked_queue; ///< The queue that waits for this call.
+    std::uint64_t arrived_ms = 0;
+    /// Valid while the call blocks that queue, or has an `unanswered_position`.
+    key_queue_map::iterator queue;
+    std::optional<std::list<started_call_id>::iterator> unanswered_position;
+    bool has_found_key_idle = false;
     bool is_in_handler = false;
+    bool blocks_queue = true;
+    std::uint64_t left_after_ms = 0; ///< The call's age when its caller left.
     bool has_replied = false;
     bool is_waiting = false;
   };
@@ -226,12 +246,13 @@ private:
   error check_layout(const request& content) const;
   void refuse_as_not_owner(const queued_call& queued);
   void fail_queued_call(const queued_call& queued, error reason);
+  key_queue_map::iterator open_queue(const request& content, std::uint64_t now_ms);
+  void admit(queued_call queued, std::uint64_t now_ms);
   void on_call_queued(key_queue& queue, const queued_call& queued, std::uint64_t now_ms);
   void on_call_dequeued(key_queue& queue, const queued_call& queued);
   queued_call pop_queued_call(key_queue& queue);
   started_call start_call(key_queue_map::iterator queue, queued_call queued, std::uint64_t now_ms);
   void reject_starved_calls();
-  void expire_queued_call(const queued_call& queued);
   template <class Predicate>
   void remove_queued_calls_if(key_queue_map::iterator queue, Predicate should_remove);
   void mark_queue_ready_or_erase(key_queue_map::iterator queue);
@@ -239,8 +260,24 @@ private:
   void stop_accepting_calls(std::uint32_t number);
   void on_lease_overdue(std::uint32_t number);
   void requeue(started_call call, std::uint64_t now_ms);
+  void schedule_expiry_sweep(std::uint64_t expiry_ms, std::uint64_t now_ms);
   void remove_expired_calls(std::uint64_t now_ms);
 
+  // -- inbound_overload.cpp
+  call_allowance allowance_of(const started_call& call) const noexcept;
+  bool may_lack_threads() const noexcept;
+  error check_deadline(const key_queue& queue, const started_call& call,
+                       std::uint64_t now_ms) const;
+  std::uint64_t start_by_ms(const key_queue& queue, const started_call& call,
+                            std::uint64_t now_ms) const;
+  void expire_queued_call(key_queue& queue, const queued_call& queued, std::uint64_t now_ms);
+  void record_drop(key_queue& queue, bool has_found_key_idle, std::uint64_t wait_ms,
+                   std::uint64_t now_ms);
+  void record_reply(const running_call& running, const reply& content,
+                    std::uint64_t handler_started_ms, std::uint64_t now_ms);
+  void remove_from_unanswered(running_call& running);
+
+  // -- inbound_calls.cpp
   void send_reply(running_call& running, reply content);
   void fail_for_lost_shard(running_call& running);
   void unblock_key_queue(running_call& running);
@@ -257,6 +294,7 @@ private:
   bool is_closed_ = false;
   key_queue_map queues_;
   ready_queue_map ready_queues_;
+  queue_forecast thread_forecast_; ///< Of the keys that wait for a handler thread.
   call_budget budget_;
   running_call_map running_calls_;
   std::size_t waiting_count_ = 0; ///< Among the `running_calls_`.

@@ -8,9 +8,10 @@ namespace quorate::calls {
 
 namespace {
 
-/// Interval for removing expired calls from the queues. It can be coarse, because a call's deadline
-/// is also checked when the call starts.
-constexpr std::uint64_t expiry_sweep_interval_ms = 1'000;
+/// The intervals for removing expired calls from the queues. They can be coarse, because a call is
+/// also checked when it starts.
+constexpr std::uint64_t expiry_sweep_interval_ms_min = 100;
+constexpr std::uint64_t expiry_sweep_interval_ms_max = 1'000;
 /// A drain counts as stalled if no call has finished for the callback timeout divided by this.
 constexpr std::uint64_t drain_stall_divisor = 10;
 
@@ -95,11 +96,29 @@ void inbound_calls::on_request(caller_id caller, wire::call_id id, request conte
   if (round != last_refused_retry_round_.end() && call.retry_round <= round->second
       && !mutated(mutant::refused_call_overtaken))
     return refuse_as_not_owner(queued);
-  const auto found = queues_.try_emplace({call.shard_number, call.key}).first;
+  admit(std::move(queued), now_ms);
+}
+
+inbound_calls::key_queue_map::iterator inbound_calls::open_queue(const request& content,
+                                                                 std::uint64_t now_ms) {
+  if (queues_.empty())
+    thread_forecast_.on_busy(now_ms);
+  const auto [queue, is_new] = queues_.try_emplace({content.shard_number, content.key});
+  if (is_new)
+    queue->second.forecast.on_busy(now_ms);
+  return queue;
+}
+
+void inbound_calls::admit(queued_call queued, std::uint64_t now_ms) {
+  const auto& call = queued.call.content;
+  const auto found = open_queue(call, now_ms);
   auto& queue = found->second;
-  while (!queue.calls.empty() && now_ms >= queue.calls.front().call.deadline_ms)
-    expire_queued_call(pop_queued_call(queue));
-  const auto ticket = queue.calls.size() < options_.mailbox_max
+  queued.call.arrived_ms = now_ms;
+  queued.call.has_found_key_idle = queue.unanswered_count() == 0;
+  while (!queue.calls.empty() && now_ms >= start_by_ms(queue, queue.calls.front().call, now_ms))
+    expire_queued_call(queue, pop_queued_call(queue), now_ms);
+  auto refusal = check_deadline(queue, queued.call, now_ms);
+  const auto ticket = refusal.code == errc::none && queue.calls.size() < options_.mailbox_max
                         ? budget_.acquire(call.key, bytes_of(call))
                         : std::nullopt;
   if (ticket) {
@@ -110,8 +129,9 @@ void inbound_calls::on_request(caller_id caller, wire::call_id id, request conte
     queue.calls.push_back(std::move(queued));
   } else {
     ++rejected_total_;
-    fail_queued_call(queued,
-                     make_error(errc::overloaded, "Too many calls are queued at the key's owner."));
+    if (refusal.code == errc::none)
+      refusal = make_error(errc::overloaded, "Too many calls are queued at the key's owner.");
+    fail_queued_call(queued, std::move(refusal));
   }
   mark_queue_ready_or_erase(found);
 }
@@ -130,7 +150,7 @@ void inbound_calls::requeue(started_call call, std::uint64_t now_ms) {
   const auto& content = queued.call.content;
   if (owned_shards_.count(content.shard_number) == 0)
     return refuse_as_not_owner(queued);
-  const auto queue = queues_.try_emplace({content.shard_number, content.key}).first;
+  const auto queue = open_queue(content, now_ms);
   auto& calls = queue->second.calls;
   queued.budget_reservation = budget_.acquire_unconditionally(bytes_of(content));
   on_call_queued(queue->second, queued, now_ms);
@@ -144,7 +164,7 @@ void inbound_calls::on_call_queued(key_queue& queue, const queued_call& queued,
   const auto depth = queued.call.content.depth;
   queue.nested_call_count += depth > 0 ? 1 : 0;
   queue.depth = std::max(queue.depth, depth);
-  next_expiry_sweep_ms_ = std::min(next_expiry_sweep_ms_, now_ms + expiry_sweep_interval_ms);
+  schedule_expiry_sweep(start_by_ms(queue, queued.call, now_ms), now_ms);
 }
 
 // -- starting -------------------------------------------------------------------------------------
@@ -158,7 +178,7 @@ void inbound_calls::mark_queue_ready_or_erase(key_queue_map::iterator entry) {
     ready_queues_.erase(*std::exchange(queue.ready_position, std::nullopt));
   if (is_ready && !queue.ready_position)
     queue.ready_position = ready_queues_.emplace(queue.depth, entry);
-  if (!queue.blocking_call && queue.calls.empty())
+  if (!queue.blocking_call && queue.unanswered_count() == 0)
     queues_.erase(entry);
 }
 
@@ -167,16 +187,16 @@ std::optional<started_call> inbound_calls::next_call(std::uint64_t now_ms) {
     const auto [depth, queue] = *ready_queues_.begin();
     auto next = pop_queued_call(queue->second);
     auto& content = next.call.content;
-    const bool has_expired = now_ms >= next.call.deadline_ms
-                             && !mutated(mutant::expired_call_handled);
+    next.call.start_by_ms = start_by_ms(queue->second, next.call, now_ms);
+    const bool has_expired = now_ms >= next.call.start_by_ms;
     if (!has_expired && owns_target_shard(content, now_ms)) {
       content.depth = depth;
       return start_call(queue, std::move(next), now_ms);
     }
+    if (has_expired)
+      expire_queued_call(queue->second, next, now_ms);
     mark_queue_ready_or_erase(queue);
-    if (has_expired) {
-      expire_queued_call(next);
-    } else {
+    if (!has_expired) {
       refuse_as_not_owner(next);
       on_lease_overdue(content.shard_number);
     }
@@ -190,10 +210,12 @@ started_call inbound_calls::start_call(key_queue_map::iterator queue, queued_cal
   const auto& content = call.content;
   queue->second.blocking_call = call.id = started_call_id{++last_started_call_id_};
   mark_queue_ready_or_erase(queue);
+  auto& started = queue->second.started_calls;
   running_calls_.emplace_hint(running_calls_.end(), call.id,
                               running_call{call.caller, queued.id, content.shard_number,
-                                           content.depth, content.key, now_ms, queue,
-                                           !options_.has_entities, false});
+                                           content.depth, content.key, now_ms, call.arrived_ms,
+                                           queue, started.insert(started.end(), call.id),
+                                           call.has_found_key_idle, !options_.has_entities});
   if (const auto shard = draining_shards_.find(content.shard_number);
       shard != draining_shards_.end()) {
     shard->second.running_call_depths.insert(content.depth);
@@ -207,12 +229,6 @@ started_call inbound_calls::start_call(key_queue_map::iterator queue, queued_cal
 }
 
 // -- removal --------------------------------------------------------------------------------------
-
-void inbound_calls::expire_queued_call(const queued_call& queued) {
-  ++expired_total_;
-  fail_queued_call(queued,
-                   make_error(errc::deadline_exceeded, "The call expired in its key's queue."));
-}
 
 void inbound_calls::on_call_dequeued(key_queue& queue, const queued_call& queued) {
   budget_.release(queued.call.content.key, queued.budget_reservation);
@@ -257,15 +273,25 @@ void inbound_calls::reject_starved_calls() {
     });
 }
 
+void inbound_calls::schedule_expiry_sweep(std::uint64_t expiry_ms, std::uint64_t now_ms) {
+  next_expiry_sweep_ms_ = std::min(next_expiry_sweep_ms_,
+                                   std::clamp(expiry_ms, now_ms + expiry_sweep_interval_ms_min,
+                                              now_ms + expiry_sweep_interval_ms_max));
+}
+
 void inbound_calls::remove_expired_calls(std::uint64_t now_ms) {
-  for (auto next = queues_.begin(); next != queues_.end();)
+  next_expiry_sweep_ms_ = never;
+  for (auto next = queues_.begin(); next != queues_.end();) {
+    auto& queue = next->second;
     remove_queued_calls_if(next++, [&](const queued_call& queued) {
-      const bool has_expired = now_ms >= queued.call.deadline_ms;
-      if (has_expired)
-        expire_queued_call(queued);
-      return has_expired;
+      const auto expiry_ms = start_by_ms(queue, queued.call, now_ms);
+      if (now_ms >= expiry_ms)
+        expire_queued_call(queue, queued, now_ms);
+      else
+        schedule_expiry_sweep(expiry_ms, now_ms);
+      return now_ms >= expiry_ms;
     });
-  next_expiry_sweep_ms_ = budget_.call_count() > 0 ? now_ms + expiry_sweep_interval_ms : never;
+  }
 }
 
 void inbound_calls::refuse_queued_calls(std::uint32_t number) {
@@ -296,7 +322,9 @@ void inbound_calls::on_disconnect(caller_id caller) {
     remove_queued_calls_if(
       next++, [caller](const queued_call& queued) { return queued.call.caller == caller; });
   for (auto& [id, running] : running_calls_)
-    running.has_replied = running.has_replied || running.caller == caller;
+    if (running.caller == caller && !std::exchange(running.has_replied, true)
+        && !running.is_waiting)
+      effects_.cancelled_calls.push_back({id, running.key});
   last_refused_retry_round_.erase(
     last_refused_retry_round_.lower_bound({caller, 0}),
     last_refused_retry_round_.lower_bound({caller_id{caller.value + 1}, 0}));

@@ -2,6 +2,7 @@
 
 #include "runtime/base/backoff.hpp"
 #include "runtime/base/mutants.hpp"
+#include "runtime/sharding/calls/started_call.hpp"
 
 #include <algorithm>
 
@@ -81,10 +82,21 @@ void outbound_calls::shorten_deadline_if_drain_is_overdue(pending_call_map::iter
   entry->second.has_drain_deadline = true;
 }
 
-void outbound_calls::cancel_if_unsent(wire::call_id id, const error& reason) {
-  if (const auto found = calls_.find(id);
-      found != calls_.end() && found->second.sent_to_address.empty())
-    complete_call(found, reason);
+void outbound_calls::cancel(wire::call_id id) {
+  const auto found = calls_.find(id);
+  if (found == calls_.end() || std::exchange(found->second.is_cancelled, true))
+    return;
+  if (found->second.sent_to_address.empty()) {
+    complete_call(found, cancelled_call_error());
+    return;
+  }
+  request notice;
+  notice.shard_set_name = options_.shard_set_name;
+  notice.shard_number = found->second.content.shard_number;
+  notice.key = found->second.content.key;
+  notice.cancelled_call_id = id.value;
+  effects_.calls_to_send.push_back(
+    {found->second.sent_to_address, {wire::call_id{next_id_++}, std::move(notice)}});
 }
 
 void outbound_calls::close(const error& reason) {

@@ -114,8 +114,9 @@ public:
   /// the calls of its handlers get a short timeout, so that a deadlock can't block the hand-off.
   void on_drain_started(const calling_shard& shard, std::uint64_t overdue_at_ms);
   void on_drain_finished(const calling_shard& shard);
-  /// Fails a call with `reason`, unless it has been sent.
-  void cancel_if_unsent(wire::call_id id, const error& reason);
+  /// Declares that the call's caller has left. The call fails with `overloaded` unless its handler
+  /// has started, or its owner runs a release before 0.7.0.
+  void cancel(wire::call_id id);
   /// Fails all calls: unsent calls with `reason`, and sent calls with `outcome_unknown`.
   void close(const error& reason);
 
@@ -174,6 +175,7 @@ private:
     error last_refusal;          ///< The most recent refusal.
     call_budget::reservation budget_reservation;
     bool has_drain_deadline = false; ///< True if the drain of its origin has shortened its timeout.
+    bool is_cancelled = false;
   };
   using pending_call_map = std::map<wire::call_id, pending_call>;
 

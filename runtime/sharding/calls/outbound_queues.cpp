@@ -2,6 +2,7 @@
 #include "runtime/base/backoff.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/sharding/calls/outbound_calls.hpp"
+#include "runtime/sharding/calls/started_call.hpp"
 
 #include <algorithm>
 #include <string_view>
@@ -39,9 +40,9 @@ void outbound_calls::on_refused(wire::call_id id, error reason, std::uint64_t no
     start_round(queue);
   else if (!std::exchange(queue.is_round_refused, true))
     on_round_refused(number, queue, call.content.depth, now_ms);
-  auto failure = refusal_.code != errc::none
-                   ? refusal_
-                   : check_exit_handler_may_wait(call.content, queue, now_ms);
+  auto failure = refusal_.code != errc::none ? refusal_
+                 : call.is_cancelled         ? cancelled_call_error()
+                                     : check_exit_handler_may_wait(call.content, queue, now_ms);
   if (failure.code != errc::none)
     complete_call(found, std::move(failure));
   send_queued_calls(number, queue, now_ms);

@@ -38,6 +38,8 @@ void shard_calls::set_owner(std::uint32_t number, std::optional<owner_endpoint> 
 
 void shard_calls::on_request(caller_id caller, wire::call_id id, request content,
                              std::uint64_t now_ms) {
+  if (content.cancelled_call_id != 0)
+    on_cancellation(caller, content, now_ms);
   if (!content.needs_relay)
     return inbound_.on_request(caller, id, std::move(content), now_ms);
   call_to_shard call;
@@ -55,11 +57,18 @@ void shard_calls::on_request(caller_id caller, wire::call_id id, request content
     reply_to_relayed_call(caller, id, started.error());
 }
 
+void shard_calls::on_cancellation(caller_id caller, const request& notice, std::uint64_t now_ms) {
+  for (const auto& [id, origin] : relayed_calls_)
+    if (origin.first == caller && origin.second.value == notice.cancelled_call_id)
+      return outbound_.cancel(id);
+  inbound_.on_cancellation(caller, notice, now_ms);
+}
+
 void shard_calls::on_disconnect(caller_id caller) {
   inbound_.on_disconnect(caller);
   for (const auto& [id, origin] : relayed_calls_)
     if (origin.first == caller)
-      outbound_.cancel_if_unsent(id, make_error(errc::unreachable));
+      outbound_.cancel(id);
 }
 
 /// Removes the relayed calls from `completed`, and replies to their callers.
@@ -109,7 +118,7 @@ bool shard_calls::route_effects(effects& out, std::uint64_t now_ms) {
       continue;
     }
     any = true;
-    inbound_.on_request({}, call.message.id, std::move(call.message.content), now_ms);
+    on_request({}, call.message.id, std::move(call.message.content), now_ms);
   }
   if (!relayed_calls_.empty())
     take_relayed_calls(made.completed_calls);
@@ -118,6 +127,7 @@ bool shard_calls::route_effects(effects& out, std::uint64_t now_ms) {
   append(out.reachability_changes, std::move(made.reachability_changes));
   auto handled = inbound_.take_effects();
   append(out.drained_shards, std::move(handled.drained_shards));
+  append(out.cancelled_calls, std::move(handled.cancelled_calls));
   for (auto& response : handled.replies) {
     if (response.caller) {
       out.replies.push_back(std::move(response));

@@ -55,6 +55,7 @@ public:
     std::vector<outbound_calls::completed_call> completed_calls;
     std::vector<reachability_change> reachability_changes;
     std::vector<drained_shard> drained_shards;
+    std::vector<cancelled_call> cancelled_calls;
     std::vector<inbound_calls::outgoing_reply> replies;
     std::vector<inbound_calls::outgoing_refusal> refusals;
   };
@@ -68,6 +69,7 @@ public:
   }
 
 private:
+  void on_cancellation(caller_id caller, const request& notice, std::uint64_t now_ms);
   bool route_effects(effects& out, std::uint64_t now_ms);
   void take_relayed_calls(std::vector<outbound_calls::completed_call>& completed);
   void reply_to_relayed_call(caller_id caller, wire::call_id id, result<shared_bytes> outcome);

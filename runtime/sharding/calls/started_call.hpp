@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -33,7 +34,26 @@ struct started_call {
   /// How many actors have terminated with this call in their mailbox, without handling any message.
   std::uint32_t failed_activations = 0;
   std::optional<drain_start> drain{}; ///< Set if the call starts in a draining shard.
+  std::uint64_t arrived_ms = 0;
+  /// A handler that has a queue of its own should drop the call at this time.
+  std::uint64_t start_by_ms = 0;
+  bool has_found_key_idle = false; ///< The call has waited only for a thread.
 };
+
+/// A started call whose caller has left.
+struct cancelled_call {
+  started_call_id id{};
+  std::string key;
+};
+
+inline error waited_too_long_error() {
+  return make_error(errc::overloaded,
+                    "The call has waited too long for its handler. Retry after a backoff.");
+}
+
+inline error cancelled_call_error() {
+  return make_error(errc::overloaded, "The caller has left while the call was held up in a queue.");
+}
 
 /// A shard in which no call and no entity runs any more.
 struct drained_shard {

@@ -14,7 +14,8 @@ import { count } from "./words.js";
  * @property {string} [prefix]
  * @property {number} [page]
  * @property {string[]} [cursors] Of the latest pages, up to the shown page.
- * @typedef {{name: string, name_encoding: string, counts: (number | null)[], paused: boolean, has_database?: boolean}} Summary
+ * @typedef {{check: string, process: string, key: string, message: string}} Trouble
+ * @typedef {{name: string, name_encoding: string, counts: (number | null)[], paused: boolean, has_database?: boolean, troubles?: Trouble[]}} Summary
  * @typedef {object} Row Each name has a further field `NAME_encoding`.
  * @property {string} key
  * @property {string} stamp Makes a change fail if the row is stale.
@@ -503,7 +504,10 @@ function summaryElement(summary, owner) {
       return `${capitalized(verb)}d the ${owner} ${shown(name)}.`;
     });
   });
-  const notes = [summary.paused && "Paused.", summary.has_database && "Evicted states are in its database."].filter(Boolean).join(" ");
+  const troubles = (summary.troubles ?? []).map(
+    (each) => `${capitalized(each.check.replace("_", " "))} at ${each.process}: key ${each.key}${each.message && `, message ${each.message}`}.`,
+  );
+  const notes = [...troubles, summary.paused && "Paused.", summary.has_database && "Evicted states are in its database."].filter(Boolean).join(" ");
   return make("tr", "", make("th", "", make("span", "", shown(name)), toggle, ...(notes ? [make("small", "", notes)] : [])), ...cells);
 }
 

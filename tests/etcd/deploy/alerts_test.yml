@@ -57,6 +57,30 @@ tests:
               summary: Requests to durable entities keep failing
               description: quorate status names the caller and the error (docs/troubleshooting.md#requests-keep-failing).
       - {eval_time: 2m, alertname: QuorateOwnersUnreachable, exp_alerts: []}
+  - name: a hung handler and a crash loop page, and a brief overload or backlog doesn't
+    interval: 1m
+    input_series:
+      - {series: 'quorate_health_hung_handlers{job="quorate", instance="a", shards="carts"}', values: 1+0x3}
+      - {series: 'quorate_health_crash_loops{job="quorate", instance="a", shards="carts"}', values: 0 0 1}
+      - {series: 'quorate_health_overloaded_entities{job="quorate", instance="a", shards="carts"}', values: 0 1 1 0}
+      - {series: 'quorate_health_overdue_deliveries{job="quorate", instance="a", shards="carts"}', values: 0 1 1 0}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: QuorateHandlerHung
+        exp_alerts:
+          - exp_labels: {job: quorate, shards: carts, severity: critical}
+            exp_annotations:
+              summary: A durable handler hangs
+              description: quorate status names its key and message (docs/troubleshooting.md#a-handler-hangs).
+      - eval_time: 2m
+        alertname: QuorateHostCrashLoop
+        exp_alerts:
+          - exp_labels: {job: quorate, shards: carts, severity: critical}
+            exp_annotations:
+              summary: A host keeps crashing
+              description: quorate status names the host (docs/troubleshooting.md#a-host-keeps-crashing).
+      - {eval_time: 2m, alertname: QuorateEntitiesOverloaded, exp_alerts: []}
+      - {eval_time: 2m, alertname: QuorateDeliveriesOverdue, exp_alerts: []}
   - name: an expiring certificate is reported once, also by an older release
     interval: 1m
     input_series:

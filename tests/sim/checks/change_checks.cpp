@@ -57,6 +57,8 @@ void change_checks::ticked(const process& p) {
   auto& m = of(p);
   ++m.ticks;
   m.ticked = true;
+  if (p.core() != nullptr && (p.slow_until != 0 || p.stuck_until != 0 || p.hangs))
+    faulty_disks_.insert(p.core()->self().storage);
 }
 
 void change_checks::received(const process& p, const node_mail& mail) {
@@ -296,6 +298,12 @@ void change_checks::check_patience(const process& p, const memory& m,
         joining.size() == 1
         && improves_zone_spread(p.node->state_machine()->nodes(), who.id, joining[0].id))
       continue;
+    if (change.op.why.rfind("slow disk", 0) == 0) {
+      require(faulty_disks_.count(who.storage) != 0,
+              "a member with a sound disk isn't replaced as slow", p.options.name, "node",
+              who.id.value);
+      continue;
+    }
     const auto found = m.gaps.find(who.id);
     const auto heard_at = found != m.gaps.end() ? found->second.heard_at : m.leads_since;
     auto silent = now - std::min(now, heard_at);

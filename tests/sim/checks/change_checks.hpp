@@ -12,6 +12,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <vector>
 
 namespace quorate::sim {
@@ -77,6 +78,7 @@ private:
   std::uint64_t slack_ms(const process& p) const;
 
   std::uint64_t live_window_ms_;
+  std::set<storage_id> faulty_disks_; ///< The disks that have ever been slow or stuck.
   std::vector<memory> memories_;
 };
 

@@ -100,8 +100,8 @@ void database_run::start_host(std::size_t slot, bool has_database) {
       && !durable::check_may_host(simulated_stores::set, stores_.attachment(), stores_.cluster))
     return stores_.hit("restored set refused");
   const auto name = "p" + std::to_string(slot);
-  const auto joined = sharding::to_change_result(
-    stores_.execute({kv::change{sharding::member_txn_factory{shard_keys_, name, {}}.make_join_txn(
+  const auto joined = sharding::to_change_result(stores_.execute(
+    {kv::change{sharding::member_txn_factory{shard_keys_, name, {}, false}.make_join_txn(
       {options_.shard_count, shard_hash::mixed}, {1, name, {}}, has_database)}}));
   if (!joined->results.blocks.back().succeeded) {
     require(!has_database, "a host with the database joins", name);

@@ -15,6 +15,8 @@ namespace {
 
 /// Few keys, so that calls for the same key often overlap.
 constexpr const char* call_target_keys[] = {"apples", "beans", "carrots", "dates"};
+/// The caller of one in this many calls leaves early.
+constexpr std::uint64_t cancelled_call_interval = 13;
 
 } // namespace
 
@@ -198,10 +200,15 @@ void worker_calls::start_shard_call(std::uint64_t key, std::optional<nested_call
   const auto id = calls_.outbound().start(std::move(request), now_ms());
   require(id || id.error().code != errc::overloaded, "a process may make so few calls");
   outgoing_call call{number, std::move(then), std::move(from)};
-  if (id)
-    outgoing_calls_.emplace(*id, std::move(call));
-  else
-    finish_call(call, id.error());
+  if (!id)
+    return finish_call(call, id.error());
+  outgoing_calls_.emplace(*id, std::move(call));
+  if (faults_stopped_ || number % cancelled_call_interval != 0)
+    return;
+  call_checks_.allow_failure(number);
+  world_.time().after(ms(at_most_ms) / 16, [this, cancelled = *id] {
+    run_when_active([this, cancelled] { calls_.outbound().cancel(cancelled); });
+  });
 }
 
 void worker_calls::on_refused(wire::call_refused x) {

@@ -151,6 +151,11 @@ void worker_durable::make_request(const std::string& entity) {
         engine().stop_waiting(key, waiter);
       });
   }
+  if (call.value % 11 == 0)
+    content.start_by_ms = world_.now() / 1'000 + call.value % 200;
+  if (call.value % 13 == 0)
+    post_after(call.value % 50,
+               [this, key = commands[index].entity, call] { engine().cancel(key, call); });
   engine().request(call, commands[index].entity, std::move(content), deadline_ms);
 }
 

@@ -1,0 +1,26 @@
+// The graceful shutdown of a durable service, which hung user code can't block.
+#pragma once
+
+#include "service/application.hpp"
+#include "service/durable/entity_server.hpp"
+
+#include <quorate/durable.hpp>
+#include <quorate/queue.hpp>
+
+#include <chrono>
+#include <deque>
+#include <memory>
+
+namespace quorate::service {
+
+struct service_parts {
+  std::deque<durable_entities> sets;
+  std::deque<queue_workers> workers;
+  std::unique_ptr<entity_server> server;
+};
+
+/// Drains the port, lets the running jobs finish or time out, and hands off all sets. If other user
+/// code then outlasts `patience`, stops the node, and exits the process with code 1.
+void stop_service_parts(application& app, std::chrono::milliseconds patience, service_parts parts);
+
+} // namespace quorate::service
