@@ -156,6 +156,18 @@ TEST(lease_checkpoints, skip_a_lease_until_its_expiry_is_scheduled_and_become_ra
   EXPECT_LT(count, 100U);
 }
 
+TEST(inherited_leases, keep_their_ttl_if_a_keep_alive_precedes_their_scheduling) {
+  kv::leases leases;
+  leases.add(lease_id{1}, 5'000);
+  lease_clock clock;
+  clock.start_inherited_lease_ttls(1'000);
+  clock.hold(lease_id{1}, 5'000, 500, 1'010);
+  EXPECT_TRUE(clock.take_expired(leases, 1, 2'000).empty());
+  clock.schedule_inherited_leases(leases);
+  EXPECT_TRUE(clock.take_expired(leases, 1, 5'999).empty());
+  EXPECT_EQ(clock.take_expired(leases, 1, 6'000).size(), 1U);
+}
+
 TEST(lease_checkpoints, cover_many_leases_in_bounded_entries) {
   kv::leases leases;
   for (std::uint64_t id = 1; id <= 12'000; ++id) {

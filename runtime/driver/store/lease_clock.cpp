@@ -48,6 +48,11 @@ void lease_clock::extend(lease_id id, std::uint64_t ttl_ms, std::uint64_t now_ms
     schedule_expiry(id, now_ms + ttl_ms);
 }
 
+void lease_clock::hold(lease_id id, std::uint64_t ttl_ms, std::uint64_t hold_ms,
+                       std::uint64_t now_ms) {
+  extend(id, std::max(hold_ms, remaining_ms(id, ttl_ms, now_ms)), now_ms);
+}
+
 void lease_clock::forget(lease_id id) {
   const auto known = expiry_by_lease_.find(id);
   if (known == expiry_by_lease_.end())

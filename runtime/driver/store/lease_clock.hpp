@@ -32,6 +32,9 @@ public:
 
   /// Moves the lease's expiry to `now_ms + ttl_ms`, unless it is already later.
   void extend(lease_id id, std::uint64_t ttl_ms, std::uint64_t now_ms);
+  /// Keeps the lease for at least `hold_ms`. An inherited lease keeps its full `ttl_ms`, even if
+  /// its expiry isn't scheduled yet.
+  void hold(lease_id id, std::uint64_t ttl_ms, std::uint64_t hold_ms, std::uint64_t now_ms);
   /// Discards the expiry time of a revoked lease, whose id may be used again.
   void forget(lease_id id);
   /// During the next `grace_ms`, leases expire that much later, because keep-alives may still be

@@ -34,9 +34,9 @@ void lease_service::keep_alive(request_token token, std::vector<lease_id> leases
       request.denied_leases.push_back(id);
       if (request.denied_leases.size() == request.leases.size())
         return node_.refuse(token, allowed.error());
-    } else if (node_.store().leases().find(id) != nullptr) {
+    } else if (const auto* lease = node_.store().leases().find(id)) {
       // Cover only the read-index round: a deposed leader must not promise a full TTL.
-      leader_->clock.extend(id, node_.election_timeout_ms(), node_.awake_ms());
+      leader_->clock.hold(id, lease->ttl_ms, node_.election_timeout_ms(), node_.awake_ms());
     }
   }
   std::sort(request.denied_leases.begin(), request.denied_leases.end());
