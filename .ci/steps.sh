@@ -190,8 +190,9 @@ step_availability() {
 }
 
 step_overload() {
-  build release quorate_app overload_service
-  bench/availability/lasting.py build/release/apps/quorate/quorate build/release/bench/overload_service \
+  quietly cmake --preset package -DQUORATE_BUILD_EXAMPLES=ON -DQUORATE_BUILD_BENCH=ON
+  cmake --build --preset package --target quorate_app overload_service
+  bench/availability/lasting.py build/package/apps/quorate/quorate build/package/bench/overload_service \
     --logs build/overload --json build/overload.json
 }
 

@@ -206,7 +206,7 @@ result<durable_entities> durable_entities::join_program(const client& store,
           alive->add_counters(counters);
       });
     (*set)->calls()->set_cancellation_observer(host->cancellation_observer());
-    host->start_health_reports(*set);
+    host->schedule_health_report(*set);
     (*set)->set_drain_callback(host->drain_callback());
   }
   (*set)->declare_fenced();

@@ -82,10 +82,9 @@ void durable_host::update(Event event) {
   if (actors::process_exit::is_exiting()) // Callbacks then run inline, and would lock twice.
     return;
   std::unique_lock lock{mutex_};
-  now_ms_ = actors::boottime_ms();
-  engine_.set_time({now_ms_, actors::unix_time_ms()});
+  engine_.set_time({actors::boottime_ms(), actors::unix_time_ms()});
   event();
-  perform_effects(lock, now_ms_);
+  perform_effects(lock, engine_.now().steady_ms);
 }
 
 /// Returns a callback that passes its arguments to `event` within `update`, if the host exists.
@@ -389,7 +388,7 @@ std::optional<durable::invocation> durable_host::take_invocation() {
   auto out = may_start_handler() ? engine_.next_invocation() : std::nullopt;
   handler_threads_ += out ? 1 : 0;
   if (out && out->call)
-    incoming_call::state::set_handler_start(*calls_.at(out->call).call, now_ms_);
+    incoming_call::state::set_handler_start(*calls_.at(out->call).call, engine_.now().steady_ms);
   return out;
 }
 

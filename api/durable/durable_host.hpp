@@ -49,9 +49,15 @@ public:
     return handlers_;
   }
   void add_counters(std::vector<counter>& counters);
+  /// The values of the keys by which this host reports to the health check.
+  struct health_reports {
+    std::optional<std::string> troubled_entities;
+    std::optional<std::string> refused_partitions;
+  };
   /// Keeps the troubled entities and the refused partitions published for the health check, as long
   /// as this host and `set` exist. Call it once.
-  void start_health_reports(const std::weak_ptr<const shard_set_listener>& set);
+  void schedule_health_report(const std::weak_ptr<const shard_set_listener>& set,
+                              health_reports published = {});
   /// Publishes the record for `hosted_messages`, for as long as the process is in the set.
   void publish_exposed_messages(const shard_set_listener& set);
   /// Fails the remaining requests, and waits for running handlers. Call it after the hand-off.
@@ -69,11 +75,6 @@ private:
     std::size_t bytes() const noexcept {
       return content ? content->size() : 0;
     }
-  };
-  /// The values of the keys by which this host reports to the health check.
-  struct health_reports {
-    std::optional<std::string> troubled_entities;
-    std::optional<std::string> refused_partitions;
   };
 
   template <class Event>
@@ -103,8 +104,6 @@ private:
   void fail_crashed_request(const durable::invocation& input);
   void publish(std::vector<std::shared_ptr<committed_call>> calls, std::uint64_t now_ms);
   void report(durable::problem problem, std::uint64_t now_ms);
-  void schedule_health_report(const std::weak_ptr<const shard_set_listener>& set,
-                              health_reports published);
 
   const std::shared_ptr<client::state> store_;
   handler_table handlers_;
@@ -124,7 +123,6 @@ private:
   std::unordered_map<durable::call_id, pending_call> calls_;
   std::unordered_map<std::string, std::deque<unsent_reply>> reply_backlogs_; ///< By entity.
   std::size_t backlog_bytes_ = 0;
-  std::uint64_t now_ms_ = 0;                               ///< The time of the current `update`.
   std::unordered_map<kv::watch_id, kv::watch_id> watches_; ///< From the engine's id to the
                                                            ///< client's.
   turn_queue::turn turn_;

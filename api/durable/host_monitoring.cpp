@@ -15,10 +15,6 @@ void durable_host::publish_exposed_messages(const shard_set_listener& set) {
                                                    handlers_.exposed().to_record()});
 }
 
-void durable_host::start_health_reports(const std::weak_ptr<const shard_set_listener>& set) {
-  schedule_health_report(set, {});
-}
-
 /// Polls the engine, so that requests pay nothing.
 void durable_host::schedule_health_report(const std::weak_ptr<const shard_set_listener>& set,
                                           health_reports published) {

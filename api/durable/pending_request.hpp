@@ -59,7 +59,7 @@ private:
   durable::waiter_id waiter_; ///< Constant once it is set.
   std::atomic<bool> is_stopped_{false};
   std::atomic<bool> is_cancelled_{false};
-  std::atomic<std::uint64_t> attempt_id_{0}; ///< Of the last attempt that may not wait.
+  std::atomic<std::uint64_t> attempt_id_{0}; ///< Identifies the last attempt that may not wait.
 };
 
 } // namespace quorate::api

@@ -12,6 +12,7 @@ import tempfile
 from collections import Counter
 from contextlib import closing
 from pathlib import Path
+from signal import SIGTERM
 from typing import Any, Optional
 
 sys.path += [str(Path(__file__).resolve().parents[2] / "tests" / x) for x in ("etcd/deploy", "support")]
@@ -95,6 +96,12 @@ class Host:
         self.process = None
         if code != expected:
             raise RuntimeError(f"{self.name} exited with {code}")
+
+    def restart(self) -> None:
+        self.signal(SIGTERM)
+        self.wait_for_exit(0)
+        self.start()
+        self.wait_until_ready()
 
     def get(self, path: str, timeout: float) -> tuple[int, str]:
         """The status is 0 if the monitoring port doesn't respond."""

@@ -63,9 +63,8 @@ class Faults:
 
     def rolling_restart(self) -> None:
         for host in self.deployment.hosts:
-            self.stop(SIGTERM, host)
-            host.start()
-            host.wait_until_ready()
+            self.log(f"{host.name} restarts")
+            host.restart()
 
     def scale(self) -> None:
         self.deployment.extra.start()

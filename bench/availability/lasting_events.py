@@ -6,7 +6,6 @@ from collections import Counter
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
-from signal import SIGTERM
 from typing import Any, Awaitable, Callable
 
 from deployment import Deployment, Host, wait_until
@@ -95,12 +94,14 @@ def delay_syncs(host: Host, delay_ms: str) -> None:
 
 
 async def hung_disk(run: Run, role: str) -> str:
+    def voters() -> set[str]:
+        return {x["name"] for x in run.deployment.ask("nodes").get("nodes", []) if x["role"] == "voter"}
+
     def await_replacement(victim: Host) -> None:
         run.deployment.ask("policy", "set", "replace_after=30s")
         run.deployment.extra.start()
-        wait_until(lambda: any(f"name={victim.name} from=member/voter" in line or "what=replace" in line
-                               for x in run.deployment.members for line in x.log.read_text().splitlines()),
-                   "the spare has replaced the member", 0.5)
+        expected = {x.name for x in [*run.deployment.members, run.deployment.extra] if x is not victim}
+        wait_until(lambda: voters() == expected, "the spare has replaced the member", 0.5)
 
     victim = await run.pick(role)
     delay_syncs(victim, "")
@@ -110,15 +111,9 @@ async def hung_disk(run: Run, role: str) -> str:
 
 
 async def hung_disk_in_deployment(run: Run) -> str:
-    def restart_workers() -> None:
-        for host in run.deployment.workers:
-            host.signal(SIGTERM)
-            host.wait_for_exit(0)
-            host.start()
-            host.wait_until_ready()
-
     delay_syncs(await run.pick("follower"), "")
-    await asyncio.to_thread(restart_workers)
+    for host in run.deployment.workers:
+        await asyncio.to_thread(host.restart)
     await asyncio.sleep(5)
     return "all workers have restarted"
 

@@ -87,6 +87,9 @@ public:
   engine(engine_options options, base::random rng);
 
   void set_time(instant measured);
+  const instant& now() const noexcept {
+    return clock_.now();
+  }
 
   void acquire(std::uint32_t shard, revision token);
   /// Drops the shard's entities and fails their requests. A commit in flight needn't be awaited:
@@ -160,10 +163,6 @@ private:
     exporter exports;
     loader loads;
   };
-
-  const instant& now() const noexcept {
-    return clock_.now();
-  }
 
   // -- engine.cpp: the lifecycle of activations
   std::uint32_t shard_of(std::string_view key) const noexcept;

@@ -39,6 +39,7 @@ void set_operation_and_key(slow_request& record, const tracked_request& request)
     if (const auto* transaction = std::get_if<kv::txn>(&change->content)) {
       record.what = "txn";
       record.key = first_key_of(*transaction);
+      return;
     }
   const auto found = kv::read_write_request({request.command});
   if (!found)

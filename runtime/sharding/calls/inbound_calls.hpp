@@ -294,7 +294,7 @@ private:
   bool is_closed_ = false;
   key_queue_map queues_;
   ready_queue_map ready_queues_;
-  queue_forecast thread_forecast_; ///< Of the keys that wait for a handler thread.
+  queue_forecast thread_forecast_; ///< Covers the keys that wait for a handler thread.
   call_budget budget_;
   running_call_map running_calls_;
   std::size_t waiting_count_ = 0; ///< Among the `running_calls_`.
