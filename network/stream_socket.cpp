@@ -6,9 +6,9 @@
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
-#include <array>
 #include <cerrno>
 #include <utility>
+#include <vector>
 
 namespace quorate::network {
 
@@ -124,7 +124,7 @@ void stream_socket::graceful_shutdown() {
 }
 
 void stream_socket::read_some() {
-  static thread_local std::array<char, read_bytes> buffer;
+  static thread_local std::vector<char> buffer(read_bytes);
   for (int i = 0; i < reads_in_turn_max && reads_; ++i) {
     const auto got = ::recv(fd(), buffer.data(), buffer.size(), 0);
     if (got > 0) {

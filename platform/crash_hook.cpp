@@ -1,5 +1,6 @@
 #include "platform/crash_hook.hpp"
 
+#include <pthread.h>
 #include <unistd.h>
 
 #include <array>
@@ -9,7 +10,7 @@
 #include <cstddef>
 #include <cstdlib>
 #include <memory>
-#include <utility>
+#include <optional>
 
 namespace quorate::platform {
 
@@ -17,20 +18,30 @@ namespace {
 
 constexpr std::array fatal_signals{SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGABRT};
 
-struct armed_hook {
-  crash_hook::callback function;
-  void* context;
-};
-
-/// The current thread's crash hook. Uses the initial-exec thread-local storage model, because other
-/// models may allocate on first access, which is unsafe in a signal handler.
-[[gnu::tls_model("initial-exec")]] thread_local armed_hook current_thread_hook{};
-
 std::array<struct sigaction, NSIG> previous_signal_actions{};
 
+/// The key of the current thread's hook. A `thread_local` variable may allocate on first access,
+/// which is unsafe in a signal handler, and the initial-exec model would make `dlopen` fail.
+std::optional<pthread_key_t> hook_key() {
+  static const auto key = [] {
+    pthread_key_t created{};
+    return pthread_key_create(&created, nullptr) == 0 ? std::optional{created} : std::nullopt;
+  }();
+  return key;
+}
+
+const crash_hook* exchange_current_thread_hook(const crash_hook* next) {
+  const auto key = hook_key();
+  if (!key)
+    return nullptr;
+  const auto* previous = static_cast<const crash_hook*>(pthread_getspecific(*key));
+  pthread_setspecific(*key, next);
+  return previous;
+}
+
 void run_current_thread_hook() {
-  if (const auto hook = std::exchange(current_thread_hook, {}); hook.function != nullptr)
-    hook.function(hook.context);
+  if (const auto* hook = exchange_current_thread_hook(nullptr))
+    hook->run();
 }
 
 void on_fatal_signal(int number, siginfo_t* info, void* context) {
@@ -98,14 +109,14 @@ private:
 
 } // namespace
 
-crash_hook::crash_hook(callback function, void* context) {
+crash_hook::crash_hook(callback function, void* context) : function_(function), context_(context) {
+  exchange_current_thread_hook(this); // Creates the key before a signal handler needs it.
   [[maybe_unused]] thread_local const bool is_installed = install_handlers();
   thread_local const alternate_stack stack;
-  current_thread_hook = {function, context};
 }
 
 crash_hook::~crash_hook() {
-  current_thread_hook = {};
+  exchange_current_thread_hook(nullptr);
 }
 
 } // namespace quorate::platform

@@ -20,6 +20,14 @@ public:
   crash_hook(const crash_hook&) = delete;
   crash_hook& operator=(const crash_hook&) = delete;
   ~crash_hook();
+
+  void run() const noexcept {
+    function_(context_);
+  }
+
+private:
+  const callback function_;
+  void* const context_;
 };
 
 } // namespace quorate::platform

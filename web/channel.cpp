@@ -9,6 +9,7 @@
 #include <array>
 #include <cerrno>
 #include <utility>
+#include <vector>
 
 namespace quorate::web {
 
@@ -22,7 +23,7 @@ constexpr std::size_t encrypted_bytes_max = std::size_t{64} << 10;
 /// Appends up to `io_block_bytes` from the socket to `to`. Returns the number of bytes read, 0 at
 /// end of stream, or -1 on an error.
 ssize_t receive_block(int socket, std::string& to) {
-  static thread_local std::array<char, io_block_bytes> block;
+  static thread_local std::vector<char> block(io_block_bytes);
   const auto count = ::recv(socket, block.data(), block.size(), MSG_DONTWAIT);
   if (count > 0)
     to.append(block.data(), static_cast<std::size_t>(count));

@@ -6,11 +6,11 @@
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <thread>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 namespace quorate::network {
 
@@ -283,7 +283,7 @@ void call_socket::read_some() {
 }
 
 void call_socket::receive() {
-  static thread_local std::array<char, io_piece_bytes> buffer;
+  static thread_local std::vector<char> buffer(io_piece_bytes);
   bool is_lost = false;
   for (int i = 0; i < reads_per_iteration_max && !is_closed_; ++i) {
     const auto got = ::recv(socket_.get(), buffer.data(), buffer.size(), MSG_DONTWAIT);

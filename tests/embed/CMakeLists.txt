@@ -57,3 +57,14 @@ endforeach()
 set_tests_properties(embed.all_callback_methods_are_tested PROPERTIES WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
 quorate_quick_tests(embed.concurrent_bootstrap_forms_one_cluster embed.callbacks_run_once_and_never_inline
                     embed.all_callback_methods_are_tested NEEDS embedder)
+
+find_package(Python3 COMPONENTS Interpreter)
+if(Python3_FOUND AND NOT QUORATE_SANITIZE)
+  add_library(embedded_plugin MODULE plugin.cpp)
+  quorate_compile_settings(embedded_plugin)
+  target_link_libraries(embedded_plugin PRIVATE quorate_checked)
+  quorate_add_test(NAME embed.python_loads_a_plugin_with_a_node
+                   COMMAND "${Python3_EXECUTABLE}" -c "import ctypes, sys\nsys.exit(ctypes.CDLL(sys.argv[1]).run_plugin())"
+                           $<TARGET_FILE:embedded_plugin>)
+  set_tests_properties(embed.python_loads_a_plugin_with_a_node PROPERTIES TIMEOUT 120)
+endif()
