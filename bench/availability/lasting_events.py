@@ -95,7 +95,7 @@ def delay_syncs(host: Host, delay_ms: str) -> None:
 
 async def hung_disk(run: Run, role: str) -> str:
     def voters() -> set[str]:
-        return {x["name"] for x in run.deployment.ask("nodes").get("nodes", []) if x["role"] == "voter"}
+        return {x["name"] for x in run.deployment.ask("node", "ls").get("nodes", []) if x["role"] == "voter"}
 
     def await_replacement(victim: Host) -> None:
         run.deployment.ask("policy", "set", "replace_after=30s")
