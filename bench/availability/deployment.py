@@ -23,6 +23,7 @@ from observing import TIMEOUT_SECONDS, metric_in, wait_until  # noqa: E402
 os.environ["PATH"] += ":/usr/sbin:/sbin"
 
 NODE_PORT, MONITOR_PORT, API_PORT = 7400, 7401, 8080
+EXIT_USAGE = 2
 
 # The server timeout exceeds the service's request timeout, so that callers see the service's own errors.
 HAPROXY = f"""
@@ -178,7 +179,10 @@ class Deployment:
 
     def ask(self, *arguments: str) -> Any:
         command = [self.quorate, *arguments, "--json", "--address", self.seeds, "--timeout", "3s"]
-        return json.loads(subprocess.run(command, capture_output=True, timeout=TIMEOUT_SECONDS).stdout)
+        done = subprocess.run(command, capture_output=True, timeout=TIMEOUT_SECONDS)
+        if done.returncode == EXIT_USAGE:
+            raise ValueError(f"quorate refuses the arguments {arguments}: {done.stdout.decode()}")
+        return json.loads(done.stdout)
 
     def health(self) -> str:
         status = self.ask("status", "--check-all")
