@@ -141,7 +141,7 @@ step_slow_tests() { QUORATE_SEEDS_PERCENT=500 unity_tests --label-regex slow; }
 # The tests with the label `long` that have a step of their own. The step long-tests runs all others.
 declare -A long_tests=(
   [etcd-clients]='^etcd_clients\.' [leases]='^leases\.' [simulated-hour]='^simulation\.whole_hour'
-  [simulated-stack]='^simulation\.(durable_differential|failover|features|jobs|reports|shutdown|stack)_'
+  [simulated-stack]='^simulation\.(durable_differential|embedded|failover|features|jobs|reports|shutdown|stack)_'
   [simulated-examples]='^simulation\.examples_' [simulated-overload]='^simulation\.any_lasting_fault_'
   [postgres]='^postgres\.' [saga]='^saga\.' [simulated-saga]='^simulation\.saga_' [simulated-events]='^simulation\.any_event_')
 long_tests_of() { unity_tests --label-regex '^long$' --tests-regex "${long_tests[$1]}"; }
@@ -181,17 +181,21 @@ step_soak() {
     ${QUORATE_SOAK_SEED:+--seed "$QUORATE_SOAK_SEED"}
 }
 
-# The targets are for an optimized build.
+# Builds the command and an example or a benchmark with the optimized library of the preset `package`, and restores that preset.
+build_optimized() { # TARGET
+  quietly cmake --preset package -DQUORATE_BUILD_EXAMPLES=ON -DQUORATE_BUILD_BENCH=ON
+  cmake --build --preset package --target quorate_app "$1"
+  quietly cmake --preset package
+}
+
 step_availability() {
-  quietly cmake --preset package -DQUORATE_BUILD_EXAMPLES=ON
-  cmake --build --preset package --target quorate_app quorate_saga
+  build_optimized quorate_saga
   bench/availability/availability.py build/package/apps/quorate/quorate build/package/examples/saga \
     --streams 1000 --logs build/availability --json build/availability.json
 }
 
 step_overload() {
-  quietly cmake --preset package -DQUORATE_BUILD_EXAMPLES=ON -DQUORATE_BUILD_BENCH=ON
-  cmake --build --preset package --target quorate_app overload_service
+  build_optimized overload_service
   bench/availability/lasting.py build/package/apps/quorate/quorate build/package/bench/overload_service \
     --logs build/overload --json build/overload.json
 }
