@@ -136,6 +136,9 @@ private:
   void add_refusal_callback(refusal_callback callback);
   void stop_at_process_exit();
   void stop_actors();
+  /// Any thread may spawn, and another thread may then destroy this object.
+  template <class Actor, caf::spawn_options Options = caf::no_spawn_options, class... Ts>
+  caf::actor spawn(Ts&&... xs);
   std::vector<caf::actor> spawn_storage_actors(std::size_t threads);
   caf::actor start_participant(const sharding_host::settings& options,
                                client_side::caller_options client, std::uint64_t seed,

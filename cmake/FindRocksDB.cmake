@@ -1,11 +1,59 @@
-# Finds RocksDB's header and library, and nothing else. Debian's package has a CMake config of its
-# own, which asks for the development files of half a dozen compressors.
+# Finds RocksDB: an existing target, then its own package, and then its header and library.
 #
-# Defines RocksDB_FOUND, RocksDB_VERSION, RocksDB_IS_STATIC and the imported target RocksDB::rocksdb. With
-# QUORATE_STATIC_LIBRARIES, the target is the static archive if a program links with it, else the shared library.
+# Defines RocksDB_FOUND, the imported target quorate::rocksdb, RocksDB_PKG_LIBS for pkg-config, and RocksDB_VERSION, which an
+# existing target may lack. RocksDB_SKIP_PACKAGE omits the second step. With QUORATE_STATIC_LIBRARIES, RocksDB_IS_STATIC says
+# whether RocksDB and its dependencies are linked as archives.
 
 include(CheckCXXSourceCompiles)
 include(FindPackageHandleStandardArgs)
+
+set(_rocksdb_optional_libraries snappy gflags z bz2 lz4 zstd uring)
+set(RocksDB_PKG_LIBS -lrocksdb)
+set(RocksDB_PARTS "")
+set(RocksDB_IS_STATIC FALSE)
+
+# An archive doesn't name its dependencies, so this adds each installed candidate to RocksDB_PARTS and RocksDB_PKG_LIBS.
+macro(_rocksdb_find_parts)
+  foreach(_rocksdb_name IN LISTS _rocksdb_optional_libraries)
+    unset(_rocksdb_path)
+    find_library(_rocksdb_path ${_rocksdb_name} NO_CACHE)
+    if(_rocksdb_path)
+      list(APPEND RocksDB_PARTS "${_rocksdb_path}")
+      list(APPEND RocksDB_PKG_LIBS -l${_rocksdb_name})
+    endif()
+  endforeach()
+endmacro()
+
+# Lets quorate::rocksdb link the first of the arguments that is a target.
+macro(_rocksdb_use_first_target)
+  foreach(_rocksdb_target ${ARGN})
+    if(TARGET ${_rocksdb_target} AND NOT TARGET quorate::rocksdb)
+      add_library(quorate::rocksdb INTERFACE IMPORTED)
+      target_link_libraries(quorate::rocksdb INTERFACE ${_rocksdb_target})
+      get_target_property(_rocksdb_type ${_rocksdb_target} TYPE)
+      if(_rocksdb_type STREQUAL "STATIC_LIBRARY")
+        _rocksdb_find_parts()
+      endif()
+    endif()
+  endforeach()
+endmacro()
+
+_rocksdb_use_first_target(RocksDB::rocksdb RocksDB::rocksdb-shared rocksdb rocksdb-shared)
+if(NOT TARGET quorate::rocksdb AND NOT RocksDB_SKIP_PACKAGE AND NOT RocksDB_LIBRARY)
+  # A package later in the search path, such as the system's, must not hide an earlier installation without a package.
+  unset(_rocksdb_headers)
+  find_path(_rocksdb_headers rocksdb/db.h NO_CACHE)
+  set(_rocksdb_prefix "")
+  if(_rocksdb_headers AND NOT CMAKE_FIND_PACKAGE_PREFER_CONFIG)
+    set(_rocksdb_prefix NO_DEFAULT_PATH PATHS "${_rocksdb_headers}/..")
+  endif()
+  find_package(RocksDB QUIET CONFIG ${_rocksdb_prefix})
+  _rocksdb_use_first_target(RocksDB::rocksdb-shared RocksDB::rocksdb)
+endif()
+if(TARGET quorate::rocksdb)
+  set(RocksDB_FOUND TRUE)
+  return()
+endif()
 
 find_path(RocksDB_INCLUDE_DIR NAMES rocksdb/db.h)
 find_library(RocksDB_LIBRARY NAMES rocksdb)
@@ -18,7 +66,7 @@ function(_rocksdb_find_archives out)
     return()
   endif()
   set(archives "")
-  foreach(name rocksdb snappy gflags z bz2 lz4 zstd uring)
+  foreach(name rocksdb ${_rocksdb_optional_libraries})
     if(EXISTS "${directory}/lib${name}.a")
       list(APPEND archives "${directory}/lib${name}.a")
     endif()
@@ -32,10 +80,10 @@ function(_rocksdb_find_archives out)
   endif()
 endfunction()
 
-set(RocksDB_PARTS "")
-set(RocksDB_IS_STATIC FALSE)
 set(_rocksdb_location "${RocksDB_LIBRARY}")
-if(QUORATE_STATIC_LIBRARIES AND RocksDB_LIBRARY)
+if(RocksDB_LIBRARY MATCHES "\\.a$")
+  _rocksdb_find_parts()
+elseif(QUORATE_STATIC_LIBRARIES AND RocksDB_LIBRARY)
   _rocksdb_find_archives(RocksDB_PARTS)
   if(RocksDB_PARTS)
     list(POP_FRONT RocksDB_PARTS _rocksdb_location)
@@ -63,10 +111,11 @@ find_package_handle_standard_args(
     "RocksDB is missing: install librocksdb-dev, or build quorate without storage on disk with -DQUORATE_BUILD_ROCKSDB=OFF."
 )
 
-if(RocksDB_FOUND AND NOT TARGET RocksDB::rocksdb)
+if(RocksDB_FOUND)
   add_library(RocksDB::rocksdb UNKNOWN IMPORTED)
   set_target_properties(
     RocksDB::rocksdb PROPERTIES IMPORTED_LOCATION "${_rocksdb_location}"
                                 INTERFACE_INCLUDE_DIRECTORIES "${RocksDB_INCLUDE_DIR}"
                                 INTERFACE_LINK_LIBRARIES "${RocksDB_PARTS}")
+  _rocksdb_use_first_target(RocksDB::rocksdb)
 endif()

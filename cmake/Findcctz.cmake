@@ -2,6 +2,14 @@
 
 include(FindPackageHandleStandardArgs)
 
+if(NOT TARGET cctz::cctz AND NOT cctz_LIBRARY)
+  find_package(cctz QUIET CONFIG)
+endif()
+if(TARGET cctz::cctz)
+  set(cctz_FOUND TRUE)
+  return()
+endif()
+
 find_path(cctz_INCLUDE_DIR cctz/time_zone.h)
 find_library(cctz_LIBRARY cctz)
 mark_as_advanced(cctz_INCLUDE_DIR cctz_LIBRARY)
@@ -11,7 +19,7 @@ find_package_handle_standard_args(
   REQUIRED_VARS cctz_LIBRARY cctz_INCLUDE_DIR
   REASON_FAILURE_MESSAGE "quorate supports cctz 2.3 or later. Install it (on Debian: libcctz-dev).")
 
-if(cctz_FOUND AND NOT TARGET cctz::cctz)
+if(cctz_FOUND)
   add_library(cctz::cctz UNKNOWN IMPORTED)
   set_target_properties(cctz::cctz PROPERTIES IMPORTED_LOCATION "${cctz_LIBRARY}"
                                               INTERFACE_INCLUDE_DIRECTORIES "${cctz_INCLUDE_DIR}")

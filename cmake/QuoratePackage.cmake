@@ -10,15 +10,18 @@ set_property(GLOBAL PROPERTY quorate_linked "")
 set_property(GLOBAL PROPERTY quorate_pkg_requires "")
 set_property(GLOBAL PROPERTY quorate_pkg_libs "")
 
-# Finds a package, and remembers that whoever links quorate statically has to find it, too:
+# Finds a package, unless its targets exist, and remembers that whoever links quorate statically has to find it, too:
 #   quorate_depends_on(OpenSSL FIND 3 TARGETS OpenSSL::SSL OpenSSL::Crypto PKG_CONFIG "openssl >= 3")
 # FIND: what find_package takes beside the name. SAME_MINOR: who links quorate needs the minor version
 # that was found here, because another one has another binary interface. TARGETS: what quorate links. PKG_CONFIG: modules of
 # pkg-config that bring the same; PKG_LIBS: flags for what has no module.
 function(quorate_depends_on package)
   cmake_parse_arguments(PARSE_ARGV 1 arg "SAME_MINOR" "" "FIND;TARGETS;PKG_CONFIG;PKG_LIBS")
-  find_package(${package} ${arg_FIND} REQUIRED)
-  if(arg_SAME_MINOR)
+  list(GET arg_TARGETS 0 target)
+  if(NOT TARGET ${target})
+    find_package(${package} ${arg_FIND} REQUIRED)
+  endif()
+  if(arg_SAME_MINOR AND ${package}_VERSION)
     string(REGEX MATCH "^([0-9]+)\\.([0-9]+)" minor "${${package}_VERSION}")
     math(EXPR next "${CMAKE_MATCH_2} + 1")
     list(PREPEND arg_FIND "${minor}...<${CMAKE_MATCH_1}.${next}")
@@ -59,7 +62,7 @@ function(quorate_install)
   set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME development) # QuorateDebian.cmake has them all.
   install(DIRECTORY "${PROJECT_SOURCE_DIR}/include/quorate" DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}"
           FILES_MATCHING PATTERN "*.hpp")
-  install(TARGETS quorate EXPORT quorate-targets INCLUDES DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}")
+  install(TARGETS quorate quorate_protobuf EXPORT quorate-targets INCLUDES DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}")
   install(EXPORT quorate-targets NAMESPACE quorate:: DESTINATION "${package_dir}")
   # Apart, because it needs CAF's headers even where the library is shared.
   install(TARGETS quorate_caf EXPORT quorate-caf-targets)
@@ -121,7 +124,8 @@ function(quorate_install_service package_dir)
   install(
     FILES "${PROJECT_SOURCE_DIR}/service/application.hpp" "${PROJECT_SOURCE_DIR}/service/http_server.hpp"
           "${PROJECT_SOURCE_DIR}/service/durable_service.hpp" "${PROJECT_SOURCE_DIR}/service/entity_request.hpp"
-          "${PROJECT_SOURCE_DIR}/service/log.hpp"
+          "${PROJECT_SOURCE_DIR}/service/log.hpp" "${PROJECT_SOURCE_DIR}/service/running_service.hpp"
+          "${PROJECT_SOURCE_DIR}/service/service_client.hpp"
           "${PROJECT_SOURCE_DIR}/service/monitor.hpp" "${PROJECT_SOURCE_DIR}/service/node_service.hpp"
           "${PROJECT_SOURCE_DIR}/service/sources.hpp"
     DESTINATION "${headers}/service")
@@ -187,7 +191,7 @@ function(quorate_write_pkg_config)
     list(JOIN libs " " pkg_libs)
     string(PREPEND pkg_libs " ")
   endif()
-  set(names quorate quorate-caf)
+  set(names quorate quorate-caf quorate-protobuf)
   if(TARGET quorate_with_service)
     list(APPEND names quorate-service)
   endif()

@@ -1,5 +1,7 @@
 #include "platform/base64.hpp"
 
+#include "platform/private_boost.hpp"
+
 #include <boost/beast/core/detail/base64.hpp>
 
 namespace quorate::platform {

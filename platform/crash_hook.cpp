@@ -18,6 +18,7 @@ namespace {
 
 constexpr std::array fatal_signals{SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGABRT};
 
+std::atomic<bool> are_signal_handlers_disabled{false};
 std::array<struct sigaction, NSIG> previous_signal_actions{};
 
 /// The key of the current thread's hook. A `thread_local` variable may allocate on first access,
@@ -75,8 +76,7 @@ bool install_handlers() {
     if (struct sigaction previous{};
         sigaction(number, &action, &previous) == 0 && previous.sa_sigaction != on_fatal_signal)
       previous_signal_actions[static_cast<std::size_t>(number)] = previous;
-  static const bool has_exit_handler = std::atexit(run_current_thread_hook) == 0;
-  return has_exit_handler;
+  return true;
 }
 
 /// An alternate signal stack for the current thread, so that the crash handler can run after a
@@ -109,8 +109,15 @@ private:
 
 } // namespace
 
+void crash_hook::disable_signal_handlers() noexcept {
+  are_signal_handlers_disabled = true;
+}
+
 crash_hook::crash_hook(callback function, void* context) : function_(function), context_(context) {
   exchange_current_thread_hook(this); // Creates the key before a signal handler needs it.
+  [[maybe_unused]] static const bool has_exit_handler = std::atexit(run_current_thread_hook) == 0;
+  if (are_signal_handlers_disabled)
+    return;
   [[maybe_unused]] thread_local const bool is_installed = install_handlers();
   thread_local const alternate_stack stack;
 }

@@ -16,6 +16,9 @@ public:
   /// The callback may run in a signal handler, so it must make only async-signal-safe calls.
   using callback = void (*)(void* context) noexcept;
 
+  /// Later objects install no signal handlers, so they only notice `exit`.
+  static void disable_signal_handlers() noexcept;
+
   crash_hook(callback function, void* context);
   crash_hook(const crash_hook&) = delete;
   crash_hook& operator=(const crash_hook&) = delete;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "platform/descriptor.hpp"
+#include "platform/private_boost.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>

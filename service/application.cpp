@@ -3,7 +3,7 @@
 #include "service/application_options.hpp"
 #include "service/config_check.hpp"
 #include "service/node_process.hpp"
-#include "service/serving_state.hpp"
+#include "service/service_main.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -132,7 +132,7 @@ node_service& application::services() noexcept {
 }
 
 void application::set_ready(bool is_ready) noexcept {
-  services().serving().set_ready(is_ready);
+  services().set_ready(is_ready);
 }
 
 caf::actor_system& application::actor_system() {
@@ -157,6 +157,18 @@ bool application::is_to_end() {
 
 void application::on_end(std::function<void()> stop) {
   state_.on_end(std::move(stop));
+}
+
+result<void> run_service_main(node& self, node_service& services, shutdown_request& shutdown,
+                              const application_settings& settings,
+                              const std::function<result<void>(application&)>& service_main) {
+  if (!wait_until_joined(self, shutdown))
+    return {};
+  application::state impl{self, services, shutdown, settings};
+  application app{impl};
+  auto done = service_main(app);
+  impl.finish();
+  return done;
 }
 
 int run_application(int argc, const char* const* argv,
@@ -197,14 +209,10 @@ int run_application(int argc, const char* const* argv,
   process.version = program;
   process.main_reports_ready = true;
   process.main_function = [&](quorate::node& node, node_service& services) -> result<void> {
-    if (!wait_until_joined(node, shutdown))
-      return {};
-    application::state impl{node, services, shutdown, *settings};
-    application self{impl};
-    self.set_ready(!hooks.reports_ready);
-    auto done = service_main(self);
-    impl.finish();
-    return done;
+    return run_service_main(node, services, shutdown, *settings, [&](application& self) {
+      self.set_ready(!hooks.reports_ready);
+      return service_main(self);
+    });
   };
   const auto outcome = run(process, shutdown);
   if (outcome.status == node_process_outcome::kind::done)

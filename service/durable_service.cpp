@@ -1,7 +1,10 @@
 #include "service/durable_service.hpp"
 
+#include "platform/termination_signals.hpp"
 #include "service/config_check.hpp"
+#include "service/durable/client_state.hpp"
 #include "service/durable/entity_server.hpp"
+#include "service/durable/lifecycle.hpp"
 #include "service/durable/shutdown.hpp"
 
 #include <quorate/error_kind.hpp>
@@ -11,6 +14,7 @@
 #include <chrono>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <thread>
 
 namespace quorate::service {
@@ -36,22 +40,31 @@ void report_readiness_until_shutdown(application& app, const std::deque<durable_
   }
 }
 
-/// Appends what `start` returns, and retries while the cluster is unavailable. Returns false if
-/// shutdown is requested first.
-template <class Started, class Start>
-result<bool> start_part(application& app, std::deque<Started>& parts, const Start& start) {
+/// Retries `start` while the cluster is unavailable. Returns false if shutdown is requested first.
+template <class Start>
+result<bool> retry_start(application& app, const Start& start) {
   for (; !app.shutdown_requested(); std::this_thread::sleep_for(std::chrono::seconds{1})) {
-    auto started = start();
-    if (started) {
-      parts.push_back(std::move(*started));
+    const result<void> started = start();
+    if (started)
       return true;
-    }
     if (!may_join_later(started.error().code))
       return started.error();
     app.log().failed(
       "join", make_error(started.error().code, started.error().message + " Retrying in a second."));
   }
   return false;
+}
+
+/// Like `retry_start`, and appends what `start` returns.
+template <class Started, class Start>
+result<bool> start_part(application& app, std::deque<Started>& parts, const Start& start) {
+  return retry_start(app, [&]() -> result<void> {
+    auto started = start();
+    if (!started)
+      return started.error();
+    parts.push_back(std::move(*started));
+    return {};
+  });
 }
 
 port_settings api_port_of(const std::map<std::string, std::string>& values) {
@@ -137,6 +150,48 @@ result<void> durable_service::serve(application& app, const std::string& address
   if (open_database_ || !options_.empty())
     app.log().setting("durable_service",
                       "serve ignores `database` and `option`; call run instead.");
+  // The jobs inherit this mask. `shutdown_request` still receives the signals.
+  std::optional<platform::termination_signals::unblocker> unblocked;
+  if (!workers_.empty())
+    unblocked.emplace(platform::termination_signals::handled_by_application());
+  return serve_until_shutdown(
+    app, port, std::make_shared<service_client::state>(app.client(), called_sets_), true);
+}
+
+result<running_service> durable_service::start(const start_options& options) const {
+  if (open_database_ || !options_.empty())
+    return make_error(
+      errc::invalid_argument,
+      "durable_service::start reads no command line, so it excludes `option` and `database`. Set durable_options::database instead.");
+  if (options.process.etcd != "off" || options.process.exit_on_halt)
+    return make_error(
+      errc::invalid_argument,
+      "durable_service::start supports neither process_options::etcd nor exit_on_halt.");
+  const port_settings port{"start_options::api", options.api, options.api_tls};
+  for (const auto& valid : {options.process.validate(), check_port_security(port, options.node)})
+    if (!valid)
+      return valid.error();
+  auto copy = *this;
+  for (auto& each : copy.workers_) // The jobs accept the same signals as this thread.
+    each = [start_workers = each,
+            signals = platform::termination_signals::accepted_by_this_thread()](
+             const service_client& service) {
+      const platform::termination_signals::unblocker unblocked{signals.accepted_by_main_thread()};
+      return start_workers(service);
+    };
+  auto lifecycle = std::make_shared<running_service::lifecycle>();
+  const auto started = lifecycle->start(
+    options, called_sets_, [copy = std::move(copy), port](application& app, const auto& callers) {
+      return copy.serve_until_shutdown(app, port, callers, false);
+    });
+  if (!started)
+    return started.error();
+  return running_service{std::move(lifecycle)};
+}
+
+result<void> durable_service::serve_until_shutdown(
+  application& app, const port_settings& port,
+  const std::shared_ptr<service_client::state>& callers, bool may_exit) const {
   std::deque<durable_entities> sets;
   std::vector<const durable_entities*> served;
   auto patience = sets_.empty() ? shards_options{}.patience : std::chrono::milliseconds{};
@@ -147,13 +202,17 @@ result<void> durable_service::serve(application& app, const std::string& address
       return joined ? result<void>{} : joined.error();
     served.push_back(&sets.back());
   }
+  if (const auto connected = retry_start(app, [&] { return callers->connect(); });
+      !connected || !*connected)
+    return connected ? result<void>{} : connected.error();
   std::deque<queue_workers> workers;
-  for (const auto& start : workers_)
-    if (const auto started = start_part(app, workers, [&] { return start(app.client()); });
+  for (const auto& each : workers_)
+    if (const auto started = start_part(app, workers,
+                                        [&] { return each(service_client{callers}); });
         !started || !*started)
       return started ? result<void>{} : started.error();
   std::unique_ptr<entity_server> server;
-  if (address != "off") {
+  if (port.address != "off") {
     const auto options = make_port_options("entity_http", port, app.settings(), app.node(),
                                            app.services());
     auto started = entity_server::start(options, app.client(), served, authorizer_, pages_);
@@ -164,7 +223,9 @@ result<void> durable_service::serve(application& app, const std::string& address
                               + server->address());
   }
   report_readiness_until_shutdown(app, sets);
-  stop_service_parts(app, patience, {std::move(sets), std::move(workers), std::move(server)});
+  callers->waits->close();
+  stop_service_parts(app, patience, may_exit,
+                     {std::move(sets), std::move(workers), std::move(server)});
   return {};
 }
 

@@ -6,10 +6,13 @@
 //       .host(stocks, stock_behavior())
 //       .run(argc, argv);
 //   }
+//
+// A program that keeps its own `main` calls `start` instead of `run`.
 #pragma once
 
 #include "service/application.hpp"
 #include "service/entity_request.hpp"
+#include "service/running_service.hpp"
 
 #include <quorate/durable.hpp>
 
@@ -17,11 +20,15 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
 namespace quorate::service {
+
+struct port_settings;
 
 /// Thread safety: not thread-safe.
 class durable_service {
@@ -34,17 +41,26 @@ public:
                                            const client& store, const durable_options& settings) {
                        return durable_entities::join(store, set, handlers, settings);
                      }});
+    return connect(set);
+  }
+
+  /// Lets the `service_client` call a set that only other processes host.
+  template <class State, class... Messages>
+  durable_service& connect(const entity_set<State, Messages...>& set) {
+    called_sets_.emplace(set.name);
     return *this;
   }
 
   /// Adds workers for a queue's typed jobs, as `job_queue::work` does. They start after the sets
-  /// are joined, and finish their jobs before the process hands off its shards.
+  /// are joined, and finish their jobs before the process hands off its shards. To call entities,
+  /// `handler` takes a `const service_client&` as its third argument.
   template <class... Messages, class Handler>
   durable_service& work(const job_queue<Messages...>& jobs, std::size_t concurrency,
                         Handler handler, work_options options = {}) {
     workers_.emplace_back([jobs, concurrency, function = std::move(handler),
-                           settings = std::move(options)](const client& store) {
-      return jobs.work(store, concurrency, function, settings);
+                           settings = std::move(options)](const service_client& service) {
+      return jobs.work(service.client(), concurrency, job_handler<Handler>{function, service},
+                       settings);
     });
     return *this;
   }
@@ -95,6 +111,11 @@ public:
   /// and returns the exit code.
   int run(int argc, const char* const* argv) const;
 
+  /// Starts the node, and returns without waiting for other nodes. Then does in the background what
+  /// `serve` does. Errors: `invalid_argument`, also after `option` or `database`, which are for
+  /// `run`; those of `node::start`. `running_service::wait_until_ready` returns later errors.
+  result<running_service> start(const start_options& options) const;
+
   /// For a service with its own `run_application`, which should set
   /// `application_hooks::reports_ready`: joins the sets, starts the workers, turns ready, and
   /// serves HTTP at `address`, which may be `off`, until shutdown is requested. Then completes the
@@ -111,8 +132,25 @@ private:
     std::function<result<durable_entities>(const client&, const durable_options&)> join;
   };
 
-  using worker_starter = std::function<result<queue_workers>(const client&)>;
+  template <class Handler>
+  struct job_handler {
+    Handler function;
+    service_client service;
 
+    template <class Message>
+    auto operator()(const job& claimed, const Message& message) const {
+      if constexpr (std::is_invocable_v<const Handler&, const job&, const Message&>)
+        return function(claimed, message);
+      else
+        return function(claimed, message, service);
+    }
+  };
+
+  using worker_starter = std::function<result<queue_workers>(const service_client&)>;
+
+  result<void> serve_until_shutdown(application& app, const port_settings& port,
+                                    const std::shared_ptr<service_client::state>& callers,
+                                    bool may_exit) const;
   result<void> apply_options(const std::map<std::string, std::string>& values);
   result<void> apply_database_options(const std::map<std::string, std::string>& values);
 
@@ -123,6 +161,7 @@ private:
   std::vector<worker_starter> workers_;
   std::vector<std::pair<application_option, option_setter>> options_;
   std::map<std::string, web::response> pages_;
+  std::set<std::string> called_sets_;
 };
 
 } // namespace quorate::service

@@ -31,6 +31,10 @@ enum class log_format : std::uint8_t {
 /// The severity of a line, ascending.
 enum class log_level : std::uint8_t { info, warn, err };
 
+/// Receives a line without its time and level, which the service's logger adds. Runs on one thread,
+/// and may block.
+using log_callback = std::function<void(log_level level, std::string_view line)>;
+
 struct log_options {
   log_format format = log_format::text;
   /// Where lines go, without their end; called by one thread at a time. Empty: standard error.
@@ -46,6 +50,7 @@ struct log_options {
   std::chrono::milliseconds waits_before{2'000};
   /// The lowest severity that is logged.
   log_level level = log_level::info;
+  log_callback on_line{}; ///< Takes precedence over `to`.
 
   /// `invalid_argument`, naming the option and its range.
   result<void> validate() const;

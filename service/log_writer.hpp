@@ -3,9 +3,14 @@
 
 #include "service/log.hpp"
 
+#include <atomic>
+#include <chrono>
+#include <condition_variable>
 #include <cstdint>
-#include <memory>
+#include <deque>
+#include <mutex>
 #include <string>
+#include <thread>
 
 namespace quorate::service {
 
@@ -14,7 +19,7 @@ namespace quorate::service {
 /// Thread safety: all methods may be called from any thread, except the destructor.
 class log_writer {
 public:
-  explicit log_writer(const log_options& options);
+  explicit log_writer(log_options options);
 
   log_writer(const log_writer&) = delete;
   log_writer& operator=(const log_writer&) = delete;
@@ -24,11 +29,28 @@ public:
   void write(log_level level, std::string text);
 
   /// Returns the number of lines dropped because the queue was full. The oldest are dropped first.
-  std::uint64_t dropped_count() const;
+  std::uint64_t dropped_count() const noexcept {
+    return dropped_count_;
+  }
 
 private:
-  class impl;
-  std::unique_ptr<impl> impl_;
+  struct line {
+    std::chrono::system_clock::time_point time;
+    log_level level = log_level::info;
+    std::string text;
+  };
+
+  void run();
+  void deliver(const line& entry) const;
+  std::string format(const line& entry) const;
+
+  const log_options options_;
+  std::atomic<std::uint64_t> dropped_count_{0};
+  std::mutex mutex_; ///< Guards `pending_` and `is_closing_`.
+  std::condition_variable changed_;
+  std::deque<line> pending_;
+  bool is_closing_ = false;
+  std::thread thread_; ///< Declared last, because it uses the other members.
 };
 
 } // namespace quorate::service

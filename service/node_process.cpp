@@ -23,8 +23,10 @@ namespace quorate::service {
 
 namespace {
 
-log_options log_options_of(const process_options& from) {
+log_options log_options_of(const node_process& config) {
+  const auto& from = config.process;
   log_options out;
+  out.on_line = config.on_log;
   if (from.log_format == "json")
     out.format = log_format::json_lines;
   if (from.log_level == "warning")
@@ -40,16 +42,16 @@ service_options make_service_options(const node_process& config, shutdown_reques
     out.monitor.http = config.process.http;
   else
     out.monitor.http.clear();
-  out.monitor.waits_for_address = true;
+  out.monitor.waits_for_address = shutdown.owns_process();
   out.monitor.serving = std::make_shared<serving_state>();
-  out.monitor.serving->set_ready(false);
+  out.reports_ready = true;
   out.monitor.serving->ingress = {config.process.allowed_origins, config.process.allowed_hosts};
   out.monitor.serving->has_access_log = config.process.access_log;
   out.monitor.metrics_without_auth = config.process.metrics_without_auth;
   out.monitor.dashboard_data = config.process.dashboard_data;
   if (config.process.exit_on_halt)
     out.monitor.on_halt = [&shutdown](const error& cause) { shutdown.notify_halted(cause); };
-  out.log = log_options_of(config.process);
+  out.log = log_options_of(config);
   out.facts.version = config.version;
   out.facts.cluster_name = config.node.cluster_name;
   out.facts.data_dir = config.node.data_dir;
@@ -80,7 +82,7 @@ public:
   /// `self` is the node to stop on a signal. If it is null, the shutdown is only logged.
   startup_signal_guard(shutdown_request& shutdown, const node_process& config, node* self)
     : shutdown_(shutdown) {
-    shutdown_.set_fallback_handler([log_config = log_options_of(config.process),
+    shutdown_.set_fallback_handler([log_config = log_options_of(config),
                                     exit_code = config.exit_code_for_error,
                                     self](const shutdown_request::reason& cause) {
       auto log = service_log::make(log_config);
@@ -111,13 +113,16 @@ std::optional<result<node>> start_node_with_retry(const node_process& config,
   std::optional<service_log> log;
   for (;;) {
     auto wanted = config.node;
-    // Discard notices here, because the service log already reports these events.
-    wanted.on_notice = [](const notice&) {};
-    auto started = node::start(std::move(wanted));
-    if (started || !is_transient_start_error(started.error(), config.node))
+    if (!wanted.on_notice) // The service log already reports these events.
+      wanted.on_notice = [](const notice&) {};
+    auto started = config.actor_system != nullptr
+                     ? node::start(std::move(wanted), *config.actor_system)
+                     : node::start(std::move(wanted));
+    if (started || !shutdown.owns_process()
+        || !is_transient_start_error(started.error(), config.node))
       return started;
     if (!log) {
-      auto options = log_options_of(config.process);
+      auto options = log_options_of(config);
       options.waits_before = std::chrono::milliseconds{0};
       auto made = service_log::make(std::move(options));
       if (!made)
@@ -142,7 +147,8 @@ auto start_server(const char* name, const std::string& address, service_log& log
                   shutdown_request& shutdown, Start start_once) -> decltype(start_once()) {
   for (bool is_logged = false;; is_logged = true) {
     auto made = start_once();
-    if (made || made.error().code != errc::address_unusable || platform::is_local_address(address))
+    if (made || !shutdown.owns_process() || made.error().code != errc::address_unusable
+        || platform::is_local_address(address))
       return made;
     if (!is_logged)
       log.failed(name,
@@ -198,7 +204,7 @@ std::pair<result<void>, shutdown_request::reason> serve_until_shutdown(const nod
   shutdown.on_reload_signal([&](const char* signal) { services.log().signalled(signal); });
   shutdown.on_stop_signal([&](const shutdown_request::reason& trigger) {
     begin_stop(trigger);
-    return trigger.name == "SIGTERM" && serving.needs_shutdown_delay()
+    return trigger.name != "SIGINT" && serving.needs_shutdown_delay()
              ? config.process.shutdown_delay
              : no_delay;
   });
@@ -222,7 +228,8 @@ node_process_outcome run(const node_process& config, shutdown_request& shutdown)
   using kind = node_process_outcome::kind;
   if (const auto secure = check_dashboard_security(config.process, config.node); !secure)
     return {kind::start_failed, secure.error()};
-  platform::raise_file_limit();
+  if (shutdown.owns_process())
+    platform::raise_file_limit();
   auto found = start_node_with_retry(config, shutdown);
   if (!found)
     return {};

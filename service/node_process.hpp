@@ -31,6 +31,8 @@ struct node_process {
   std::function<int(errc cause)> exit_code_for_error;
   /// If true, the process stays unready until `main_function` calls `serving_state::set_ready`.
   bool main_reports_ready = false;
+  log_callback on_log;
+  caf::actor_system* actor_system = nullptr; ///< Null: the node has its own actor system.
 };
 
 /// The reason why `run` returned.
@@ -46,8 +48,8 @@ struct node_process_outcome {
   error failure;
 };
 
-/// Runs the node until it has shut down. At startup, raises the limit on open files, and waits if
-/// the listen address or the certificate isn't usable yet.
+/// Runs the node until it has shut down. If `shutdown` owns the process, first raises the limit on
+/// open files, and waits if the listen address or the certificate isn't usable yet.
 node_process_outcome run(const node_process& config, shutdown_request& shutdown);
 
 } // namespace quorate::service

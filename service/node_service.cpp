@@ -106,9 +106,7 @@ public:
     gate_->close();
   }
 
-  result<void> watch(monitor_options options, service_sources sources) {
-    if (!options.serving)
-      options.serving = std::make_shared<serving_state>();
+  result<void> watch(const monitor_options& options, service_sources sources) {
     serving_ = options.serving;
     sources.certificate_failure = [this, of_node = std::move(sources.certificate_failure)] {
       auto failure = of_node();
@@ -177,6 +175,10 @@ result<node_service> node_service::start(node& of, service_options options) {
   sources.parked = options.parked;
   sources.is_worker = options.is_worker;
   sources.version = facts.version;
+  if (!options.monitor.serving)
+    options.monitor.serving = std::make_shared<serving_state>();
+  if (options.reports_ready)
+    options.monitor.serving->set_ready(false);
   if (auto watches = made->watch(options.monitor, std::move(sources)); !watches)
     return watches.error();
   return node_service{std::move(made)};
@@ -212,6 +214,10 @@ void node_service::set_port_certificate_failure(const std::string& port, error f
 
 bool node_service::is_ready() const {
   return state_->is_ready();
+}
+
+void node_service::set_ready(bool is_ready) noexcept {
+  state_->serving().set_ready(is_ready);
 }
 
 serving_state& node_service::serving() noexcept {

@@ -26,6 +26,8 @@ struct service_options {
   /// As in `node_options`: a node that was started as a spare is ready while it is parked.
   bool parked = false;
   bool is_worker = false; ///< See `service_sources::is_worker`.
+  /// If true, `/readyz` fails until the service calls `node_service::set_ready(true)`.
+  bool reports_ready = false;
 };
 
 /// What the service asks a node that is alone in its process. The node has to outlive it, and to
@@ -52,6 +54,8 @@ public:
   std::string metrics() const;
   /// Returns the result of `/readyz`, for a probe on another port. May block for two seconds.
   bool is_ready() const;
+  /// Sets whether the service's own parts can take requests, which is one check of `/readyz`.
+  void set_ready(bool is_ready) noexcept;
   /// Logs recent events, such as audit records, without waiting for the next periodic sample. Call
   /// it before stopping the node. Blocks for up to `monitor_options::patience`.
   void sample_now();

@@ -1,5 +1,8 @@
 #include "service/shutdown_request.hpp"
 
+#include <pthread.h>
+#include <unistd.h>
+
 #include <atomic>
 #include <condition_variable>
 #include <csignal>
@@ -11,9 +14,9 @@
 namespace quorate::service {
 
 struct shutdown_request::state {
-  std::atomic<bool> is_signalled{false};
   std::mutex mutex;
   std::condition_variable changed;
+  std::optional<reason> stop_signal;
   std::optional<reason> cause;
   bool is_acknowledged = false; ///< A waiting thread has picked up the request.
   std::function<void(const char*)> reload_handler;
@@ -40,6 +43,19 @@ struct shutdown_request::state {
     if (!cause)
       cause = std::move(x);
     changed.notify_all();
+  }
+
+  /// Returns false for the second such signal.
+  bool record_stop_signal(reason trigger) {
+    const std::lock_guard guard{mutex};
+    changed.notify_all();
+    return !std::exchange(stop_signal, std::move(trigger));
+  }
+
+  reason await_stop_signal() {
+    std::unique_lock guard{mutex};
+    changed.wait(guard, [this] { return stop_signal.has_value(); });
+    return *stop_signal;
   }
 
   std::chrono::milliseconds notify_stop(const reason& trigger) {
@@ -79,35 +95,57 @@ const char* name_of_signal(int number) {
   }
 }
 
+std::atomic<pthread_t> signal_thread{};
+std::atomic<pid_t> signal_process{0};
+
+/// Runs on a thread that has unblocked the signal for its child processes.
+void forward_to_signal_thread(int number) {
+  if (getpid() == signal_process) {
+    pthread_kill(signal_thread, number);
+  } else { // In a forked child.
+    static_cast<void>(std::signal(number, SIG_DFL));
+    static_cast<void>(std::raise(number));
+  }
+}
+
 } // namespace
 
-shutdown_request::shutdown_request() : state_(std::make_shared<state>()) {
+shutdown_request::shutdown_request(source origin)
+  : source_(origin),
+    state_(std::make_shared<state>()) {
+  if (!owns_process())
+    return;
   sigset_t taken;
   sigemptyset(&taken);
   for (const auto each : {SIGTERM, SIGINT, SIGHUP, SIGUSR1, SIGUSR2})
     sigaddset(&taken, each);
   pthread_sigmask(SIG_BLOCK, &taken, nullptr);
   std::signal(SIGPIPE, SIG_IGN);
-  // Two threads, so that one can handle a second signal while the other waits after the first.
-  for (int i = 0; i < 2; ++i)
-    std::thread{[taken, shared = state_] {
-      for (;;) {
-        int signal = 0;
-        if (sigwait(&taken, &signal) != 0)
-          continue;
-        if (signal != SIGTERM && signal != SIGINT) {
-          shared->notify_reload(name_of_signal(signal));
-          continue;
-        }
-        if (shared->is_signalled.exchange(true))
-          std::_Exit(128 + signal);
-        const reason trigger{name_of_signal(signal), errc::none};
-        std::this_thread::sleep_for(shared->notify_stop(trigger));
-        shared->request(trigger);
-        if (!shared->is_acknowledged_within(acknowledge_timeout))
-          shared->run_fallback_and_exit();
-      }
-    }}.detach();
+  std::thread receiver{[taken, shared = state_] {
+    for (int signal = 0;;) {
+      if (sigwait(&taken, &signal) != 0)
+        continue;
+      if (signal != SIGTERM && signal != SIGINT)
+        shared->notify_reload(name_of_signal(signal));
+      else if (!shared->record_stop_signal({name_of_signal(signal), errc::none}))
+        std::_Exit(128 + signal);
+    }
+  }};
+  signal_thread = receiver.native_handle();
+  signal_process = getpid();
+  receiver.detach();
+  struct sigaction forward {};
+  forward.sa_handler = forward_to_signal_thread;
+  forward.sa_flags = SA_RESTART;
+  for (const auto each : {SIGTERM, SIGINT, SIGHUP})
+    sigaction(each, &forward, nullptr);
+  std::thread{[shared = state_] {
+    const auto trigger = shared->await_stop_signal();
+    std::this_thread::sleep_for(shared->notify_stop(trigger));
+    shared->request(trigger);
+    if (!shared->is_acknowledged_within(acknowledge_timeout))
+      shared->run_fallback_and_exit();
+  }}.detach();
 }
 
 shutdown_request::reason shutdown_request::wait() {
@@ -121,6 +159,14 @@ std::optional<shutdown_request::reason> shutdown_request::wait_for(
   std::unique_lock guard{state_->mutex};
   state_->changed.wait_for(guard, timeout, [this] { return state_->cause.has_value(); });
   return state_->acknowledge();
+}
+
+std::chrono::milliseconds shutdown_request::announce(const reason& trigger) {
+  return state_->notify_stop(trigger);
+}
+
+void shutdown_request::request(reason trigger) {
+  state_->request(std::move(trigger));
 }
 
 void shutdown_request::notify_halted(const error& trigger) {

@@ -1,9 +1,10 @@
-// Tracks the request to shut a node's process down, by a signal or because the node has halted.
+// Tracks the request to shut a node's process down, by a signal, a call or a halt.
 #pragma once
 
 #include <quorate/result.hpp>
 
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -11,20 +12,27 @@
 
 namespace quorate::service {
 
-/// Handles signals for the whole process, so it must be created before any other thread. SIGTERM
-/// and SIGINT request a shutdown, and a second such signal exits immediately. If no thread picks up
-/// the request within two seconds, the main thread is presumably blocked on DNS, and the fallback
-/// handler exits the process. SIGHUP, SIGUSR1 and SIGUSR2, which often mean "reload", go to a
-/// callback instead of silently killing the process.
+/// With `source::signals`, handles signals for the whole process, so it must be created before any
+/// other thread. SIGTERM and SIGINT request a shutdown, and a second such signal exits immediately.
+/// If no thread picks up the request within two seconds, the main thread is presumably blocked on
+/// DNS, and the fallback handler exits the process. SIGHUP, SIGUSR1 and SIGUSR2, which often mean
+/// "reload", go to a callback instead of silently killing the process.
 ///
-/// Create one per process; its signal threads never exit.
+/// Create one such object per process; its signal threads never exit.
 /// Thread safety: all methods may be called from any thread.
 class shutdown_request {
 public:
-  shutdown_request();
+  enum class source : std::uint8_t { signals, calls };
+
+  explicit shutdown_request(source origin = source::signals);
+
+  /// Returns false for an embedded service, which must neither exit nor reconfigure its process.
+  bool owns_process() const noexcept {
+    return source_ == source::signals;
+  }
 
   struct reason {
-    std::string name; ///< `SIGTERM`, `SIGINT` or `halt_error_code`.
+    std::string name; ///< `SIGTERM`, `SIGINT`, `drain` or `halted`.
     errc halt_error_code = errc::none;
   };
 
@@ -32,6 +40,9 @@ public:
   /// Returns nullopt if no shutdown is requested within the timeout.
   std::optional<reason> wait_for(std::chrono::milliseconds timeout);
 
+  /// Runs the callback of `on_stop_signal`, and returns how long to postpone `request`.
+  std::chrono::milliseconds announce(const reason& trigger);
+  void request(reason trigger);
   void notify_halted(const error& trigger);
 
   /// Sets the function that runs, on a separate thread, if no thread picks up a shutdown signal.
@@ -49,6 +60,7 @@ public:
 
 private:
   struct state;
+  source source_;
   std::shared_ptr<state> state_; ///< Shared with the signal threads, which never exit.
 };
 

@@ -1,6 +1,8 @@
 // A timeout that is cheap to extend, for deadlines that rarely expire.
 #pragma once
 
+#include "platform/private_boost.hpp"
+
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 

@@ -1,5 +1,6 @@
 #include "web/server.hpp"
 
+#include "platform/private_boost.hpp"
 #include "platform/signal_blocker.hpp"
 #include "platform/sockets.hpp"
 #include "web/connection.hpp"

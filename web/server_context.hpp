@@ -1,6 +1,7 @@
 // The state that all connections of one server share.
 #pragma once
 
+#include "platform/private_boost.hpp"
 #include "web/connection_table.hpp"
 #include "web/port_memory.hpp"
 #include "web/server.hpp"

@@ -45,6 +45,11 @@ crash_reporter::scope::scope(crash_reporter& reporter, std::function<void()> rep
   // nop
 }
 
+crash_reporter::scope::~scope() {
+  while (reporter_.crashed_ == this)
+    std::this_thread::sleep_for(std::chrono::milliseconds{1});
+}
+
 /// Runs in a signal handler. Threads that crash together also wait for each other's reports.
 void crash_reporter::scope::on_crash(void* context) noexcept {
   constexpr int step_ms = 2;
@@ -61,6 +66,8 @@ void crash_reporter::scope::on_crash(void* context) noexcept {
     }
     poll(nullptr, 0, step_ms);
   }
+  if (!is_submitted)
+    --reporter.unreported_count_;
 }
 
 } // namespace quorate::api

@@ -31,6 +31,10 @@ public:
   class scope {
   public:
     scope(crash_reporter& reporter, std::function<void()> report);
+    scope(const scope&) = delete;
+    scope& operator=(const scope&) = delete;
+    /// Waits for `report`, which may still run if the service has handled the signal.
+    ~scope();
 
   private:
     friend class crash_reporter;

@@ -16,28 +16,36 @@ namespace quorate {
 
 class durable_entities::state {
 public:
-  state(const client& store, std::shared_ptr<api::durable_host> hosted,
-        std::shared_ptr<shards::state> shard_set)
+  /// Without `hosted`, the handle only sends requests.
+  state(const client& store, std::string set_name, std::shared_ptr<api::durable_host> hosted = {},
+        api::shared_set::membership membership = {})
     : process(client::state::state_of(store)),
+      name(std::move(set_name)),
+      shared(process->sharding().shared_durable_set(process, name)),
       host(std::move(hosted)),
-      set(std::move(shard_set)),
-      processes(set) {
+      host_set(std::move(membership)) {
     // nop
   }
   ~state() {
-    set->close();
-    if (host != nullptr && !actors::process_exit::is_forked_child())
-      host->close();
+    if (actors::process_exit::is_forked_child())
+      return;
+    if (host == nullptr) {
+      shared->remove_caller();
+      return;
+    }
+    shared->remove_host(host_set);
+    host->close();
   }
 
-  const std::string& name() const noexcept {
-    return set->calls()->options().shard_set_name;
+  api::shared_set::membership set() const {
+    return host != nullptr ? host_set : shared->current();
   }
 
   const std::shared_ptr<client::state> process;
-  const std::shared_ptr<api::durable_host> host; ///< Null: the process only sends requests.
-  const std::shared_ptr<shards::state> set;
-  const shards processes;
+  const std::string name;
+  const std::shared_ptr<api::shared_set> shared;
+  const std::shared_ptr<api::durable_host> host;
+  const api::shared_set::membership host_set;
 };
 
 namespace api {
@@ -113,17 +121,18 @@ result<json_reply> to_json_reply(const result<std::string>& response) {
 void start_request(const durable_entities::state& target, std::string key,
                    result<std::string> message, const shared_bytes& metadata,
                    request_options options, client::callback<std::string> done) {
-  const auto scope = target.set->enter_request();
+  const auto scope = target.set()->enter_request();
   if (const auto valid = message ? durable::check_request_keys(key, options.idempotency_key)
                                  : message.error();
       !valid)
     return api::run_completion<std::string>(std::move(done), valid.error());
-  api::report_request_in_handler(target.name());
+  api::report_request_in_handler(target.name);
   const auto& process = target.process->sharding();
   if (options.timeout.count() <= 0)
     options.timeout = process.options().request_timeout;
   std::make_shared<api::pending_request>(
-    api::pending_request::destination{target.set, process.shard_call_host(), std::move(key)},
+    api::pending_request::destination{target.host_set, process.shard_call_host(), std::move(key),
+                                      target.host == nullptr ? target.shared : nullptr},
     std::move(*message), metadata, options, std::move(done))
     ->start(options.on_start);
 }
@@ -134,6 +143,17 @@ result<void> check_may_wait_for(const std::string& set, const std::string& key) 
   api::report_request_in_handler(set);
   return make_error(errc::invalid_argument,
                     "A handler can't wait for a request to its own entity.");
+}
+
+result<durable_entities> join_as_caller(const client& store, const std::string& name,
+                                        const shards_options& layout) {
+  for (const auto& allowed : {shards::state::check_options(name, layout), api::check_may_block()})
+    if (!allowed)
+      return allowed.error();
+  auto handle = std::make_shared<durable_entities::state>(store, name);
+  if (const auto joined = handle->shared->add_caller(layout); !joined)
+    return joined.error();
+  return durable_entities{std::move(handle)};
 }
 
 } // namespace
@@ -177,6 +197,13 @@ result<std::string> api::to_local_reply(const durable::stored_type& type,
   return local && !local->bytes.empty() ? std::move(local->bytes) : std::move(content);
 }
 
+void detail::post_failure(const client& store, error failure, std::function<void(error)> done) {
+  const api::request_scope scope{client::state::state_of(store)->handle()};
+  api::run_completion<void>(
+    [callback = std::move(done)](const result<void>& failed) { callback(failed.error()); },
+    std::move(failure));
+}
+
 result<durable_entities> durable_entities::join_program(const client& store,
                                                         const std::string& name,
                                                         detail::durable_program program,
@@ -185,41 +212,34 @@ result<durable_entities> durable_entities::join_program(const client& store,
     return valid.error();
   auto layout = options.shards;
   layout.hash = shard_hash::mixed;
-  const auto cluster = layout.weight > 0 && options.database != nullptr
-                         ? check_database_host(store, name)
-                         : fingerprint{};
+  if (layout.weight == 0)
+    return join_as_caller(store, name, layout);
+  const auto cluster = options.database != nullptr ? check_database_host(store, name)
+                                                   : fingerprint{};
   if (!cluster)
     return cluster.error();
-  const auto host = layout.weight > 0 ? std::make_shared<api::durable_host>(
-                      client::state::state_of(store), name, std::move(program), options, *cluster)
-                                      : nullptr;
-  const auto set = shards::state::make(
-    store, name, host != nullptr ? host->callbacks() : shard_callbacks{}, layout, false);
+  const auto host = std::make_shared<api::durable_host>(client::state::state_of(store), name,
+                                                        std::move(program), options, *cluster);
+  const auto set = shards::state::make(store, name, host->callbacks(), layout, false);
   if (!set)
     return set.error();
-  if (host != nullptr) {
-    if (const auto registered = host->register_types(store); !registered)
-      return registered.error();
-    (*set)->calls()->set_counter_source(
-      [weak = std::weak_ptr{host}](std::vector<counter>& counters) {
-        if (const auto alive = weak.lock())
-          alive->add_counters(counters);
-      });
-    (*set)->calls()->set_cancellation_observer(host->cancellation_observer());
-    host->schedule_health_report(*set);
-    (*set)->set_drain_callback(host->drain_callback());
-  }
+  if (const auto registered = host->register_types(store); !registered)
+    return registered.error();
+  (*set)->calls()->set_counter_source([weak = std::weak_ptr{host}](std::vector<counter>& counters) {
+    if (const auto alive = weak.lock())
+      alive->add_counters(counters);
+  });
+  (*set)->calls()->set_cancellation_observer(host->cancellation_observer());
+  host->schedule_health_report(*set);
+  (*set)->set_drain_callback(host->drain_callback());
   (*set)->declare_fenced();
-  if (host == nullptr)
-    (*set)->follow_shard_count();
-  if (host == nullptr || options.database != nullptr)
+  if (options.database != nullptr)
     (*set)->qualify();
-  durable_entities out{std::make_shared<state>(store, host, *set)};
-  if (const auto joined = (*set)->join(); !joined)
+  auto handle = std::make_shared<state>(store, name, host, *set);
+  if (const auto joined = handle->shared->add_host(*set); !joined)
     return joined.error();
-  if (host != nullptr)
-    host->publish_exposed_messages(**set);
-  return out;
+  host->publish_exposed_messages(**set);
+  return durable_entities{std::move(handle)};
 }
 
 result<durable_entities> durable_entities::connect(const client& store, const std::string& name,
@@ -240,11 +260,12 @@ durable_entities& durable_entities::operator=(durable_entities&&) noexcept = def
 durable_entities::~durable_entities() = default;
 
 void durable_entities::drain() {
-  state_->set->drain(true);
+  if (state_->host != nullptr)
+    state_->host_set->drain(true);
 }
 
 const shards& durable_entities::processes() const noexcept {
-  return state_->processes;
+  return state_->shared->view_of(state_->set());
 }
 
 const durable_entities::request_type& durable_entities::make_request_type(
@@ -330,7 +351,7 @@ result<request_fault> durable_entities::diagnose_request(const std::string& key,
 }
 
 const std::string& durable_entities::name() const noexcept {
-  return state_->name();
+  return state_->name;
 }
 
 } // namespace quorate

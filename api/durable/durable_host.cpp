@@ -352,10 +352,7 @@ void durable_host::start_request(incoming_call call, durable::incoming_request r
   });
   if (started) {
     auto outcome = run_handler(*started);
-    update([&] {
-      --handler_threads_;
-      engine_.finished(started->activation, std::move(outcome));
-    });
+    update([&] { on_handler_returned(started->activation, outcome); });
   }
   if (accepts_more)
     pending->let_next_begin();
@@ -365,16 +362,14 @@ void durable_host::start_request(incoming_call call, durable::incoming_request r
 /// handlers share a thread, and a slow handler delays no other entity.
 void durable_host::run_handlers() {
   std::optional<durable::invocation> current;
-  durable::handler_result outcome;
+  std::optional<durable::handler_result> outcome;
   for (;;) {
     const auto previous = std::exchange(current, std::nullopt);
     update([&] {
-      if (previous) {
-        --handler_threads_;
-        engine_.finished(previous->activation, std::move(outcome));
-      } else {
+      if (previous)
+        on_handler_returned(previous->activation, outcome);
+      else
         is_thread_starting_ = false;
-      }
       current = take_invocation();
     });
     if (!current)
@@ -392,15 +387,38 @@ std::optional<durable::invocation> durable_host::take_invocation() {
   return out;
 }
 
-durable::handler_result durable_host::run_handler(durable::invocation& input) {
+/// Runs within `update`.
+void durable_host::on_handler_returned(durable::activation_id id,
+                                       std::optional<durable::handler_result>& outcome) {
+  --handler_threads_;
+  if (outcome)
+    return engine_.finished(id, std::move(*outcome));
+  --crashing_count_;
+  engine_.report(
+    {}, errc::handler_failed,
+    "A request has failed with a fatal signal that the service has handled. If such signals are normal, call quorate::disable_fatal_signal_handlers.");
+}
+
+/// Returns nothing if the request has already failed as a crash, which the process has survived.
+std::optional<durable::handler_result> durable_host::run_handler(durable::invocation& input) {
+  struct {
+    const durable::invocation& input;
+    bool has_crashed;
+  } running{input, false};
   std::optional<durable::handler_result> out;
   std::optional<crash_reporter::scope> on_crash;
   if (input.call) // The `crash_guard` finds a reminder or message that crashes.
-    on_crash.emplace(*crash_reporter_, [this, &input] { fail_crashed_request(input); });
+    on_crash.emplace(*crash_reporter_, [this, &running] {
+      running.has_crashed = true;
+      fail_crashed_request(running.input);
+    });
   callbacks_->invoke_unless_closed(callback_kind::may_block, [&] {
     const auto run = [&] { return handlers_.run(input); };
     out = tracer_ != nullptr ? call_tracer::trace(handlers_.set(), input, run) : run();
   });
+  on_crash.reset();
+  if (running.has_crashed)
+    return std::nullopt;
   return out ? std::move(*out) : durable::handler_result{make_error(errc::handler_failed)};
 }
 
@@ -412,7 +430,7 @@ void durable_host::fail_crashed_request(const durable::invocation& input) {
                                  "The handler of " + durable::describe_tag(input.message.view())
                                    + " crashed its process.");
   update([&] {
-    is_crashing_ = true;
+    ++crashing_count_;
     engine_.finished(input.activation, {reason});
   });
   store_->sharding().problems().write(

@@ -95,11 +95,13 @@ private:
   void start_request(incoming_call call, durable::incoming_request request,
                      durable::reply_form form);
   std::optional<durable::invocation> take_invocation();
-  durable::handler_result run_handler(durable::invocation& input);
+  std::optional<durable::handler_result> run_handler(durable::invocation& input);
+  void on_handler_returned(durable::activation_id id,
+                           std::optional<durable::handler_result>& outcome);
   void run_handlers();
   bool may_start_handler() const noexcept {
     return handler_threads_ < handler_threads_max_ && backlog_bytes_ < backlog_bytes_max_
-           && !is_crashing_;
+           && crashing_count_ == 0;
   }
   void fail_crashed_request(const durable::invocation& input);
   void publish(std::vector<std::shared_ptr<committed_call>> calls, std::uint64_t now_ms);
@@ -128,7 +130,7 @@ private:
   turn_queue::turn turn_;
   std::size_t handler_threads_ = 0;
   bool is_thread_starting_ = false;
-  bool is_crashing_ = false;
+  std::size_t crashing_count_ = 0; ///< The handlers that have raised a fatal signal.
   std::uint64_t timer_ms_ = durable::never;
 };
 

@@ -16,6 +16,8 @@ kv::key_range to_key_range(const std::string& prefix, const row_range& keys) {
 result<void> check_row_size(const std::string& key, const result<std::string>& row) {
   if (key.size() > limits::durable_row_key_bytes_max)
     return make_error(errc::invalid_argument, "A row's key is limited to 1 KiB.");
+  if (!row && row.error().code != errc::value_too_large)
+    return row.error();
   if (!row || row->size() > limits::durable_row_bytes_max)
     return make_error(errc::value_too_large,
                       "A row is limited to 512 KiB and 64 levels of nesting.");

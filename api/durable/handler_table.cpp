@@ -54,10 +54,12 @@ std::string subject_of(const durable::invocation& input) {
                                    : describe_tag(input.message.view());
 }
 
-result<void> check_unique(const std::vector<const detail::type_description*>& types) {
+result<void> check_type_names(const std::vector<const detail::type_description*>& types) {
   std::set<std::string_view> tags;
   for (const auto* type : types)
-    if (!tags.insert(type->tag).second)
+    if (durable::split_tag(type->tag).type.empty())
+      return make_error(errc::invalid_argument, "A codec's name must have 1 to 255 bytes.");
+    else if (!tags.insert(type->tag).second)
       return make_error(errc::invalid_argument,
                         "The behavior registers " + describe_tag(type->tag) + " twice.");
   return {};
@@ -92,13 +94,19 @@ bool reported_problems::is_first_report(const void* subject) {
 
 void reported_problems::add_schema_problems(const detail::type_description& type,
                                             std::vector<error>& out) {
-  if (type.incomplete_schemas.empty() || !is_first_report(&type))
+  if ((type.incomplete_schemas.empty() && type.incomplete_containers.empty())
+      || !is_first_report(&type))
     return;
   for (const auto& name : type.incomplete_schemas)
     out.push_back(make_error(
       errc::invalid_argument,
       "A struct has a member that the schema '" + name
-        + "' doesn't list, so that member is neither stored nor sent. Append it to the struct's own QUORATE_SCHEMA."));
+        + "' doesn't list, so that member is neither stored nor sent. Append it to the struct's own QUORATE_SCHEMA, also if it belongs to a base class."));
+  for (const auto& lost : type.incomplete_containers)
+    out.push_back(
+      make_error(errc::invalid_argument, "Only the elements of the container '" + lost.first
+                                           + "' are stored or sent, but not " + lost.second
+                                           + ". Specialize quorate::codec for that type."));
 }
 
 void report_request_in_handler(const std::string& set) {
@@ -154,7 +162,7 @@ result<void> handler_table::check_tables() const {
     if (!names.insert(table.name).second)
       return make_error(errc::invalid_argument,
                         "The behavior uses two tables named '" + table.name + "'.");
-    if (auto unique = check_unique(table.rows.versions()); !unique)
+    if (auto unique = check_type_names(table.rows.versions()); !unique)
       return unique;
   }
   for (const auto& upgrade : program_.row_upgrades)
@@ -165,7 +173,7 @@ result<void> handler_table::check_tables() const {
 
 result<void> handler_table::check_program() const {
   for (const auto* types : {&program_.states, &program_.messages})
-    if (auto unique = check_unique(*types); !unique)
+    if (auto unique = check_type_names(*types); !unique)
       return unique;
   for (std::size_t index = 0; index < program_.questions.size(); ++index)
     if (const auto& tag = program_.questions[index]->tag;

@@ -4,6 +4,7 @@
 #include "platform/json_text.hpp"
 #include "runtime/schema/job_types.hpp"
 #include "runtime/schema/layout_json.hpp"
+#include "runtime/schema/stored_type.hpp"
 
 namespace quorate {
 
@@ -13,7 +14,7 @@ result<std::string> write_job_text(const durable::layout& type, const result<std
   if (!tagged || tagged->empty())
     return tagged;
   if (std::string text;
-      type.kind == durable::layout_kind::string && fields::read_tagged(*tagged, text))
+      is_plain_string(type) && fields::read(durable::split_tag(*tagged).fields, text))
     return text;
   return durable::to_job_json(type, *tagged);
 }
@@ -24,20 +25,28 @@ result<std::string> read_job_text(const detail::json_type& type,
     return std::string{};
   if (!form)
     return form.error();
-  if (form->kind == durable::layout_kind::string)
-    return fields::write_tagged(std::string{text});
-  return api::from_json(type, *form, text, api::json_source::job);
+  if (!is_plain_string(*form))
+    return api::from_json(type, *form, text, api::json_source::job);
+  auto tagged = type.description->tag;
+  if (!fields::write(std::string{text}, tagged, fields::durable_bytes_max))
+    return make_error(errc::value_too_large, "A typed job's value or result is limited to 1 MiB.");
+  return type.normalize(tagged);
+}
+
+bool has_json_fields(const durable::layout& type) {
+  return is_protobuf(type) ? !type.members.front().members.empty()
+                           : type.kind == durable::layout_kind::structure && !type.members.empty();
 }
 
 } // namespace
 
 result<std::string> detail::to_job_text(const type_description& type,
                                         const result<std::string>& tagged) {
-  return write_job_text(durable::parse_layout(type.layout), tagged);
+  return write_job_text(durable::parse_layout(type), tagged);
 }
 
 result<std::string> detail::from_job_text(const json_type& type, std::string_view text) {
-  return read_job_text(type, durable::parse_layout(type.description->layout), text);
+  return read_job_text(type, durable::parse_layout(*type.description), text);
 }
 
 bool detail::has_job_type(const type_description& type, std::string_view job_name) {
@@ -72,8 +81,7 @@ result<std::string> api::read_job_result(const detail::json_type& reply, std::st
   if (!reply.description->tag.empty() && !record.empty() && !durable::expects_result(record))
     return make_error(errc::malformed, "The job was added without a reply type.");
   const auto form = durable::job_result_layout(*reply.description, record);
-  if (form && form->kind == durable::layout_kind::structure && !form->members.empty()
-      && platform::is_empty_json_body(text))
+  if (form && has_json_fields(*form) && platform::is_empty_json_body(text))
     return make_error(errc::malformed, "It is empty, but must be a JSON object.");
   return read_job_text(reply, form, text);
 }

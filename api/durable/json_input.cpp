@@ -1,13 +1,16 @@
 #include "api/durable/json_input.hpp"
 
+#include "api/durable/json_values.hpp"
+#include "api/durable/protobuf_input.hpp"
 #include "platform/base64.hpp"
 #include "platform/json_text.hpp"
 #include "runtime/schema/conversion.hpp"
+#include "runtime/schema/json_output.hpp"
 #include "runtime/schema/layout_json.hpp"
+#include "runtime/schema/protobuf_layout.hpp"
 #include "runtime/schema/text_forms.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <limits>
 #include <map>
@@ -20,38 +23,6 @@ namespace {
 using durable::layout_cursor;
 using durable::layout_kind;
 using platform::json_parts;
-
-/// A checked JSON value.
-using json_text = std::string_view;
-
-bool is_json_string(json_text value) {
-  return value.front() == '"';
-}
-
-std::string string_in(json_text value) {
-  return platform::decode_json_string(value, platform::lone_surrogate::replace);
-}
-
-template <class Integer>
-std::optional<Integer> parse_integer(std::string_view text) {
-  Integer out{};
-  const auto [end, code] = std::from_chars(text.data(), text.data() + text.size(), out);
-  return code == std::errc{} && end == text.data() + text.size() ? std::optional{out}
-                                                                 : std::nullopt;
-}
-
-/// Accepts `5`, `5.0`, `5e0` and `"5"`, but no number that its sender may have rounded. With
-/// `rounds_up`, also accepts a fraction.
-template <class Integer>
-std::optional<Integer> integer_in(json_text value, bool rounds_up = false) {
-  constexpr double exact_max = 9'007'199'254'740'991.0;
-  if (const auto exact = parse_integer<Integer>(is_json_string(value) ? string_in(value) : value))
-    return exact;
-  const auto real = platform::json_number_in(value);
-  if (!real || std::abs(*real) > exact_max || (!rounds_up && *real != std::ceil(*real)))
-    return std::nullopt;
-  return parse_integer<Integer>(std::to_string(static_cast<std::int64_t>(std::ceil(*real))));
-}
 
 /// Returns whether the count of a time is absurd in its unit, but plausible in milliseconds.
 bool resembles_milliseconds(long double count, const durable::time_unit& unit) {
@@ -78,12 +49,13 @@ public:
       return value.error();
     if (encode(layout_cursor{fields}, *value) && out_.size() <= fields::durable_bytes_max)
       return std::move(out_);
-    if (problem_.empty())
+    if (problem_.text.empty())
       return make_error(errc::value_too_large, "A durable entity's message is limited to 1 MiB.");
-    return make_error(
-      is_job_ ? errc::malformed : errc::invalid_argument,
-      (path_.empty() ? "The JSON value " : std::string{platform::field_error_start} + path_ + "' ")
-        + problem_ + '.');
+    return make_error(is_job_ ? errc::malformed : errc::invalid_argument,
+                      (problem_.path.empty()
+                         ? "The JSON value "
+                         : std::string{platform::field_error_start} + problem_.path + "' ")
+                        + problem_.text + '.');
   }
 
 private:
@@ -105,7 +77,7 @@ private:
     case layout_kind::float64:
       return encode_real<double>(type, value);
     case layout_kind::string:
-      return durable::is_blob(*type) ? encode_bytes(value) : encode_string(value);
+      return encode_text(*type, value);
     case layout_kind::optional:
       return write(value != "null") && (value == "null" || encode(type.member(0), value));
     case layout_kind::variant:
@@ -196,6 +168,17 @@ private:
     return std::isfinite(rounded) ? write(rounded) : fail("is too large for a 32-bit float");
   }
 
+  bool encode_text(const durable::layout& type, json_text value) {
+    if (std::string compact; is_raw_json(type))
+      return durable::append_json_value(compact, value) ? write(compact)
+                                                        : fail("has a number that is too large");
+    if (!is_protobuf(type))
+      return is_blob(type) ? encode_bytes(value) : encode_string(value);
+    const auto bytes = protobuf_from_json(
+      type, value, is_job_ ? json_source::job : json_source::request, problem_);
+    return bytes && write(*bytes);
+  }
+
   bool encode_string(json_text value) {
     if (is_json_string(value))
       return write(string_in(value));
@@ -217,7 +200,7 @@ private:
       const auto name = string_in(parts.next());
       if (const auto index = find_member(type, name))
         return write(std::uint64_t{*index})
-               && (encode(type.member(*index), parts.next()) || within(name));
+               && (encode(type.member(*index), parts.next()) || problem_.within(name));
     }
     return fail("must be an object with one of the fields " + names_in(type));
   }
@@ -230,7 +213,7 @@ private:
       return false;
     for (auto key = parts.next(); !key.empty(); key = parts.next())
       if (!encode(pair.member(0), key) || !encode(pair.member(1), parts.next()))
-        return within(string_in(key));
+        return problem_.within(string_in(key));
     return true;
   }
 
@@ -247,7 +230,7 @@ private:
     json_parts parts{value};
     for (std::size_t i = 0; i < size; ++i)
       if (!encode(type.member(is_tuple ? i : 0), parts.next()))
-        return within('[' + std::to_string(i) + ']');
+        return problem_.within('[' + std::to_string(i) + ']');
     return true;
   }
 
@@ -257,7 +240,7 @@ private:
       return false;
     for (std::size_t i = 0; i < given.size(); ++i)
       if (given[i].empty() ? !write_default(type, i) : !encode(type.member(i), given[i]))
-        return within(durable::json_name_of(type, i));
+        return problem_.within(durable::json_name_of(type, i));
     return !given.empty() || write(false); // The padding.
   }
 
@@ -275,17 +258,17 @@ private:
       expected = index.value_or(expected) + 1;
       if (!index && !unknown && value != "null")
         unknown = name;
-      if (!index || (value == "null" && is_null_absent(type->members[*index].kind)))
+      if (!index || (value == "null" && is_null_absent(type->members[*index])))
         continue;
       if (!given[*index].empty() && given[*index] != value)
-        return fail("occurs twice, with different values") || within(name);
+        return fail("occurs twice, with different values") || problem_.within(name);
       given[*index] = value;
     }
     // Next to a missing field, an unknown field may be that field under another name.
     if (unknown && (!is_job_ || std::count(given.begin(), given.end(), json_text{}) != 0))
       return fail(given.empty() ? "doesn't exist"
                                 : "doesn't exist; the fields are " + names_in(type))
-             || within(*unknown);
+             || problem_.within(*unknown);
     return true;
   }
 
@@ -305,8 +288,11 @@ private:
   }
 
   /// JavaScript and release 0.5.0 write `null` for an infinity, which isn't the field's default.
-  bool is_null_absent(layout_kind kind) const {
-    return kind != layout_kind::optional
+  bool is_null_absent(const durable::layout& type) const {
+    if (is_protobuf(type))
+      return !durable::protobuf::has_null(type.members.front());
+    const auto kind = type.kind;
+    return kind != layout_kind::optional && !is_raw_json(type)
            && !(is_job_ && (kind == layout_kind::float32 || kind == layout_kind::float64));
   }
 
@@ -337,8 +323,7 @@ private:
   }
 
   bool fail(std::string problem) {
-    problem_ = std::move(problem);
-    return false;
+    return problem_.set(std::move(problem));
   }
 
   bool fail_time() {
@@ -346,19 +331,11 @@ private:
       "must be a time in the range of its type, as RFC 3339 text with an offset, such as 2027-06-01T12:00:00Z");
   }
 
-  /// Prepends a step to the path of the field that has failed.
-  bool within(const std::string& step) {
-    path_.insert(0, step.substr(0, platform::shown_field_name_bytes_max)
-                      + (path_.empty() || path_.front() == '[' ? "" : "."));
-    return false;
-  }
-
   const detail::type_description* const type_;
   const bool is_job_;
   std::map<std::string, std::vector<std::string>> defaults_; ///< By `layout::detail`.
   std::string out_;
-  std::string problem_; ///< Empty after a failure: the value is too large.
-  std::string path_;
+  json_problem problem_; ///< Empty after a failure: the value is too large.
 };
 
 // NOLINTEND(misc-no-recursion)
@@ -373,8 +350,8 @@ result<std::string> from_json(const detail::json_type& type, const durable::layo
   auto normal = type.normalize(*encoded);
   if (!normal)
     return make_error(source == json_source::job ? errc::malformed : errc::invalid_argument,
-                      "A set or map has a duplicate element, or structs are nested too deeply.");
-  return std::move(*normal);
+                      normal.error().message);
+  return normal;
 }
 
 bool fits_layout(const durable::layout& fields, std::string_view text) {

@@ -4,6 +4,7 @@
 #include "platform/identifiers.hpp"
 #include "runtime/schema/conversion.hpp"
 #include "runtime/schema/layout_json.hpp"
+#include "runtime/schema/protobuf_layout.hpp"
 #include "runtime/schema/text_forms.hpp"
 
 #include <nlohmann/json.hpp>
@@ -17,6 +18,7 @@ namespace quorate::api {
 namespace {
 
 using schema_object = nlohmann::ordered_json;
+namespace proto = durable::protobuf;
 using durable::layout_cursor;
 using durable::layout_kind;
 
@@ -51,6 +53,22 @@ schema_object nullable_schema(schema_object out) {
   return out;
 }
 
+schema_object protobuf_scalar_schema(const proto::field_type& type) {
+  using kind = proto::value_kind;
+  if (type.kind == kind::bytes)
+    return {{"type", "string"}, {"format", "byte"}};
+  if (type.kind == kind::string || type.kind == kind::boolean)
+    return {{"type", type.kind == kind::string ? "string" : "boolean"}};
+  if (type.kind != kind::real)
+    return number_schema({type.kind == kind::unsigned_integer ? layout_kind::unsigned_integer
+                                                              : layout_kind::signed_integer,
+                          type.bits == 64 ? 64U : 32U});
+  const schema_object special{{"type", "string"}, {"enum", {"NaN", "Infinity", "-Infinity"}}};
+  const auto finite = number_schema(
+    {type.bits == 64 ? layout_kind::float64 : layout_kind::float32});
+  return {{"anyOf", schema_object::array({finite, special})}};
+}
+
 // NOLINTBEGIN(misc-no-recursion): up to `layout_depth_max`; each struct is described once.
 
 class schema_writer {
@@ -75,6 +93,10 @@ private:
     case layout_kind::boolean:
       return {{"type", "boolean"}};
     case layout_kind::string:
+      if (is_raw_json(*type))
+        return schema_object::object();
+      if (is_protobuf(*type))
+        return write_protobuf_type(*type, 0);
       if (durable::is_blob(*type))
         return {{"type", "string"}, {"format", "byte"}};
       return {{"type", "string"}};
@@ -153,23 +175,30 @@ private:
   }
 
   schema_object write_struct(const layout_cursor& type) {
-    const auto [known, is_new] = names_.try_emplace(type->detail);
+    return write_component(type->detail, std::string{declaration_of(root_, *type).name},
+                           [&] { return write_object(type, 0, type->members.size()); });
+  }
+
+  template <class Describe>
+  schema_object write_component(const std::string& id, const std::string& name, Describe describe) {
+    const auto [known, is_new] = names_.try_emplace(id);
     if (components_ == nullptr) {
       if (!is_new)
         return {{"type", "object"}};
-      auto out = write_object(type, 0, type->members.size());
-      names_.erase(known);
+      auto out = describe();
+      // Messages that all contain each other would have exponentially many paths.
+      if (++inlined_count_ < inlined_structs_max)
+        names_.erase(known);
       return out;
     }
     if (is_new) {
-      known->second = reserve_name(*type);
-      (*components_)[known->second] = schema_text(write_object(type, 0, type->members.size()));
+      known->second = reserve_name(name);
+      (*components_)[known->second] = schema_text(describe());
     }
     return {{"$ref", "#/components/schemas/" + known->second}};
   }
 
-  std::string reserve_name(const durable::layout& type) {
-    const std::string name{declaration_of(root_, type).name};
+  std::string reserve_name(const std::string& name) {
     return platform::add_identifier(*components_,
                                     (name.empty() ? "struct" : name) + (is_reply_ ? "" : "_input"));
   }
@@ -204,11 +233,64 @@ private:
       schema["default"] = schema_object::parse(text);
   }
 
+  // -- protobuf
+
+  schema_object write_protobuf_type(const durable::layout& schema, std::size_t index) {
+    const auto& type = proto::type_at(schema, index);
+    switch (proto::shape_of(type)) {
+    case proto::json_shape::first_field:
+      return write_protobuf_field(schema, proto::member_numbered(type, 1));
+    case proto::json_shape::timestamp:
+      return {{"type", "string"}, {"format", "date-time"}};
+    case proto::json_shape::duration:
+      return {{"type", "string"}, {"pattern", "^-?[0-9]+(\\.[0-9]{1,9})?s$"}};
+    case proto::json_shape::field_mask:
+      return {{"type", "string"}};
+    case proto::json_shape::any:
+      return {{"type", "object"}, {"additionalProperties", true}};
+    case proto::json_shape::value:
+    case proto::json_shape::null:
+      return schema_object::object();
+    case proto::json_shape::regular:
+      break;
+    }
+    if (type.kind == proto::enum_type) {
+      const durable::layout integer{layout_kind::signed_integer, 32, {}, type.members};
+      return write_enum(layout_cursor{integer});
+    }
+    return write_component(proto::name_of(type), proto::name_of(type), [&] {
+      schema_object out{{"type", "object"}, {"properties", schema_object::object()}};
+      for (const auto& field : type.members)
+        out["properties"][proto::name_of(field)] = write_protobuf_field(schema, field);
+      if (!is_reply_)
+        out["additionalProperties"] = false;
+      return out;
+    });
+  }
+
+  schema_object write_protobuf_field(const durable::layout& schema, const durable::layout& field) {
+    const auto type = proto::type_of(field);
+    const auto& target = proto::type_at(schema, type.target);
+    if (field.kind == proto::map_field)
+      return {
+        {"type", "object"},
+        {"additionalProperties", write_protobuf_field(schema, proto::member_numbered(target, 2))}};
+    auto out = proto::exists(target) ? write_protobuf_type(schema, type.target)
+                                     : protobuf_scalar_schema(type);
+    if (field.kind == proto::repeated_field)
+      return {{"type", "array"}, {"items", std::move(out)}};
+    return out;
+  }
+
+  static constexpr std::size_t inlined_structs_max = 1'000;
+
   const detail::type_description& root_;
   const bool is_reply_;
   std::map<std::string, std::string>* const components_;
-  /// By `layout::detail`: the names of the components, or else the enclosing structs.
+  /// By `layout::detail` or protobuf name: the names of the components, or else the enclosing
+  /// structs.
   std::map<std::string, std::string> names_;
+  std::size_t inlined_count_ = 0;
 };
 
 // NOLINTEND(misc-no-recursion)

@@ -55,9 +55,10 @@ void pending_request::start(const decltype(request_options::on_start)& on_start)
 void pending_request::attempt() {
   if (is_stopped_)
     return finish(last_failure_);
-  const auto set = to_.set.lock();
+  const auto set = to_.lock();
   if (set == nullptr)
     return;
+  attempt_set_ = set;
   auto attributes = attributes_;
   attributes.is_waiting = retry_.is_waiting();
   attributes.assigned_id = attributes.is_waiting ? nullptr : &attempt_id_;
@@ -73,6 +74,9 @@ void pending_request::attempt() {
 }
 
 void pending_request::on_reply(const result<std::string>& reply) {
+  // A host of this process has joined or left before the attempt was sent.
+  if (!reply && reply.error().code == errc::shutting_down && to_.lock() != attempt_set_.lock())
+    return attempt();
   const auto delay_ms = reply ? std::nullopt
                               : retry_.on_failure(reply.error().code, remaining_ms());
   if (!delay_ms)
@@ -97,7 +101,7 @@ void pending_request::begin_wait() {
 
 /// The calls to a key keep their order, so the stop follows the attempt.
 void pending_request::send_stop() const {
-  if (const auto set = to_.set.lock()) {
+  if (const auto set = to_.lock()) {
     const auto scope = set->enter_request();
     set->call_shard_owner(to_.key, durable::write_request({{}, waiter_}), {}, nullptr,
                           {{}, {}, nullptr, true});
@@ -114,7 +118,7 @@ void pending_request::on_caller_left() {
 
 void pending_request::cancel_attempt() {
   is_cancelled_ = true;
-  if (const auto set = to_.set.lock())
+  if (const auto set = to_.lock())
     set->calls()->update_state_machine(
       [this](auto& calls, std::uint64_t) { calls.outbound().cancel(wire::call_id{attempt_id_}); });
 }
@@ -124,7 +128,7 @@ void pending_request::finish(result<std::string> outcome) {
     outcome = make_error(errc::outcome_unknown,
                          "An earlier attempt may have taken effect. The last attempt: "
                            + to_string(outcome.error()));
-  if (const auto set = outcome || is_cancelled_ ? nullptr : to_.set.lock())
+  if (const auto set = outcome || is_cancelled_ ? nullptr : to_.lock())
     set->on_request_failed(outcome.error().code);
   run_completion(std::exchange(done_, nullptr), std::move(outcome));
 }

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "quorate/durable.hpp"
-#include "api/sharding/shards.hpp"
+#include "api/durable/shared_set.hpp"
 #include "runtime/durable/request_retry.hpp"
 
 #include <atomic>
@@ -23,6 +23,12 @@ public:
     std::weak_ptr<shards::state> set;
     std::shared_ptr<call_host> timers;
     std::string key;
+    std::weak_ptr<shared_set> shared; ///< Replaces `set` for a handle that isn't a host.
+
+    shared_set::membership lock() const {
+      const auto memberships = shared.lock();
+      return memberships != nullptr ? memberships->current() : set.lock();
+    }
   };
 
   /// `options.timeout` must be set. `done` gets the owner's encoded `reply_record`.
@@ -56,6 +62,7 @@ private:
   client::callback<std::string> done_;
   durable::request_retry retry_;
   error last_failure_;
+  std::weak_ptr<shards::state> attempt_set_;
   durable::waiter_id waiter_; ///< Constant once it is set.
   std::atomic<bool> is_stopped_{false};
   std::atomic<bool> is_cancelled_{false};

@@ -138,8 +138,7 @@ result<void> test_peers::reply(const std::string& key,
   auto asked = std::move(*found);
   unanswered_.erase(found);
   if (is_job) {
-    end_job(asked,
-            final_job_outcome(write_job_result(durable::parse_layout(type.reply.layout), outcome)));
+    end_job(asked, final_job_outcome(write_job_result(durable::parse_layout(type.reply), outcome)));
     return {};
   }
   asked.reply.layout = outcome ? type.reply.layout : "";

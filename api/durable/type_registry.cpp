@@ -41,6 +41,12 @@ result<durable::stored_type> type_registry::add(const detail::type_description& 
   const auto short_key = keys_.layout(tag.type, tag.version);
   const auto recorded = has_schema ? layout_of(type.tag) : value_of(key);
   auto merged = durable::record_of(type, recorded);
+  if (!merged && is_protobuf(durable::parse_layout(type)))
+    return make_error(
+      errc::invalid_argument,
+      "In " + durable::describe_tag(named.tag) + ", " + merged.error().message
+        + ". Undo the change and add a field with a new name and number or, if no such value is stored, delete the keys "
+        + key + " and " + short_key + '.');
   if (!merged)
     return make_error(
       errc::invalid_argument,

@@ -13,6 +13,7 @@
 #include "api/process/paths.hpp"
 #include "api/sharding/calls/call_host.hpp"
 #include "api/simulation_hooks.hpp"
+#include "platform/crash_hook.hpp"
 #include "platform/sockets.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/storage/memory_store.hpp"
@@ -184,7 +185,15 @@ result<membership_change> node::provision(const membership_policy& policy, bool 
 }
 
 result<void> node::stop() {
-  return state_->stop();
+  return state_->stop(std::nullopt);
+}
+
+result<void> node::stop(std::chrono::milliseconds job_timeout) {
+  return state_->stop(job_timeout);
+}
+
+void disable_fatal_signal_handlers() noexcept {
+  platform::crash_hook::disable_signal_handlers();
 }
 
 result<node_status> node::status() {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "quorate/result.hpp"
+#include "actors/framework/foreign_actors.hpp"
 #include "actors/framework/mail.hpp"
 #include "actors/signals.hpp"
 #include "api/facade.hpp"
@@ -34,6 +35,7 @@ result<Reply> request_from_node(system& process, const std::string& address, Req
   if (!peer)
     return make_error(errc::shutting_down);
   result<Reply> out = make_error(errc::shutting_down);
+  const actors::logger_reference_guard scope;
   caf::scoped_actor self{process.caf()};
   actors::request(
     self, peer, timeout,

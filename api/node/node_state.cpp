@@ -190,7 +190,7 @@ result<void> node::state::wait_until_joined(std::chrono::milliseconds timeout) {
   return cause.code == errc::none ? out : cause;
 }
 
-result<void> node::state::stop() {
+result<void> node::state::stop(std::optional<std::chrono::milliseconds> job_timeout) {
   if (auto may = api::check_may_block(); !may)
     return may;
   const auto actor = actor_handle();
@@ -199,7 +199,7 @@ result<void> node::state::stop() {
   exit_reporter_->expect_exit();
   // Hand off the shards before stopping the node, because the hand-off needs a leader, which may be
   // this node.
-  const auto handed_off = sharding_host_->shut_down();
+  const auto handed_off = sharding_host_->shut_down(job_timeout.value_or(options_.deadline));
   sharding_host_->refuse_new_work();
   network_settings_->shard_call_network->disconnect_callers();
   api::reply_promise<void> promise;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "quorate/node.hpp"
+#include "actors/framework/foreign_actors.hpp"
 #include "actors/framework/mail.hpp"
 #include "actors/node_actor.hpp"
 #include "api/exit_reporter.hpp"
@@ -59,6 +60,7 @@ public:
     if (!actor)
       return api::node_stopped_error();
     std::optional<result<Reply>> out;
+    const actors::logger_reference_guard scope;
     caf::scoped_actor self{system_.caf()};
     actors::request(self, actor, options_.deadline, std::move(content))
       .receive([&](Reply& reply) { out = std::move(reply); },
@@ -70,7 +72,7 @@ public:
   }
 
   result<void> wait_until_joined(std::chrono::milliseconds timeout);
-  result<void> stop();
+  result<void> stop(std::optional<std::chrono::milliseconds> job_timeout);
   std::shared_ptr<api::client_handle> open_client();
   const std::shared_ptr<api::sharding_host>& sharding() const noexcept {
     return sharding_host_;

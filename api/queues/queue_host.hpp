@@ -39,7 +39,7 @@ struct join_queue {
 };
 
 struct drain_queue {
-  std::shared_ptr<queue_worker_listener> listener;
+  std::shared_ptr<queue_worker_listener> listener; ///< Null: all workers.
 };
 
 struct handler_result {

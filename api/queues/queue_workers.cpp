@@ -8,6 +8,7 @@
 #include "api/sharding/participant_actor.hpp"
 #include "api/sharding/sharding_host.hpp"
 #include "api/simulation_hooks.hpp"
+#include "platform/termination_signals.hpp"
 #include "runtime/base/handler_scope.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/queues/outcome_marks.hpp"
@@ -135,8 +136,13 @@ public:
   }
 
   void apply_effects(queues::queue_worker::effects effects) override {
-    if (!effects.jobs_to_start.empty())
-      update_job_counts([&](auto& counts) { counts.running += effects.jobs_to_start.size(); });
+    if (!effects.jobs_to_start.empty() || !effects.ended_attempts.empty())
+      update_job_counts([&](auto& counts) {
+        counts.running += effects.jobs_to_start.size();
+        counts.unfinished += effects.jobs_to_start.size();
+        counts.unfinished -= effects.ended_attempts.size();
+        counts.orphaned_total += effects.orphaned_count;
+      });
     for (auto& started : effects.jobs_to_start)
       start_job(std::move(started));
     for (const auto id : effects.lost_attempts) {
@@ -250,6 +256,8 @@ private:
       api::report_ownership_check("claim of a job");
       try {
         const base::handler_scope in_handler;
+        const platform::termination_signals::unblocker unblocked{
+          signals_.accepted_by_main_thread()};
         out = job_handler_(content);
       } catch (const std::exception& thrown) {
         api::report_incident(simulation_hooks::incident::handler_exception, queue_name_,
@@ -290,6 +298,8 @@ private:
   const queues::queue_keys keys_;
   const handler job_handler_;
   const work_options options_;
+  const platform::termination_signals
+    signals_ = platform::termination_signals::accepted_by_this_thread();
   const std::shared_ptr<api::callback_queue> callback_queue_;
   const std::shared_ptr<api::thread_pool> handler_pool_;
   const std::shared_ptr<std::atomic<std::uint64_t>>

@@ -1,6 +1,7 @@
 #include "api/sharding/sharding_host.hpp"
 
 #include "api/durable/crash_reporter.hpp"
+#include "api/durable/shared_set.hpp"
 #include "api/facade.hpp"
 #include "api/sharding/calls/call_host.hpp"
 #include "api/sharding/participant_actor.hpp"
@@ -22,7 +23,47 @@ std::shared_ptr<crash_reporter> sharding_host::shared_crash_reporter() {
   return out;
 }
 
-result<void> sharding_host::shut_down() {
+std::shared_ptr<shared_set> sharding_host::shared_durable_set(
+  const std::shared_ptr<client::state>& process, const std::string& name) {
+  const std::lock_guard guard{mutex_};
+  for (auto next = durable_sets_.begin(); next != durable_sets_.end();)
+    next = next->second.expired() ? durable_sets_.erase(next) : std::next(next);
+  auto out = durable_sets_[name].lock();
+  if (out == nullptr)
+    durable_sets_[name] = out = std::make_shared<shared_set>(process, name);
+  return out;
+}
+
+/// The caller holds `counts_mutex_`.
+std::uint64_t sharding_host::sum_job_counts(std::uint64_t job_counts::*count) const {
+  std::uint64_t out = 0;
+  for (const auto& [queue, counts] : job_counts_)
+    out += counts.*count;
+  return out;
+}
+
+/// The jobs finish first, because they may call this process's shards.
+result<void> sharding_host::shut_down(std::chrono::milliseconds job_timeout) {
+  send_if_started(drain_queue{});
+  std::unique_lock lock{counts_mutex_};
+  const auto orphaned_before = sum_job_counts(&job_counts::orphaned_total);
+  const bool are_jobs_finished = job_counts_changed_.wait_for(
+    lock, clamp_timeout(job_timeout),
+    [this] { return sum_job_counts(&job_counts::unfinished) == 0; });
+  lock.unlock();
+  auto outcome = hand_off_and_leave(!are_jobs_finished);
+  lock.lock();
+  const auto abandoned = sum_job_counts(&job_counts::unfinished)
+                         + sum_job_counts(&job_counts::orphaned_total) - orphaned_before;
+  if (abandoned == 0)
+    return outcome;
+  return make_error(errc::deadline_exceeded,
+                    "The node has stopped before the results of " + std::to_string(abandoned)
+                      + " of its jobs were recorded, so those jobs may run again."
+                      + (outcome ? "" : ' ' + outcome.error().message));
+}
+
+result<void> sharding_host::hand_off_and_leave(bool has_running_jobs) {
   reply_promise<void> on_handed_off;
   reply_promise<void> on_left;
   auto handed_off = on_handed_off.future();
@@ -45,12 +86,17 @@ result<void> sharding_host::shut_down() {
                 ? handed_off.get()
                 : make_error(errc::deadline_exceeded, "The hand-off of the shards timed out.");
   }
-  // If the hand-off failed, a stuck callback may prevent the lease's revocation, so wait only long
-  // enough for its shard to be released.
-  left.wait_for(outcome ? options_.request_timeout : std::chrono::seconds{1});
+  // A stuck callback or job may prevent the lease's revocation, so wait only long enough for the
+  // shards to be released.
+  left.wait_for(outcome && !has_running_jobs ? options_.request_timeout : std::chrono::seconds{1});
   for (const auto& each : sets)
     each->await_one_way_messages();
   return outcome;
+}
+
+bool sharding_host::accepts_work() {
+  const std::lock_guard guard{mutex_};
+  return !refuses_new_work_ && (actor_ || start_actor_);
 }
 
 void sharding_host::refuse_new_work() {

@@ -1,6 +1,7 @@
 // The sharding, presence, lease and queue state that all clients of a process share.
 #pragma once
 
+#include "quorate/client.hpp"
 #include "quorate/result.hpp"
 #include "actors/framework/mail.hpp"
 #include "api/callbacks/problem_log.hpp"
@@ -11,6 +12,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <condition_variable>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -25,6 +27,7 @@ namespace quorate::api {
 class call_host;
 class crash_reporter;
 class shard_set_listener;
+class shared_set;
 
 /// Gives access to the process's `participant_actor`, which it starts on first use. May outlive the
 /// actor system.
@@ -62,6 +65,10 @@ public:
 
   /// Returns the reporter that the process's durable hosts share.
   std::shared_ptr<crash_reporter> shared_crash_reporter();
+
+  /// Returns what the handles of the durable set `name` share. `process` is a client of this host.
+  std::shared_ptr<shared_set> shared_durable_set(const std::shared_ptr<client::state>& process,
+                                                 const std::string& name);
 
   problem_log& problems() const noexcept {
     return *problems_;
@@ -116,11 +123,14 @@ public:
     std::uint64_t failed_total = 0; ///< Counts attempts, not jobs.
     std::uint64_t running = 0;
     std::uint64_t problems_total = 0;
+    std::uint64_t unfinished = 0;     ///< Attempts that run, or whose results are unconfirmed.
+    std::uint64_t orphaned_total = 0; ///< Attempts that ended with the process's lease.
   };
   template <class Change>
   void update_job_counts(const std::string& queue, Change change) {
     const std::lock_guard guard{counts_mutex_};
     change(job_counts_[queue]);
+    job_counts_changed_.notify_all();
   }
   std::map<std::string, job_counts> job_counts_by_queue() const {
     const std::lock_guard guard{counts_mutex_};
@@ -142,11 +152,13 @@ public:
     }
   }
 
-  /// Hands off the process's shards and jobs, and revokes its lease. Fails if a shard's callback
-  /// threw or timed out. Failing to revoke the lease, for example without a quorum, is not an
-  /// error, because the lease expires anyway.
-  result<void> shut_down();
+  /// Drains the queue workers, hands off the shards, and revokes the process's lease. Fails if a
+  /// job is abandoned, or if a shard's callback threw or timed out. Failing to revoke the lease,
+  /// for example without a quorum, is not an error, because the lease expires anyway.
+  result<void> shut_down(std::chrono::milliseconds job_timeout);
 
+  /// Returns false once the process's node or client has stopped.
+  bool accepts_work();
   /// Makes `send` and new shard calls fail, because the process's node stops.
   void refuse_new_work();
 
@@ -154,6 +166,9 @@ public:
   void close();
 
 private:
+  result<void> hand_off_and_leave(bool has_running_jobs);
+  std::uint64_t sum_job_counts(std::uint64_t job_counts::*count) const;
+
   const settings options_;
   const std::shared_ptr<call_host> call_host_;
   const std::shared_ptr<turn_queue> suspect_turns_ = std::make_shared<turn_queue>();
@@ -165,6 +180,8 @@ private:
   caf::actor actor_;
   bool refuses_new_work_ = false;
   std::weak_ptr<crash_reporter> crash_reporter_;
+  std::map<std::string, std::weak_ptr<shared_set>> durable_sets_;
+  std::condition_variable job_counts_changed_;
   mutable std::mutex counts_mutex_; ///< Guards the two maps below.
   std::map<std::string, shard_counts> shard_counts_;
   std::map<std::string, job_counts> job_counts_;

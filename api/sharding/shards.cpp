@@ -12,27 +12,6 @@ namespace quorate {
 
 namespace {
 
-result<void> check_shard_set_options(const std::string& name, const shards_options& options) {
-  const auto refuse = [](const char* message) {
-    return make_error(errc::invalid_argument, message);
-  };
-  if (name.empty() || name.size() > limits::name_bytes_max)
-    return refuse("The name of a shard set must have 1 to 255 bytes.");
-  if (options.count == 0 || options.count > limits::shards_max)
-    return refuse("shards_options::count must be 1 to 4,096.");
-  if (options.weight > limits::shard_weight_max)
-    return refuse("shards_options::weight is limited to 1,000,000.");
-  if (options.value.size() > limits::process_value_bytes_max)
-    return refuse("shards_options::value is limited to 4 KiB.");
-  if (options.patience <= std::chrono::milliseconds::zero())
-    return refuse("shards_options::patience must be greater than zero.");
-  if (options.mailbox_max == 0 || options.handler_threads_max == 0)
-    return refuse("shards_options::mailbox_max and handler_threads_max must be greater than zero.");
-  if (options.queue_delay_max.count() < 0)
-    return refuse("shards_options::queue_delay_max must not be negative.");
-  return {};
-}
-
 sharding::shard_options to_shard_options(const std::string& name, const shards_options& options,
                                          std::string address) {
   sharding::shard_options out;
@@ -68,12 +47,33 @@ auto make_reachability_reporter(std::weak_ptr<client::state> store,
 
 } // namespace
 
+result<void> shards::state::check_options(const std::string& name, const shards_options& options) {
+  const auto refuse = [](const char* message) {
+    return make_error(errc::invalid_argument, message);
+  };
+  if (name.empty() || name.size() > limits::name_bytes_max)
+    return refuse("The name of a shard set must have 1 to 255 bytes.");
+  if (options.count == 0 || options.count > limits::shards_max)
+    return refuse("shards_options::count must be 1 to 4,096.");
+  if (options.weight > limits::shard_weight_max)
+    return refuse("shards_options::weight is limited to 1,000,000.");
+  if (options.value.size() > limits::process_value_bytes_max)
+    return refuse("shards_options::value is limited to 4 KiB.");
+  if (options.patience <= std::chrono::milliseconds::zero())
+    return refuse("shards_options::patience must be greater than zero.");
+  if (options.mailbox_max == 0 || options.handler_threads_max == 0)
+    return refuse("shards_options::mailbox_max and handler_threads_max must be greater than zero.");
+  if (options.queue_delay_max.count() < 0)
+    return refuse("shards_options::queue_delay_max must not be negative.");
+  return {};
+}
+
 result<std::shared_ptr<shards::state>> shards::state::make(const client& store,
                                                            const std::string& name,
                                                            shard_callbacks callbacks,
                                                            const shards_options& options,
                                                            bool has_entities) {
-  if (auto valid = check_shard_set_options(name, options); !valid)
+  if (auto valid = check_options(name, options); !valid)
     return valid.error();
   const auto& process = client::state::state_of(store);
   if ((callbacks.on_call || has_entities) && process->sharding().options().address.empty())
@@ -116,9 +116,12 @@ void shards::state::declare_fenced() {
     });
 }
 
-result<void> shards::state::join() {
+void shards::state::begin_join() {
   if (!client_->sharding().send(api::join_shards{options_, shared_from_this()}))
     set_status({false, make_error(errc::shutting_down), {}, true});
+}
+
+result<void> shards::state::await_join() {
   std::unique_lock lock{mutex_};
   if (!state_changed_.wait_for(
         lock, clamp_timeout(client_->sharding().options().request_timeout),
@@ -292,9 +295,13 @@ void shards::state::on_request_failed(errc code) {
     client_->sharding().send_if_started(api::report_failed_request{this, code});
 }
 
+void shards::state::begin_drain() {
+  client_->sharding().send_if_started(api::drain_shards{this, false});
+}
+
 /// Hands off all shards. Without progress, waits for the callback timeout plus the lease's TTL.
 void shards::state::drain(bool is_closing) {
-  client_->sharding().send_if_started(api::drain_shards{this, false});
+  begin_drain();
   if (!api::check_may_block() || api::within_callback())
     return;
   std::unique_lock lock{mutex_};
@@ -307,10 +314,12 @@ void shards::state::drain(bool is_closing) {
     [&] { return state_changed_.wait_for(lock, timeout, is_done); });
 }
 
-void shards::state::close() {
+void shards::state::close(const std::function<void()>& on_drained) {
   if (actors::process_exit::is_forked_child() || is_closed_.exchange(true))
     return;
   drain(true);
+  if (on_drained)
+    on_drained();
   shard_calls_->await_one_way_messages();
   client_->sharding().send_if_started(api::drain_shards{this, true});
   std::unique_lock lock{mutex_};

@@ -29,6 +29,7 @@ namespace quorate {
 class shards::state final : public api::shard_set_listener,
                             public std::enable_shared_from_this<shards::state> {
 public:
+  static result<void> check_options(const std::string& name, const shards_options& options);
   /// Validates the arguments and creates the state. If `has_entities` is true, an
   /// `entity_host_actor` handles incoming calls instead of `on_call`.
   static result<std::shared_ptr<state>> make(const client& store, const std::string& name,
@@ -53,11 +54,19 @@ public:
   /// Sets `shard_options::is_fenced`. Must be called before `join`.
   void declare_fenced();
   /// Blocks like `shards::join`. The caller must call `close` later, even after an error.
-  result<void> join();
+  result<void> join() {
+    begin_join();
+    return await_join();
+  }
+  void begin_join();
+  result<void> await_join();
+  /// A join that starts afterwards waits for the drain, instead of being refused.
+  void begin_drain();
   /// With `is_closing`, doesn't wait for a store that has stopped responding.
   void drain(bool is_closing = false);
-  /// Hands off all shards, and waits for running callbacks. Idempotent.
-  void close();
+  /// Hands off all shards, and waits for running callbacks. Idempotent. `on_drained` runs before
+  /// the remaining calls fail.
+  void close(const std::function<void()>& on_drained = {});
 
   const std::shared_ptr<api::shard_set_calls>& calls() const noexcept {
     return shard_calls_;

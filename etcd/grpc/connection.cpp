@@ -1,5 +1,7 @@
 #include "etcd/grpc/connection.hpp"
 
+#include "platform/private_boost.hpp"
+
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 

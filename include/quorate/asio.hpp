@@ -1,8 +1,10 @@
 // Adapts any operation that takes a callback to Boost.Asio. `quorate.hpp` doesn't include it.
 //
-//   auto put = co_await quorate::async_operation<quorate::revision>(
-//     executor, [&](auto done) { store.put("greeting", "hello", quorate::any, std::move(done)); },
-//     boost::asio::use_awaitable);
+//   auto start = [&](auto done) { store.put("greeting", "hello", quorate::any, std::move(done)); };
+//   auto put = co_await quorate::async_operation<revision>(executor, start, use_awaitable);
+//
+// **Name lambdas and aggregates before a `co_await` expression.** GCC 12 copies such temporaries
+// bitwise, so a string in them frees an invalid pointer.
 #pragma once
 
 #include <boost/asio/associated_executor.hpp>
@@ -11,6 +13,7 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/prefer.hpp>
 #include <quorate/client.hpp>
+#include <quorate/durable.hpp>
 #include <quorate/result.hpp>
 
 #include <memory>
@@ -43,6 +46,19 @@ auto async_operation(Executor fallback, Start start, Token&& token) {
   };
   return asio::async_initiate<Token, void(result<T>)>(initiate, token, std::move(fallback),
                                                       std::move(start));
+}
+
+/// Sends a request through a `durable_entities` or a `service::service_client`, which must outlive
+/// the start of the operation. `token` is any completion token, such as a move-only callback.
+template <class Executor, class Sender, class Message, class Token, class... Listed>
+auto async_request(Executor fallback, const Sender& sender, entity_ref<Listed...> receiver,
+                   Message message, request_options options, Token&& token) {
+  auto start = [&sender, to = std::move(receiver), sent = std::move(message),
+                settings = std::move(options)](client::callback<reply_to<Message>> done) {
+    sender.request(to, sent, settings, std::move(done));
+  };
+  return async_operation<reply_to<Message>>(std::move(fallback), std::move(start),
+                                            std::forward<Token>(token));
 }
 
 } // namespace quorate

@@ -1,9 +1,11 @@
 // Adapts any operation that takes a callback to `co_await`. Needs C++20; `quorate.hpp` doesn't
 // include it.
 //
-//   auto put = co_await quorate::awaitable<quorate::revision>(on_my_loop, [&](auto done) {
-//     store.put("greeting", "hello", quorate::any, std::move(done));
-//   });
+//   auto start = [&](auto done) { store.put("greeting", "hello", quorate::any, std::move(done)); };
+//   auto put = co_await quorate::awaitable<quorate::revision>(on_my_loop, start);
+//
+// **Name lambdas before a `co_await` expression.** GCC 12 copies a temporary lambda bitwise, so a
+// captured string frees an invalid pointer.
 #pragma once
 
 #include <quorate/client.hpp>

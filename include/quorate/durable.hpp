@@ -34,6 +34,14 @@ namespace quorate {
 
 class entity_database;
 
+namespace detail {
+
+/// Passes `failure` to `done` on a thread of the library, as a refused request does.
+QUORATE_EXPORT void post_failure(const client& store, error failure,
+                                 std::function<void(error)> done);
+
+} // namespace detail
+
 /// Options of `durable_entities::join`.
 struct durable_options {
   /// The options of the underlying shard set, whose hash is always `shard_hash::mixed`.
@@ -159,6 +167,10 @@ public:
   /// Joins only to send requests, which also works with a remote client. The process uses the
   /// hosts' shard count, and follows when it changes; `shard_count` applies only while the set has
   /// none. Errors: those of `shards::join`.
+  ///
+  /// A process may connect many times, also before or after it joins as a host. The handles share
+  /// their connections, and none delays the host's hand-off. A handle's requests continue after its
+  /// destruction while other handles of the set exist.
   static result<durable_entities> connect(const client& store, const std::string& name,
                                           std::uint32_t shard_count = shards_options{}.count);
 

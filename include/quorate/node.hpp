@@ -28,6 +28,12 @@ class actor_system;
 
 namespace quorate {
 
+/// By default, the first stored procedure or durable request installs handlers for six fatal
+/// signals, so that a call which crashes its process isn't retried elsewhere. This function
+/// prevents that for the whole process. Call it before the node starts if faults are normal, as in
+/// a JVM.
+QUORATE_EXPORT void disable_fatal_signal_handlers() noexcept;
+
 /// A node of a cluster whose other nodes are in other processes, and everything it needs: storage,
 /// threads, a port. Nodes with the same `initial_nodes` found their cluster together; any other
 /// joins by itself, as soon as it reaches one by its `seeds`.
@@ -45,10 +51,10 @@ namespace quorate {
 /// from it then answer `shutting_down`. Both wait, so neither is for an actor; docs/embedding.md,
 /// Callbacks, has what that means for functions that are handed over.
 ///
-/// **The process stays the service's.** quorate handles no termination signal. The first run of a
-/// stored procedure installs handlers for six fatal signals, which then call the program's earlier
-/// handlers (docs/procedures.md). quorate's threads block signals; so do threads and processes that
-/// a callback starts, unless it changes that. Relative paths are those of the moment of `start`.
+/// **The process stays the service's.** quorate handles no termination signal; for fatal signals,
+/// see `disable_fatal_signal_handlers`. quorate's threads block signals; so do threads and
+/// processes that a callback starts, except in a job's handler (docs/embedding.md). Relative paths
+/// are those of the moment of `start`.
 /// After the destructor, no thread and no open file is left.
 /// `exit` ends a running node first. Don't make a `node` a static object: what it uses goes before
 /// it does. Let `main` have it.
@@ -118,12 +124,17 @@ public:
   /// disk doesn't answer. Errors: `deadline_exceeded`, and then it is killed; `shutting_down` if it
   /// ended before.
   ///
-  /// The process's shards are handed off first, which waits for their callbacks for up to
+  /// First the queue workers stop taking jobs, and the running jobs get `node_options::deadline` to
+  /// finish. If a job is abandoned, and will run again, the result is `deadline_exceeded`.
+  ///
+  /// The process's shards are handed off next, which waits for their callbacks for up to
   /// `shards_options::patience`. If a callback or an exit handler fails, here or in an earlier
   /// `shards::drain` or destructor, the node still stops, and the result is `deadline_exceeded`. If
   /// other processes have been calling its shards, the node then tells them which calls to resend
   /// to the new owners, and waits about a second at most for that.
   result<void> stop();
+  /// Likewise, but the running jobs get `job_timeout`.
+  result<void> stop(std::chrono::milliseconds job_timeout);
 
   /// What the node says of itself; if it has ended without being asked to, that it halted, and why.
   /// Errors: `deadline_exceeded`, `shutting_down`.

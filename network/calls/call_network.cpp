@@ -1,6 +1,7 @@
 #include "network/calls/call_network.hpp"
 
 #include "network/calls/call_socket.hpp"
+#include "platform/private_boost.hpp"
 #include "platform/signal_blocker.hpp"
 #include "platform/sockets.hpp"
 #include "platform/task_thread.hpp"

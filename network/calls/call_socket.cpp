@@ -1,5 +1,6 @@
 #include "network/calls/call_socket.hpp"
 
+#include "platform/private_boost.hpp"
 #include "platform/sockets.hpp"
 
 #include <boost/asio/post.hpp>

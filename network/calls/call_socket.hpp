@@ -3,6 +3,7 @@
 
 #include "messages/wire.hpp"
 #include "network/calls/call_connection.hpp"
+#include "platform/private_boost.hpp"
 #include "platform/watched_socket.hpp"
 #include "runtime/sharding/calls/sent_calls.hpp"
 #include "runtime/wire/link.hpp"

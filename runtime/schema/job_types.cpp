@@ -31,6 +31,10 @@ void adopt_json_form(layout& local, const layout& sender) {
     local.number = sender.number;
   local.is_absent = false;
   auto& members = local.members;
+  if (is_protobuf(local)) { // The sender's schema converts to bytes, which each release can read.
+    members = sender.members;
+    return;
+  }
   for (auto& member : members)
     member.is_absent = true;
   for (std::size_t i = 0; i < sender.members.size(); ++i) {
@@ -47,7 +51,7 @@ void adopt_json_form(layout& local, const layout& sender) {
 
 result<layout> layout_for_sender(const detail::type_description& type, std::string_view sent,
                                  const std::string& subject) {
-  auto local = parse_layout(type.layout);
+  auto local = parse_layout(type);
   if (sent.empty() || sent == type.layout)
     return local;
   const auto sender = parse_layout(sent);

@@ -1,5 +1,7 @@
 #include "runtime/schema/layout.hpp"
 
+#include "runtime/schema/protobuf_merge.hpp"
+
 #include <algorithm>
 #include <charconv>
 
@@ -52,6 +54,14 @@ bool parse_member(std::string_view& text, layout& out, std::size_t depth) {
   return consume(text, ')');
 }
 
+void set_layout_finder(layout& type, detail::layout_finder finder) {
+  if (is_protobuf(type))
+    type.find_layout = finder;
+  else
+    for (auto& member : type.members)
+      set_layout_finder(member, finder);
+}
+
 // -- merging --------------------------------------------------------------------------------------
 
 bool may_have_enumerators(const layout& type) {
@@ -87,6 +97,8 @@ public:
     }
     if (current.kind == layout_kind::unknown)
       return true;
+    if (is_protobuf(recorded) || is_protobuf(current))
+      return merge_protobuf(recorded, current);
     if (!merge_number(recorded, current))
       return fail("has changed from " + summary_of(recorded) + " to " + summary_of(current));
     const bool is_extensible = may_have_enumerators(recorded)
@@ -103,8 +115,18 @@ public:
   }
 
 private:
+  bool merge_protobuf(layout& recorded, const layout& current) {
+    if (is_protobuf(recorded) != is_protobuf(current))
+      return fail("has changed between a protobuf message and another type");
+    auto merged = protobuf::merge_schemas(recorded, current);
+    if (!merged)
+      return fail(merged.error().message);
+    recorded.members = std::move(*merged);
+    return true;
+  }
+
   bool merge_number(layout& recorded, const layout& current) const {
-    if (recorded.kind != current.kind)
+    if (recorded.kind != current.kind || is_raw_json(recorded) != is_raw_json(current))
       return false;
     if (recorded.kind == layout_kind::recursion || recorded.kind == layout_kind::enumerator)
       return recorded.number == current.number;
@@ -195,9 +217,38 @@ bool is_integer(layout_kind kind) noexcept {
          || kind == layout_kind::signed_integer || kind == layout_kind::unsigned_integer;
 }
 
+bool is_plain_string(const layout& type) noexcept {
+  return type.kind == layout_kind::string && !is_raw_json(type) && !is_protobuf(type);
+}
+
+bool is_raw_json(const layout& type) noexcept {
+  return type.kind == layout_kind::string && type.detail == fields::json_detail;
+}
+
+bool is_protobuf(const layout& type) noexcept {
+  return type.kind == layout_kind::string && !type.members.empty();
+}
+
+std::string unescape_member_name(std::string name) {
+  for (auto at = name.find('%'); at != name.npos; at = name.find('%', at + 1)) {
+    const auto digits = name.substr(at + 1, name[at + 1] < '3' ? 3 : 2);
+    unsigned code = 0;
+    std::from_chars(digits.data(), digits.data() + digits.size(), code);
+    name.replace(at, digits.size() + 1, 1, static_cast<char>(code));
+  }
+  return name;
+}
+
 layout parse_layout(std::string_view text) {
   layout out;
   return parse_member(text, out, 0) && text.empty() ? out : layout{};
+}
+
+layout parse_layout(const detail::type_description& type) {
+  auto out = parse_layout(type.layout);
+  if (type.find_layout != nullptr)
+    set_layout_finder(out, type.find_layout);
+  return out;
 }
 
 std::string to_text(const layout& type) {

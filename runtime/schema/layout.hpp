@@ -5,6 +5,7 @@
 // Thread safety: values, and functions without shared state. All functions accept any input.
 #pragma once
 
+#include "quorate/durable/description.hpp"
 #include "quorate/result.hpp"
 
 #include <cstddef>
@@ -57,10 +58,23 @@ struct layout { // NOLINT(misc-no-recursion)
   std::vector<std::string> names{}; ///< All names that the member has had, the latest last.
   bool is_added = false;            ///< The field was appended after the version's first use.
   bool is_absent = false;           ///< The host that joined last lacks the member.
+
+  /// Is set for a protobuf message of this process, and isn't part of the text.
+  quorate::detail::layout_finder find_layout = nullptr;
 };
+
+/// Each type of the kind `string` is one of these. A `blob` is a plain string.
+bool is_plain_string(const layout& type) noexcept;
+bool is_raw_json(const layout& type) noexcept;
+bool is_protobuf(const layout& type) noexcept; ///< See protobuf_layout.hpp.
+
+/// A layout writes other characters than those of identifiers as `%` and a decimal number.
+std::string unescape_member_name(std::string name);
 
 /// A malformed text describes an unknown type.
 layout parse_layout(std::string_view text);
+/// Parses the layout of a type of this process.
+layout parse_layout(const detail::type_description& type);
 std::string to_text(const layout& type);
 
 /// Who uses a layout. A caller's integers may be narrower, because decoding checks their range.

@@ -1,6 +1,8 @@
 #include "runtime/schema/layout_json.hpp"
 
 #include "runtime/base/utf8.hpp"
+#include "runtime/schema/json_output.hpp"
+#include "runtime/schema/protobuf_json.hpp"
 #include "runtime/schema/stored_type.hpp"
 #include "runtime/schema/text_forms.hpp"
 
@@ -12,19 +14,6 @@ namespace quorate::durable {
 
 namespace {
 
-constexpr std::size_t json_bytes_max = std::size_t{64} << 20;
-
-/// A layout writes other characters than those of identifiers as `%` and a decimal number.
-std::string unescape_member_name(std::string name) {
-  for (auto at = name.find('%'); at != name.npos; at = name.find('%', at + 1)) {
-    const auto digits = name.substr(at + 1, name[at + 1] < '3' ? 3 : 2);
-    unsigned code = 0;
-    std::from_chars(digits.data(), digits.data() + digits.size(), code);
-    name.replace(at, digits.size() + 1, 1, static_cast<char>(code));
-  }
-  return name;
-}
-
 // NOLINTBEGIN(misc-no-recursion): up to `layout_depth_max`.
 
 /// Prints a framed value.
@@ -32,6 +21,7 @@ class json_printer {
 public:
   json_printer(std::string_view encoded, json_form form)
     : in_(encoded),
+      form_(form),
       is_for_api_(form == json_form::api || form == json_form::job),
       names_enumerators_(form != json_form::inspection),
       is_for_job_(form == json_form::job) {
@@ -45,7 +35,8 @@ public:
 
   error failure() const {
     return make_error(errc::invalid_argument,
-                      (path_.empty() ? "The value " : "The field '" + path_ + "' ") + problem_);
+                      (path_.empty() ? "The value " : "The field '" + path_ + "' ")
+                        + (problem_.empty() ? "has a type that JSON can't express." : problem_));
   }
 
 private:
@@ -71,7 +62,7 @@ private:
     case layout_kind::float64:
       return print_number<double>();
     case layout_kind::string:
-      return in_.text(text) && append_quoted(is_blob(*type) ? encode_base64(text) : text);
+      return in_.text(text) && print_text(*type, text);
     case layout_kind::optional:
       return in_.number(number) && (number == 0 ? append("null") : print_present(type.member(0)));
     case layout_kind::variant:
@@ -93,6 +84,15 @@ private:
       break;
     }
     return false;
+  }
+
+  bool print_text(const layout& type, const std::string& text) {
+    if (is_raw_json(type))
+      return append_json_value(out_, text.empty() ? "null" : text) || fail("isn't valid JSON.");
+    if (!is_protobuf(type))
+      return append_quoted(is_blob(type) ? encode_base64(text) : text);
+    const auto json = protobuf::to_json(type, text, form_);
+    return json ? append(json->c_str()) : fail(json.error().message);
   }
 
   bool print_present(const layout_cursor& type) {
@@ -181,19 +181,9 @@ private:
   }
 
   bool append_quoted(std::string_view text) {
-    constexpr const char* hex = "0123456789abcdef";
-    const bool is_text = base::is_utf8(text);
-    if (is_for_job_ && !is_text)
-      return fail("isn't UTF-8, which JSON requires. Use quorate::blob for binary data.");
-    out_ += '"';
-    for (const char each : text) {
-      const auto byte = static_cast<unsigned char>(each);
-      if (byte < ' ' || each == '"' || each == '\\' || (byte > '~' && !is_text))
-        out_ += {'\\', 'u', '0', '0', hex[byte >> 4], hex[byte & 15]};
-      else
-        out_ += each;
-    }
-    return append("\"");
+    append_json_string(out_, text);
+    return !is_for_job_ || base::is_utf8(text)
+           || fail("isn't UTF-8, which JSON requires. Use quorate::blob for binary data.");
   }
 
   bool append(const char* text) {
@@ -201,18 +191,19 @@ private:
     return true;
   }
 
-  bool fail(const char* problem) {
+  bool fail(std::string_view problem) {
     problem_ = problem;
     return false;
   }
 
   fields::reader in_;
+  const json_form form_;
   const bool is_for_api_;
   const bool names_enumerators_;
   const bool is_for_job_;
   std::string out_;
-  const char* problem_ = "has a type that JSON can't express.";
-  std::string path_; ///< The field that has failed.
+  std::string problem_; ///< Empty after a failure: the layout doesn't describe the value.
+  std::string path_;    ///< The field that has failed.
 };
 
 // NOLINTEND(misc-no-recursion)
@@ -264,9 +255,9 @@ std::vector<std::string> json_aliases_of(const layout_cursor& type, std::size_t 
 
 bool is_json_object(const layout_cursor& container) {
   const auto pair = container.member(0);
-  const auto key_kind = pair.member(0)->kind;
+  const auto& key = *pair.member(0);
   return (container->number & layout::map_flag) != 0
-         && (key_kind == layout_kind::string || is_integer(key_kind));
+         && (is_plain_string(key) || is_integer(key.kind));
 }
 
 } // namespace quorate::durable

@@ -62,7 +62,7 @@ stored_type::stored_type(const detail::type_description& type)
 
 stored_type::stored_type(const detail::type_description& type, layout recorded)
   : description_(&type),
-    local_(parse_layout(type.layout)),
+    local_(parse_layout(type)),
     recorded_(std::move(recorded)),
     original_(original_layout(recorded_)),
     is_original_(have_same_fields(original_, local_)),

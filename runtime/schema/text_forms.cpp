@@ -31,7 +31,7 @@ bool is_timestamp(const layout& type) noexcept {
 }
 
 bool is_blob(const layout& type) noexcept {
-  return type.kind == layout_kind::string && type.detail == fields::blob_detail;
+  return is_plain_string(type) && type.detail == fields::blob_detail;
 }
 
 std::string format_rfc3339(std::int64_t unix_us) {

@@ -1,6 +1,7 @@
 #include "service/durable/event_text.hpp"
 
 #include "platform/json_text.hpp"
+#include "service/service_client.hpp"
 #include "web/ascii.hpp"
 
 #include <algorithm>
@@ -60,22 +61,17 @@ result<std::uint64_t> first_cursor(std::string_view last_event_id, std::string_v
 }
 
 result<event_batch> to_events(std::string_view json, std::uint64_t cursor) {
-  const auto invalid = [] {
-    return make_error(
-      errc::handler_failed,
-      "A stream's handler must return events in ascending order, after the cursor.");
-  };
   if (json.substr(0, 1) != "[")
-    return invalid();
+    return unordered_events_error();
   event_batch out{{}, cursor};
   platform::json_parts events{json};
   for (auto event = events.next(); !event.empty(); event = events.next()) {
     if (event.front() != '[')
-      return invalid();
+      return unordered_events_error();
     platform::json_parts parts{event};
     const auto id = whole_number_in(parts.next());
     if (!id || *id <= out.last_cursor)
-      return invalid();
+      return unordered_events_error();
     out.last_cursor = *id;
     out.text.append("id: ").append(std::to_string(*id)).append("\ndata: ");
     out.text.append(parts.next()).append("\n\n");

@@ -34,15 +34,21 @@ bool open_waits::slot::is_stopped() const {
   return is_stopped_;
 }
 
-std::shared_ptr<open_waits::slot> open_waits::open(web::exchange& client) {
-  std::unique_lock lock{mutex_};
+std::shared_ptr<open_waits::slot> open_waits::open() {
+  const std::lock_guard guard{mutex_};
   if (slots_.size() >= slots_max_)
     return nullptr;
   auto out = std::make_shared<slot>(shared_from_this());
   out->position_ = slots_.emplace(slots_.end(), out);
   out->is_stopped_ = is_closed_;
   update_gauge();
-  lock.unlock();
+  return out;
+}
+
+std::shared_ptr<open_waits::slot> open_waits::open(web::exchange& client) {
+  auto out = open();
+  if (out == nullptr)
+    return nullptr;
   client.on_disconnect([weak = std::weak_ptr{out}] {
     if (const auto opened = weak.lock())
       opened->stop();

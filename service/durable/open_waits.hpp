@@ -1,5 +1,5 @@
-// The streams and the waiting requests of the entities' port. Bounds their number, and ends their
-// waits when a client disconnects or the port stops.
+// The streams and the waiting requests of the entities' port, or of a `service_client`. Bounds
+// their number, and ends their waits when a client disconnects or the port stops.
 //
 // Thread safety: all methods may be called from any thread, and none blocks.
 #pragma once
@@ -54,6 +54,8 @@ public:
   }
 
   /// Returns null if all slots are taken.
+  std::shared_ptr<slot> open();
+  /// Likewise, and stops the slot when `client` disconnects.
   std::shared_ptr<slot> open(web::exchange& client);
   /// Stops all slots, also those that are opened later.
   void close();

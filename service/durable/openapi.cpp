@@ -43,6 +43,7 @@ std::string to_path_segment(const std::string& name) {
   std::string out;
   for (const char each : name)
     out += detail::is_identifier_character(each) || each == '-'
+               || (each == '.' && name.front() != '.')
              ? std::string{each}
              : '%' + platform::hex_digits(static_cast<unsigned char>(each));
   return out;

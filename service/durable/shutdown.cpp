@@ -3,7 +3,6 @@
 #include "platform/signal_blocker.hpp"
 #include "platform/task_thread.hpp"
 
-#include <algorithm>
 #include <cstdlib>
 #include <future>
 #include <string>
@@ -14,17 +13,20 @@ namespace quorate::service {
 
 namespace {
 
-/// Exits the process unless `step` returns in time. A thread can't be killed, and the objects that
-/// it uses can't be destroyed, so no destructor runs. `awaited` is the subject of the message.
+/// With `may_exit`, exits the process unless `step` returns in time. A thread can't be killed, and
+/// the objects that it uses can't be destroyed, so no destructor runs. `awaited` is the subject of
+/// the message.
 template <class Step>
-void run_or_exit(application& app, std::chrono::milliseconds timeout, const char* awaited,
-                 const Step& step) {
+void run_or_exit(application& app, std::chrono::milliseconds timeout, bool may_exit,
+                 const char* awaited, const Step& step) {
   platform::task_thread watchdog;
-  watchdog.run_after(timeout, [&app, awaited] {
+  watchdog.run_after(timeout, [&app, may_exit, awaited] {
     constexpr std::chrono::milliseconds log_flush_time{200};
     app.log().failed("shutdown", make_error(errc::deadline_exceeded,
-                                            std::string{awaited}
-                                              + " hasn't returned in time. The process exits."));
+                                            std::string{awaited} + " hasn't returned in time."
+                                              + (may_exit ? " The process exits." : "")));
+    if (!may_exit)
+      return;
     app.log().stopped(app.node().stop());
     std::this_thread::sleep_for(log_flush_time);
     std::_Exit(EXIT_FAILURE);
@@ -58,17 +60,17 @@ std::vector<std::future<void>> drain_workers(application& app, std::chrono::mill
 
 } // namespace
 
-void stop_service_parts(application& app, std::chrono::milliseconds patience, service_parts parts) {
+void stop_service_parts(application& app, std::chrono::milliseconds patience, bool may_exit,
+                        service_parts parts) {
   constexpr std::chrono::seconds close_time{5};
-  constexpr std::chrono::milliseconds patience_max = std::chrono::hours{24 * 365};
-  patience = std::min(patience, patience_max); // The sums below mustn't overflow.
+  patience = bounded_timeout(patience);
   if (parts.server != nullptr)
-    run_or_exit(app, parts.server->drain_timeout() + patience, "The authorizer",
+    run_or_exit(app, parts.server->drain_timeout() + patience, may_exit, "The authorizer",
                 [&] { parts.server.reset(); });
   auto drains = drain_workers(app, patience, parts.workers);
   for (auto& set : parts.sets)
     set.drain();
-  run_or_exit(app, close_time + patience, "A handler or callback", [&] {
+  run_or_exit(app, close_time + patience, may_exit, "A handler or callback", [&] {
     drains.clear();
     parts.workers.clear();
     parts.sets.clear();

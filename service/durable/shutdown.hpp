@@ -7,6 +7,7 @@
 #include <quorate/durable.hpp>
 #include <quorate/queue.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <deque>
 #include <memory>
@@ -19,8 +20,15 @@ struct service_parts {
   std::unique_ptr<entity_server> server;
 };
 
+/// Limits a timeout to a year, so that sums and deadlines can't overflow.
+inline std::chrono::milliseconds bounded_timeout(std::chrono::milliseconds timeout) {
+  return std::clamp<std::chrono::milliseconds>(timeout, {}, std::chrono::hours{24 * 365});
+}
+
 /// Drains the port, lets the running jobs finish or time out, and hands off all sets. If other user
-/// code then outlasts `patience`, stops the node, and exits the process with code 1.
-void stop_service_parts(application& app, std::chrono::milliseconds patience, service_parts parts);
+/// code then outlasts `patience`, logs that; with `may_exit`, also stops the node, and exits the
+/// process with code 1.
+void stop_service_parts(application& app, std::chrono::milliseconds patience, bool may_exit,
+                        service_parts parts);
 
 } // namespace quorate::service

@@ -1,5 +1,4 @@
 find_package(Boost REQUIRED COMPONENTS program_options)
-find_package(nlohmann_json 3 REQUIRED)
 
 # The pure parts of the load program: nothing of CAF, so they are tested where no actors are built,
 # too.

@@ -14,6 +14,32 @@ quorate_test(NAME durable_handler_tests SOURCES database_api_test.cpp database_h
 quorate_add_test(NAME durable.an_unlisted_message_is_one_compile_error
                  COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/unlisted_message_test" "${CMAKE_CXX_COMPILER}")
 
+set(types_sources codec_test.cpp existing_types_test.cpp)
+set(types_libraries nlohmann_json::nlohmann_json)
+if(TARGET protobuf::protoc)
+  foreach(name bank legacy)
+    set(to "${CMAKE_CURRENT_BINARY_DIR}/generated/tests/durable/${name}")
+    add_custom_command(
+      OUTPUT "${to}.pb.cc" "${to}.pb.h" DEPENDS ${name}.proto VERBATIM
+      COMMAND protobuf::protoc -I "${PROJECT_SOURCE_DIR}" --cpp_out generated "${CMAKE_CURRENT_SOURCE_DIR}/${name}.proto")
+    list(APPEND test_messages "${to}.pb.cc")
+  endforeach()
+  file(MAKE_DIRECTORY "${CMAKE_CURRENT_BINARY_DIR}/generated")
+  add_library(quorate_test_messages STATIC ${test_messages})
+  set_target_properties(quorate_test_messages PROPERTIES UNITY_BUILD OFF)
+  target_compile_features(quorate_test_messages PRIVATE cxx_std_17)
+  target_compile_options(quorate_test_messages PRIVATE -w -O0)
+  target_include_directories(quorate_test_messages SYSTEM PUBLIC "${CMAKE_CURRENT_BINARY_DIR}/generated"
+                             $<TARGET_PROPERTY:protobuf::libprotobuf,INTERFACE_INCLUDE_DIRECTORIES>)
+  # Private, because protobuf may add -pthread, which is incompatible with the precompiled CAF header.
+  target_link_libraries(quorate_test_messages PRIVATE protobuf::libprotobuf)
+  list(APPEND types_sources protobuf_api_test.cpp protobuf_evolution_test.cpp protobuf_json_test.cpp ../support/json_schema.cpp)
+  list(APPEND types_libraries quorate_test_messages)
+endif()
+quorate_test(NAME service_types_tests SOURCES ${types_sources} ACTORS LIBRARIES ${types_libraries})
+quorate_add_test(NAME durable.a_json_document_without_its_codec_is_a_compile_error
+                 COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/missing_codec_test" "${CMAKE_CXX_COMPILER}")
+
 # The remaining tests start real processes.
 find_package(Python3 COMPONENTS Interpreter)
 if(NOT TARGET quorate_ledger OR NOT TARGET quorate_app OR NOT QUORATE_BUILD_ROCKSDB OR NOT Python3_FOUND)

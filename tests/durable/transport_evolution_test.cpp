@@ -67,7 +67,7 @@ struct release {
     collect_names(schema, names);
   }
   detail::json_type json_type() const {
-    return {&description, [](std::string_view x) { return std::optional{std::string{x}}; }};
+    return {&description, [](std::string_view x) { return result<std::string>{std::string{x}}; }};
   }
 
   schema_node schema;

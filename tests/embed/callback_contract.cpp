@@ -283,9 +283,9 @@ std::map<std::size_t, std::string> find_callback_functions(const std::string& te
 }
 
 void all_callback_methods_are_tested() {
-  // Two private parts of `request`, and the arguments of `on_wait` and `on_start`.
-  std::multiset<std::string> listed{"durable send", "durable decoding", "durable void",
-                                    "durable void"};
+  // Three private parts of `request`, and the arguments of `on_wait` and `on_start`.
+  std::multiset<std::string> listed{"durable send", "durable decoding", "durable post_failure",
+                                    "durable void", "durable void"};
   for (const auto& method : async_methods)
     listed.insert(method.name);
   const std::set<std::string> adapters{"asio", "coroutine", "in_actor"}; // They create callbacks.

@@ -10,7 +10,7 @@ namespace {
 int run(const std::string& wanted) {
   for (const auto& some :
        {callback_tests(), shutdown_tests(), memory_leak_tests(), object_lifetime_tests(),
-        process_environment_tests(), callback_contract_tests(), startup_tests()})
+        process_environment_tests(), callback_contract_tests(), signal_tests(), startup_tests()})
     if (const auto found = some.find(wanted); found != some.end()) {
       found->second();
       return 0;

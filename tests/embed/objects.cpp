@@ -210,12 +210,22 @@ void callbacks_exit_their_threads() {
   EXPECT(n.stop());
 }
 
+/// A server's threads live longer than the node that they have started or used.
+void another_thread_destroys_the_node() {
+  auto n = std::make_unique<node>(start_single_node());
+  EXPECT(n->status() && n->wait_until_joined(1min));
+  EXPECT(shards::join(n->client(), "set", {}));
+  n->subscribe([](const membership_event&) {}, subscription_options{});
+  std::async(std::launch::async, [&] { n.reset(); }).get();
+}
+
 } // namespace
 
 test_registry object_lifetime_tests() {
   return {{"destructor_waits_for_callback", destructor_waits_for_callback},
           {"callback_destroys_own_object", callback_destroys_own_object},
           {"destroy_each_others_objects", callbacks_destroy_each_other},
+          {"another_thread_destroys_the_node", another_thread_destroys_the_node},
           {"callbacks_exit_their_threads", callbacks_exit_their_threads}};
 }
 

@@ -26,6 +26,7 @@ test_registry memory_leak_tests();
 test_registry object_lifetime_tests();
 test_registry process_environment_tests();
 test_registry callback_contract_tests();
+test_registry signal_tests();
 test_registry startup_tests();
 
 #define EXPECT(...)                                                                                \

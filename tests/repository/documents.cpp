@@ -72,7 +72,8 @@ bool looks_like_file_path(const std::string& token, const source_tree_names& kno
 }
 
 bool is_third_party_name(const std::string& token) {
-  return starts_with(token, "std::") || starts_with(token, "caf::");
+  return starts_with(token, "std::") || starts_with(token, "caf::") || starts_with(token, "boost::")
+         || starts_with(token, "nlohmann::");
 }
 
 /// Returns a message if the token names something that doesn't exist, or else an empty string.

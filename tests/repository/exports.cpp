@@ -119,9 +119,12 @@ private:
 
 /// Lines of the preprocessor blanked out.
 std::string without_directives(std::string text) {
+  bool is_continued = false;
   for (std::size_t i = 0; i < text.size();) {
     const auto end = std::min(text.find('\n', i), text.size());
-    if (text[i] == '#')
+    const bool is_directive = is_continued || text[i] == '#';
+    is_continued = is_directive && text[end - 1] == '\\';
+    if (is_directive)
       std::fill(text.begin() + static_cast<std::ptrdiff_t>(i),
                 text.begin() + static_cast<std::ptrdiff_t>(end), ' ');
     i = end + 1;

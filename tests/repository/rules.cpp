@@ -171,6 +171,11 @@ bool may_include_library(const std::string& path, std::string_view header) {
     return header == "boost/program_options.hpp";
   if (path == "include/quorate/asio.hpp")
     return starts_with(header, "boost/asio/");
+  if (path == "include/quorate/nlohmann_json.hpp")
+    return header == "nlohmann/json.hpp";
+  if (path == "include/quorate/protobuf.hpp"
+      || starts_with(path, "include/quorate/durable/protobuf_"))
+    return starts_with(header, "google/protobuf/");
   return module != "include" && module != "messages";
 }
 

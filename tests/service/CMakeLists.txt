@@ -12,7 +12,7 @@ quorate_test(
           monitor_test.cpp node_service_test.cpp readiness_test.cpp render_test.cpp
           sampler_test.cpp situations.cpp log_filters_test.cpp diagnostics_log_test.cpp health_test.cpp
           entity_server_test.cpp event_text_test.cpp field_reader_test.cpp json_apis_test.cpp openapi_test.cpp queue_server_test.cpp
-          rolling_upgrade_test.cpp
+          rolling_upgrade_test.cpp running_service_test.cpp
           ../support/json_schema.cpp ../network/network.cpp ../network/raw_peer.cpp ../support/http_client.cpp
   ACTORS
   LIBRARIES quorate_service nlohmann_json::nlohmann_json)

@@ -8,4 +8,4 @@ quorate_test(
           served.cpp ../support/http_client.cpp ../network/files.cpp
   ACTORS
   LIBRARIES quorate_web)
-target_include_directories(web_tests SYSTEM PRIVATE "${QUORATE_BOOST_INCLUDE_DIR}")
+target_include_directories(web_tests SYSTEM PRIVATE ${quorate_boost_includes})

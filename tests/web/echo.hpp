@@ -1,6 +1,7 @@
 // A fake HTTP/2 implementation that echoes its input.
 #pragma once
 
+#include "platform/private_boost.hpp"
 #include "web/http2_handoff.hpp"
 #include "web/server_context.hpp"
 

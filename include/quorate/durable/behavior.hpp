@@ -31,6 +31,11 @@ struct is_event_list : std::false_type {};
 template <class Event>
 struct is_event_list<event_list<Event>> : std::true_type {};
 
+/// Whether a stream's message has its cursor, as a field or behind protobuf's accessor.
+template <class Message>
+inline constexpr bool has_cursor = std::is_same_v<
+  std::decay_t<std::invoke_result_t<decltype(&Message::cursor), const Message&>>, std::uint64_t>;
+
 /// A `durable_behavior` without its types.
 struct durable_program {
   /// A tagged value, and the index of its type in `states` or `messages`.
@@ -59,8 +64,9 @@ struct durable_program {
 
   template <class T>
   static const type_description* type_of() {
-    static_assert(fields::has_schema<T>::value,
-                  "quorate: a durable entity's state and messages need QUORATE_SCHEMA.");
+    static_assert(
+      fields::is_named<T>(),
+      "quorate: a durable entity's state and messages need QUORATE_SCHEMA, or a codec with a name (docs/types.md).");
     return &description_of<T>();
   }
 
@@ -134,10 +140,9 @@ public:
   /// after the cursor, or waits for them. An empty list ends the stream.
   template <class Message, class Handler>
   durable_behavior& stream(Handler handler) {
-    static_assert(std::is_same_v<decltype(Message::cursor),
-                                 std::uint64_t> && detail::is_event_list<reply_to<Message>>::value,
+    static_assert(detail::has_cursor<Message> && detail::is_event_list<reply_to<Message>>::value,
                   "quorate: a stream's message needs the field `std::uint64_t cursor`, and "
-                  "`using reply = quorate::event_list<...>`.");
+                  "`using reply = quorate::event_list<...>` or that reply in QUORATE_PROTOBUF.");
     add_handler<Message, detail::message_handler_kind::stream>(std::move(handler));
     return expose<Message>();
   }

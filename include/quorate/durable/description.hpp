@@ -6,6 +6,7 @@
 #pragma once
 
 #include <quorate/durable/schema.hpp>
+#include <quorate/durable/type_checks.hpp>
 
 #include <algorithm>
 #include <climits>
@@ -24,6 +25,9 @@
 
 namespace quorate::detail {
 
+/// Returns the layout of the protobuf message with a full name, or nothing if the program lacks it.
+using layout_finder = std::string (*)(const std::string& name);
+
 /// A state, message or reply without its C++ type.
 struct type_description {
   std::string tag{};
@@ -40,12 +44,25 @@ struct type_description {
     std::string_view required{}; ///< The arguments of `QUORATE_REQUIRED`.
   };
   std::vector<declaration> structs{}; ///< With the indexes of `defaults`.
+
+  /// The containers that have more data than their elements: each name, and what isn't stored.
+  std::map<std::string, std::string> incomplete_containers{};
+  layout_finder find_layout = nullptr; ///< For the content of a `google.protobuf.Any`.
 };
 
 // -- names, from the compiler's signature of a function -------------------------------------------
 
 constexpr bool is_identifier_character(char x) noexcept {
   return x == '_' || (x >= '0' && x <= '9') || (x >= 'a' && x <= 'z') || (x >= 'A' && x <= 'Z');
+}
+
+inline std::string escape_member_name(std::string_view name) {
+  std::string out;
+  for (const char each : name)
+    out += is_identifier_character(each) || each == '.'
+             ? std::string{each}
+             : '%' + std::to_string(static_cast<unsigned char>(each));
+  return out;
 }
 
 /// Returns the identifier at the end of `text`, or nothing if a number is there.
@@ -84,46 +101,6 @@ inline constexpr std::string_view enumerator_name<
 #pragma GCC diagnostic pop
 
 // -- traits ---------------------------------------------------------------------------------------
-
-/// Initializes any member of the aggregate `T`, but no base class.
-template <class T, std::size_t>
-struct any_member {
-  template <class Member, class = std::enable_if_t<!std::is_base_of_v<Member, T>>>
-  operator Member() const;
-};
-template <class T>
-struct any_base {
-  template <class Base, class = std::enable_if_t<std::is_base_of_v<Base, T>>>
-  operator Base() const;
-};
-
-template <class T, class Initializers, class = void>
-inline constexpr bool takes_initializers = false;
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wconversion"
-#pragma GCC diagnostic ignored "-Wmissing-field-initializers"
-template <class T, class... Ts>
-inline constexpr bool
-  takes_initializers<T, std::tuple<Ts...>, std::void_t<decltype(T{std::declval<Ts>()...})>> = true;
-#pragma GCC diagnostic pop
-
-template <class Class, class Result>
-Class* class_of(Result (Class::*)());
-
-/// Returns true if `T` certainly has a member that its schema doesn't list.
-template <class T, std::size_t... Listed>
-constexpr bool has_unlisted_member(std::index_sequence<Listed...>) {
-  using declaring = std::remove_pointer_t<decltype(class_of(&T::quorate_fields))>;
-  if constexpr (!std::is_same_v<declaring, T>)
-    return sizeof(T) > sizeof(declaring);
-  else if constexpr (!std::is_aggregate_v<T>)
-    return false;
-  else
-    return takes_initializers<
-             T, std::tuple<
-                  any_member<T, 0>,
-                  any_member<T, Listed>...>> && !takes_initializers<T, std::tuple<any_base<T>>>;
-}
 
 /// Whether `T` is a map with unique keys.
 template <class T, class = void>
@@ -203,7 +180,13 @@ public:
   template <class T>
   std::string layout() {
     using std::to_string;
-    if constexpr (std::is_enum_v<T>) {
+    if constexpr (fields::has_codec<T>) {
+      return layout<fields::stored_as<T>>();
+    } else if constexpr (fields::is_formatted_text<T>) {
+      if (out_.find_layout == nullptr)
+        out_.find_layout = T::format::find_layout;
+      return T::format::layout();
+    } else if constexpr (std::is_enum_v<T>) {
       using number = std::underlying_type_t<T>;
       constexpr std::size_t tried = std::is_same_v<number, bool> ? 2 : 128;
       return layout<number>() + enumerators<T>(std::make_index_sequence<tried>{});
@@ -225,6 +208,11 @@ public:
     } else if constexpr (fields::is_tuple<T>::value) {
       return 'T' + members<T>({}, std::make_index_sequence<std::tuple_size_v<T>>{});
     } else if constexpr (fields::is_container<T>::value && !fields::has_schema<T>::value) {
+      static_assert(!recurses_without_struct<T>(),
+                    "quorate: a container can only contain itself through a struct. Specialize "
+                    "quorate::codec, or include quorate/nlohmann_json.hpp for nlohmann::json.");
+      if (const char* lost = unstored_part_of<T>())
+        out_.incomplete_containers.emplace(unqualified_name_of<T>(), lost);
       return 'L' + to_string((is_map<T> ? 1 : 0) + (is_unordered<T> ? 2 : 0)) + '('
              + layout<typename T::value_type>() + ')';
     } else if constexpr (std::disjunction_v<fields::has_schema<T>, has_describable_inspect<T>>) {
@@ -240,10 +228,7 @@ private:
   public:
     void add(std::string_view name, const std::string& layout) {
       text_ += text_.empty() ? "" : ",";
-      for (const char each : name)
-        text_ += is_identifier_character(each) || each == '.'
-                   ? std::string{each}
-                   : '%' + std::to_string(static_cast<unsigned char>(each));
+      text_ += escape_member_name(name);
       text_ += (name.empty() ? "" : ":") + layout;
     }
     std::string text() const {
@@ -271,12 +256,18 @@ private:
   /// Returns the name of an alternative, or of a tuple's member.
   template <class T>
   static std::string_view name_of() {
-    if constexpr (fields::has_schema<T>::value)
+    if constexpr (fields::has_named_codec<T>) {
+      static const auto* const name = new std::string{codec<T>::name()};
+      return *name;
+    } else if constexpr (fields::has_codec<T>) {
+      return fields::is_named<T>() ? name_of<fields::stored_as<T>>() : unqualified_name_of<T>();
+    } else if constexpr (fields::has_schema<T>::value) {
       return T::quorate_schema().name;
-    else if constexpr (std::is_enum_v<T> || fields::lists_fields<fields::writer, T>::value)
+    } else if constexpr (std::is_enum_v<T> || fields::lists_fields<fields::writer, T>::value) {
       return unqualified_name_of<T>();
-    else
+    } else {
       return {};
+    }
   }
 
   /// `arguments` are those of a `QUORATE_SCHEMA`, or empty.
@@ -319,7 +310,7 @@ private:
       using listed = decltype(std::declval<T&>().quorate_fields());
       constexpr std::make_index_sequence<std::tuple_size_v<listed>> each{};
       constexpr auto schema = T::quorate_schema();
-      if (is_new && has_unlisted_member<T>(each))
+      if (is_new && has_unlisted_member<T>(static_cast<const listed*>(nullptr)))
         out_.incomplete_schemas.emplace_back(schema.name);
       out = 'S' + std::to_string(schema.version) + index + members<listed>(schema.arguments, each);
     } else {

@@ -56,6 +56,24 @@ struct blob : std::string {
 
 namespace fields {
 
+/// Bytes in a format that the library can convert to JSON. `Format` provides their layout.
+template <class Format>
+struct formatted_text : std::string {
+  using format = Format;
+
+  formatted_text() = default;
+  explicit formatted_text(std::string bytes) noexcept : std::string(std::move(bytes)) {
+    // nop
+  }
+};
+
+template <class T>
+inline constexpr bool is_formatted_text = false;
+template <class Format>
+inline constexpr bool is_formatted_text<formatted_text<Format>> = true;
+template <class Format>
+struct is_text<formatted_text<Format>> : std::true_type {};
+
 template <>
 struct is_system_time<timestamp> : std::true_type {};
 template <>
@@ -64,6 +82,15 @@ struct is_text<blob> : std::true_type {};
 /// The details of these types in a layout.
 inline constexpr std::string_view timestamp_detail = "@1/1000000T";
 inline constexpr std::string_view blob_detail = "base64";
+inline constexpr std::string_view json_detail = "json";
+
+struct json_format {
+  static constexpr auto find_layout = nullptr;
+
+  static std::string layout() {
+    return "s{" + std::string{json_detail} + '}';
+  }
+};
 
 template <class T, class = void>
 inline constexpr std::string_view required_fields_of{};
@@ -72,5 +99,9 @@ inline constexpr std::string_view required_fields_of<
   T, std::void_t<decltype(T::quorate_required())>> = T::quorate_required();
 
 } // namespace fields
+
+/// A string with the text of one JSON value, which appears in JSON as that value. An empty string
+/// appears as `null`. The `codec` of a JSON library's document stores this type.
+using raw_json = fields::formatted_text<fields::json_format>;
 
 } // namespace quorate

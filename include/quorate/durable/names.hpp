@@ -29,19 +29,29 @@ namespace quorate {
 
 namespace detail {
 
-template <class Message, class = void>
-struct reply_type {
+template <class T, class Otherwise, class = void>
+struct declared_reply : Otherwise {};
+template <class T, class Otherwise>
+struct declared_reply<T, Otherwise, std::void_t<typename T::reply>> {
+  using type = typename T::reply;
+};
+struct no_reply {
   using type = void;
 };
+
+/// The reply that the message's codec, the message or its stored type declares, in this order.
+template <class Message, class = void>
+struct reply_type : declared_reply<Message, no_reply> {};
 template <class Message>
-struct reply_type<Message, std::void_t<typename Message::reply>> {
-  using type = typename Message::reply;
-};
+struct reply_type<Message, std::void_t<fields::stored_as<Message>>>
+  : declared_reply<codec<Message>,
+                   declared_reply<Message, reply_type<fields::stored_as<Message>>>> {};
 
 template <class Message>
 result<std::string> write_message(const Message& message) {
-  static_assert(fields::has_schema<Message>::value,
-                "quorate: a message to a durable entity needs QUORATE_SCHEMA.");
+  static_assert(
+    fields::is_named<Message>(),
+    "quorate: a message to a durable entity needs QUORATE_SCHEMA, or a codec with a name (docs/types.md).");
   return fields::write_tagged(message);
 }
 
@@ -54,21 +64,27 @@ constexpr void require_listed() noexcept {
 /// A type that can be read from JSON.
 struct json_type {
   const type_description* description = nullptr;
-  /// Decodes and encodes a tagged value. Returns nothing if the type rejects the value.
-  std::optional<std::string> (*normalize)(std::string_view tagged) = nullptr;
+  /// Decodes and encodes a tagged value. Errors: `invalid_argument`, if the type refuses it.
+  result<std::string> (*normalize)(std::string_view tagged) = nullptr;
 };
+
+template <class T>
+result<std::string> normalize_tagged(std::string_view tagged) {
+  std::string refusal = "A set or map has a duplicate element, or structs are nested too deeply.";
+  fields::reader in{tagged.substr(description_of<T>().tag.size())};
+  in.refusal = &refusal;
+  T value{};
+  if (!fields::visit(in, value) || in.left() != 0)
+    return make_error(errc::invalid_argument, std::move(refusal));
+  return fields::write_tagged(value).value_or(std::string{tagged});
+}
 
 template <class T>
 json_type json_type_of() {
   if constexpr (std::is_void_v<T>) {
     return {&description_of<T>()};
   } else {
-    return {&description_of<T>(), [](std::string_view tagged) -> std::optional<std::string> {
-              T value{};
-              if (!fields::read_tagged(tagged, value))
-                return std::nullopt;
-              return fields::write_tagged(value).value_or(std::string{tagged});
-            }};
+    return {&description_of<T>(), normalize_tagged<T>};
   }
 }
 

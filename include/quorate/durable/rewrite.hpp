@@ -41,14 +41,14 @@ struct rewrite_options {
 /// to a database follows as after any change. Blocks, and is safe to repeat. **Check
 /// `rewrite_outcome::failed`**, because an unreadable state doesn't stop the rewrite.
 ///
-/// Errors: `key_absent` if the set doesn't exist; `invalid_argument` if its database is missing, or
-/// `store` has already joined it; `unreachable` without a host; `feature_level_too_low` for a host
+/// Errors: `key_absent` if the set doesn't exist; `invalid_argument` if its database is missing;
+/// `unreachable` without a host; `feature_level_too_low` for a host
 /// of 0.5.0 or earlier; `precondition_failed` if the set was attached or detached meanwhile;
 /// `memory_full`; those of `durable_entities::request`.
 QUORATE_EXPORT result<rewrite_outcome> rewrite_durable_set(const client& store,
                                                            const std::string& set,
                                                            const rewrite_options& options = {});
-/// The same for a set that `store` has already joined, as a host or a caller.
+/// The same through an existing handle of the set.
 QUORATE_EXPORT result<rewrite_outcome> rewrite_durable_set(const client& store,
                                                            const durable_entities& set,
                                                            const rewrite_options& options = {});

@@ -33,6 +33,28 @@
   }
 #define QUORATE_SCHEMA_VERSION(version, ...) version
 
+/// `QUORATE_SCHEMA_FOR(type, name, version, fields...)` is `QUORATE_SCHEMA` for a struct that you
+/// can't change, and stores the same bytes. It defines a `codec`, and goes into the global
+/// namespace. The struct must be copyable and not final, and the fields must not be private.
+// NOLINTBEGIN(bugprone-macro-parentheses): the argument is a type.
+#define QUORATE_SCHEMA_FOR(type, ...)                                                              \
+  namespace quorate {                                                                              \
+  template <>                                                                                      \
+  struct codec<::type> {                                                                           \
+    struct quorate_stored : ::type {                                                               \
+      QUORATE_SCHEMA(__VA_ARGS__)                                                                  \
+    };                                                                                             \
+    using stored = quorate_stored;                                                                 \
+    static stored encode(const ::type& value) {                                                    \
+      return {value};                                                                              \
+    }                                                                                              \
+    static ::type decode(::type&& value) {                                                         \
+      return ::std::move(value);                                                                   \
+    }                                                                                              \
+  };                                                                                               \
+  }
+// NOLINTEND(bugprone-macro-parentheses)
+
 namespace quorate::fields {
 
 /// The maximum encoded size of a durable entity's state, of a message, and of a reply.
@@ -80,7 +102,9 @@ std::string alternative_layouts(const std::variant<Ts...>*) {
 
 template <class T, class... Outer>
 std::string layout_of() {
-  if constexpr (has_schema<T>::value && !(std::is_same_v<T, Outer> || ...)) {
+  if constexpr (has_codec<std::remove_const_t<T>>) {
+    return layout_of<stored_as<std::remove_const_t<T>>, Outer...>();
+  } else if constexpr (has_schema<T>::value && !(std::is_same_v<T, Outer> || ...)) {
     using members = decltype(std::declval<T&>().quorate_fields());
     return 'S'
            + member_layouts<members, T, Outer...>(
@@ -94,7 +118,7 @@ std::string layout_of() {
   } else if constexpr (std::is_floating_point_v<T>) {
     return std::is_same_v<T, float> ? "f" : "d";
   } else if constexpr (is_text<T>::value) {
-    return "s";
+    return is_formatted_text<T> ? "?" : "s";
   } else if constexpr (is_duration<T>::value || is_system_time<T>::value) {
     return layout_of<typename T::rep>();
   } else if constexpr (is_optional<T>::value || is_container<T>::value) {
@@ -111,13 +135,27 @@ std::string layout_of() {
 
 // -- tagged values --------------------------------------------------------------------------------
 
+/// Returns whether `T` has a name and a version, as a state, row, message or job must.
+template <class T>
+constexpr bool is_named() {
+  if constexpr (has_codec<T>)
+    return has_named_codec<T> || is_named<stored_as<T>>();
+  else
+    return has_schema<T>::value;
+}
+
 /// Returns the bytes that precede each value of `T`: its name and version. A type without a schema,
 /// which only a reply may be, has an empty name.
 template <class T>
 std::string tag_of() {
   std::string name;
   std::uint64_t version = 0;
-  if constexpr (has_schema<T>::value) {
+  if constexpr (has_named_codec<T>) {
+    name = codec<T>::name();
+    version = std::uint32_t{codec<T>::version};
+  } else if constexpr (has_codec<T>) {
+    return tag_of<stored_as<T>>();
+  } else if constexpr (has_schema<T>::value) {
     static_assert(!T::quorate_schema().name.empty() && T::quorate_schema().name.size() <= 255,
                   "quorate: a schema's name must have 1 to 255 bytes.");
     name = T::quorate_schema().name;
@@ -130,15 +168,21 @@ std::string tag_of() {
   return out;
 }
 
-/// Encodes a value after its tag. Errors: `value_too_large`.
+/// Encodes a value after its tag. Errors: `value_too_large`; `invalid_argument`, if a codec refuses
+/// the value.
 template <class T>
 result<std::string> write_tagged(const T& value) {
   auto out = tag_of<T>();
-  if (!fields::write(value, out, durable_bytes_max))
-    return make_error(
-      errc::value_too_large,
-      "A durable entity's state, message or reply is limited to 1 MiB and 64 levels of nesting.");
-  return out;
+  std::string refusal;
+  writer f{out, durable_bytes_max};
+  f.refusal = &refusal;
+  if (fields::visit(f, value))
+    return out;
+  if (!refusal.empty())
+    return make_error(errc::invalid_argument, "A value can't be stored or sent: " + refusal);
+  return make_error(
+    errc::value_too_large,
+    "A durable entity's state, message or reply is limited to 1 MiB and 64 levels of nesting.");
 }
 
 /// Returns false unless `in` is what `write_tagged` produces for a `T`.

@@ -30,7 +30,8 @@ namespace quorate {
 class durable_context;
 
 /// The name of a table, which each entity of a set has. A `Key` is an integer, an enum, a `double`,
-/// a `timestamp`, a string, or a pair or tuple of these. A `Row` has a `QUORATE_SCHEMA`.
+/// a `timestamp`, a string, or a pair or tuple of these. A `Row` has a `QUORATE_SCHEMA`,
+/// or a `codec` with a name.
 template <class Key, class Row>
 struct table {
   std::string_view name{};
@@ -55,7 +56,9 @@ struct table_type {
 
 template <class Key, class Row>
 table_type table_type_of(const table<Key, Row>& declared) {
-  static_assert(fields::has_schema<Row>::value, "quorate: a table's row needs QUORATE_SCHEMA.");
+  static_assert(
+    fields::is_named<Row>(),
+    "quorate: a table's row needs QUORATE_SCHEMA, or a codec with a name (docs/types.md).");
   return {declared.name, row_key_layout<Key>(), &description_of<Row>()};
 }
 

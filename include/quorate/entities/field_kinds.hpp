@@ -34,6 +34,10 @@ class typed_response_promise;
 namespace meta {
 
 struct annotation;
+template <class>
+struct load_callback_t;
+template <class>
+struct save_callback_t;
 
 } // namespace meta
 } // namespace caf
@@ -62,6 +66,16 @@ template <class T, bool = std::is_class_v<T>>
 struct is_annotation : std::false_type {};
 template <class T>
 struct is_annotation<T, true> : std::is_base_of<caf::meta::annotation, T> {};
+
+template <class T>
+struct is_load_callback : std::false_type {};
+template <class Function>
+struct is_load_callback<caf::meta::load_callback_t<Function>> : std::true_type {};
+
+template <class T>
+struct is_save_callback : std::false_type {};
+template <class Function>
+struct is_save_callback<caf::meta::save_callback_t<Function>> : std::true_type {};
 
 template <class T>
 struct is_text : std::is_same<T, std::string> {};
@@ -104,6 +118,21 @@ struct is_container<
                  decltype(std::declval<T&>().insert(std::declval<T&>().end(),
                                                     std::declval<typename T::value_type>()))>>
   : std::true_type {};
+
+/// Whether a container drops the elements beyond its capacity, as `boost::circular_buffer` does.
+template <class T, class = void>
+struct is_ring_buffer : std::false_type {};
+template <class T>
+struct is_ring_buffer<
+  T, std::void_t<decltype(std::declval<T&>().full()),
+                 decltype(std::declval<T&>().set_capacity(std::declval<T&>().capacity() + 1))>>
+  : std::true_type {};
+
+/// Whether a type with a container's methods may also be a number, as a JSON document may.
+template <class T>
+struct is_document
+  : std::conjunction<std::is_base_of<typename T::value_type, T>, std::is_convertible<T, double>,
+                     std::is_convertible<std::nullptr_t, typename T::value_type>> {};
 
 /// Whether the type is declared with `QUORATE_SCHEMA`.
 template <class T, class = void>

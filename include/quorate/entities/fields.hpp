@@ -2,8 +2,8 @@
 // with every CAF version, and the reader is safe for arbitrary input.
 //
 // Supported types: bool, numbers, enums, strings, durations and system-clock times; optional,
-// variant, pair, tuple, array and every standard container; and each type that lists its fields as
-// CAF messages do:
+// variant, pair, tuple, array and every standard container; each type with a `codec`; and each type
+// that lists its fields as CAF messages do:
 //
 //   template <class Inspector>                                                  // CAF 0.17
 //   typename Inspector::result_type inspect(Inspector& f, add_item& x) {
@@ -18,6 +18,7 @@
 // therefore a new version (docs/entities.md).
 #pragma once
 
+#include <quorate/codec.hpp>
 #include <quorate/entities/field_kinds.hpp>
 #include <quorate/entities/inspectors.hpp>
 
@@ -45,6 +46,7 @@ inline constexpr std::size_t depth_max = 64;
 /// are short.
 template <class Inspector, class T>
 bool visit_integer(Inspector& f, T& integer) {
+  [[maybe_unused]] constexpr auto* out_of_range = "An integer exceeds 64 bits or its type.";
   if constexpr (sizeof(T) == 1) {
     char byte = static_cast<char>(integer);
     const bool done = f.raw(&byte, 1);
@@ -59,14 +61,14 @@ bool visit_integer(Inspector& f, T& integer) {
     const auto read = static_cast<std::int64_t>((bits >> 1) ^ (~(bits & 1) + 1));
     if constexpr (Inspector::is_loading)
       integer = static_cast<T>(read);
-    return integer == read;
+    return integer == read || f.refuse(out_of_range);
   } else {
     std::uint64_t value = integer;
     if (!f.number(value))
       return false;
     if constexpr (Inspector::is_loading)
       integer = static_cast<T>(value);
-    return integer == value;
+    return integer == value || f.refuse(out_of_range);
   }
 }
 
@@ -115,6 +117,8 @@ bool visit_variant(Inspector& f, std::variant<Ts...>& value, std::index_sequence
 /// above the remaining input size.
 template <class Inspector, class T>
 bool visit_container(Inspector& f, T& container) {
+  static_assert(!is_document<T>::value,
+                "quorate: a JSON document needs a codec. Include quorate/nlohmann_json.hpp.");
   std::uint64_t count = container.size();
   if (!f.number(count))
     return false;
@@ -122,6 +126,9 @@ bool visit_container(Inspector& f, T& container) {
     if (count > f.left())
       return false;
     container.clear();
+    if constexpr (is_ring_buffer<T>::value)
+      if (container.capacity() < count)
+        container.set_capacity(count);
     for (std::uint64_t i = 0; i < count; ++i) {
       typename element<typename T::value_type>::type each{};
       if (!visit(f, each))
@@ -158,18 +165,26 @@ bool visit_at_least_a_byte(Inspector& f, Visit visit_fields) {
   return done;
 }
 
-/// Returns whether a user's `inspect` succeeded. Its result is a bool or, with CAF 0.17, an error
-/// that is empty on success.
-template <class Result>
-bool is_done(const Result& x) {
-  if constexpr (std::is_same_v<Result, bool>)
-    return x;
-  else
-    return !x;
+/// Writes or reads a value as the type that its codec stores.
+template <class Inspector, class T>
+bool visit_stored(Inspector& f, T& value) {
+  if constexpr (Inspector::is_loading) {
+    auto stored = stored_as<T>();
+    if (!fields::visit(f, stored))
+      return false;
+    result<T> decoded = codec<T>::decode(std::move(stored));
+    if (!decoded)
+      return f.refuse(decoded.error().message);
+    value = std::move(*decoded);
+    return true;
+  } else {
+    const result<stored_as<T>> stored = codec<T>::encode(std::as_const(value));
+    return stored ? fields::visit(f, *stored) : f.refuse(stored.error().message);
+  }
 }
 
 template <class Inspector, class T>
-bool visit(Inspector& f, T& object) {
+bool visit_by_kind(Inspector& f, T& object) {
   using type = std::remove_const_t<T>;
   static_assert(!is_handle<type>::value,
                 "quorate: actors, messages, errors and promises of CAF mean nothing in another "
@@ -220,13 +235,22 @@ bool visit(Inspector& f, T& object) {
     static_assert(
       lists_fields<Inspector, type>::value,
       "quorate: this type can't be stored or sent to an entity. Declare its fields with "
-      "QUORATE_SCHEMA from quorate/durable/schema.hpp; quorate/entities/fields.hpp lists the "
-      "types that need no declaration.");
+      "QUORATE_SCHEMA or QUORATE_SCHEMA_FOR, or specialize quorate::codec. For a protobuf "
+      "message, include quorate/protobuf.hpp. See docs/types.md.");
     if constexpr (lists_fields<Inspector, type>::value)
       return visit_at_least_a_byte(f, [&] { return is_done(inspect(f, value)); });
     else
       return false;
   }
+}
+
+template <class Inspector, class T>
+bool visit(Inspector& f, T& object) {
+  using type = std::remove_const_t<T>;
+  if constexpr (has_codec<type>)
+    return f.refuse_exceptions([&] { return visit_stored(f, const_cast<type&>(object)); });
+  else
+    return visit_by_kind(f, object);
 }
 
 // NOLINTEND(misc-no-recursion)

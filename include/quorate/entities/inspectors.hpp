@@ -6,12 +6,25 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <exception>
 #include <string>
 #include <string_view>
 #include <type_traits>
 #include <utility>
 
 namespace quorate::fields {
+
+class writer;
+
+/// Returns whether a user's `inspect` succeeded. Its result is a bool or, with CAF 0.17, an error
+/// that is empty on success.
+template <class Result>
+bool is_done(const Result& x) {
+  if constexpr (std::is_same_v<Result, bool>)
+    return x;
+  else
+    return !x;
+}
 
 // NOLINTBEGIN(misc-no-recursion): up to `depth_max`.
 /// Writes or reads a value (fields.hpp).
@@ -47,7 +60,8 @@ public:
   template <class T, class Holds>
   struct named_field {
     bool operator()(Self& f) const {
-      return visit(f, *value) && (!Self::is_loading || holds(*value));
+      return visit(f, *value)
+             && (!Self::is_loading || holds(*value) || f.refuse("A field violates its invariant."));
     }
     /// Ignores the fallback, because all fields are always sent.
     template <class Default>
@@ -81,7 +95,7 @@ public:
       if constexpr (!Self::is_loading)
         return true;
       else if constexpr (std::is_same_v<decltype(set(std::move(value))), bool>)
-        return set(std::move(value));
+        return set(std::move(value)) || f.refuse("A setter has refused its value.");
       else
         return set(std::move(value)), true;
     };
@@ -95,13 +109,48 @@ public:
     return false;
   }
 
+  /// Records why a value is invalid, and returns false.
+  bool refuse(std::string_view reason) const {
+    if (refusal != nullptr)
+      *refusal = reason.empty() ? "A codec has refused its value." : reason;
+    return false;
+  }
+  /// Runs the service's code, whose exceptions must not reach the library's threads.
+  template <class Function>
+  bool refuse_exceptions(Function function) const {
+#ifdef __cpp_exceptions
+    try {
+      return function();
+    } catch (const std::exception& thrown) {
+      return refuse(thrown.what());
+    }
+#else
+    return function();
+#endif
+  }
+
+  std::string* refusal = nullptr; ///< Receives the reason of `refuse`.
+
 private:
+  template <class Callback>
+  bool run_callback(Callback& callback) const {
+    return refuse_exceptions([&] {
+      if constexpr (std::is_void_v<decltype(callback.fun())>)
+        return callback.fun(), true;
+      else
+        return is_done(callback.fun()) || refuse("A callback of inspect has refused its value.");
+    });
+  }
   Self* self() {
     return static_cast<Self*>(this);
   }
   template <class T>
   bool visit_listed(T& x) {
-    if constexpr (is_annotation<std::remove_const_t<T>>::value)
+    using type = std::remove_const_t<T>;
+    if constexpr ((is_load_callback<type>::value && Self::is_loading)
+                  || (is_save_callback<type>::value && std::is_same_v<Self, writer>))
+      return run_callback(const_cast<type&>(x));
+    else if constexpr (is_annotation<type>::value)
       return true;
     else
       return visit(*self(), x);

@@ -77,6 +77,7 @@ queue_worker::queue_worker(worker_options options, base::random rng)
 void queue_worker::set_lease(lease_id lease) {
   if (lease == std::exchange(lease_, lease))
     return;
+  effects_.orphaned_count += running_attempts_.size();
   while (!running_attempts_.empty())
     abandon_attempt(running_attempts_.begin());
   // Claims from these polls belong to the old lease, so ignore the replies.
@@ -84,6 +85,7 @@ void queue_worker::set_lease(lease_id lease) {
     std::move(poll.results.begin(), poll.results.end(), std::back_inserter(unsent_results_));
   const auto unconfirmed = std::count_if(unsent_results_.begin(), unsent_results_.end(),
                                          [](const auto& x) { return x.attempt_number != 0; });
+  effects_.orphaned_count += static_cast<std::size_t>(unconfirmed);
   if (unconfirmed != 0)
     effects_.problems.push_back(make_error(
       errc::lease_unknown, "The worker's lease ended before the cluster confirmed the results of "

@@ -98,6 +98,8 @@ public:
     std::vector<attempt_id> lost_attempts;
     /// Each started attempt appears here exactly once.
     std::vector<ended_attempt> ended_attempts;
+    /// The number of `ended_attempts` that may run again, because the lease has ended.
+    std::size_t orphaned_count = 0;
     /// Errors to show to the operator. A persistent error is reported only once.
     std::vector<error> problems;
   };

@@ -1,0 +1,67 @@
+// The scalars and errors that the readers of structs and of protobuf messages share.
+//
+// Thread safety: values, and functions without shared state.
+#pragma once
+
+#include "platform/json_text.hpp"
+
+#include <charconv>
+#include <cmath>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+namespace quorate::api {
+
+/// A checked JSON value.
+using json_text = std::string_view;
+
+inline bool is_json_string(json_text value) {
+  return value.front() == '"';
+}
+
+inline std::string string_in(json_text value) {
+  return platform::decode_json_string(value, platform::lone_surrogate::replace);
+}
+
+template <class Integer>
+std::optional<Integer> parse_integer(std::string_view text) {
+  Integer out{};
+  const auto [end, code] = std::from_chars(text.data(), text.data() + text.size(), out);
+  return code == std::errc{} && end == text.data() + text.size() ? std::optional{out}
+                                                                 : std::nullopt;
+}
+
+/// Accepts `5`, `5.0`, `5e0` and `"5"`, but no number that its sender may have rounded. With
+/// `rounds_up`, also accepts a fraction.
+template <class Integer>
+std::optional<Integer> integer_in(json_text value, bool rounds_up = false) {
+  constexpr double exact_max = 9'007'199'254'740'991.0;
+  if (const auto exact = parse_integer<Integer>(is_json_string(value) ? string_in(value) : value))
+    return exact;
+  const auto real = platform::json_number_in(value);
+  if (!real || std::abs(*real) > exact_max || (!rounds_up && *real != std::ceil(*real)))
+    return std::nullopt;
+  return parse_integer<Integer>(std::to_string(static_cast<std::int64_t>(std::ceil(*real))));
+}
+
+/// Why a value doesn't fit its type. Both methods return false.
+struct json_problem {
+  std::string text; ///< Starts with a verb.
+  std::string path; ///< The field that has failed.
+
+  bool set(std::string reason) {
+    text = std::move(reason);
+    return false;
+  }
+  /// Prepends a step to the path.
+  bool within(const std::string& step) {
+    path.insert(0, step.substr(0, platform::shown_field_name_bytes_max)
+                     + (path.empty() || path.front() == '[' ? "" : "."));
+    return false;
+  }
+};
+
+} // namespace quorate::api

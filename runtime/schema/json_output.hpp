@@ -1,0 +1,21 @@
+// Appends values to JSON text. The text has one line, and all its escapes have the form `\uXXXX`.
+//
+// Thread safety: functions without shared state. They accept any input.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+namespace quorate::durable {
+
+inline constexpr std::size_t json_bytes_max = std::size_t{64} << 20;
+
+/// If `text` isn't UTF-8, its bytes appear as the code points up to U+00FF.
+void append_json_string(std::string& out, std::string_view text);
+
+/// Copies a value without its whitespace. Returns false unless `text` is one JSON value in UTF-8,
+/// with at most 128 levels of nesting and no number beyond a `double`; `out` is then unspecified.
+bool append_json_value(std::string& out, std::string_view text);
+
+} // namespace quorate::durable

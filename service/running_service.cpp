@@ -1,0 +1,72 @@
+#include "service/running_service.hpp"
+
+#include "service/durable/lifecycle.hpp"
+#include "service/durable/shutdown.hpp"
+
+#include <thread>
+#include <utility>
+
+namespace quorate::service {
+
+running_service::running_service(std::shared_ptr<lifecycle> implementation)
+  : service_client(implementation->client()),
+    lifecycle_(std::move(implementation)) {
+  // nop
+}
+
+running_service::running_service(running_service&&) noexcept = default;
+
+running_service& running_service::operator=(running_service&& other) noexcept {
+  running_service replaced{std::move(other)};
+  std::swap<service_client>(*this, replaced);
+  std::swap(lifecycle_, replaced.lifecycle_);
+  return *this;
+}
+
+running_service::~running_service() {
+  if (lifecycle_ != nullptr)
+    lifecycle_->close();
+}
+
+bool running_service::is_ready() const {
+  bool out = false;
+  lifecycle_->with_services([&](const node_service& services) { out = services.is_ready(); });
+  return out;
+}
+
+result<void> running_service::wait_until_ready(std::chrono::milliseconds timeout) const {
+  constexpr std::chrono::milliseconds interval{20};
+  const auto deadline = std::chrono::steady_clock::now() + bounded_timeout(timeout);
+  for (; !is_ready(); std::this_thread::sleep_for(interval)) {
+    if (auto viable = lifecycle_->check_viable(); !viable)
+      return viable;
+    if (std::chrono::steady_clock::now() >= deadline)
+      return make_error(errc::deadline_exceeded,
+                        "The service isn't ready yet. Its log says what it waits for.");
+  }
+  return {};
+}
+
+quorate::node& running_service::node() const noexcept {
+  return lifecycle_->node();
+}
+
+std::string running_service::metrics() const {
+  std::string out;
+  lifecycle_->with_services([&](const node_service& services) { out = services.metrics(); });
+  return out;
+}
+
+void running_service::begin_drain() {
+  lifecycle_->begin_drain();
+}
+
+result<void> running_service::stop(std::chrono::milliseconds timeout) {
+  return lifecycle_->stop(timeout);
+}
+
+bool running_service::has_stopped() const {
+  return lifecycle_->has_stopped();
+}
+
+} // namespace quorate::service

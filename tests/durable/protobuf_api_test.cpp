@@ -1,0 +1,141 @@
+// protobuf messages in each role, on a cluster in this process.
+#include "quorate/durable/inspection.hpp"
+#include "tests/durable/bank.hpp"
+#include "tests/durable/single_node.hpp"
+#include "tests/durable/type_samples.hpp"
+#include "tests/support/wait_until.hpp"
+
+namespace quorate::type_samples::protobuf_api {
+namespace {
+
+using namespace test_bank;
+
+constexpr table<std::uint64_t, Deposit> history{"history"};
+constexpr job_queue<Sample> echoes{"echoes"};
+
+durable_behavior<Account> account_behavior() {
+  durable_behavior<Account> out;
+  out.use(history).on<Deposit>([](auto& self, const Deposit& x) {
+    self->set_balance(self->balance() + x.amount());
+    self->set_owner(x.owner_name());
+    self[history].put(self[history].size() + 1, x);
+    return self.state();
+  });
+  out.stream<Follow>(
+    [](const auto& self, const Follow& x) { return self[history].page_after(x.cursor()); });
+  out.on<Sample>([](auto& self, const Sample& x) {
+    self.ask(echoes, x);
+    return x;
+  });
+  out.on_reply<Sample>([](auto& self, const result<Sample>& x) {
+    Deposit packed;
+    if (x->packed().UnpackTo(&packed))
+      self.send(self.key(), packed);
+  });
+  out.on<Account>([](auto& self, const Account&) {
+    Deposit invalid;
+    (*invalid.mutable_labels())["label"] = "\xff";
+    self[history].put(1, invalid);
+  });
+  return out.expose<Deposit, Sample>();
+}
+
+class protobuf_entities : public ::testing::Test {
+protected:
+  template <class State>
+  result<durable_entities> join(const durable_behavior<State>& behavior) {
+    durable_options options;
+    options.shards.count = 1;
+    return durable_entities::join(cluster.client(), "accounts", behavior, options);
+  }
+
+  /// Starts a release whose state has a `Message`, and merges `json` into that state.
+  template <class Message>
+  result<box<Message>> merge_with(const char* json) {
+    durable_behavior<box<Message>> behavior;
+    behavior.template on<box<Message>>([](auto& self, const auto& x) {
+      self->value.MergeFrom(x.value);
+      return self.state();
+    });
+    const auto host = join(behavior);
+    return host ? host->request("k", box<Message>{*from_request<Message>(json)}) : host.error();
+  }
+
+  std::string shown_state() {
+    const auto page = list_durable_items(cluster.client(), "accounts", durable_item_kind::state,
+                                         "k")
+                        .value();
+    return page.items.empty() ? "" : page.items.front().json;
+  }
+
+  local_cluster cluster = start_single_node();
+};
+
+TEST_F(protobuf_entities, are_states_rows_requests_replies_and_events) {
+  const auto host = join(account_behavior()).value();
+  EXPECT_EQ(host.request("k", *from_request<Deposit>(R"({"amount":400})"))->balance(), 400);
+  EXPECT_EQ(host.request_json("k", "test_bank.Deposit", R"({"amount":50})")->json,
+            R"({"balance":450})");
+  EXPECT_EQ(host.request("k", Follow{})->at(0).second.amount(), 400);
+  EXPECT_EQ(host.request_json("k", "test_bank.Follow", R"({"cursor":1})")->json,
+            R"([["2",{"amount":50}]])");
+  EXPECT_EQ(shown_state(), R"({"balance":450})");
+}
+
+TEST_F(protobuf_entities, are_jobs_results_and_messages) {
+  const auto host = join(account_behavior()).value();
+  const auto workers = echoes
+                         .work(cluster.client(), 1, [](const job&, const Sample& x) { return x; })
+                         .value();
+  const auto* json = R"({"packed":{"@type":"type.googleapis.com/test_bank.Deposit","amount":7}})";
+  EXPECT_EQ(host.request_json("k", "test_bank.Sample", json)->json, json);
+  EXPECT_TRUE(wait_until([&] { return shown_state() == R"({"balance":7})"; }));
+}
+
+TEST_F(protobuf_entities, apply_a_keyed_request_once_in_any_order_of_its_map) {
+  const auto host = join(account_behavior()).value();
+  request_options keyed;
+  keyed.idempotency_key = "once";
+  std::vector<Deposit> attempts(10);
+  int label = 0;
+  for (auto& each : attempts) {
+    each.set_amount(5);
+    for (int i = 0; i <= 50; ++i)
+      (*each.mutable_labels())[std::to_string(++label % 50)] = "x";
+    EXPECT_EQ(host.request("k", each, keyed)->balance(), 5);
+  }
+  EXPECT_EQ(host.request_json("k", "test_bank.Deposit", json_of(attempts[0]), keyed)->json,
+            R"({"balance":5})");
+  EXPECT_FALSE(host.request("k", Deposit{}, keyed));
+}
+
+TEST_F(protobuf_entities, do_not_store_what_protobuf_cannot_parse) {
+  const auto host = join(account_behavior()).value();
+  Deposit invalid;
+  invalid.set_owner_name("\xff");
+  EXPECT_THAT(failure_of(host.request("k", invalid)), HasSubstr("must be UTF-8"));
+  EXPECT_THAT(failure_of(host.request("k", Account{})), HasSubstr("must be UTF-8"));
+  EXPECT_EQ(shown_state(), "");
+}
+
+TEST_F(protobuf_entities, keep_unknown_fields_and_refuse_to_truncate) {
+  ASSERT_TRUE(merge_with<Account>(R"({"balance":1})"));
+  ASSERT_TRUE(merge_with<WideAccount>(R"({"currency":"EUR"})"));
+  ASSERT_TRUE(merge_with<Account>(R"({"owner":"Ann"})"));
+  EXPECT_EQ(shown_state(), R"({"value":{"balance":"1","owner":"Ann","currency":"EUR"}})");
+  EXPECT_EQ(merge_with<WideAccount>(R"({"cents":5000000000})")->value.currency(), "EUR");
+  EXPECT_EQ(code_of(merge_with<Account>("{}")), errc::malformed);
+  EXPECT_THAT(failure_of(join(durable_behavior<box<Follow>>{})),
+              HasSubstr("test_bank.Follow.cursor = 1 has changed from int64 to uint64"));
+}
+
+TEST_F(protobuf_entities, upgrade_from_a_struct) {
+  ASSERT_TRUE(merge_with<Account>(R"({"balance":3})"));
+  const auto host = join(
+    account_behavior().upgrade_from<box<Account>>([](const auto& x) { return x.value; }));
+  EXPECT_EQ(host->request("k", *from_request<Deposit>(R"({"amount":1})"))->balance(), 4);
+  EXPECT_EQ(shown_state(), R"({"balance":4})");
+}
+
+} // namespace
+} // namespace quorate::type_samples::protobuf_api
