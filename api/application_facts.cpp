@@ -226,11 +226,14 @@ result<void> read_queue_facts(fact_reader& reader, std::vector<queue_facts>& out
     auto page = reader.read_queues(start_name);
     if (!page)
       return page.error();
+    page->postponed_counts.resize(page->queues.size());
+    auto counts = page->postponed_counts.begin();
     for (auto& queue : page->queues)
-      if (queue.ready_jobs != 0 || queue.failed_jobs != 0)
+      if (const auto postponed = *counts++; queue.ready_jobs + queue.failed_jobs + postponed != 0)
         // A running job reveals the workers of release 0.3.0, which the leader doesn't count.
         out.push_back({std::move(queue.name), queue.ready_jobs, queue.failed_jobs, queue.is_paused,
-                       queue.ready_jobs == 0 || queue.worker_count + queue.running_jobs != 0});
+                       queue.ready_jobs == 0 || queue.worker_count + queue.running_jobs != 0,
+                       postponed});
     start_name = std::move(page->next_start_name);
   } while (!start_name.empty());
   return {};

@@ -28,8 +28,9 @@ using digest = strong<struct digest_tag, std::uint64_t>;
 ///   users and their rights (messages/auth.hpp).
 /// - Feature level 5: the additions of release 0.4.0 (docs/compatibility.md lists them).
 /// - Feature level 6: the additions of release 0.5.0.
-/// - Feature level 7: the additions after release 0.5.0.
-inline constexpr node_versions this_build{1, 1, 7, 7};
+/// - Feature level 7: the additions of release 0.6.0.
+/// - Feature level 8: the additions after release 0.6.0.
+inline constexpr node_versions this_build{1, 1, 8, 8};
 
 // -- what an operator can want --------------------------------------------------------------------
 

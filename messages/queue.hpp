@@ -98,6 +98,8 @@ struct poll_reply {
   std::vector<job_claim> claims;
   std::string schedule_problem;            ///< See `queue_summary::schedule_problem`.
   std::vector<std::string> traceparents{}; ///< Empty, or one for each job.
+  /// The worker's claims whose askers have cancelled the jobs. Their results are still recorded.
+  std::vector<job_claim> cancelled_claims{};
 };
 
 /// Asks for one page of the queues that the caller may read, in the order of their names.
@@ -125,6 +127,8 @@ struct queue_list_reply {
   /// The queue name at which the next page starts. Empty on the last page.
   std::string next_start_name;
   std::uint16_t feature_level = 0; ///< The cluster's feature level; zero from older leaders.
+  /// For each queue, the jobs that have been postponed for over a minute. Missing counts are zero.
+  std::vector<std::uint64_t> postponed_counts{};
 };
 
 // -- fields ---------------------------------------------------------------------------------------
@@ -194,16 +198,18 @@ inspected<Inspector, queue_list_reply> inspect(Inspector& f, queue_list_reply& x
   return f.object(x).fields(f.field("queues", x.queues), f.field("next", x.next_start_name));
 }
 
-/// Visits the field that was added at feature level 6 (runtime/wire/late_fields.hpp).
+/// Visits the fields that were added from feature level 6 on (runtime/wire/late_fields.hpp).
 template <class Visitor>
 void late_fields(Visitor& f, queue_list_reply& x) {
   f(1, x.feature_level);
+  f(5, x.postponed_counts);
 }
 
-/// Visits the field that was added in release 0.6.0.
+/// Visits the fields that were added from release 0.6.0 on.
 template <class Visitor>
 void late_fields(Visitor& f, poll_reply& x) {
   f(3, x.traceparents);
+  f(4, x.cancelled_claims);
 }
 
 } // namespace quorate::kv

@@ -184,14 +184,15 @@ int run_application(int argc, const char* const* argv,
                     const procedure_table& procedures, const application_hooks& hooks) {
   const std::string path = argc > 0 ? argv[0] : "service";
   const auto program = path.substr(path.rfind('/') + 1);
-  const auto fail = [&program](const error& failure, int code) {
-    std::cerr << program << ": " << failure.message << '\n';
+  const auto fail = [&program](const error& failure, int code, const std::string& advice = {}) {
+    std::cerr << program << ": " << failure.message << advice << '\n';
     return code;
   };
   const std::vector<std::string> args(argv + (argc > 0 ? 1 : 0), argv + argc);
   const auto settings = read_application_options(args, custom_options);
   if (!settings)
-    return fail(settings.error(), exit_invalid_options);
+    return fail(settings.error(), exit_invalid_options,
+                args.empty() ? " For development, start with --dev." : "");
   if (settings->help_requested) {
     std::cout << "usage: " << program << " --name NAME [OPTIONS]\n\n"
               << describe_application_options(custom_options);
@@ -217,10 +218,15 @@ int run_application(int argc, const char* const* argv,
   const auto outcome = run(process, shutdown);
   if (outcome.status == node_process_outcome::kind::done)
     return EXIT_SUCCESS;
-  return fail(outcome.failure, outcome.failure.code == errc::invalid_argument
-                                   && outcome.status == node_process_outcome::kind::start_failed
-                                 ? exit_invalid_options
-                                 : EXIT_FAILURE);
+  if (outcome.failure.code != errc::invalid_argument)
+    return fail(outcome.failure, EXIT_FAILURE);
+  if (outcome.status == node_process_outcome::kind::start_failed)
+    return fail(outcome.failure, exit_invalid_options);
+  return fail(outcome.failure, EXIT_FAILURE,
+              settings->is_dev
+                ? " After a change of a type, you can instead start anew by removing the directory "
+                    + settings->node.data_dir + '.'
+                : "");
 }
 
 } // namespace quorate::service

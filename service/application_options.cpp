@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::size_t help_column = 30;
 constexpr const char* dev_help =
-  "Run a cluster of one node, for development. --name defaults to dev, and --data-dir to dev-data.";
+  "Run a cluster of one node, for development, with --dashboard-data. --name defaults to dev, and --data-dir to dev-data.";
 
 std::string env_variable_name(const std::string& option) {
   std::string out = "QUORATE_";
@@ -219,8 +219,11 @@ result<application_settings> read_application_options(
   if (const auto valid = node && is_dev ? complete_dev_options(*node) : result<void>{};
       !node || !valid)
     return node ? valid.error() : node.error();
-  auto process = resolve_option_values<process_options>(given, text, file, presets_beside(*node),
-                                                        lookup, custom_options);
+  auto process_presets = presets_beside(*node);
+  process_presets.dashboard_data = is_dev;
+  out.is_dev = is_dev;
+  auto process = resolve_option_values<process_options>(
+    given, text, file, std::move(process_presets), lookup, custom_options);
   if (!process)
     return process.error();
   if (process->etcd != "off")

@@ -18,6 +18,7 @@ struct application_settings {
   process_options process;
   std::map<std::string, std::string> custom_option_values;
   bool help_requested = false;
+  bool is_dev = false;
   bool check_requested = false; ///< `--check-config`.
 };
 

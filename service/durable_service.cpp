@@ -13,6 +13,7 @@
 #include <algorithm>
 #include <chrono>
 #include <deque>
+#include <exception>
 #include <memory>
 #include <optional>
 #include <thread>
@@ -67,6 +68,17 @@ result<bool> start_part(application& app, std::deque<Started>& parts, const Star
   });
 }
 
+/// A setter may throw, as `std::stoi` does.
+template <class Setter>
+result<void> call_setter(const Setter& set, const std::string& value) {
+  try {
+    return set(value);
+  } catch (const std::exception& thrown) {
+    return make_error(errc::invalid_argument,
+                      std::string{"The value isn't valid ("} + thrown.what() + ").");
+  }
+}
+
 port_settings api_port_of(const std::map<std::string, std::string>& values) {
   const auto path = [&values](const char* name) {
     return values.at(name) == "off" ? std::string{} : values.at(name);
@@ -112,7 +124,7 @@ int durable_service::run(int argc, const char* const* argv) const {
 
 result<void> durable_service::apply_options(const std::map<std::string, std::string>& values) {
   for (const auto& [declared, set] : options_)
-    if (const auto accepted = set(values.at(declared.name)); !accepted)
+    if (const auto accepted = call_setter(set, values.at(declared.name)); !accepted)
       return make_error(errc::invalid_argument,
                         "--" + declared.name + ": " + accepted.error().message);
   auto applied = apply_database_options(values);
@@ -192,6 +204,9 @@ result<running_service> durable_service::start(const start_options& options) con
 result<void> durable_service::serve_until_shutdown(
   application& app, const port_settings& port,
   const std::shared_ptr<service_client::state>& callers, bool may_exit) const {
+  if (const auto& node = app.settings();
+      !sets_.empty() && node.data_dir.empty() && node.initial_nodes.size() == 1 && !node.storage)
+    app.log().setting("--data-dir", "Without it, a restart of this only node loses all entities.");
   std::deque<durable_entities> sets;
   std::vector<const durable_entities*> served;
   auto patience = sets_.empty() ? shards_options{}.patience : std::chrono::milliseconds{};

@@ -18,6 +18,20 @@ namespace quorate::api {
 
 class callback_queue;
 
+/// `key` is empty if no single entity is concerned.
+inline handler_problem problem_of_set(std::string set, std::string key, error reason,
+                                      std::string traceparent = {}) {
+  return {false, std::move(set), std::move(key), std::move(reason), 0, std::move(traceparent)};
+}
+
+inline handler_problem problem_of_queue(std::string queue, std::string job_name, error reason,
+                                        std::string traceparent) {
+  auto out = problem_of_set(std::move(queue), std::move(job_name), std::move(reason),
+                            std::move(traceparent));
+  out.is_of_queue = true;
+  return out;
+}
+
 class problem_log : public std::enable_shared_from_this<problem_log> {
 public:
   using sink = std::function<void(const handler_problem&)>;

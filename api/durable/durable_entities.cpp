@@ -67,7 +67,7 @@ public:
     reported_.add_schema_problems(message.description(), problems);
     reported_.add_schema_problems(reply.description(), problems);
     for (auto& reason : problems)
-      log.write({false, set, {}, std::move(reason)});
+      log.write(api::problem_of_set(set, {}, std::move(reason)));
   }
 
   const durable::stored_type message;
@@ -231,6 +231,7 @@ result<durable_entities> durable_entities::join_program(const client& store,
   });
   (*set)->calls()->set_cancellation_observer(host->cancellation_observer());
   host->schedule_health_report(*set);
+  host->follow_feature_level();
   (*set)->set_drain_callback(host->drain_callback());
   (*set)->declare_fenced();
   if (options.database != nullptr)

@@ -1,5 +1,6 @@
 #include "api/durable/durable_host.hpp"
 
+#include "messages/membership.hpp"
 #include "api/process/seed.hpp"
 #include "api/queues/queue_requests.hpp"
 #include "api/queues/zones.hpp"
@@ -72,7 +73,7 @@ result<void> durable_host::register_types(const client& store) {
     if (on_problem_)
       report({{}, reason}, 0);
     else
-      store_->sharding().problems().write({false, handlers_.set(), {}, reason});
+      store_->sharding().problems().write(problem_of_set(handlers_.set(), {}, reason));
   return {};
 }
 
@@ -124,6 +125,23 @@ std::function<void(calls::cancelled_call)> durable_host::cancellation_observer()
   return posted_updater([this](const calls::cancelled_call& call) {
     engine_.cancel(call.key, durable::call_id{call.id.value});
   });
+}
+
+void durable_host::follow_feature_level() {
+  static constexpr std::chrono::seconds interval{10};
+  store_->handle().submit(
+    client_side::client_request{kv::store_request{feature_level_request()}},
+    posted_updater([this](client_side::client_reply reply) {
+      const auto response = extract_store_reply(std::move(reply));
+      const auto* page = sharding::reply_in<kv::queue_list_reply>(response);
+      if (page != nullptr)
+        engine_.set_feature_level(page->feature_level);
+      if (page == nullptr || page->feature_level < membership::this_build.feature_level)
+        store_->sharding().shard_call_host()->run_after(interval, [weak = weak_from_this()] {
+          if (const auto self = weak.lock())
+            self->follow_feature_level();
+        });
+    }));
 }
 
 void durable_host::close() {
@@ -267,10 +285,11 @@ void durable_host::set_timer(std::uint64_t now_ms) {
 void durable_host::publish(std::vector<std::shared_ptr<committed_call>> calls,
                            std::uint64_t now_ms) {
   for (const auto& call : calls)
-    for (const auto& line : call->log)
-      store_->sharding().problems().report(
-        {false, call->set, call->key, {errc::none, line}, 0, call->traceparent, call->message},
-        *callbacks_, now_ms);
+    for (const auto& line : call->log) {
+      auto record = problem_of_set(call->set, call->key, {errc::none, line}, call->traceparent);
+      record.message = call->message;
+      store_->sharding().problems().report(std::move(record), *callbacks_, now_ms);
+    }
   if (tracer_ != nullptr && !calls.empty() && !tracer_->publish(std::move(calls), *callbacks_))
     report(
       {{}, make_error(errc::overloaded, "on_committed_call is too slow, so calls are dropped.")},
@@ -284,10 +303,10 @@ void durable_host::report(durable::problem problem, std::uint64_t now_ms) {
                     problem.reason.message);
   constexpr std::size_t queued_max = 1'024;
   if (!on_problem_)
-    return store_->sharding().problems().report({false, handlers_.set(), std::move(problem.key),
-                                                 std::move(problem.reason), 0,
-                                                 std::move(problem.traceparent)},
-                                                *callbacks_, now_ms);
+    return store_->sharding().problems().report(
+      problem_of_set(handlers_.set(), std::move(problem.key), std::move(problem.reason),
+                     std::move(problem.traceparent)),
+      *callbacks_, now_ms);
   if (queued_problems_ >= queued_max)
     return;
   ++queued_problems_;
@@ -336,8 +355,7 @@ void durable_host::start_request(incoming_call call, durable::incoming_request r
   request.traceparent = parse_traceparent(details.content.traceparent);
   request.arrived_ms = details.arrived_ms;
   request.start_by_ms = details.start_by_ms;
-  if (request.waiter)
-    incoming_call::state::declare_waiting(call);
+  const bool may_wait = static_cast<bool>(request.waiter);
   const auto pending = std::make_shared<incoming_call>(std::move(call));
   std::optional<durable::invocation> started;
   bool accepts_more = false;
@@ -350,6 +368,8 @@ void durable_host::start_request(incoming_call call, durable::incoming_request r
     if (!are_others_ready)
       started = take_invocation();
   });
+  if (may_wait) // The engine knows the call by now, and so notices if its caller has left.
+    incoming_call::state::declare_waiting(*pending);
   if (started) {
     auto outcome = run_handler(*started);
     update([&] { on_handler_returned(started->activation, outcome); });
@@ -434,7 +454,7 @@ void durable_host::fail_crashed_request(const durable::invocation& input) {
     engine_.finished(input.activation, {reason});
   });
   store_->sharding().problems().write(
-    {false, handlers_.set(), input.key, reason, 0, input.traceparent});
+    problem_of_set(handlers_.set(), input.key, reason, input.traceparent));
   bool is_pending = true;
   for (auto left = crash_reporter::timeout; is_pending && left > flush_time; left -= flush_time) {
     update([&] { is_pending = calls_.count(input.call) != 0; });

@@ -66,9 +66,13 @@ error durable_context::wait() const {
 }
 
 error durable_context::wait_for(std::chrono::milliseconds delay) const {
-  if (delay.count() <= 0) // The handler would run in a loop.
-    return make_error(errc::invalid_argument, "The time of wait_until has passed.");
-  call_.output.wait_delay_ms = api::clamp_job_duration_ms(delay);
+  if (delay.count() < 0) { // The handler would run in a loop.
+    const result<void> passed = make_error(errc::invalid_argument,
+                                           "The time of wait_until has passed.");
+    call_.accept(passed);
+    return passed.error();
+  }
+  call_.output.wait_delay_ms = std::max<std::uint64_t>(api::clamp_job_duration_ms(delay), 1);
   return {errc::not_ready, {}};
 }
 
@@ -111,7 +115,24 @@ void durable_context::cancel_erase() {
 }
 
 void durable_context::cancel_reminder(std::string name) {
-  call_.output.reminders.push_back({std::move(name), 0, 0, {}});
+  call_.output.reminders.push_back(durable::reminder_cancellation(std::move(name)));
+}
+
+std::map<std::string, std::chrono::system_clock::time_point> durable_context::reminders() const {
+  std::map<std::string, std::chrono::system_clock::time_point> out;
+  const auto set = [&](const std::string& name, std::uint64_t due_ms) {
+    out[name] = std::chrono::system_clock::time_point{
+      std::chrono::milliseconds{due_ms != 0 ? due_ms : call_.input.wall_ms}};
+  };
+  if (call_.input.reminders != nullptr && !call_.output.erases)
+    for (const auto& [name, due_ms] : *call_.input.reminders)
+      set(name, due_ms);
+  for (const auto& change : call_.output.reminders)
+    if (change.message.empty())
+      out.erase(change.reminder);
+    else if (!change.is_expiry())
+      set(change.reminder, change.due_ms);
+  return out;
 }
 
 void durable_context::cancel_all_reminders() noexcept {
@@ -164,18 +185,17 @@ std::string durable_context::add_job(std::string_view queue_name, bool expects_r
       || !call_.accept(api::check_queue_name(queue)))
     return {};
   const auto signature = call_.handlers.register_job(queue, type, expects_reply);
-  if (!call_.accept(signature)) {
-    output.kind = durable::failure_kind::unknown_type; // Not the handler's fault.
+  // Not the handler's fault.
+  if (!call_.accept_as(durable::failure_kind::unknown_type, signature))
     return {};
-  }
   const auto [host, call_number] = call_.input.unique_id;
   auto name = durable::split_tag(type.tag).type + '/' + *signature + '.' + kv::fixed_hex(host, 16)
               + '-' + std::to_string(call_number) + '-' + std::to_string(output.jobs.size());
   enqueue(queue, name, *value, options);
   if (!expects_reply || output.failure.code != errc::none || !call_.may_ask(type))
     return name;
-  if (!call_.accept(call_.handlers.require_job_replies()))
-    output.kind = durable::failure_kind::unknown_type; // The cluster may yet be upgraded.
+  // The cluster may yet be upgraded.
+  call_.accept_as(durable::failure_kind::unknown_type, call_.handlers.require_job_replies());
   return name;
 }
 

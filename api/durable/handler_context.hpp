@@ -14,20 +14,28 @@ namespace quorate {
 // Hidden only here: in the public header, GCC would warn of the fields of `durable_program`.
 class QUORATE_LOCAL durable_context::call {
 public:
-  /// Returns whether `action` is valid. The first invalid action fails the handler call.
+  /// Returns whether `outcome` is a success. The first failure fails the handler call.
+  template <class T>
+  bool accept_as(durable::failure_kind kind, const result<T>& outcome) {
+    if (!outcome && output.failure.code == errc::none) {
+      output.failure = outcome.error();
+      output.kind = kind;
+    }
+    return static_cast<bool>(outcome);
+  }
+
+  /// Returns whether `action` is valid.
   template <class T>
   bool accept(const result<T>& action) {
-    if (!action && output.failure.code == errc::none)
-      output.failure = action.error();
-    return static_cast<bool>(action);
+    return accept_as(durable::failure_kind::invalid_action, action);
   }
 
   /// Likewise for the access to a stored value, which another release may be able to read.
   template <class T>
   bool accept_stored(const result<T>& access) {
-    if (!access && output.failure.code == errc::none && access.error().code == errc::malformed)
-      output.kind = durable::failure_kind::unknown_type;
-    return accept(access);
+    return !access && access.error().code == errc::malformed
+             ? accept_as(durable::failure_kind::unknown_type, access)
+             : accept(access);
   }
 
   /// Returns a message to an entity of this set in the stored form.
@@ -43,8 +51,8 @@ public:
   }
 
   void set_reminder(std::string name, std::uint64_t delay_ms, shared_bytes message) {
-    output.reminders.push_back({std::move(name), input.wall_ms + delay_ms, 0, std::move(message),
-                                durable::make_notes({}, std::to_string(delay_ms))});
+    output.reminders.push_back(
+      durable::reminder_after(std::move(name), input.wall_ms, delay_ms, std::move(message)));
   }
 
   /// Returns whether the handler may ask with this message.
@@ -56,7 +64,9 @@ public:
                                    + ", but has no on_reply for that message."));
   }
 
-  /// Removes the messages and jobs that `cancel_question` has emptied.
+  /// Empties the message or job of a question that this call has asked.
+  void cancel_output(const durable::outgoing_question& question);
+  /// Removes the emptied messages and jobs.
   void drop_cancelled_outputs();
 
   const api::handler_table& handlers;

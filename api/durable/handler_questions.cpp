@@ -73,17 +73,13 @@ bool durable_context::cancel_question(const std::string& name) {
       return !name.empty() && x.record.name == name && !x.precedes_erasure;
     });
   if (fresh != output.questions.end()) {
-    // Ids contain the positions of outputs, so only `drop_cancelled_outputs` removes them.
-    const auto position = call_.asked_outputs.at(fresh->id);
-    if (fresh->record.is_job)
-      output.jobs[position] = {};
-    else
-      output.messages[position] = {};
+    call_.cancel_output(*fresh);
     output.questions.erase(fresh);
     return true;
   }
   const auto& earlier = call_.input.questions;
-  if (output.erases || earlier.names == nullptr || earlier.names->count(name) == 0)
+  if (output.erases || output.cancels_questions || earlier.names == nullptr
+      || earlier.names->count(name) == 0)
     return false;
   const auto& id = earlier.names->at(name);
   auto& cancelled = output.cancelled_questions;
@@ -91,6 +87,24 @@ bool durable_context::cancel_question(const std::string& name) {
     return false;
   cancelled.push_back(id);
   return true;
+}
+
+void durable_context::cancel_questions() {
+  auto& output = call_.output;
+  while (!output.questions.empty() && !output.questions.back().precedes_erasure) {
+    call_.cancel_output(output.questions.back());
+    output.questions.pop_back();
+  }
+  output.cancels_questions |= !output.erases;
+}
+
+/// Ids contain the positions of outputs, so only `drop_cancelled_outputs` removes them.
+void durable_context::call::cancel_output(const durable::outgoing_question& question) {
+  const auto position = asked_outputs.at(question.id);
+  if (question.record.is_job)
+    output.jobs[position] = {};
+  else
+    output.messages[position] = {};
 }
 
 void durable_context::call::drop_cancelled_outputs() {
@@ -107,8 +121,9 @@ std::size_t durable_context::open_questions() const noexcept {
   const auto fresh = std::count_if(output.questions.begin(), output.questions.end(),
                                    [](const auto& x) { return !x.precedes_erasure; });
   return static_cast<std::size_t>(fresh)
-         + (output.erases ? 0
-                          : call_.input.questions.open_count - output.cancelled_questions.size());
+         + (output.erases || output.cancels_questions
+              ? 0
+              : call_.input.questions.open_count - output.cancelled_questions.size());
 }
 
 std::string durable_context::question_name() const {

@@ -79,6 +79,7 @@ handler_table::used_table make_used_table(const detail::table_type& table,
   return {name,
           durable::table_prefix(name),
           table.key_layout,
+          table.describe_key_enums(),
           {"A row of the table '" + name + '\'', std::move(versions),
            [all = std::move(converters)](detail::durable_program::value row) {
              return all[row.type_index](row.bytes);
@@ -258,7 +259,7 @@ result<void> handler_table::add_types(type_registry& registry) {
     each->use_types(std::move(types));
   }
   for (const auto& table : tables_)
-    if (auto added = registry.add_table(table.name, table.key_layout); !added)
+    if (auto added = registry.add_table(table.name, table.key_layout, table.key_enums); !added)
       return added;
   for (std::size_t index = 0; index < program_.messages.size(); ++index) {
     auto message = registry.add(*program_.messages[index]);
@@ -334,6 +335,7 @@ result<durable::incoming_request> handler_table::accept(durable::extended_reques
   if (!out)
     return out;
   out->waiter = request.waiter;
+  out->is_json = is_json;
   if (request.only_reads && out->type_index
       && program_.message_kinds[*out->type_index] == detail::message_handler_kind::write)
     return make_error(errc::invalid_argument, "The request may only read, but the handler of "
@@ -368,6 +370,12 @@ durable::handler_result handler_table::run(const durable::invocation& input) con
     const base::handler_scope in_handler;
     input.envelope.is_reply() ? run_reply_handler(current) : run_message_handler(current);
     current.drop_cancelled_outputs();
+    if (current.output.failure.code == errc::not_ready && !current.output.questions.empty()
+        && reported_.is_first_report(&program_))
+      current.output.problems.push_back(make_error(
+        errc::invalid_argument,
+        "The handler of " + subject_of(input)
+          + " has asked a question and then waited, which discards that question. Ask in one handler, and wait in another."));
     current.output.rows = std::move(current.rows).take_changes();
   } catch (const std::exception& thrown) {
     if (current.output.kind == failure_kind::unknown_type) // An unreadable row looked absent.
@@ -384,7 +392,7 @@ void handler_table::run_rewrite(durable_context::call& current) const {
   std::string type;
   if (!current.input.state.empty()) {
     auto converted = convert_state(current.input.state);
-    if (!current.accept(converted))
+    if (!current.accept_as(failure_kind::attempt, converted))
       return;
     const auto tag = durable::split_tag(*converted);
     type = durable::type_path(tag.type, tag.version);
@@ -532,7 +540,8 @@ void handler_table::take_output(durable_context::call& current, const local_valu
       make_error(errc::malformed, "The entity's state, or " + subject_of(current.input)
                                     + ", doesn't have the fields of its type."),
       failure_kind::unknown_type);
-  if (!current.accept(*returned.reply) && output.failure.code == errc::none)
+  if (!current.accept_as(failure_kind::attempt, *returned.reply)
+      && output.failure.code == errc::none)
     output.failure.code = errc::handler_failed; // An error without a code.
   if (output.failure.code != errc::none)
     return;
@@ -542,10 +551,8 @@ void handler_table::take_output(durable_context::call& current, const local_valu
                                          : states_.write(std::move(*returned.state),
                                                          output.erases ? local_value{} : state,
                                                          current.input.state.view(), defaults_);
-  if (current.accept(written))
+  if (current.accept_stored(written))
     output.state = std::move(*written);
-  else if (output.failure.code == errc::malformed)
-    output.kind = failure_kind::unknown_type;
 }
 
 } // namespace quorate::api

@@ -51,6 +51,7 @@ public:
     std::string name;
     std::string prefix; ///< Of the keys of its rows.
     std::string key_layout;
+    detail::key_enum_list key_enums;
     stored_versions rows;
   };
 

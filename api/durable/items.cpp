@@ -17,7 +17,7 @@ namespace {
 
 /// Returns a state, a row or an unreadable record, as a single delivery of its raw bytes.
 durable::reminder_list deliveries_in(durable::folder kind, const shared_bytes& value) {
-  const durable::delivery raw{{}, 0, 0, value};
+  const auto raw = durable::plain_delivery(value);
   if (kind == durable::folder::state || kind == durable::folder::rows)
     return {raw};
   if (kind == durable::folder::reminders)
@@ -96,8 +96,7 @@ std::vector<durable_item> questions_in(const std::vector<kv::record>& records,
                          .value_or(durable::asker_record{});
       continue;
     }
-    const auto x = durable::read_record<durable::question_record>(record.value.view())
-                     .value_or(durable::question_record{});
+    const auto x = durable::read_question(record.value.view()).value_or(durable::question_record{});
     const bool is_open = askers.count(entity) != 0 && askers[entity].awaits(x);
     const auto type = durable::split_tag(x.tag);
     const auto json = [&x](durable::json_form form) {
@@ -167,14 +166,15 @@ std::vector<durable_item> items_in(const std::vector<kv::record>& records,
       const auto json = [&](durable::json_form form) {
         return is_internal ? "{}" : durable::value_as_json(layout, bytes, form).value_or("");
       };
-      out.push_back({*entity_key, is_internal ? internal_type : type.type, type.version,
-                     std::string{is_text ? bytes : durable::split_tag(bytes).fields},
-                     json(durable::json_form::inspection), each.reminder, each.due_ms,
-                     each.attempts, std::string{each.cause()},
-                     std::string{has_id ? durable::id_in(record.key) : ""}, note_of(opened),
-                     json(durable::json_form::api), json(durable::json_form::display),
-                     opened.is_answered()});
-      if (listed == durable::folder::inbox && durable::is_parked(record.key))
+      out.push_back(
+        {*entity_key, is_internal ? internal_type : type.type, type.version,
+         std::string{is_text ? bytes : durable::split_tag(bytes).fields},
+         json(durable::json_form::inspection), each.reminder, each.due_ms, each.attempts,
+         each.cause, std::string{has_id ? durable::id_in(record.key) : ""}, note_of(opened),
+         json(durable::json_form::api), json(durable::json_form::display), opened.is_answered()});
+      if (listed == durable::folder::inbox && durable::is_erasure_notice(record.key))
+        out.back().note = "ends the waits of the erased entity";
+      else if (listed == durable::folder::inbox && durable::is_parked(record.key))
         out.back().note += ", waits for a change";
       if (listed == durable::folder::rows)
         locate_row(out.back(), std::string_view{record.key}.substr(

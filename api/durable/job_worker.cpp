@@ -2,8 +2,10 @@
 #include "api/durable/job_registry.hpp"
 #include "api/durable/job_text.hpp"
 #include "runtime/schema/job_types.hpp"
+#include "runtime/schema/stored_type.hpp"
 
 #include <memory>
+#include <set>
 #include <utility>
 
 namespace quorate::detail {
@@ -11,6 +13,12 @@ namespace quorate::detail {
 result<queue_workers> work_on_typed_jobs(const client& store, const std::string& queue_name,
                                          std::size_t concurrency, std::vector<job_handler> handlers,
                                          const work_options& options) {
+  std::set<std::string_view> tags;
+  for (const auto& handler : handlers)
+    if (const auto& tag = handler.message.description->tag; !tags.insert(tag).second)
+      return make_error(errc::invalid_argument, "The queue '" + queue_name + "' lists "
+                                                  + durable::describe_tag(tag)
+                                                  + " twice. Give each job type its own name.");
   const auto registry = std::make_shared<api::job_registry>();
   registry->use_store(store);
   auto run = [registry, queue_name,

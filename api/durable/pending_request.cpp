@@ -124,10 +124,17 @@ void pending_request::cancel_attempt() {
 }
 
 void pending_request::finish(result<std::string> outcome) {
-  if (!outcome && retry_.is_in_doubt() && outcome.error().code != errc::outcome_unknown)
-    outcome = make_error(errc::outcome_unknown,
-                         "An earlier attempt may have taken effect. The last attempt: "
-                           + to_string(outcome.error()));
+  if (!outcome && retry_.is_in_doubt() && outcome.error().code != errc::outcome_unknown) {
+    // The owner refuses the retry of a request that has no idempotency key and may write.
+    const bool is_unrepeatable = retry_.only_reads()
+                                 && outcome.error().code == errc::invalid_argument;
+    outcome = make_error(
+      errc::outcome_unknown,
+      is_unrepeatable
+        ? "The entity's owner failed during the wait, and the request may have taken effect. With an idempotency key, the wait would have continued."
+        : "An earlier attempt may have taken effect. The last attempt: "
+            + to_string(outcome.error()));
+  }
   if (const auto set = outcome || is_cancelled_ ? nullptr : to_.lock())
     set->on_request_failed(outcome.error().code);
   run_completion(std::exchange(done_, nullptr), std::move(outcome));

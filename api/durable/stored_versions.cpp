@@ -19,9 +19,10 @@ result<local_value> stored_versions::read(const shared_bytes& stored) const {
   for (std::size_t index = 0; index < types_.size(); ++index)
     if (types_[index].matches(stored.view()))
       return to_local(types_[index], index, stored);
-  return make_error(errc::malformed,
-                    subject_ + " is " + durable::describe_tag(stored.view())
-                      + ", which its owner can't read. Run a release that knows this version.");
+  return make_error(
+    errc::malformed,
+    subject_ + " is " + durable::describe_tag(stored.view())
+      + ", which its owner can't read. Run a release that has this version, or an upgrade_from for it.");
 }
 
 result<std::string> stored_versions::upgrade(const local_value& value) const {

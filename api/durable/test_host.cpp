@@ -1,6 +1,7 @@
 // Runs a `durable::engine` on a store in memory, for quorate/testing/durable_set.hpp.
 #include "quorate/node_options.hpp"
 #include "quorate/testing/durable_set.hpp"
+#include "messages/membership.hpp"
 #include "api/durable/durable_entities.hpp"
 #include "api/durable/durable_host.hpp"
 #include "api/durable/items.hpp"
@@ -28,6 +29,7 @@ public:
       problems.push_back(valid.error());
     store.set_time(now_.wall_ms);
     engine_.set_time(now_);
+    engine_.set_feature_level(membership::this_build.feature_level);
     engine_.acquire(
       0, store.write({{}, {txns::put(sharding::shard_keys{name}.ownership_key(0), "test")}, {}}));
     settle();
@@ -48,7 +50,7 @@ public:
     pending_call pending{&type.reply};
     auto accepted = handlers_.accept(
       {{id, id.empty() ? *message : durable::stored_type{type.message}.canonical(*message)},
-       {0, timeout_ms != 0 ? call.value : 0},
+       {now_.wall_ms, timeout_ms != 0 ? call.value : 0},
        options.only_reads},
       durable::describe_request(type.message, type.reply), pending.form);
     if (!accepted)

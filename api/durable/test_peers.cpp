@@ -98,7 +98,7 @@ bool test_peers::is_open(const question& asked) const {
                                                      + kv::escape_name(asked.reply.question_id));
   if (asker == nullptr || stored == nullptr)
     return false;
-  const auto record = durable::read_record<durable::question_record>(stored->value.view());
+  const auto record = durable::read_question(stored->value.view());
   return record
          && durable::read_record<durable::asker_record>(asker->value.view())->awaits(*record);
 }

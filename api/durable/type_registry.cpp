@@ -53,8 +53,8 @@ result<durable::stored_type> type_registry::add(const detail::type_description& 
       (has_schema ? "In " : "In the reply to ") + durable::describe_tag(named.tag) + ", "
         + merged.error().message + ". The set has recorded " + recorded + ", and this process has "
         + type.layout
-        + ". Give the type a new version or, if no such value is stored, delete the keys " + key
-        + " and " + short_key + '.');
+        + ". Give the type a new version, with upgrade_from for a state or row, or, if no such value is stored, delete the keys "
+        + key + " and " + short_key + '.');
   const auto text = to_text(*merged);
   durable::stored_type out{type, std::move(*merged)};
   if (auto& full = records_[key]; full.value != text)
@@ -64,16 +64,31 @@ result<durable::stored_type> type_registry::add(const detail::type_description& 
   return out;
 }
 
-result<void> type_registry::add_table(const std::string& name, const std::string& key_layout) {
+result<void> type_registry::add_table(const std::string& name, const std::string& key_layout,
+                                      const detail::key_enum_list& key_enums) {
+  const auto conflict = [&name](const std::string& cause, const std::string& key) {
+    return make_error(errc::invalid_argument,
+                      "The keys of the table '" + name + "' have another type: " + cause
+                        + ". Give the table a new name or, if it has no rows, delete the key " + key
+                        + '.');
+  };
   const auto key = keys_.table(name);
-  const auto [recorded, is_new] = records_.try_emplace(key, record{key_layout, {}, true});
-  if (is_new || recorded->second.value == key_layout)
-    return {};
-  return make_error(errc::invalid_argument,
-                    "The keys of the table '" + name + "' have another type: the set has recorded "
-                      + recorded->second.value + ", and this process has " + key_layout
-                      + ". Give the table a new name or, if it has no rows, delete the key " + key
-                      + '.');
+  const auto recorded = records_.try_emplace(key, record{key_layout, {}, true}).first->second.value;
+  if (recorded != key_layout)
+    return conflict("the set has recorded " + recorded + ", and this process has " + key_layout,
+                    key);
+  for (std::size_t part = 0; part < key_enums.size(); ++part) {
+    if (key_enums[part] == nullptr)
+      continue;
+    const auto enum_key = key + '/' + std::to_string(part);
+    auto& known = records_[enum_key];
+    const auto merged = durable::record_of(*key_enums[part], known.value);
+    if (!merged)
+      return conflict(merged.error().message, enum_key);
+    if (auto text = to_text(*merged); text != known.value)
+      known = {std::move(text), known.modified, true};
+  }
+  return {};
 }
 
 result<bool> type_registry::write() {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "quorate/client.hpp"
+#include "quorate/durable/table.hpp"
 #include "runtime/durable/keys.hpp"
 #include "runtime/schema/stored_type.hpp"
 
@@ -25,7 +26,8 @@ public:
   result<durable::stored_type> add(const detail::type_description& type,
                                    const detail::type_description* message = nullptr);
   /// Likewise for the type of a table's keys.
-  result<void> add_table(const std::string& name, const std::string& key_layout);
+  result<void> add_table(const std::string& name, const std::string& key_layout,
+                         const detail::key_enum_list& key_enums);
   /// Writes the changed records. Returns false if another process has changed a record meanwhile.
   result<bool> write();
 

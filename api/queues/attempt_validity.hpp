@@ -1,5 +1,5 @@
-// Decides `job::is_wanted`. It reads the clock, because the actor hasn't noticed an expiry yet
-// right after a pause.
+// Decides `job::is_wanted` and `job::is_cancelled`. It reads the clock, because the actor hasn't
+// noticed an expiry yet right after a pause.
 //
 // Thread safety: all methods may be called from any thread.
 #pragma once
@@ -33,6 +33,12 @@ public:
   void set_lost() noexcept {
     is_lost_ = true;
   }
+  bool is_cancelled() const noexcept {
+    return is_cancelled_;
+  }
+  void set_cancelled() noexcept {
+    is_cancelled_ = true;
+  }
   /// Replaces the return value of a handler that may have stopped early. The claim may still exist,
   /// because a late keep-alive can save the lease.
   result<job_completion> check(result<job_completion> returned) const {
@@ -47,6 +53,7 @@ private:
   const std::shared_ptr<const std::atomic<std::uint64_t>> lease_valid_until_ms_;
   const std::uint64_t deadline_ms_;
   std::atomic<bool> is_lost_{false};
+  std::atomic<bool> is_cancelled_{false};
 };
 
 } // namespace quorate::api

@@ -28,10 +28,14 @@ result<void> check_new_job(const std::string& queue, const std::string& name,
   return {};
 }
 
-result<void> require_queue_settings_level(const client& store, const std::string& operation) {
+kv::queue_list_request feature_level_request() {
   // No queue name sorts after this name, so the reply lists no queues.
-  const kv::queue_list_request request{std::string(limits::name_bytes_max + 1, '\xff')};
-  const auto page = request_and_wait<kv::queue_list_reply>(store, kv::store_request{request});
+  return {std::string(limits::name_bytes_max + 1, '\xff')};
+}
+
+result<void> require_queue_settings_level(const client& store, const std::string& operation) {
+  const auto page = request_and_wait<kv::queue_list_reply>(
+    store, kv::store_request{feature_level_request()});
   if (!page && page.error().code != errc::feature_level_too_low)
     return page.error();
   if (!page || page->feature_level < kv::queue_settings_feature_level)

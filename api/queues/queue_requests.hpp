@@ -30,6 +30,8 @@ result<kv::txn_block> make_enqueue_block(const std::string& queue, const std::st
                                          const std::string& value, const job_options& options,
                                          std::size_t position);
 
+/// Returns a request whose reply has only the cluster's feature level.
+kv::queue_list_request feature_level_request();
 /// Fails with `feature_level_too_low`, naming `operation`, below
 /// `kv::queue_settings_feature_level`.
 result<void> require_queue_settings_level(const client& store, const std::string& operation);

@@ -59,7 +59,11 @@ error describe_failed_attempt(const attempt_report& report) {
 } // namespace
 
 error postpone(const std::string& cause) {
-  return {errc::overloaded, std::string{queues::postponement_mark} + cause};
+  return {errc::overloaded, queues::postponement_text(cause, std::nullopt)};
+}
+
+error postpone(const std::string& cause, std::chrono::milliseconds delay) {
+  return {errc::overloaded, queues::postponement_text(cause, api::clamp_job_duration_ms(delay))};
 }
 
 /// Thread safety: the `queue_worker_listener` overrides are called by the actor; the other methods
@@ -145,11 +149,8 @@ public:
       });
     for (auto& started : effects.jobs_to_start)
       start_job(std::move(started));
-    for (const auto id : effects.lost_attempts) {
-      const std::lock_guard guard{mutex_};
-      if (const auto found = running_attempts_.find(id); found != running_attempts_.end())
-        found->second->set_lost();
-    }
+    mark_attempts(effects.lost_attempts, &api::attempt_validity::set_lost);
+    mark_attempts(effects.cancelled_attempts, &api::attempt_validity::set_cancelled);
     for (auto& problem : effects.problems) {
       update_job_counts([](auto& counts) { ++counts.problems_total; });
       if (options_.on_problem)
@@ -179,10 +180,20 @@ private:
     client_->sharding().update_job_counts(queue_name_, change);
   }
 
+  void mark_attempts(const std::vector<queues::attempt_id>& ids,
+                     void (api::attempt_validity::*mark)()) {
+    for (const auto id : ids) {
+      const std::lock_guard guard{mutex_};
+      if (const auto found = running_attempts_.find(id); found != running_attempts_.end())
+        (*found->second.*mark)();
+    }
+  }
+
   void log_problem(std::string job_name, error reason, std::string traceparent = {}) {
-    client_->sharding().problems().report(
-      {true, queue_name_, std::move(job_name), std::move(reason), 0, std::move(traceparent)},
-      *callback_queue_, actors::boottime_ms());
+    client_->sharding().problems().report(api::problem_of_queue(queue_name_, std::move(job_name),
+                                                                std::move(reason),
+                                                                std::move(traceparent)),
+                                          *callback_queue_, actors::boottime_ms());
   }
 
   void log_failed_attempts(std::vector<queues::queue_worker::ended_attempt> attempts) {
@@ -235,6 +246,7 @@ private:
       content.is_wanted = [validity] {
         return api::report_ownership_check("call of job::is_wanted", validity->is_wanted());
       };
+      content.is_cancelled = [validity] { return validity->is_cancelled(); };
       self->finish_attempt(started.id, validity->check(self->call_handler(content)));
     };
     if (actors::process_exit::is_exiting())

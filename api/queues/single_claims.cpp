@@ -136,22 +136,33 @@ result<std::optional<claimed_job>> queue::claim(const claim_options& options) {
   return claimed->empty() ? std::nullopt : std::optional{std::move(claimed->front())};
 }
 
-result<bool> queue::heartbeat(const claim_handle& claim, const work_options& options) {
+result<claim_state> queue::renew(const claim_handle& claim, const work_options& options) {
   // Renew first, because the other claims of a batch need the lease even if this job has timed out.
   auto is_alive = renew_lease(client_, claim.lease);
+  if (is_alive && *is_alive && has_timed_out(claim))
+    is_alive = complete(claim, std::string{}, options);
   if (!is_alive || !*is_alive)
-    return is_alive;
-  if (has_timed_out(claim))
-    return complete(claim, std::string{}, options);
+    return is_alive ? result<claim_state>{claim_state::lost} : is_alive.error();
   // The poll admits to no claims, so its reply lists all claims of the lease.
   auto poll = make_claim_poll(name_, claim, options);
   poll.sequence = heartbeat_poll_sequence;
   const auto reply = send_poll(client_, poll);
   if (!reply)
-    return reply.error().code == errc::lease_unknown ? result<bool>{false} : reply.error();
-  return std::any_of(reply->claims.begin(), reply->claims.end(), [&](const auto& each) {
-    return each.name == claim.name && each.claim_token.value == claim.token.value;
-  });
+    return reply.error().code == errc::lease_unknown ? result<claim_state>{claim_state::lost}
+                                                     : reply.error();
+  const auto is_listed = [&claim](const std::vector<kv::job_claim>& claims) {
+    return std::any_of(claims.begin(), claims.end(), [&](const auto& each) {
+      return each.name == claim.name && each.claim_token.value == claim.token.value;
+    });
+  };
+  return !is_listed(reply->claims)            ? claim_state::lost
+         : is_listed(reply->cancelled_claims) ? claim_state::cancelled
+                                              : claim_state::held;
+}
+
+result<bool> queue::heartbeat(const claim_handle& claim, const work_options& options) {
+  const auto state = renew(claim, options);
+  return state ? result<bool>{*state != claim_state::lost} : state.error();
 }
 
 std::vector<result<bool>> queue::complete_batch(std::vector<claim_outcome> outcomes,

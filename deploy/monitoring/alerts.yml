@@ -296,6 +296,14 @@ groups:
         annotations:
           summary: A queue has dead letters
           description: "Retry or delete the failed jobs (docs/troubleshooting.md#dead-letters)."
+      - alert: QuorateJobsPostponed
+        expr: max by (job, queue) (quorate_health_postponed_jobs) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: A queue's workers keep postponing jobs
+          description: "Read the causes with 'quorate queue ls' (docs/troubleshooting.md#jobs-are-postponed)."
       - alert: QuorateDeadLettersUnresolved
         expr: max by (job, shards) (quorate_health_dead_letters) > 0
         for: 1h

@@ -12,12 +12,14 @@ enum class verdict { open, approved, rejected, expired };
 
 struct expense {
   verdict status{};
-  QUORATE_SCHEMA("expense", 1, status)
+  quorate::timestamp deadline{};
+  QUORATE_SCHEMA("expense", 1, status, deadline)
 };
 
 struct submit {
   quorate::timestamp deadline{};
   QUORATE_SCHEMA("submit", 1, deadline)
+  QUORATE_REQUIRED(deadline)
 };
 struct decide {
   verdict status{};
@@ -32,6 +34,9 @@ struct notify {
   std::string expense{};
   QUORATE_SCHEMA("notify", 1, expense)
 };
+struct expire {
+  QUORATE_SCHEMA("expire", 1)
+};
 struct nudge {
   QUORATE_SCHEMA("nudge", 1)
 };
@@ -44,20 +49,26 @@ using entity = quorate::durable_entity<expense>;
 inline quorate::result<void> on_submit(entity& self, const submit& request) {
   if (self.exists())
     return quorate::refuse("already_submitted");
-  self.save();
+  self->deadline = request.deadline;
   self.enqueue(mails, notify{self.key()});
   self.set_cron_reminder("nudge", "0 9 * * MON-FRI", nudge{});
-  self.set_reminder("deadline", request.deadline, decide{verdict::expired});
+  self.set_reminder("deadline", request.deadline, expire{});
   return {};
 }
 
-inline quorate::result<void> on_decide(entity& self, const decide& decision) {
-  if (!self.exists() || self->status != verdict::open || decision.status == verdict::open)
-    return quorate::refuse("not_open");
-  self->status = decision.status;
+inline void close(entity& self, verdict outcome) {
+  self->status = outcome;
   self.cancel_reminder("nudge");
   self.cancel_reminder("deadline");
   self.log("decided");
+}
+
+inline quorate::result<void> on_decide(entity& self, const decide& decision) {
+  if (self->status != verdict::open || self.now() >= self->deadline)
+    return quorate::refuse("not_open");
+  if (decision.status != verdict::approved && decision.status != verdict::rejected)
+    return quorate::refuse("invalid_verdict");
+  close(self, decision.status);
   return {};
 }
 
@@ -71,6 +82,7 @@ inline quorate::durable_behavior<expense> behavior() {
   return quorate::durable_behavior<expense>{}
     .on<submit>(on_submit)
     .on<decide>(on_decide)
+    .on<expire>([](entity& self, const expire&) { close(self, verdict::expired); })
     .on<nudge>([](entity& self, const nudge&) { self.enqueue(mails, notify{self.key()}); })
     .on_read<await_verdict>(on_await_verdict);
 }

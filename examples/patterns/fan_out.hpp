@@ -28,7 +28,8 @@ struct await_size {
 struct render {
   using reply = int; ///< The page's size.
   int page = 0;
-  QUORATE_SCHEMA("render", 1, page)
+  std::string document{};
+  QUORATE_SCHEMA("render", 1, page, document)
 };
 
 inline constexpr quorate::entity_set<document, start, cancel, await_size> documents{"documents"};
@@ -39,23 +40,26 @@ using entity = quorate::durable_entity<document>;
 inline quorate::result<void> on_start(entity& self, const start& request) {
   if (self.exists())
     return quorate::refuse("already_started");
-  self.save();
-  for (self->pages = 0; self->pages < request.pages; ++self->pages)
-    self.ask(renderers, render{self->pages}, quorate::named(std::to_string(self->pages)));
+  if (request.pages < 1 || request.pages > 128)
+    return quorate::refuse("invalid_page_count");
+  for (; self->pages < request.pages; ++self->pages)
+    self.ask(renderers, render{self->pages, self.key()});
   return {};
 }
 
-inline void give_up(entity& self, const std::string& reason) {
-  for (int page = 0; page < self->pages; ++page)
-    self.cancel_question(std::to_string(page));
-  self->failure = reason;
+inline void on_cancel(entity& self, const cancel&) {
+  if (self.open_questions() != 0) // Otherwise the work has ended, and its result stays.
+    self->failure = "cancelled";
+  self.cancel_questions();
 }
 
 inline void on_rendered(entity& self, const quorate::result<int>& size) {
-  if (size)
+  if (size) {
     self->bytes += *size;
-  else
-    give_up(self, "failed: " + size.error().message);
+    return;
+  }
+  self->failure = "failed: " + size.error().message;
+  self.cancel_questions();
 }
 
 inline quorate::result<int> on_await_size(const entity& self, const await_size&) {
@@ -71,7 +75,7 @@ inline quorate::durable_behavior<document> behavior() {
     .on<start>(on_start)
     .on_reply<render>(on_rendered)
     .on_late_reply<render>([](entity&, const render&, const quorate::result<int>&) {})
-    .on<cancel>([](entity& self, const cancel&) { give_up(self, "cancelled"); })
+    .on<cancel>(on_cancel)
     .on_read<await_size>(on_await_size);
 }
 

@@ -71,6 +71,15 @@ TEST(fan_out_pattern, a_failure_cancels_the_other_jobs) {
   EXPECT_TRUE(subject.problems().empty());
 }
 
+TEST(fan_out_pattern, a_cancellation_after_the_last_reply_keeps_the_result) {
+  quorate::testing::durable_set subject{documents, behavior()};
+  ASSERT_TRUE(subject.request("d1", start{1}));
+  EXPECT_EQ(subject.sent<render>().at(0).message.document, "d1");
+  subject.reply<render>("d1", 10);
+  ASSERT_TRUE(subject.request("d1", cancel{}));
+  EXPECT_EQ(subject.request("d1", await_size{}).value(), 10);
+}
+
 } // namespace
 } // namespace fan_out
 
@@ -95,6 +104,18 @@ TEST(semaphore_pattern, waiters_get_released_and_expired_permits_in_their_order)
   EXPECT_EQ(subject.state("db")->expiries.count("a"), 0U);
 }
 
+TEST(semaphore_pattern, a_task_returns_a_permit_that_arrives_after_its_stop) {
+  quorate::testing::durable_set subject{tasks, task_behavior()};
+  ASSERT_TRUE(subject.request("t1", start{}));
+  ASSERT_TRUE(subject.request("t1", stop{}));
+  ASSERT_TRUE(subject.request("t1", start{}));
+  const auto late = subject.sent<acquire>().at(0).message.holder;
+  subject.reply<acquire>("t1", {}, "db");
+  EXPECT_EQ(subject.sent<release>().at(0).message.holder, late);
+  EXPECT_NE(subject.state("t1")->holder, late);
+  EXPECT_FALSE(subject.state("t1")->has_permit);
+}
+
 } // namespace
 } // namespace semaphore
 
@@ -114,6 +135,16 @@ TEST(webhooks_pattern, a_backlog_of_ten_megabytes_drains_in_order) {
   for (std::uint64_t number = 1; number <= count; ++number)
     EXPECT_EQ(sent[number].message.number, number);
   EXPECT_TRUE(subject.rows(backlog, "shop").empty());
+}
+
+TEST(webhooks_pattern, a_refused_or_cancelled_event_blocks_no_later_event) {
+  quorate::testing::durable_set subject{endpoints, behavior()};
+  for (const auto* body : {"refused", "cancelled", "\xff"})
+    ASSERT_TRUE(subject.request("shop", event{body}));
+  subject.reply<post>("shop", quorate::refuse("gone"));
+  subject.reply<post>("shop", quorate::make_error(quorate::errc::key_absent));
+  EXPECT_EQ(subject.sent<post>().back().message.body, "\xff");
+  EXPECT_EQ(subject.rows(set_aside, "shop").size(), 2U);
 }
 
 } // namespace

@@ -1,4 +1,4 @@
-// A semaphore whose permits expire, because a holder may crash.
+// A semaphore whose permits expire, because a holder may crash, and a task that asks for a permit.
 #pragma once
 
 #include <quorate/durable.hpp>
@@ -51,6 +51,60 @@ inline quorate::durable_behavior<permits> behavior() {
     .on<acquire>(on_acquire)
     .on<release>(
       [](entity& self, const release& request) { self->expiries.erase(request.holder); });
+}
+
+// -- the asking side ------------------------------------------------------------------------------
+
+struct task {
+  std::string holder{}; ///< Set while the task waits for a permit, or has it.
+  bool has_permit = false;
+  QUORATE_SCHEMA("task", 1, holder, has_permit)
+};
+struct start {
+  QUORATE_SCHEMA("start", 1)
+};
+/// Ends the work, or the wait for the permit.
+struct stop {
+  QUORATE_SCHEMA("stop", 1)
+};
+
+inline constexpr quorate::entity_set<task, start, stop> tasks{"tasks"};
+
+using task_entity = quorate::durable_entity<task>;
+
+inline void on_start(task_entity& self, const start&) {
+  if (!self->holder.empty())
+    return;
+  // With a name of its own, the release of a late permit doesn't release the next permit.
+  self->holder = self.key() + '/' + std::to_string(self.random());
+  self.ask(semaphores["db"], acquire{self->holder},
+           quorate::named("permit").timeout(std::chrono::minutes{1}));
+}
+
+inline void on_acquired(task_entity& self, const quorate::result<void>& permit) {
+  self->has_permit = permit.has_value();
+  if (!permit)
+    self->holder.clear();
+}
+
+inline void on_stop(task_entity& self, const stop&) {
+  if (!self.cancel_question("permit") && self->has_permit)
+    self.send(semaphores["db"], release{self->holder});
+  self.state() = {};
+}
+
+inline void on_late_permit(task_entity& self, const acquire& asked,
+                           const quorate::result<void>& permit) {
+  if (permit)
+    self.send(semaphores["db"], release{asked.holder});
+}
+
+inline quorate::durable_behavior<task> task_behavior() {
+  return quorate::durable_behavior<task>{}
+    .on<start>(on_start)
+    .on<stop>(on_stop)
+    .on_reply<acquire>(on_acquired)
+    .on_late_reply<acquire>(on_late_permit);
 }
 
 } // namespace semaphore

@@ -15,19 +15,21 @@ struct endpoint {
 };
 
 struct event {
-  std::string body{};
+  quorate::blob body{};
   QUORATE_SCHEMA("event", 1, body)
 };
 /// A job that posts an event. The receiver can drop a repetition by its number.
 struct post {
   std::string endpoint{};
   std::uint64_t number = 0;
-  std::string body{};
+  quorate::blob body{};
   QUORATE_SCHEMA("post", 1, endpoint, number, body)
 };
 
 inline constexpr quorate::entity_set<endpoint, event> endpoints{"endpoints"};
 inline constexpr quorate::table<std::uint64_t, event> backlog{"backlog"};
+/// The events whose jobs were refused or cancelled.
+inline constexpr quorate::table<std::uint64_t, event> set_aside{"set_aside"};
 inline constexpr quorate::job_queue<post> senders{"senders"};
 
 using entity = quorate::durable_entity<endpoint>;
@@ -46,16 +48,22 @@ inline void on_event(entity& self, const event& added) {
 }
 
 inline void on_posted(entity& self, const quorate::result<void>& outcome) {
-  if (!outcome) // The job's attempts are used up, so the endpoint gets time to recover.
+  const auto code = outcome ? quorate::errc::none : outcome.error().code;
+  if (code == quorate::errc::job_rejected) // The endpoint gets time to recover.
     return post_oldest(self, std::chrono::minutes{10});
-  for (const auto& [number, posted] : self[backlog].first(1))
+  for (const auto& [number, posted] : self[backlog].first(1)) {
+    if (code == quorate::errc::refused || code == quorate::errc::key_absent)
+      self[set_aside].put(number, posted);
     self[backlog].erase(number);
+  }
   post_oldest(self);
 }
 
 inline quorate::durable_behavior<endpoint> behavior() {
-  return quorate::durable_behavior<endpoint>{}.use(backlog).on<event>(on_event).on_reply<post>(
-    on_posted);
+  return quorate::durable_behavior<endpoint>{}
+    .use(backlog, set_aside)
+    .on<event>(on_event)
+    .on_reply<post>(on_posted);
 }
 
 } // namespace webhooks

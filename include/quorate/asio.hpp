@@ -27,6 +27,7 @@ namespace quorate {
 template <class T, class Executor, class Start, class Token>
 auto async_operation(Executor fallback, Start start, Token&& token) {
   namespace asio = boost::asio;
+  // NOLINTNEXTLINE(performance-unnecessary-value-param): `begin` may be a mutable lambda.
   const auto initiate = [](auto handler, const Executor& other, Start begin) {
     auto executor = asio::prefer(asio::get_associated_executor(handler, other),
                                  asio::execution::outstanding_work.tracked);

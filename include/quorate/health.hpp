@@ -41,6 +41,7 @@ enum class health_check : std::uint8_t {
   hung_handlers,       ///< Hosts with a durable handler that has exceeded the set's `patience`.
   overdue_deliveries,  ///< Hosts with a message or reminder that is a minute overdue.
   crash_loops,         ///< Processes that keep dying while they own shards.
+  postponed_jobs,      ///< Jobs that their workers have kept postponing for over a minute.
 };
 
 inline constexpr std::array all_health_checks{
@@ -50,7 +51,7 @@ inline constexpr std::array all_health_checks{
   health_check::unreachable_owners, health_check::failing_requests,
   health_check::refused_partitions, health_check::overloaded_entities,
   health_check::hung_handlers,      health_check::overdue_deliveries,
-  health_check::crash_loops};
+  health_check::crash_loops,        health_check::postponed_jobs};
 
 /// Returns the name of the enumerator.
 QUORATE_EXPORT std::string_view to_string(health_check check) noexcept;
@@ -91,7 +92,7 @@ struct shard_set_facts {
   std::vector<std::string> crashing_hosts{};
 };
 
-/// A queue that has ready or failed jobs.
+/// A queue that has ready, failed or postponed jobs.
 struct queue_facts {
   std::string name{};
   std::uint64_t ready = 0;
@@ -99,6 +100,7 @@ struct queue_facts {
   bool paused = false;
   /// True if any reading found a worker, a running job, or no ready job.
   bool is_served = false;
+  std::uint64_t postponed = 0; ///< See `health_check::postponed_jobs`.
 };
 
 /// A host's example of a problem with its durable entities.

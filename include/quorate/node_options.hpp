@@ -100,10 +100,10 @@ struct node_options {
   /// call after the other; it may take its time. Empty: troubles are written to standard error.
   std::function<void(const notice&)> on_notice{};
 
-  /// The newest feature level that the node takes part in, 2 to 7. The cluster stays at the lowest
-  /// that a member or learner says. At 6, each of its nodes can go back to release 0.5.0; at 5, to
-  /// 0.4.0; at 4, to 0.3.0; at 3, to 0.2.0; at 2, to 0.1.0.
-  std::uint32_t feature_level = 7;
+  /// The newest feature level that the node takes part in, 2 to 8. The cluster stays at the lowest
+  /// that a member or learner says. At 7, each of its nodes can go back to release 0.6.0; at 6, to
+  /// 0.5.0; at 5, to 0.4.0; at 4, to 0.3.0; at 3, to 0.2.0; at 2, to 0.1.0.
+  std::uint32_t feature_level = 8;
 
   /// The nodes that found the cluster together, `name=host:port` each, 0 to 9; the same in the same
   /// order on all of them. They become one cluster by themselves, whenever they start. After that,

@@ -30,13 +30,16 @@ namespace quorate {
 /// refusal discards the handler's changes. But a refused job, message or reminder isn't retried, so
 /// it blocks no inbox and leaves no dead letter. A caller or asker gets `errc::refused`, with
 /// `reason` as the error's message.
-inline error refuse(std::string reason) {
+[[nodiscard]] inline error refuse(std::string reason) {
   return {errc::refused, std::move(reason)};
 }
 
 /// Returns the error with which a job's handler lets the job wait, without using an attempt. The
 /// delay grows like a backoff, from at least 0.1 s to at most a minute. Listings show `cause`.
-QUORATE_EXPORT error postpone(const std::string& cause);
+[[nodiscard]] QUORATE_EXPORT error postpone(const std::string& cause);
+/// Lets the job wait for `delay`, such as that of a `Retry-After` header, and at least for 0.1 s.
+[[nodiscard]] QUORATE_EXPORT error postpone(const std::string& cause,
+                                            std::chrono::milliseconds delay);
 
 /// A job as its handler receives it.
 struct job {
@@ -50,6 +53,10 @@ struct job {
   std::function<bool()> is_wanted{};
   std::chrono::milliseconds timeout{}; ///< The time limit of this attempt; zero: none.
   std::string traceparent{};           ///< See `job_options::traceparent`.
+  /// Returns true, within about a second, once the durable entity that asked for the job has
+  /// cancelled it or timed out. The attempt keeps its claim: its result is a late reply, and an
+  /// error ends the job. So stop by returning an error.
+  std::function<bool()> is_cancelled = [] { return false; };
 };
 
 /// Options of `queue::add`.
@@ -248,7 +255,14 @@ struct claim_handle {
   std::uint64_t deadline_ms = 0; ///< When the job times out, in Unix milliseconds; zero: never.
 };
 
-/// The result of `queue::claim`. `content.is_wanted` is not set; call `queue::heartbeat` to detect
+/// The result of `queue::renew`.
+enum class claim_state : std::uint8_t {
+  held,
+  cancelled, ///< The claim is held, but see `job::is_cancelled`.
+  lost,      ///< The job was removed or has timed out, or the lease has expired.
+};
+
+/// The result of `queue::claim`. `content.is_wanted` is not set; call `queue::renew` to detect
 /// cancellation.
 struct claimed_job {
   job content{};
@@ -400,7 +414,9 @@ public:
   /// ends the wait early; `done` then gets no jobs, unless it has already been called.
   std::function<void()> claim_batch(std::size_t count_max, const claim_options& options,
                                     client::callback<std::vector<claimed_job>> done);
-  /// Renews the claim's lease. Returns false if the job was cancelled, has timed out or is lost.
+  /// Renews the claim's lease.
+  result<claim_state> renew(const claim_handle& claim, const work_options& options = {});
+  /// Like `renew`, and returns false for `claim_state::lost`.
   result<bool> heartbeat(const claim_handle& claim, const work_options& options = {});
   /// Records the job's result or error. Returns false if the claim has ended without that
   /// outcome, or the job has timed out. If the store is too full for the result, the job is done,

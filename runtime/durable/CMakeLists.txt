@@ -25,7 +25,6 @@ quorate_runtime_sources(
   engine_handlers.cpp
   engine_overload.cpp
   engine_reminders.cpp
-  engine_waiting.cpp
   entity_reader.cpp
   entity_reports.cpp
   entity_rows.cpp
@@ -33,6 +32,7 @@ quorate_runtime_sources(
   handler_monitor.cpp
   invariants.cpp
   keys.cpp
+  mailboxes.cpp
   message_types.cpp
   parked_questions.cpp
   questions.cpp
@@ -41,5 +41,7 @@ quorate_runtime_sources(
   rewriter.cpp
   row_set.cpp
   shard_scanner.cpp
+  waiters.cpp
+  waiters_questions.cpp
   waiting_requests.cpp
   wakeup_scheduler.cpp)

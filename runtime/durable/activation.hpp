@@ -20,6 +20,23 @@
 
 namespace quorate::durable {
 
+/// What a request keeps while it waits, is woken, and waits again.
+struct wait_state {
+  waiter_id id{};          ///< See `incoming_request`.
+  std::uint64_t order = 0; ///< See `waiter_age`. Zero until the request has waited.
+  revision since{};        ///< Only a later removal of the entity ends the wait.
+  /// The number of the activation's erasure that ends the wait; zero for a removal.
+  std::uint64_t erased_by = never;
+  bool is_ending = false; ///< The request fails with `not_ready` instead of running again.
+
+  bool has_waited() const noexcept {
+    return order != 0;
+  }
+  waiter_age age() const noexcept {
+    return {id.since_ms, order};
+  }
+};
+
 /// A request, reminder, message or purge of rows, from its arrival until its changes are durable.
 struct task {
   enum class source : std::uint8_t { request, reminder, inbox, purge };
@@ -42,17 +59,20 @@ struct task {
   /// The request needs no `read_fence`: it arrived before the entity's load, which is a
   /// linearizable read, or before the change that has woken it.
   bool is_fenced = false;
-  waiter_id waiter{};           ///< See `incoming_request`.
-  bool has_waited = false;      ///< The request has been among the `waiting_requests`.
-  bool has_seen_entity = false; ///< The entity existed when its handler made the request wait.
+  bool is_json = false; ///< See `incoming_request`.
+  wait_state wait{};
   /// The store has refused the handler's changes, which counts as a failed attempt.
   std::optional<error> refusal;
 
   // Set when the task is staged:
   bool has_changes = false;
+  bool changes_rows = false;
+  bool erases = false; ///< The changes erase the entity, which ends its waits.
   shared_bytes reply;
-  std::optional<error> failure;           ///< The cause, if the changes record a failed attempt.
+  /// The cause, if the changes record a failed attempt, or drop a refused delivery.
+  std::optional<error> failure;
   bool is_dead = false;                   ///< That attempt was the last.
+  bool is_refused = false;                ///< No asker gets the handler's refusal.
   std::shared_ptr<committed_call> report; ///< See `handler_result`.
 
   bool is_parked_question() const {
@@ -72,7 +92,7 @@ inline std::string describe_delivery(const task& x, const std::string& predicate
   if (x.origin == task::source::reminder)
     return "The reminder '" + x.content.reminder + "' " + predicate;
   return "The message " + std::string{id_in(x.inbox_key)} + ' ' + predicate
-         + (x.is_dead ? "" : ", and blocks the entity's inbox");
+         + (x.is_dead || x.is_refused ? "" : ", and blocks the entity's inbox");
 }
 
 /// The reply that is stored or staged under an idempotency key.
@@ -89,6 +109,7 @@ struct wakeup_state {
   std::uint64_t started_wall_ms = 0;  ///< Reminders that are due later belong to the next wake-up.
   bool is_for_request = false;        ///< A request waits for the entity's overdue expiry.
   bool awaits_load = true;            ///< The reminders aren't among the `deliveries` yet.
+  bool has_reminders = false;         ///< The `deliveries` include the due reminders.
   request_id inbox_read{};            ///< Set while the inbox is being read.
   revision partial_page{}; ///< The revision of that read, if the inbox has more messages.
   /// False if a delivery that an earlier owner may have run hasn't been attempted.
@@ -101,8 +122,6 @@ struct wakeup_state {
   bool has_backlog = false;            ///< The oldest waiting delivery remains after this wake-up.
   std::uint64_t next_inbox_ms = never; ///< When the inbox has to be read again.
   std::set<std::string> postponed_reminders{};
-  /// Later rounds belong to the next wake-up, so that requests can't make this one last forever.
-  std::uint64_t parked_round_max = 0;
   bool holds_parked = false;      ///< A parked question can't be attempted now.
   std::uint64_t retry_ms = never; ///< When postponed or dropped deliveries are tried again.
 };
@@ -116,12 +135,17 @@ struct activation {
 
   request_id load{}; ///< Set while the entity is being loaded.
   bool is_loaded = false;
-  shared_bytes state;                           ///< Includes the staged changes.
-  reminder_list reminders;                      ///< Includes the staged changes.
-  std::shared_ptr<const decoded_state> decoded; ///< May be null, or of an earlier state.
+  shared_bytes state;                                     ///< Includes the staged changes.
+  reminder_list reminders;                                ///< Includes the staged changes.
+  std::shared_ptr<const reminder_times> listed_reminders; ///< Null if it is outdated.
+  std::shared_ptr<const decoded_state> decoded;           ///< May be null, or of an earlier state.
   question_table questions;
   parked_questions parked;
+  std::uint64_t parked_retry_ms = 0; ///< Until this steady time, requests pass the due questions.
+  std::uint64_t erasure_count = 0;   ///< Includes the staged erasures.
+  std::uint64_t committed_erasure_count = 0;
   entity_rows rows;
+  bool keeps_rows = false;         ///< The next load needn't read the rows.
   std::set<folder> unread_folders; ///< During a load: their pages have to be read.
   bool has_dead_letters = false;
   std::multimap<std::string, std::string> dead_reminders; ///< Store keys, by the reminder's name.
@@ -135,6 +159,7 @@ struct activation {
   std::map<std::uint64_t, revision> late_revisions;
   bool is_scheduled = false;
   bool is_running = false;
+  std::uint64_t started_ms = 0; ///< The steady time of the last handler call.
   bool is_delivering = false;   ///< The running handler has a reminder or a message.
   bool prefers_request = false; ///< Requests and deliveries take turns.
   bool is_result_stale = false; ///< The running handler has seen changes that were rolled back.
@@ -155,7 +180,7 @@ struct activation {
     return std::next(mailbox.begin(), is_running && !is_result_stale ? 1 : 0);
   }
   bool exists() const noexcept {
-    return !state.empty() || !rows.empty();
+    return !state.empty() || !rows.empty() || !reminders.empty();
   }
 };
 
@@ -163,7 +188,12 @@ struct activation {
 inline question_view view_questions(const activation& entity) {
   const auto& next = entity.mailbox.front();
   return entity.questions.view(next.origin != task::source::request ? next.content : delivery{},
-                               entity.exists() || !entity.reminders.empty());
+                               entity.exists());
+}
+
+inline void remove_message(activation& entity, const std::string& inbox_key, change_set& changes) {
+  changes.writes.push_back({inbox_key, {}});
+  entity.parked.erase(inbox_key);
 }
 
 using activation_map = std::map<activation_id, activation>;

@@ -57,8 +57,18 @@ agenda::wakeup agenda::pop(instant now) {
   const bool is_reminder_due = by_wall_time_.earliest_ms() <= now.wall_ms;
   const bool is_inbox_due = by_steady_time_.earliest_ms() <= now.steady_ms;
   has_popped_reminder_ = is_reminder_due && !(is_inbox_due && has_popped_reminder_);
-  const auto first = has_popped_reminder_ ? *by_wall_time_.entries.begin()
-                                          : *by_steady_time_.entries.begin();
+  return remove(
+    has_popped_reminder_ ? *by_wall_time_.entries.begin() : *by_steady_time_.entries.begin(), now);
+}
+
+std::optional<agenda::wakeup> agenda::pop_inbox(const address& entity, instant now) {
+  const auto found = entries_.find(entity);
+  if (found == entries_.end() || found->second.steady_ms > now.steady_ms)
+    return std::nullopt;
+  return remove(found, now);
+}
+
+agenda::wakeup agenda::remove(entry first, instant now) {
   const auto& due = first->second;
   wakeup out{first->first, due.steady_ms != never,
              std::min(to_steady_ms(due.wall_ms, now), due.waiting_since_ms)};

@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -48,9 +49,16 @@ public:
   /// Removes and returns a due entry, which must exist. Reminders and inboxes take turns, so that
   /// reminders that are due together delay no message.
   wakeup pop(instant now);
+  /// Removes and returns the entity's entry, if its inbox is due.
+  std::optional<wakeup> pop_inbox(const address& entity, instant now);
   /// Returns the entry of the oldest due or blocked delivery, or else an entry that waits since
   /// `now`.
   wakeup oldest(instant now) const;
+  /// Returns whether the entity will be woken for its inbox.
+  bool has_inbox(const address& entity) const {
+    const auto found = entries_.find(entity);
+    return found != entries_.end() && found->second.steady_ms != never;
+  }
   std::size_t size() const noexcept {
     return entries_.size();
   }
@@ -89,6 +97,7 @@ private:
   };
 
   entry update(entry changed, times next);
+  wakeup remove(entry first, instant now);
 
   std::map<address, times> entries_;
   index<&times::wall_ms> by_wall_time_;

@@ -1,7 +1,5 @@
 #include "runtime/durable/delivery_clock.hpp"
 
-#include "runtime/sharding/keys.hpp"
-
 #include <algorithm>
 
 namespace quorate::durable {
@@ -31,9 +29,8 @@ std::uint64_t delivery_clock::due_ms(const delivery& next) const {
   if (next.due_ms <= now_.wall_ms + step_ms_min)
     return next.due_ms;
   const auto ahead_ms = next.due_ms - now_.wall_ms - step_ms_min;
-  const auto delay_ms = next.attempts > 0
-                          ? retry_backoff_.delay_after_failures(next.attempts)
-                          : sharding::parse_decimal(next.annotation()).value_or(ahead_ms);
+  const auto delay_ms = next.attempts > 0 ? retry_backoff_.delay_after_failures(next.attempts)
+                                          : next.delay_ms.value_or(ahead_ms);
   if (delay_ms >= ahead_ms)
     return next.due_ms;
   return now_.wall_ms - std::min(now_.wall_ms, now_.steady_ms - trusted_since_ms_) + delay_ms;

@@ -2,6 +2,7 @@
 
 #include "runtime/base/limits.hpp"
 #include "runtime/base/shard_of.hpp"
+#include "runtime/durable/parked_questions.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
 
@@ -20,14 +21,21 @@ std::string letter_group(const kv::record& letter, const std::string& name) {
   return letter.key.substr(0, letter.key.rfind('/') + 1) + name;
 }
 
+/// Returns a dead letter as a delivery that is due immediately.
+delivery first_attempt_of(const delivery& letter) {
+  auto out = plain_delivery(letter.message);
+  out.reminder = letter.reminder;
+  out.header = letter.header;
+  return out;
+}
+
 /// Inserts a reminder that is due immediately. Returns false if the list's limits don't allow it.
 bool insert_due_reminder(entity_record& record, const delivery& letter) {
   auto& list = record.reminders;
   const auto later = std::find_if(list.begin(), list.end(),
                                   [](const delivery& x) { return x.due_ms != 0; });
-  const auto added = list.insert(
-    later, delivery{letter.reminder, 0, 0, letter.message,
-                    make_notes({}, letter.has_phase() ? letter.annotation() : "")});
+  const auto added = list.insert(later, first_attempt_of(letter));
+  added->phase_ms = letter.phase_ms;
   if (list.size() <= limits::durable_reminders_max
       && write_entity_record(list, record.rows).size() <= limits::durable_reminder_bytes_max)
     return true;
@@ -38,12 +46,7 @@ bool insert_due_reminder(entity_record& record, const delivery& letter) {
 /// Returns a dead letter as an inbox's record. An unreadable letter keeps its bytes.
 shared_bytes as_inbox_record(const kv::record& stored) {
   const auto letter = read_record<delivery>(stored.value.view());
-  if (!letter)
-    return stored.value;
-  // An inbox's annotation is an envelope, but a reminder's annotation is a delay.
-  const auto annotation = letter->reminder.empty() ? letter->annotation() : std::string_view{};
-  return write_record(
-    delivery{letter->reminder, 0, 0, letter->message, make_notes({}, annotation)});
+  return letter ? write_record(first_attempt_of(*letter)) : stored.value;
 }
 
 } // namespace
@@ -204,13 +207,23 @@ kv::txn set_editor::set_database(attachment next, const kv::txn_block& changes) 
 
 edit set_editor::remove_entity(const std::string& entity, bool leaves_rows) const {
   const auto state_key = keys_.key(folder::state, entity);
+  const auto notice_key = keys_.erasure_notice(entity);
   kv::txn_block changes;
   for (const auto& range : entity_ranges(keys_, entity))
     if (range.from == state_key && database_.uses_database())
       changes.then.push_back(txns::put(state_key, std::string{tombstone}));
+    else if (kv::in_range(range, notice_key))
+      changes.then.emplace_back(kv::erase_step{{range.from, notice_key}});
     else if (!leaves_rows || range.from != keys_.rows(entity))
       changes.then.emplace_back(kv::erase_step{range});
-  return make_edit({entity}, changes, legacy_token_of(entity));
+  auto out = make_edit({entity}, changes, legacy_token_of(entity));
+  out.transaction.blocks.front().then.front() = write_control({is_paused_, {entity, entity}, false})
+                                                  .then.front();
+  txns::nest_block(out.transaction, 0,
+                   {{txns::key_exists(keys_.asker(entity))},
+                    {txns::put(notice_key, write_record(erasure_notice()))},
+                    {}});
+  return out;
 }
 
 edit set_editor::erase(const std::string& entity, const std::vector<kv::key_range>& ranges) const {

@@ -107,7 +107,8 @@ public:
   edit set_paused(bool is_paused) const;
   /// Replaces the attachment and raises its epoch, with the conditions and steps of `changes`.
   kv::txn set_database(attachment next, const kv::txn_block& changes) const;
-  /// Deletes the `entity_ranges`. In a set with a database, a tombstone replaces the state.
+  /// Deletes the `entity_ranges`. In a set with a database, a tombstone replaces the state. If the
+  /// entity has open questions, an `erasure_notice` lets its host withdraw them.
   /// No handler sees the rows that `leaves_rows` leaves, and the entity's next load purges them.
   edit remove_entity(const std::string& entity, bool leaves_rows = false) const;
   /// Deletes keys of `entity`, or of any entities if `entity` is empty. The store refuses more than

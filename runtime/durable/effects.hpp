@@ -31,6 +31,13 @@ struct problem {
   error reason;
   bool is_dead_letter = false;
   std::string traceparent{};
+
+  /// Returns the problem of a handler call, whose message starts with `context`.
+  static problem of_call(std::string key, const std::string& context, const error& reason,
+                         std::string traceparent) {
+    return {std::move(key), error{reason.code, context + ": " + reason.message}, false,
+            std::move(traceparent)};
+  }
 };
 
 struct effects {

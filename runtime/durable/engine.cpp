@@ -1,7 +1,6 @@
 #include "runtime/durable/engine.hpp"
 
 #include "runtime/base/limits.hpp"
-#include "runtime/base/mutants.hpp"
 #include "runtime/base/shard_of.hpp"
 
 #include <algorithm>
@@ -37,7 +36,11 @@ engine::engine(engine_options options, base::random rng)
     guard_(keys_, options_.crashes_max),
     monitor_(options_.handler_timeout_ms, effects_),
     reader_(keys_, activations_, effects_, last_request_, reader_callbacks()),
-    wakeups_(clock_, agenda_, guard_, reader_) {
+    wakeups_(clock_, agenda_, guard_, reader_),
+    mailboxes_(reader_, fence_, effects_),
+    outbox_(options_.set, clock_, writer_),
+    waiters_({options_.set, options_.waiters_max, options_.staged_bytes_max}, clock_, mailboxes_,
+             outbox_, effects_, waiter_callbacks()) {
   if (options_.database)
     database_.emplace(*this, rng.fork(1));
 }
@@ -90,11 +93,11 @@ void engine::release(std::uint32_t shard) {
        next != by_address_.end() && next->first.first == shard;) {
     auto& entity = *(next++)->second;
     while (!entity.staged.empty())
-      complete(entity, entity.staged,
-               make_error(errc::outcome_unknown,
-                          "The entity's shard moved before the write was confirmed."));
+      mailboxes_.complete(entity, entity.staged,
+                          make_error(errc::outcome_unknown,
+                                     "The entity's shard moved before the write was confirmed."));
     while (!entity.mailbox.empty())
-      complete(entity, entity.mailbox, shard_not_owned_error());
+      mailboxes_.complete(entity, entity.mailbox, shard_not_owned_error());
     if (entity.is_delivering)
       guard_.on_abandoned(entity.location, entity.id);
     wakeups_.remove(entity);
@@ -121,7 +124,7 @@ bool engine::request(call_id call, std::string key, incoming_request content,
   const auto shard = shard_of(key);
   if (shards_.count(shard) == 0)
     return refuse(shard_not_owned_error());
-  if (request_bytes_ + fence_.held_bytes() >= options_.staged_bytes_max) {
+  if (mailboxes_.request_bytes() + fence_.held_bytes() >= options_.staged_bytes_max) {
     ++counts_.refused_total;
     return refuse(make_error(errc::overloaded,
                              "Too many requests are waiting for the store at the entity's owner."));
@@ -137,56 +140,34 @@ bool engine::request(call_id call, std::string key, incoming_request content,
   added.request_hash = content.hash;
   added.type_index = content.type_index;
   added.traceparent = std::move(content.traceparent);
-  added.waiter = content.waiter;
-  admit(entity, added);
+  added.is_json = content.is_json;
+  added.wait.id = content.waiter;
+  mailboxes_.admit(entity, added);
   const auto size = request_size(entity, added);
   const auto waiting = entity.mailbox.size();
   advance(entity);
   return content.waiter || (waiting < mailbox_window && waiting * size < mailbox_window_bytes);
 }
 
-/// Accounts for a request that enters the mailbox, and looks up its idempotency key.
-void engine::admit(activation& entity, const task& request) {
-  request_bytes_ += request_size(entity, request);
-  if (!request.idempotency_key.empty())
-    if (auto& lookup = entity.lookups[request.idempotency_key]; lookup.tasks++ == 0)
-      lookup.read = reader_.probe(entity, request.idempotency_key);
+void engine::drain(std::uint32_t shard) {
+  if (const auto owned = shards_.find(shard); owned != shards_.end())
+    owned->second.is_draining = true;
+  waiters_.end_all(shard);
 }
 
-task engine::remove_first(activation& entity, std::list<task>& tasks) {
-  auto out = std::move(tasks.front());
-  tasks.pop_front();
-  if (out.origin == task::source::request) {
-    request_bytes_ -= request_size(entity, out) + out.reply.size();
-    if (const auto lookup = entity.lookups.find(out.idempotency_key);
-        lookup != entity.lookups.end() && --lookup->second.tasks == 0)
-      entity.lookups.erase(lookup);
-  } else if (out.origin != task::source::purge) {
-    --entity.wakeup->tasks;
-  }
-  return out;
-}
-
-/// Removes the first of `tasks`, and sends `reply` if that task is a request.
-void engine::complete(activation& entity, std::list<task>& tasks, result<shared_bytes> reply) {
-  const auto done = remove_first(entity, tasks);
-  if (reply && done.report != nullptr)
-    effects_.committed_calls.push_back(done.report);
-  if (done.origin != task::source::request)
-    return;
-  // A stored reply is the same at every owner.
-  const bool is_from_cache = reply && !done.has_changes && !done.is_fenced
-                             && done.idempotency_key.empty();
-  if (is_from_cache && !mutated(mutant::durable_read_unfenced))
-    fence_.hold(done.call, {entity.location.first, entity.token}, std::move(*reply));
-  else
-    effects_.replies.emplace_back(done.call, std::move(reply));
+void engine::stop_waiting(const std::string& key, const waiter_id& waiter) {
+  waiters_.stop({shard_of(key), key}, waiter);
 }
 
 // -- activation and passivation -------------------------------------------------------------------
 
 activation* engine::find(activation_id id) {
   return find_activation(activations_, id);
+}
+
+activation* engine::find(const address& location) const {
+  const auto found = by_address_.find(location);
+  return found != by_address_.end() ? found->second : nullptr;
 }
 
 activation& engine::activate(address location) {
@@ -210,10 +191,10 @@ void engine::advance(activation& entity) {
     stage_purge(entity);
   if (entity.wakeup)
     wakeups_.collect_reminders(entity);
-  const bool can_start = is_ready(entity)
-                         && (wakeups_.has_delivery(entity, control_.is_paused)
-                             || has_request(entity));
+  bool can_start = next_turn(entity) != turn::none;
   settle_expiry(entity, entity.wakeup && wakeups_.end_if_done(entity));
+  if (wake_for_parked(entity))
+    can_start = next_turn(entity) != turn::none;
   const bool needs_state = !entity.mailbox.empty() || (entity.wakeup && entity.wakeup->awaits_load);
   if (needs_state && !entity.is_loaded && !entity.load)
     reader_.load(entity);
@@ -270,17 +251,26 @@ entity_reader::callbacks engine::reader_callbacks() {
   return out;
 }
 
+waiters::callbacks engine::waiter_callbacks() {
+  return {[this](const address& location) { return find(location); },
+          [this](const address& location) -> activation& { return activate(location); },
+          [this](activation& entity) { advance(entity); },
+          [this](activation& entity, change_set changes) { stage(entity, std::move(changes)); }};
+}
+
 void engine::end_load(activation& entity, const result<void>& outcome) {
   entity.load = {};
   entity.is_loaded = static_cast<bool>(outcome);
   if (outcome) {
-    schedule_parked(entity);
+    // The inbox may have withdrawals that no wake-up has read.
+    if (!entity.wakeup && entity.parked.first_due() != nullptr)
+      agenda_.hint_deliveries(entity.location, now().steady_ms, now().steady_ms);
     return agenda_.set_reminder(entity.location, clock_.due_ms(entity.reminders));
   }
   if (!sharding::is_transient(outcome.error().code))
     report(entity, "The entity can't be loaded", outcome.error());
   while (!entity.mailbox.empty())
-    complete(entity, entity.mailbox, outcome.error());
+    mailboxes_.complete(entity, entity.mailbox, outcome.error());
   if (entity.wakeup)
     wakeups_.abort(entity, now().steady_ms + options_.store_retry_ms);
 }
@@ -327,11 +317,25 @@ void engine::settle_expiry(activation& entity, bool is_stalled) {
     return;
   }
   for (; !entity.mailbox.empty(); ++counts_.refused_total)
-    complete(
+    mailboxes_.complete(
       entity, entity.mailbox,
       make_error(
         errc::overloaded,
         "The entity's expiry is overdue, but waits for the store, or for an earlier delivery that is paused or failing. See 'quorate entity show'."));
+}
+
+/// Starts or schedules a wake-up for the due parked questions. Returns whether it has started.
+bool engine::wake_for_parked(activation& entity) {
+  if (entity.wakeup || !entity.is_loaded || entity.parked.first_due() == nullptr)
+    return false;
+  if (may_run_parked(entity) && control_.modified) {
+    leave_cache(entity);
+    wakeups_.start_for_parked(entity);
+    return true;
+  }
+  const auto due_ms = std::max(now().steady_ms, entity.parked_retry_ms);
+  agenda_.hint_deliveries(entity.location, due_ms, due_ms);
+  return false;
 }
 
 // -- effects --------------------------------------------------------------------------------------
@@ -353,8 +357,8 @@ void engine::report(std::string key, errc code, std::string message) {
 
 void engine::report(const activation& entity, const std::string& context, const error& reason,
                     std::string traceparent) {
-  report(entity.location.second, reason.code, context + ": " + reason.message);
-  effects_.problems.back().traceparent = std::move(traceparent);
+  effects_.problems.push_back(
+    problem::of_call(entity.location.second, context, reason, std::move(traceparent)));
 }
 
 effects engine::take_effects() {
@@ -363,7 +367,7 @@ effects engine::take_effects() {
   if (database_)
     advance_database();
   check_hung_handlers();
-  resume_due_requests();
+  waiters_.resume_due();
   sweep_mailboxes();
   do
     start_wakeups();
@@ -388,8 +392,8 @@ effects engine::take_effects() {
 }
 
 std::uint64_t engine::due_ms() const {
-  auto out = std::min({writer_.due_ms(), scanner_.due_ms(), guard_.due_ms(), waiting_.due_ms(),
-                       monitor_.due_ms(), sweep_ms_});
+  auto out = std::min({writer_.due_ms(), scanner_.due_ms(), guard_.due_ms(),
+                       waiters_.sleeping().due_ms(), monitor_.due_ms(), sweep_ms_});
   if (database_)
     out = std::min(out, database_due_ms());
   if (!idle_.empty())
@@ -404,7 +408,8 @@ engine_counts engine::counts() const {
   out.active = activations_.size();
   out.staged_bytes = writer_.staged_bytes();
   out.scheduled = agenda_.size();
-  out.waiting_requests = waiting_.size();
+  out.waiting_requests = waiters_.sleeping().size();
+  out.refused_total += waiters_.refused_total();
   out.rows_loaded_total = reader_.rows_loaded_total();
   out.overdue_ms = now().steady_ms - oldest_wakeup().waiting_since_ms;
   return out;

@@ -23,7 +23,7 @@
 #include "runtime/durable/handler_monitor.hpp"
 #include "runtime/durable/read_fence.hpp"
 #include "runtime/durable/shard_scanner.hpp"
-#include "runtime/durable/waiting_requests.hpp"
+#include "runtime/durable/waiters.hpp"
 #include "runtime/durable/wakeup_scheduler.hpp"
 #include "runtime/queues/schedule_rule.hpp"
 
@@ -60,6 +60,7 @@ struct engine_options {
   std::size_t waiters_max = 16'384;
   std::size_t erased_rows_max = batch_erased_rows_max; ///< Per transaction. Tests lower it.
   queues::time_zone_lookup time_zones{};
+  std::size_t timers_max = 8; ///< An entity's further timeouts are deferred. Tests lower it.
 };
 
 struct engine_counts {
@@ -77,6 +78,7 @@ struct engine_counts {
   std::uint64_t waiting_requests = 0;
   std::uint64_t waits_total = 0;
   std::uint64_t rows_loaded_total = 0;
+  std::uint64_t unreceived_refusals_total = 0;
 };
 
 /// Validates an entity's key and an optional idempotency key.
@@ -91,6 +93,11 @@ public:
     return clock_.now();
   }
 
+  /// Declares the cluster's feature level. Until then, release 0.6.0 can read all writes.
+  void set_feature_level(std::uint16_t level) noexcept {
+    feature_level_ = level;
+  }
+
   void acquire(std::uint32_t shard, revision token);
   /// Drops the shard's entities and fails their requests. A commit in flight needn't be awaited:
   /// it precedes the next owner, or fails.
@@ -103,9 +110,9 @@ public:
 
   /// Returns false if the key's next request should wait for this request's reply.
   bool request(call_id call, std::string key, incoming_request content, std::uint64_t deadline_ms);
-  /// Fails the request with `not_ready`, now or when its handler would make it wait.
+  /// Fails the request with `not_ready`, unless its running handler completes it.
   void stop_waiting(const std::string& key, const waiter_id& waiter);
-  /// Fails a request whose caller has left, unless its handler has started.
+  /// Fails a request whose caller has left, unless its handler has started. Ends its wait.
   void cancel(const std::string& key, call_id call);
   bool has_runnable() const noexcept {
     return !runnable_.empty() && writer_.staged_bytes() < options_.staged_bytes_max;
@@ -154,7 +161,10 @@ private:
     bool is_pending = false;
     bool has_edited_all = false;
     std::set<std::string> edited{};
+    std::map<std::string, revision> removals{}; ///< By entity.
   };
+  /// What an entity's handler can take next.
+  enum class turn : std::uint8_t { none, request, delivery };
   struct database_parts {
     database_parts(engine& host, base::random rng);
 
@@ -167,39 +177,38 @@ private:
   // -- engine.cpp: the lifecycle of activations
   std::uint32_t shard_of(std::string_view key) const noexcept;
   activation* find(activation_id id);
+  activation* find(const address& location) const;
   activation& activate(address location);
   void advance(activation& entity);
   void leave_cache(activation& entity);
   void passivate(activation& entity);
-  void admit(activation& entity, const task& request);
-  task remove_first(activation& entity, std::list<task>& tasks);
-  void complete(activation& entity, std::list<task>& tasks, result<shared_bytes> reply);
   void report(const activation& entity, const std::string& context, const error& reason,
               std::string traceparent = {});
   entity_reader::callbacks reader_callbacks();
+  waiters::callbacks waiter_callbacks();
   void end_load(activation& entity, const result<void>& outcome);
   std::optional<revision> inbox_revision_min(const activation& entity) const;
   void on_inbox(activation& entity, const result<kv::range_reply>& page);
   bool can_wake() const noexcept;
   void start_wakeups();
   void settle_expiry(activation& entity, bool is_stalled);
+  bool wake_for_parked(activation& entity);
 
   // -- engine_handlers.cpp: from the mailbox to the commit
   bool is_ready(const activation& entity) const;
   bool has_request(const activation& entity) const;
+  bool may_run_parked(const activation& entity) const;
+  turn next_turn(activation& entity);
   bool prepare_request(activation& entity);
   bool prepare_delivery(activation& entity);
   void finish_request(activation& entity, const handler_result& outcome,
                       result<change_set> changes);
   void finish_delivery(activation& entity, const handler_result& outcome,
                        result<change_set> changes);
-  void add_reply(const activation& entity, const delivery& asked, const result<shared_bytes>& reply,
-                 const handler_result& outcome, change_set& changes);
-  key_write inbox_write(const std::string& set, const std::string& key, kv::envelope message);
+  void park(activation& entity, const handler_result& outcome);
   result<change_set> write_outputs(const activation& entity, handler_result& outcome);
   result<change_set> apply(activation& entity, handler_result& outcome);
   void write_state(activation& entity, handler_result& outcome, change_set& changes);
-  void remove_message(activation& entity, const std::string& inbox_key, change_set& changes);
   void stage(activation& entity, change_set changes);
 
   // -- engine_overload.cpp
@@ -210,23 +219,12 @@ private:
   void check_hung_handlers();
   agenda::wakeup oldest_wakeup() const;
 
-  // -- engine_waiting.cpp
-  void end_wait(const task& request);
-  void park_request(activation& entity, const handler_result& outcome);
-  void resume_requests(activation& entity, std::list<task> woken);
-  void resume_due_requests();
-  void park_question(activation& entity, const handler_result& outcome);
-  void fail_question(activation& entity, const error& reason);
-  bool settle_wait(activation& entity);
-  void wake_waiters(activation& entity, bool is_by_delivery);
-  void schedule_parked(const activation& entity);
-
   // -- engine_commits.cpp
   void stage_purge(activation& entity);
   void on_commit(commit_result outcome);
   void on_committed(activation& entity);
   void on_commit_failed(activation& entity, const error& reason);
-  void roll_back(activation& entity);
+  void roll_back(activation& entity, bool keeps_rows);
 
   // -- engine_reminders.cpp
   result<void> repeat_reminder(const task& handled, handler_result& outcome) const;
@@ -234,6 +232,8 @@ private:
                              const entity_rows::plan& rows, change_set& changes);
   result<void> cancel_dead_letters(const activation& entity, const handler_result& outcome,
                                    change_set& changes) const;
+  void set_next_timeout(activation& entity, change_set& changes);
+  void write_reminders(activation& entity, change_set& changes) const;
   void stage_failed_attempt(activation& entity, error reason, bool is_final);
 
   // -- engine_control.cpp
@@ -276,8 +276,7 @@ private:
   std::list<activation*> idle_; ///< The least recently used entity first.
   std::size_t cached_bytes_ = 0;
   std::size_t decoded_bytes_ = 0; ///< A part of `cached_bytes_`.
-  std::size_t request_bytes_ = 0;
-  waiting_requests waiting_;
+  std::uint16_t feature_level_ = 0;
 
   std::uint64_t last_request_ = 0;
   request_id commit_request_{};
@@ -285,6 +284,9 @@ private:
   request_id fence_request_{};
   entity_reader reader_;
   wakeup_scheduler wakeups_;
+  mailboxes mailboxes_;
+  outbox outbox_;
+  waiters waiters_;
   std::optional<database_parts> database_;
 };
 

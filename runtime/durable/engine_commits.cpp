@@ -1,5 +1,4 @@
 // The part of `engine` that releases replies after a commit, and rolls back a failed commit.
-#include "runtime/base/mutants.hpp"
 #include "runtime/durable/engine.hpp"
 #include "runtime/queues/keys.hpp"
 
@@ -13,9 +12,10 @@ void engine::stage_purge(activation& entity) {
   const auto& key = entity.location.second;
   change_set changes;
   entity.rows.apply(keys_.rows(key), entity.rows.prepare_purge(options_.erased_rows_max), changes);
-  changes.writes.push_back({keys_.key(folder::reminders, key),
-                            write_entity_record(entity.reminders, entity.rows.status())});
-  entity.mailbox.emplace_front().origin = task::source::purge;
+  write_reminders(entity, changes);
+  auto& purge = entity.mailbox.emplace_front();
+  purge.origin = task::source::purge;
+  purge.changes_rows = true;
   stage(entity, std::move(changes));
 }
 
@@ -61,7 +61,8 @@ void engine::on_commit(commit_result outcome) {
         on_commit_failed(*entity, failure);
     for (const auto id : std::set<activation_id>{decided.begin(), decided.end()})
       if (auto* entity = find(id)) // A failed purge has unloaded its entity.
-        entity->is_loaded ? roll_back(*entity) : advance(*entity);
+        entity->is_loaded ? roll_back(*entity, failure.code != errc::outcome_unknown)
+                          : advance(*entity);
   }
   for (const auto& [shard, token] : outcome.lost)
     if (const auto owned = shards_.find(shard);
@@ -73,17 +74,25 @@ void engine::on_commit(commit_result outcome) {
 
 void engine::on_committed(activation& entity) {
   entity.is_cautious = false;
-  if (const auto& done = entity.staged.front(); done.failure) {
-    if (done.is_dead) {
-      ++counts_.dead_letters_total;
-      guard_.on_dead_letter(entity.location, done.delivery_hash());
-    }
-    report(entity, describe_delivery(done, done.is_dead ? "was dead-lettered" : "will be retried"),
-           *done.failure, done.content.open().traceparent);
+  const auto& done = entity.staged.front();
+  if (done.changes_rows)
+    entity.rows.commit();
+  entity.committed_erasure_count += done.erases ? 1 : 0;
+  counts_.unreceived_refusals_total += done.is_refused ? 1 : 0;
+  if (done.is_dead) {
+    ++counts_.dead_letters_total;
+    guard_.on_dead_letter(entity.location, done.delivery_hash());
+  }
+  if (done.failure) {
+    const auto* outcome = done.is_refused ? "was refused, and no asker gets the refusal"
+                          : done.is_dead  ? "was dead-lettered"
+                                          : "will be retried";
+    report(entity, describe_delivery(done, outcome), *done.failure,
+           done.content.open().traceparent);
     effects_.problems.back().is_dead_letter = done.is_dead;
   }
   do
-    complete(entity, entity.staged, entity.staged.front().reply);
+    mailboxes_.complete(entity, entity.staged, entity.staged.front().reply);
   while (!entity.staged.empty() && !entity.staged.front().has_changes);
   advance(entity);
 }
@@ -91,7 +100,7 @@ void engine::on_committed(activation& entity) {
 /// Handles the first staged task that has changes. A refusal always concerns a single task.
 void engine::on_commit_failed(activation& entity, const error& reason) {
   while (!entity.staged.front().has_changes)
-    complete(entity, entity.staged, reason);
+    mailboxes_.complete(entity, entity.staged, reason);
   if (reason.code != errc::outcome_unknown) {
     ++counts_.refused_total;
     report(entity, "The store refused a write", reason);
@@ -104,7 +113,8 @@ void engine::on_commit_failed(activation& entity, const error& reason) {
   } else if (failed.origin != task::source::request) {
     const bool is_store_at_fault = reason.code == errc::outcome_unknown
                                    || base::has_trait(reason.code, base::out_of_space);
-    if (!is_store_at_fault && !failed.failure && !failed.content.is_expiry()) {
+    if (!is_store_at_fault && (!failed.failure || failed.is_refused) && !failed.content.is_expiry()
+        && !is_erasure_notice(failed.inbox_key)) {
       failed.refusal = reason;
       return;
     }
@@ -112,11 +122,12 @@ void engine::on_commit_failed(activation& entity, const error& reason) {
     entity.wakeup->holds_reminders |= reason.code == errc::outcome_unknown;
     wakeups_.postpone(entity, failed, options_.store_retry_ms);
   }
-  complete(entity, entity.staged, reason);
+  mailboxes_.complete(entity, entity.staged, reason);
 }
 
 /// Reloads the entity, and repeats the handler calls that have built on the discarded changes.
-void engine::roll_back(activation& entity) {
+/// `keeps_rows`: the store has exactly the rows from before those changes.
+void engine::roll_back(activation& entity, bool keeps_rows) {
   if (entity.is_running && !std::exchange(entity.is_result_stale, true))
     entity.staged.splice(entity.staged.end(), entity.mailbox, entity.mailbox.begin());
   while (!entity.staged.empty()) {
@@ -125,17 +136,17 @@ void engine::roll_back(activation& entity) {
       entity.staged.pop_back();
       continue;
     }
-    request_bytes_ -= std::exchange(last.reply, {}).size();
+    mailboxes_.set_reply(last, {});
     last.failure.reset();
     last.report = nullptr;
-    last.is_dead = false;
+    last.is_dead = last.is_refused = last.erases = last.changes_rows = false;
     auto& queue = last.origin == task::source::request ? entity.mailbox : entity.wakeup->deliveries;
     queue.splice(queue.begin(), entity.staged, std::prev(entity.staged.end()));
   }
-  if (!mutated(mutant::durable_request_not_woken))
-    resume_requests(entity, waiting_.take_all(entity.location));
-  for (auto& each : entity.mailbox) // The entity's creation may be among the discarded changes.
-    each.has_seen_entity = false;
+  waiters_.on_rolled_back(entity);
+  entity.keeps_rows = keeps_rows;
+  if (keeps_rows)
+    entity.rows.roll_back(entity.is_running);
   entity.is_cautious = true;
   entity.is_loaded = false;
   reader_.load(entity);

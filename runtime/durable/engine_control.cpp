@@ -1,5 +1,4 @@
 // The part of `engine` that follows operators' actions, and the `crash_guard`.
-#include "runtime/base/mutants.hpp"
 #include "runtime/durable/engine.hpp"
 #include "runtime/kv/txn_builder.hpp"
 
@@ -15,9 +14,14 @@ void engine::on_records(const shard_scanner::found_records& found) {
 // -- operators ------------------------------------------------------------------------------------
 
 void engine::on_control(const kv::record& stored) {
+  const auto record = read_record<control_record>(stored.value.view()).value_or(control_record{});
+  // A failed commit may have shown a later record before the watch shows this removal.
+  if (const auto* key = record.removed_entity()) {
+    control_.removals[*key] = std::max(control_.removals[*key], stored.mod_revision);
+    control_.is_pending = true;
+  }
   if (stored.mod_revision <= control_.modified)
     return;
-  const auto record = read_record<control_record>(stored.value.view()).value_or(control_record{});
   const bool is_next = stored.version == control_.version + 1
                        && (control_.version == 0 || stored.create_revision == control_.created);
   const bool is_still_absent = stored.version == 0 && control_.version == 0;
@@ -53,14 +57,14 @@ void engine::on_control(const kv::record& stored) {
 /// been committed.
 void engine::apply_control() {
   auto affected = control_.is_paused ? wakeups_.active() : std::set<activation_id>{};
-  auto edited = control_.has_edited_all ? waiting_.entities() : std::vector<address>{};
+  auto edited = control_.has_edited_all ? waiters_.sleeping().entities() : std::vector<address>{};
   if (control_.has_edited_all)
     for (const auto& [id, entity] : activations_)
       affected.insert(id);
   for (const auto& key : control_.edited) {
     const auto& location = edited.emplace_back(shard_of(key), key);
-    if (const auto active = by_address_.find(location); active != by_address_.end())
-      affected.insert(active->second->id);
+    if (const auto* active = find(location))
+      affected.insert(active->id);
     if (shards_.count(location.first) != 0)
       agenda_.hint_deliveries(location, now().steady_ms, now().steady_ms);
   }
@@ -73,16 +77,14 @@ void engine::apply_control() {
       passivate(entity);
       continue;
     }
-    roll_back(entity);
+    roll_back(entity, false);
     if (entity.wakeup)
       wakeups_.abort(entity, now().steady_ms);
   }
   for (const auto& location : edited)
-    if (waiting_.count(location) != 0 && !mutated(mutant::durable_request_not_woken)) {
-      auto& entity = activate(location);
-      resume_requests(entity, waiting_.take_all(location));
-      advance(entity);
-    }
+    waiters_.on_edited(location);
+  for (const auto& [key, removal] : std::exchange(control_.removals, {}))
+    waiters_.on_removed({shard_of(key), key}, removal);
   // A short pause may have stopped these wake-ups.
   for (const auto id : std::set<activation_id>{wakeups_.active()})
     advance(activations_.at(id));

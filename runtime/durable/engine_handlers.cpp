@@ -1,5 +1,6 @@
 // The part of `engine` that takes a task from the mailbox through its handler, and stages its
 // changes.
+#include "runtime/base/debug_check.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/durable/engine.hpp"
@@ -28,13 +29,26 @@ result<void> check_outputs(const handler_result& outcome) {
   return {};
 }
 
+/// Returns the reminders as the entity's handlers see them, or null if there are none.
+std::shared_ptr<const reminder_times> list_reminders(activation& entity) {
+  if (entity.listed_reminders == nullptr && !entity.reminders.empty()) {
+    auto listed = std::make_shared<reminder_times>();
+    for (const auto& each : entity.reminders)
+      if (!each.is_expiry() && !each.is_timeout())
+        listed->emplace(each.reminder, each.due_ms);
+    entity.listed_reminders = std::move(listed);
+  }
+  return entity.listed_reminders;
+}
+
 } // namespace
 
 // -- starting handlers ----------------------------------------------------------------------------
 
 /// The replies of many woken requests may exceed the limit that `request` enforces.
 bool engine::is_ready(const activation& entity) const {
-  const bool is_limited = entity.is_cautious || request_bytes_ >= options_.staged_bytes_max;
+  const bool is_limited = entity.is_cautious
+                          || mailboxes_.request_bytes() >= options_.staged_bytes_max;
   const bool is_purging = entity.rows.needs_purge()
                           || (!entity.staged.empty()
                               && entity.staged.front().origin == task::source::purge);
@@ -49,6 +63,25 @@ bool engine::has_request(const activation& entity) const {
   return lookup == entity.lookups.end() || !lookup->second.read;
 }
 
+bool engine::may_run_parked(const activation& entity) const {
+  return !control_.is_paused && now().steady_ms >= entity.parked_retry_ms;
+}
+
+/// The woken requests and questions come first. Other requests and deliveries take turns.
+engine::turn engine::next_turn(activation& entity) {
+  if (!is_ready(entity))
+    return turn::none;
+  const auto* question = may_run_parked(entity) ? entity.parked.first_due() : nullptr;
+  const auto request_turn = has_request(entity) ? turn::request : turn::none;
+  if (waiters::is_request_next(entity, question) && !wakeups_.is_expired(entity))
+    return request_turn;
+  if (question == nullptr && entity.prefers_request && request_turn != turn::none)
+    return request_turn;
+  if (wakeups_.has_delivery(entity, control_.is_paused))
+    return turn::delivery;
+  return question == nullptr ? request_turn : turn::none;
+}
+
 std::optional<invocation> engine::next_invocation() {
   while (has_runnable()) {
     auto* entity = find(runnable_.front());
@@ -56,15 +89,15 @@ std::optional<invocation> engine::next_invocation() {
     if (entity == nullptr)
       continue;
     entity->is_scheduled = false;
-    const bool takes_delivery = is_ready(*entity)
-                                && !(entity->prefers_request && has_request(*entity))
-                                && wakeups_.has_delivery(*entity, control_.is_paused);
-    // A change between two parked questions would let the later question see that change first.
-    entity->prefers_request = takes_delivery
-                              && !entity->wakeup->deliveries.front().is_parked_question();
+    const auto taken = next_turn(*entity);
+    const bool takes_delivery = taken == turn::delivery;
+    if (takes_delivery ? !entity->wakeup->deliveries.front().is_parked_question()
+                       : taken == turn::request && !entity->mailbox.front().wait.has_waited())
+      entity->prefers_request = takes_delivery;
     if (takes_delivery ? prepare_delivery(*entity)
-                       : is_ready(*entity) && has_request(*entity) && prepare_request(*entity)) {
+                       : taken == turn::request && prepare_request(*entity)) {
       entity->is_running = true;
+      entity->started_ms = now().steady_ms;
       entity->is_delivering = takes_delivery;
       const auto& next = entity->mailbox.front();
       auto envelope = takes_delivery ? next.content.open() : kv::envelope{};
@@ -87,7 +120,8 @@ std::optional<invocation> engine::next_invocation() {
                      std::move(traceparent),
                      next.origin == task::source::reminder,
                      entity->rows.view(),
-                     std::move(entity->decoded)};
+                     std::move(entity->decoded),
+                     list_reminders(*entity)};
       monitor_.on_started(out, next, now());
       return out;
     }
@@ -100,7 +134,7 @@ std::optional<invocation> engine::next_invocation() {
 bool engine::prepare_request(activation& entity) {
   auto& next = entity.mailbox.front();
   const auto fail = [&](error reason) {
-    complete(entity, entity.mailbox, std::move(reason));
+    mailboxes_.complete(entity, entity.mailbox, std::move(reason));
     return false;
   };
   if (now().steady_ms >= next.deadline_ms)
@@ -111,12 +145,12 @@ bool engine::prepare_request(activation& entity) {
     return fail(calls::waited_too_long_error());
   }
   if (next.idempotency_key.empty())
-    return !settle_wait(entity);
+    return !waiters_.settle_request(entity);
   const auto& earlier = entity.lookups.at(next.idempotency_key).reply;
   if (!earlier)
     return fail(earlier.error());
   if (earlier->empty())
-    return !settle_wait(entity);
+    return !waiters_.settle_request(entity);
   const auto record = read_record<reply_record>(earlier->view());
   if (!record)
     return fail(record.error());
@@ -125,7 +159,7 @@ bool engine::prepare_request(activation& entity) {
     return fail(
       make_error(errc::invalid_argument,
                  "The idempotency key was already used for a different request to this entity."));
-  next.reply = *earlier;
+  mailboxes_.set_reply(next, *earlier);
   stage(entity, {});
   return false;
 }
@@ -145,7 +179,7 @@ bool engine::prepare_delivery(activation& entity) {
                  "Its process has crashed too often while the handler was running; crashes_max is "
                    + std::to_string(options_.crashes_max) + '.'),
       true);
-  return !refusal && !is_poison && !settle_wait(entity);
+  return !refusal && !is_poison && !waiters_.settle_delivery(entity);
 }
 
 // -- staging results ------------------------------------------------------------------------------
@@ -167,12 +201,13 @@ void engine::finished(activation_id id, handler_result outcome) {
     return advance(*entity);
   const bool is_delivery = entity->mailbox.front().origin != task::source::request;
   if (outcome.failure.code == errc::not_ready) {
-    ++counts_.waits_total;
-    is_delivery ? park_question(*entity, outcome) : park_request(*entity, outcome);
+    park(*entity, outcome);
     return advance(*entity);
   }
   auto changes = apply(*entity, outcome);
   if (!changes) {
+    if (outcome.failure.code == errc::none)
+      outcome.kind = failure_kind::invalid_action;
     auto failure = changes.error();
     failure.message.resize(
       queues::truncate_utf8(failure.message, limits::job_error_text_bytes_max).size());
@@ -189,19 +224,36 @@ void engine::finished(activation_id id, handler_result outcome) {
   advance(*entity);
 }
 
+void engine::park(activation& entity, const handler_result& outcome) {
+  ++counts_.waits_total;
+  if (const auto& handled = entity.mailbox.front(); handled.origin == task::source::request)
+    waiters_.park_request(entity, outcome, std::max(control_.modified, entity.token),
+                          shards_.at(entity.location.first).is_draining);
+  else if (handled.content.open().kind == kv::envelope_kind::question)
+    waiters_.park_question(entity, outcome);
+  else
+    stage_failed_attempt(
+      entity,
+      make_error(errc::invalid_argument,
+                 "Its handler waits, but only a request or a question may wait."),
+      true);
+}
+
 void engine::finish_request(activation& entity, const handler_result& outcome,
                             result<change_set> changes) {
   const auto failure = changes ? error{} : changes.error();
   if (outcome.kind != failure_kind::attempt || failure.code == errc::handler_failed)
     report(entity, "A request failed", failure, outcome.traceparent);
-  if (outcome.kind != failure_kind::attempt)
-    return complete(entity, entity.mailbox, failure);
+  const bool is_mistake = outcome.kind == failure_kind::invalid_action;
+  if (outcome.kind != failure_kind::attempt && !is_mistake)
+    return mailboxes_.complete(entity, entity.mailbox, failure);
   auto& handled = entity.mailbox.front();
-  handled.reply = write_record(reply_record{handled.request_hash,
-                                            static_cast<std::uint16_t>(failure.code),
-                                            changes ? outcome.reply : failure.message});
+  const auto code = is_mistake && handled.is_json ? errc::handler_failed : failure.code;
+  mailboxes_.set_reply(
+    handled, write_record(reply_record{handled.request_hash, static_cast<std::uint16_t>(code),
+                                       changes ? outcome.reply : failure.message}));
   auto staged = std::move(changes).value_or(change_set{});
-  if (const auto& key = handled.idempotency_key; !key.empty()) {
+  if (const auto& key = handled.idempotency_key; !key.empty() && !is_mistake) {
     staged.writes.push_back(
       {keys_.key(folder::reply, entity.location.second, key), handled.reply, true});
     entity.lookups.at(key).reply = handled.reply;
@@ -216,7 +268,12 @@ void engine::finish_delivery(activation& entity, const handler_result& outcome,
   if (handler_result nothing; code == errc::refused || code == errc::not_found)
     changes = apply(entity, nothing);
   if (changes) {
-    add_reply(entity, entity.mailbox.front().content, reply, outcome, *changes);
+    auto& handled = entity.mailbox.front();
+    handled.is_refused = !outbox_.add_reply(entity.location.second, handled.content, reply,
+                                            *changes, outcome)
+                         && !reply;
+    if (handled.is_refused)
+      handled.failure = reply.error();
     return stage(entity, std::move(*changes));
   }
   const auto kind = outcome.kind;
@@ -226,49 +283,23 @@ void engine::finish_delivery(activation& entity, const handler_result& outcome,
   report(entity, describe_delivery(waiting, "waits for a process that can handle it"),
          changes.error(), outcome.traceparent);
   wakeups_.postpone(entity, waiting, options_.unknown_type_retry_ms);
-  complete(entity, entity.mailbox, shared_bytes{});
+  mailboxes_.complete(entity, entity.mailbox, shared_bytes{});
 }
 
-/// Adds the outcome of a message to the inbox of its sender, if the message is a question.
-void engine::add_reply(const activation& entity, const delivery& asked,
-                       const result<shared_bytes>& reply, const handler_result& outcome,
-                       change_set& changes) {
-  const auto question = asked.open();
-  if (question.kind != kv::envelope_kind::question)
-    return;
-  auto answer = reply_envelope(question, options_.set, entity.location.second, reply,
-                               outcome.reply_layout);
-  if (!outcome.traceparent.empty())
-    answer.traceparent = outcome.traceparent;
-  changes.writes.push_back(inbox_write(question.sender_set, question.sender, std::move(answer)));
-}
-
-key_write engine::inbox_write(const std::string& set, const std::string& key,
-                              kv::envelope message) {
-  message.period_ms = now().wall_ms;
-  return {set_keys{set}.key(folder::inbox, key, writer_.next_message_id()),
-          write_record(seal(std::move(message)))};
-}
-
-void engine::remove_message(activation& entity, const std::string& inbox_key, change_set& changes) {
-  changes.writes.push_back({inbox_key, {}});
-  entity.parked.erase(inbox_key);
-}
-
-/// Returns the writes of the messages and jobs, and records where each strict question is.
+/// Returns the writes of the messages and jobs, and records where each question is.
 result<change_set> engine::write_outputs(const activation& entity, handler_result& outcome) {
   if (const auto valid = check_outputs(outcome); !valid)
     return valid.error();
   change_set changes;
   changes.jobs = outcome.jobs;
   for (const auto& each : outcome.messages) {
-    changes.writes.push_back(inbox_write(
+    changes.writes.push_back(outbox_.send(
       each.set, each.key,
       {each.question_tag.empty() ? kv::envelope_kind::message : kv::envelope_kind::question,
        options_.set, entity.location.second, each.layout, each.message, each.question_tag, 0, 0,
        each.question_id, each.is_strict, false, outcome.traceparent}));
     for (auto& question : outcome.questions)
-      if (each.is_strict && question.id == each.question_id)
+      if (question.id == each.question_id)
         question.record.inbox_id = id_in(changes.writes.back().key);
   }
   auto bytes = changes.bytes();
@@ -286,13 +317,18 @@ result<change_set> engine::write_outputs(const activation& entity, handler_resul
 result<change_set> engine::apply(activation& entity, handler_result& outcome) {
   if (outcome.failure.code != errc::none)
     return outcome.failure;
+  const auto questions = view_questions(entity);
+  entity.questions.list_cancellations(questions, outcome);
   auto changes = write_outputs(entity, outcome);
   auto rows = changes ? entity.rows.prepare(outcome, options_.erased_rows_max) : changes.error();
   if (!rows)
     return rows.error();
-  const auto& handled = entity.mailbox.front();
-  const auto questions = view_questions(entity);
-  if (const auto valid = entity.questions.prepare(questions, now().wall_ms, outcome); !valid)
+  auto& handled = entity.mailbox.front();
+  const bool has_existed = entity.exists();
+  const auto timers_max = feature_level_ >= deferred_timeout_feature_level ? options_.timers_max
+                                                                           : SIZE_MAX;
+  if (const auto valid = entity.questions.prepare(questions, now().wall_ms, timers_max, outcome);
+      !valid)
     return valid.error();
   if (const auto repeated = repeat_reminder(handled, outcome); !repeated)
     return repeated.error();
@@ -303,7 +339,8 @@ result<change_set> engine::apply(activation& entity, handler_result& outcome) {
   changes->is_visible = rows->has_changes() || outcome.erases || questions.answered
                         || !outcome.questions.empty() || !outcome.cancelled_questions.empty();
   entity.questions.apply(keys_.asker(entity.location.second), questions, outcome, *changes);
-  if (rows->has_changes() || rows->changes_status)
+  handled.changes_rows = rows->has_changes() || rows->changes_status;
+  if (handled.changes_rows)
     entity.rows.apply(keys_.rows(entity.location.second), std::move(*rows), *changes);
   for (const auto& change : outcome.reminders)
     entity.dead_reminders.erase(change.reminder);
@@ -317,6 +354,11 @@ result<change_set> engine::apply(activation& entity, handler_result& outcome) {
   if (handled.origin == task::source::inbox)
     remove_message(entity, handled.inbox_key, *changes);
   write_state(entity, outcome, *changes);
+  handled.erases = outcome.erases && (has_existed || entity.questions.has_orphans());
+  if (handled.erases)
+    waiters_.add_erasure_notice(entity, *changes);
+  if (handled.erases && changes->empty()) // The handler has restored the same state.
+    write_reminders(entity, *changes);
   entity.passivates = outcome.passivates;
   return changes;
 }
@@ -337,21 +379,23 @@ void engine::write_state(activation& entity, handler_result& outcome, change_set
 /// because its reply may reveal their changes.
 void engine::stage(activation& entity, change_set changes) {
   auto& handled = entity.mailbox.front();
-  request_bytes_ += handled.reply.size();
+  QUORATE_DEBUG_CHECK(entity.is_loaded && !entity.is_running, "key", entity.location.second);
   handled.has_changes = !changes.empty();
   if (!handled.has_changes
       && (entity.staged.empty() || mutated(mutant::durable_reply_before_commit)))
-    return complete(entity, entity.mailbox, handled.reply);
-  const bool wakes_waiters = handled.has_changes && changes.is_visible;
+    return mailboxes_.complete(entity, entity.mailbox, handled.reply);
+  const bool is_visible = changes.is_visible;
   if (handled.has_changes) {
+    set_next_timeout(entity, changes);
     changes.activation = entity.id;
     changes.shard = {entity.location.first, entity.token};
-    changes.is_inbox_delivery = handled.origin == task::source::inbox;
+    changes.is_inbox_delivery = handled.origin == task::source::inbox
+                                || (handled.erases && entity.parked.has_erasure_notice());
     writer_.stage(std::move(changes));
   }
   entity.staged.splice(entity.staged.end(), entity.mailbox, entity.mailbox.begin());
-  if (wakes_waiters)
-    wake_waiters(entity, handled.origin != task::source::request);
+  if (handled.has_changes)
+    waiters_.on_staged(entity, handled, is_visible);
 }
 
 } // namespace quorate::durable

@@ -26,23 +26,25 @@ void engine::fail_unstarted(activation& entity, Predicate is_selected, error (*r
     return;
   counts_.refused_total += selected.size();
   while (!selected.empty())
-    complete(entity, selected, reason());
+    mailboxes_.complete(entity, selected, reason());
   advance(entity);
 }
 
 void engine::cancel(const std::string& key, call_id call) {
-  if (const auto active = by_address_.find({shard_of(key), key}); active != by_address_.end())
+  const address location{shard_of(key), key};
+  if (waiters_.cancel(location, call))
+    return;
+  if (auto* active = find(location))
     fail_unstarted(
-      *active->second, [call](const task& x) { return x.call == call; },
-      calls::cancelled_call_error);
+      *active, [call](const task& x) { return x.call == call; }, calls::cancelled_call_error);
 }
 
 /// Requests that wait for the store aren't swept, because `overloaded` would name the wrong cause.
 void engine::sweep_mailboxes() {
   const auto now_ms = now().steady_ms;
   const bool is_due = now_ms >= sweep_ms_;
-  if (is_due || sweep_ms_ == never || request_bytes_ == 0)
-    sweep_ms_ = request_bytes_ > 0 ? now_ms + mailbox_sweep_interval_ms : never;
+  if (is_due || sweep_ms_ == never || mailboxes_.request_bytes() == 0)
+    sweep_ms_ = mailboxes_.request_bytes() > 0 ? now_ms + mailbox_sweep_interval_ms : never;
   if (!is_due)
     return;
   std::vector<activation_id> held_up{runnable_.begin(), runnable_.end()};

@@ -28,17 +28,31 @@ bool replace_reminder(reminder_list& reminders, const delivery& change) {
   return true;
 }
 
-/// Returns the notes of a delivery's next attempt.
-std::string retry_notes(const delivery& failed, const error& reason,
-                        const reminder_list& reminders) {
+/// Returns `change`, with the times of the reminder that it replaces if both have the same rule.
+delivery keep_unchanged_rule(reminder_list& reminders, const delivery& change) {
+  const auto previous = find_reminder(reminders, change.reminder);
+  if (previous == reminders.end())
+    return change;
+  const auto before = previous->open();
+  if (before.kind != kv::envelope_kind::cron_reminder || change.open().kind != before.kind
+      || change.open().subject != before.subject)
+    return change;
+  auto out = *previous;
+  out.message = change.message;
+  return out;
+}
+
+/// Returns a delivery with the cause of its failure.
+delivery with_cause(delivery failed, const error& reason, const reminder_list& reminders) {
   constexpr std::size_t cause_bytes_max = 512;
   const bool is_reminder = !failed.reminder.empty();
-  const bool is_periodic = is_reminder && failed.open().period_ms != 0;
   const bool has_space = !is_reminder
                          || write_record(reminders).size() < limits::durable_reminder_bytes_max / 4;
-  return make_notes(queues::truncate_utf8(to_string(reason), has_space ? cause_bytes_max : 0),
-                    is_periodic && !failed.has_phase() ? phase_mark + std::to_string(failed.due_ms)
-                                                       : std::string{failed.annotation()});
+  failed.cause = queues::truncate_utf8(to_string(reason), has_space ? cause_bytes_max : 0);
+  if (const auto content = failed.open();
+      is_reminder && (content.period_ms != 0 || content.kind == kv::envelope_kind::cron_reminder))
+    failed.phase_ms = failed.phase_ms.value_or(failed.due_ms);
+  return failed;
 }
 
 void mark_dead_letter(delivery& letter, const question_view& questions) {
@@ -54,7 +68,7 @@ void mark_dead_letter(delivery& letter, const question_view& questions) {
   content.was_dead_lettered = true;
   auto sealed = seal(std::move(content));
   letter.message = std::move(sealed.message);
-  letter.notes = std::move(sealed.notes);
+  letter.header = std::move(sealed.header);
 }
 
 } // namespace
@@ -64,27 +78,28 @@ result<void> engine::repeat_reminder(const task& handled, handler_result& outcom
   const auto& fired = handled.content;
   if (fired.reminder.empty() || outcome.erases)
     return {};
+  const auto now_ms = now().wall_ms;
   const auto repeat_at = [&](std::uint64_t due_ms, std::uint64_t delay_ms) {
-    outcome.reminders.insert(outcome.reminders.begin(), {fired.reminder, due_ms, 0, fired.message,
-                                                         make_notes({}, std::to_string(delay_ms))});
+    outcome.reminders.insert(
+      outcome.reminders.begin(),
+      reminder_after(fired.reminder, due_ms - delay_ms, delay_ms, fired.message));
   };
   const auto content = fired.open();
+  auto period_ms = content.period_ms;
   if (content.kind == kv::envelope_kind::cron_reminder) {
     const auto rule = queues::schedule_rule::parse(content.subject, options_.time_zones);
     if (!rule)
       return rule.error();
-    if (const auto next_ms = rule->next_occurrence_after(now().wall_ms))
-      repeat_at(*next_ms, *next_ms - now().wall_ms);
-    return {};
+    period_ms = rule->interval_ms();
+    if (const auto next_ms = period_ms == 0 ? rule->next_occurrence_after(now_ms) : std::nullopt)
+      repeat_at(*next_ms, *next_ms - now_ms);
   }
-  const auto period_ms = std::min(content.period_ms, limits::job_duration_ms_max);
   if (period_ms == 0)
     return {};
-  const auto due_ms = fired.has_phase()
-                        ? sharding::parse_decimal(fired.annotation().substr(1)).value_or(0)
-                        : fired.due_ms;
-  const auto late_ms = due_ms != 0 ? now().wall_ms - std::min(now().wall_ms, due_ms) : 0;
-  repeat_at(now().wall_ms + period_ms - late_ms % period_ms, period_ms);
+  period_ms = std::min(period_ms, limits::job_duration_ms_max);
+  const auto due_ms = fired.phase_ms.value_or(fired.due_ms);
+  const auto late_ms = due_ms != 0 ? now_ms - std::min(now_ms, due_ms) : 0;
+  repeat_at(now_ms + period_ms - late_ms % period_ms, period_ms);
   return {};
 }
 
@@ -100,12 +115,13 @@ result<void> engine::change_record(activation& entity, const handler_result& out
     return {};
   auto reminders = outcome.erases ? reminder_list{} : entity.reminders;
   if (has_fired)
-    replace_reminder(reminders, {handled.content.reminder, 0, 0, {}});
+    replace_reminder(reminders, reminder_cancellation(handled.content.reminder));
   for (const auto& change : outcome.reminders) {
     if (!change.message.empty()
         && (change.reminder.empty() || change.reminder.size() > limits::durable_key_bytes_max))
       return make_error(errc::invalid_argument, "A reminder's name must have 1 to 4,096 bytes.");
-    has_changed = replace_reminder(reminders, change) || has_changed;
+    has_changed = replace_reminder(reminders, keep_unchanged_rule(reminders, change))
+                  || has_changed;
     if (reminders.size() > limits::durable_reminders_max)
       return make_error(errc::too_many_keys, "An entity is limited to 4,096 reminders.");
   }
@@ -118,6 +134,7 @@ result<void> engine::change_record(activation& entity, const handler_result& out
   changes.writes.push_back(
     {keys_.key(folder::reminders, entity.location.second), std::move(encoded)});
   entity.reminders = std::move(reminders);
+  entity.listed_reminders = nullptr;
   agenda_.set_reminder(entity.location, clock_.due_ms(entity.reminders));
   return {};
 }
@@ -145,19 +162,39 @@ result<void> engine::cancel_dead_letters(const activation& entity, const handler
   return {};
 }
 
+void engine::write_reminders(activation& entity, change_set& changes) const {
+  changes.writes.push_back({keys_.key(folder::reminders, entity.location.second),
+                            write_entity_record(entity.reminders, entity.rows.status())});
+  entity.listed_reminders = nullptr;
+}
+
+/// Gives a deferred timeout its reminder, if that timeout has become the earliest.
+void engine::set_next_timeout(activation& entity, change_set& changes) {
+  if (!entity.questions.has_deferred_timeouts())
+    return;
+  const auto timeout = entity.questions.take_next_timeout(keys_.asker(entity.location.second),
+                                                          entity.reminders, changes);
+  if (!timeout)
+    return;
+  replace_reminder(entity.reminders, *timeout);
+  write_reminders(entity, changes);
+  agenda_.set_reminder(entity.location, clock_.due_ms(entity.reminders));
+  if (entity.wakeup)
+    wakeups_.add_timeout(entity, *timeout);
+}
+
 /// Schedules the next attempt of the first reminder or message, or dead-letters it.
 void engine::stage_failed_attempt(activation& entity, error reason, bool is_final) {
   auto& failed = entity.mailbox.front();
   const bool is_reminder = failed.origin == task::source::reminder;
   const auto& key = entity.location.second;
   change_set changes;
-  auto retry = failed.content;
-  retry.notes = retry_notes(retry, reason, entity.reminders);
+  auto retry = with_cause(failed.content, reason, entity.reminders);
   failed.is_dead = ++retry.attempts >= options_.attempts_max || is_final;
   const auto delay_ms = options_.retry_backoff.delay_after_failures(retry.attempts);
   retry.due_ms = now().wall_ms + delay_ms;
   if (failed.is_dead) {
-    add_reply(entity, failed.content, reason, {}, changes);
+    outbox_.add_reply(key, failed.content, reason, changes);
     const auto questions = view_questions(entity);
     entity.questions.on_dead_letter(keys_.asker(key), questions, changes);
     mark_dead_letter(retry, questions);
@@ -166,18 +203,17 @@ void engine::stage_failed_attempt(activation& entity, error reason, bool is_fina
     const auto letter = keys_.key(folder::dead, key,
                                   retry.reminder.empty() ? dead_message_id(id_in(failed.inbox_key))
                                                          : writer_.next_message_id());
-    changes.writes.push_back(
-      {letter, write_record(delivery{retry.reminder, now().wall_ms, retry.attempts,
-                                     std::exchange(retry.message, {}),
-                                     make_notes(to_string(reason), retry.annotation())})});
+    retry.due_ms = now().wall_ms;
+    retry.cause = to_string(reason);
+    changes.writes.push_back({letter, write_record(retry)});
+    retry.message = {};
     entity.has_dead_letters = true;
     if (!retry.reminder.empty())
       entity.dead_reminders.emplace(retry.reminder, letter);
   }
   if (is_reminder) {
     replace_reminder(entity.reminders, retry);
-    changes.writes.push_back({keys_.key(folder::reminders, key),
-                              write_entity_record(entity.reminders, entity.rows.status())});
+    write_reminders(entity, changes);
   } else if (failed.is_dead) {
     remove_message(entity, failed.inbox_key, changes);
   } else {

@@ -49,7 +49,15 @@ result<void> load_from(const std::vector<kv::txn_step_result>& steps, activation
   entity.dead_reminders.clear();
   entity.questions = {};
   entity.parked = {};
-  entity.rows = {std::move(record->rows), entity.unread_folders.count(folder::rows) != 0};
+  entity.listed_reminders = nullptr;
+  // An operator's removal, which the host hasn't noticed yet, has deleted the record.
+  if (std::exchange(entity.keeps_rows, false) && record->rows.has_rows) {
+    entity.unread_folders.erase(folder::rows);
+    for (auto& waiting : entity.mailbox) // Another owner may have changed the rows.
+      waiting.is_fenced = false;
+  } else {
+    entity.rows = {std::move(record->rows), entity.unread_folders.count(folder::rows) != 0};
+  }
   return {};
 }
 

@@ -1,5 +1,6 @@
 #include "runtime/durable/entity_rows.hpp"
 
+#include "runtime/base/debug_check.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/kv/key_ranges.hpp"
@@ -118,7 +119,12 @@ entity_rows::plan entity_rows::prepare_purge(std::size_t erased_rows_max) const 
 // -- writing --------------------------------------------------------------------------------------
 
 void entity_rows::apply(const std::string& prefix, plan writes, change_set& changes) {
+  QUORATE_DEBUG_CHECK(writes.erased.empty() || rows_ != nullptr, "prefix", prefix);
+  QUORATE_DEBUG_CHECK(writes.puts.empty() || !needs_purge(), "prefix", prefix);
+  auto& undo = staged_.emplace_back(undo_record{status_});
   for (const auto& keys : writes.erased) {
+    const auto [first, end] = kv::find_range(rows(), keys);
+    undo.replaced.insert(first, end);
     rows_->erase(keys);
     if (kv::is_single_key(keys))
       changes.writes.push_back({prefix + keys.from, {}});
@@ -130,9 +136,29 @@ void entity_rows::apply(const std::string& prefix, plan writes, change_set& chan
     rows_ = std::make_shared<row_set>();
   for (auto& [key, value] : writes.puts) {
     changes.writes.push_back({prefix + key, value});
+    const auto previous = rows().find(key);
+    undo.replaced.emplace(key, previous != rows().end() ? previous->second : shared_bytes{});
     rows_->put(key, std::move(value));
   }
   status_ = std::move(writes.status);
+}
+
+void entity_rows::commit() {
+  QUORATE_CHECK(!staged_.empty(), "rows", rows().size());
+  staged_.pop_front();
+}
+
+void entity_rows::roll_back(bool is_viewed) {
+  if (is_viewed && !staged_.empty() && rows_ != nullptr)
+    rows_ = std::make_shared<row_set>(*rows_);
+  for (; !staged_.empty(); staged_.pop_back()) {
+    for (auto& [key, value] : staged_.back().replaced)
+      if (!value.empty())
+        rows_->put(key, std::move(value));
+      else if (!mutated(mutant::durable_refused_row_stays))
+        rows_->erase(kv::single_key(key));
+    status_ = std::move(staged_.back().status);
+  }
 }
 
 } // namespace quorate::durable

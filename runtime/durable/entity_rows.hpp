@@ -12,6 +12,7 @@
 #include "runtime/durable/row_set.hpp"
 
 #include <cstddef>
+#include <list>
 #include <memory>
 #include <string>
 #include <vector>
@@ -65,8 +66,17 @@ public:
   result<plan> prepare(const handler_result& outcome, std::size_t erased_rows_max) const;
   plan prepare_purge(std::size_t erased_rows_max) const;
   void apply(const std::string& prefix, plan writes, change_set& changes);
+  /// Declares the oldest applied plan durable.
+  void commit();
+  /// Undoes the plans that aren't durable. `is_viewed`: a handler is still reading the rows.
+  void roll_back(bool is_viewed);
 
 private:
+  struct undo_record {
+    row_status status;
+    row_map replaced{}; ///< The previous value of each changed row; empty if it didn't exist.
+  };
+
   const row_map& rows() const;
   std::vector<kv::key_range> erased_ranges(const handler_result& outcome) const;
   plan plan_erasure(const std::vector<kv::key_range>& ranges, std::size_t erased_rows_max) const;
@@ -74,6 +84,7 @@ private:
 
   std::shared_ptr<row_set> rows_;
   row_status status_;
+  std::list<undo_record> staged_;
 };
 
 } // namespace quorate::durable

@@ -43,7 +43,7 @@ std::size_t job_steps_of(const change_set& changes) {
   std::size_t out = 0;
   for (const auto* jobs : {&changes.jobs, &changes.withdrawals})
     for (const auto& job : *jobs)
-      out += 1 + job.conditions.size() + job.then.size();
+      out += 1 + job.conditions.size() + job.then.size() + job.otherwise.size();
   return out;
 }
 
@@ -60,7 +60,7 @@ public:
     // A condition doesn't see the writes of its own transaction.
     for (const auto& block : changes.withdrawals)
       if (const auto& key = block.conditions.front().keys.from;
-          jobs_.count(key) + writes_.count(key) != 0)
+          asked_keys_.count(key) + writes_.count(key) != 0)
         return false;
     return bytes_ < batch_bytes_target
            && erased_rows_ + changes.erased_rows <= batch_erased_rows_max
@@ -82,8 +82,10 @@ public:
         bytes_ -= replaced->key.size() + replaced->value.size();
       expiring_keys_ += write.expires ? 1 : 0;
     }
-    for (const auto& job : changes.jobs)
+    for (const auto& job : changes.jobs) {
       jobs_.emplace(key_of_job(job), &job);
+      asked_keys_.insert(std::get<kv::put_step>(job.then.back()).key);
+    }
     for (const auto& block : changes.withdrawals)
       withdrawals_.push_back(&block);
     job_steps_ += job_steps_of(changes);
@@ -123,6 +125,7 @@ public:
 private:
   std::map<std::string_view, const key_write*> writes_;
   std::map<std::string_view, const kv::txn_block*> jobs_;
+  std::set<std::string_view> asked_keys_; ///< The last key that each job writes.
   std::vector<const kv::key_range*> erased_ranges_;
   std::vector<const kv::txn_block*> withdrawals_;
   std::size_t erased_rows_ = 0;

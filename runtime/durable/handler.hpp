@@ -34,7 +34,12 @@ struct incoming_request {
   waiter_id waiter{}; ///< Unless it is set, a handler's wait fails the request with `not_ready`.
   std::uint64_t arrived_ms = 0; ///< When the request reached this process; zero if that is unknown.
   std::uint64_t start_by_ms = UINT64_MAX; ///< The request fails with `overloaded` at this time.
+  /// The caller maps errors to HTTP statuses, so an invalid action must not look like its mistake.
+  bool is_json = false;
 };
+
+/// The due times of an entity's own reminders, by their names.
+using reminder_times = std::map<std::string, std::uint64_t>;
 
 /// The ids of an entity's open questions, by their names.
 using question_names = std::map<std::string, std::string>;
@@ -77,8 +82,9 @@ struct invocation {
   question_view questions{};
   std::string traceparent{};
   bool is_reminder = false;
-  std::shared_ptr<const row_set> rows{};          ///< May be null.
-  std::shared_ptr<const decoded_state> decoded{}; ///< Null, or decoded from `state`.
+  std::shared_ptr<const row_set> rows{};             ///< May be null.
+  std::shared_ptr<const decoded_state> decoded{};    ///< Null, or decoded from `state`.
+  std::shared_ptr<const reminder_times> reminders{}; ///< May be null.
 };
 
 struct outgoing_message {
@@ -104,6 +110,9 @@ enum class failure_kind : std::uint8_t {
   /// and a request's failure isn't stored under its idempotency key.
   unknown_type,
   permanent, ///< A delivery is dead-lettered at once.
+  /// A mistake of the service. A request's failure is reported, and isn't stored under its
+  /// idempotency key, so that a retry succeeds after the fix. A delivery uses up an attempt.
+  invalid_action,
 };
 
 struct handler_result {
@@ -115,7 +124,7 @@ struct handler_result {
   std::optional<shared_bytes> state{}; ///< The new state, if it changed. Empty bytes delete it.
   /// Deletes all reminders, rows and dead letters, before `reminders` and `rows` are applied.
   bool erases = false;
-  reminder_list reminders{}; ///< In call order. An entry without a message cancels.
+  reminder_list reminders{}; ///< In call order; see `reminder_cancellation`.
   std::vector<outgoing_message> messages{};
   std::vector<kv::txn_block> jobs{}; ///< From `queues::add_job`.
   bool passivates = false;
@@ -132,6 +141,7 @@ struct handler_result {
   /// With `not_ready`, the delay after which the handler runs again even without a change.
   std::optional<std::uint64_t> wait_delay_ms{};
   std::shared_ptr<const decoded_state> decoded{}; ///< For the entity's next invocation.
+  bool cancels_questions = false; ///< All open questions of earlier calls are cancelled.
 
   std::size_t output_count() const noexcept {
     return messages.size() + jobs.size() + cancelled_questions.size();

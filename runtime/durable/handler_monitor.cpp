@@ -21,7 +21,8 @@ std::uint64_t queue_delay_of(const task& handled, instant now) {
   const auto since_ms = is_request ? handled.arrived_ms
                                    : std::max(handled.sent_ms, handled.content.due_ms);
   const auto now_ms = is_request ? now.steady_ms : now.wall_ms;
-  const bool is_known = since_ms != 0 && !handled.has_waited && !handled.is_parked_question();
+  const bool is_known = since_ms != 0 && !handled.wait.has_waited()
+                        && !handled.is_parked_question();
   return is_known ? now_ms - std::min(now_ms, since_ms) : 0;
 }
 

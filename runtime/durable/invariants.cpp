@@ -2,6 +2,9 @@
 #include "runtime/base/debug_check.hpp"
 #include "runtime/durable/engine.hpp"
 
+#include <algorithm>
+#include <iterator>
+
 namespace quorate::durable {
 
 namespace {
@@ -21,6 +24,20 @@ std::size_t check_tasks(const activation& entity) {
       if (!each.idempotency_key.empty())
         ++by_idempotency_key[each.idempotency_key];
     }
+  // The woken requests are at the front of the mailbox, the oldest first.
+  const task* previous = nullptr;
+  for (auto next =
+         std::next(entity.mailbox.begin(), entity.is_running && !entity.is_result_stale ? 1 : 0);
+       next != entity.mailbox.end(); previous = &*next++)
+    QUORATE_CHECK(!next->wait.has_waited() || previous == nullptr
+                    || (previous->wait.has_waited() && !(next->wait.id < previous->wait.id)),
+                  "key", key);
+  const auto erasures = std::count_if(entity.staged.begin(), entity.staged.end(),
+                                      [](const task& x) { return x.erases; });
+  QUORATE_CHECK(!entity.is_loaded
+                  || entity.committed_erasure_count + static_cast<std::uint64_t>(erasures)
+                       == entity.erasure_count,
+                "key", key);
   // Each staged reply waits for a commit.
   QUORATE_CHECK(entity.staged.empty() || entity.staged.front().has_changes, "key", key);
   QUORATE_CHECK(deliveries == 0 || entity.wakeup, "key", key);
@@ -51,7 +68,8 @@ void check_flags(const activation& entity) {
 
 void engine::check_invariants() const {
   writer_.check_invariants();
-  if (!base::should_scan_invariants(activations_.size() + request_bytes_ / sizeof(task)))
+  if (!base::should_scan_invariants(activations_.size()
+                                    + mailboxes_.request_bytes() / sizeof(task)))
     return;
   QUORATE_CHECK(by_address_.size() == activations_.size(), "set", options_.set);
   std::size_t request_bytes = 0;
@@ -64,13 +82,18 @@ void engine::check_invariants() const {
     const auto owned = shards_.find(shard);
     QUORATE_CHECK(owned != shards_.end() && owned->second.token == entity.token, "key", key);
     QUORATE_CHECK(entity.wakeup.has_value() == (wakeups_.active().count(id) != 0), "key", key);
+    // Requests wait for a due question only while a wake-up is on its way to that question.
+    QUORATE_CHECK(entity.wakeup || !entity.is_loaded || entity.parked.first_due() == nullptr
+                    || agenda_.has_inbox(entity.location),
+                  "key", key);
     check_flags(entity);
     request_bytes += check_tasks(entity);
     cached_bytes += entity.idle_position ? entity.cached_bytes : 0;
     idle += entity.idle_position ? 1 : 0;
     waking += entity.wakeup ? 1 : 0;
   }
-  QUORATE_CHECK(request_bytes == request_bytes_, request_bytes, "counted", request_bytes_);
+  QUORATE_CHECK(request_bytes == mailboxes_.request_bytes(), request_bytes, "counted",
+                mailboxes_.request_bytes());
   QUORATE_CHECK(cached_bytes == cached_bytes_, cached_bytes, "counted", cached_bytes_);
   QUORATE_CHECK(idle == idle_.size(), idle, "of", idle_.size());
   QUORATE_CHECK(waking == wakeups_.active().size(), waking, "of", wakeups_.active().size());

@@ -69,6 +69,10 @@ kv::key_range set_keys::parked(std::string_view entity) const {
   return kv::prefix_range(key(folder::inbox, entity, parked_id({})));
 }
 
+std::string set_keys::erasure_notice(std::string_view entity) const {
+  return key(folder::inbox, entity, kv::erasure_notice_id);
+}
+
 kv::key_range set_keys::shard_range(folder kind, std::uint32_t shard, std::uint32_t count) const {
   const auto first_key = [&](std::uint64_t number) {
     return prefix(kind) + kv::fixed_hex(((number << 32) + count - 1) / count, position_digits);
@@ -117,7 +121,11 @@ std::string withdrawal_id(std::string_view inbox_id) {
 }
 
 bool is_withdrawal(std::string_view inbox_key) {
-  return !inbox_key.empty() && inbox_key.back() == withdrawal_mark;
+  return !inbox_key.empty() && inbox_key.back() == withdrawal_mark && !is_parked(inbox_key);
+}
+
+bool is_erasure_notice(std::string_view inbox_key) {
+  return id_in(inbox_key) == kv::erasure_notice_id;
 }
 
 } // namespace quorate::durable

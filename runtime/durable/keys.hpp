@@ -43,6 +43,9 @@ public:
   kv::key_range messages(std::string_view entity) const;
   /// Returns the rest of that inbox: the questions that wait for a change of the entity.
   kv::key_range parked(std::string_view entity) const;
+  /// Returns the last of the `parked` keys, which exists from the entity's erasure until the waits
+  /// of its own and of its parked questions have ended.
+  std::string erasure_notice(std::string_view entity) const;
   /// Returns the key of the layout that release 0.4.0 compares.
   std::string layout(std::string_view type, std::uint64_t version) const;
   /// Returns the part of `reminders` or `inbox` that belongs to one of `count` shards.
@@ -112,5 +115,6 @@ std::string_view unparked_id(std::string_view inbox_key);
 /// Returns the inbox id of the message that ends the wait of the question `inbox_id`.
 std::string withdrawal_id(std::string_view inbox_id);
 bool is_withdrawal(std::string_view inbox_key);
+bool is_erasure_notice(std::string_view inbox_key);
 
 } // namespace quorate::durable

@@ -14,7 +14,7 @@ namespace {
 std::size_t memory_of(const std::string& key, const parked_questions::question& x) {
   constexpr std::size_t index_bytes = 200;
   return sizeof(x) + index_bytes + 2 * key.size() + x.content.message.size()
-         + x.content.notes.size();
+         + x.content.header.size();
 }
 
 kv::txn_step put_withdrawal(const set_keys& keys, const std::string& receiver,
@@ -27,24 +27,34 @@ kv::txn_step put_withdrawal(const set_keys& keys, const std::string& receiver,
 
 } // namespace
 
-void parked_questions::add(const std::string& key, question added) {
-  bytes_ += memory_of(key, added);
-  questions_.emplace(key, std::move(added));
+parked_questions::question& parked_questions::add(const std::string& key, delivery content,
+                                                  std::uint64_t order) {
+  const auto [entry, is_new] = questions_.try_emplace(key);
+  auto& added = entry->second;
+  if (is_new) {
+    added.age = {is_erasure_notice(key) ? sharding::never : content.open().period_ms, order};
+    added.content = std::move(content);
+    bytes_ += memory_of(key, added);
+  }
+  return added;
 }
 
 void parked_questions::load(const kv::record& stored) {
   // A shared value would keep a whole network buffer alive.
   auto content = read_delivery(shared_bytes::copy_of(stored.value.view()));
   if (mutated(mutant::durable_question_not_woken))
-    return park(stored.key, std::move(content), sharding::never);
-  add(stored.key, {std::move(content), stored.create_revision, first_round});
-  due_.emplace(first_round, stored.key);
+    return park(stored.key, std::move(content), 0, sharding::never);
+  auto& added = add(stored.key, std::move(content), 0);
+  added.stored_at = stored.create_revision;
+  due_.emplace(added.age, stored.key);
 }
 
-void parked_questions::park(const std::string& key, delivery content, std::uint64_t until_ms) {
-  erase(key);
-  add(key, {std::move(content)});
-  sleeping_.emplace(key, until_ms);
+void parked_questions::park(const std::string& key, delivery content, std::uint64_t order,
+                            std::uint64_t until_ms) {
+  auto& added = add(key, std::move(content), order);
+  added.stored_at = {};
+  due_.erase({added.age, key});
+  sleeping_[key] = until_ms;
 }
 
 void parked_questions::erase(const std::string& key) {
@@ -52,16 +62,14 @@ void parked_questions::erase(const std::string& key) {
   if (!erased)
     return;
   bytes_ -= memory_of(key, erased.mapped());
-  due_.erase({erased.mapped().round, key});
+  due_.erase({erased.mapped().age, key});
   sleeping_.erase(key);
 }
 
 void parked_questions::wake(std::uint64_t now_ms) {
-  ++last_round_;
   for (auto next = sleeping_.begin(); next != sleeping_.end();)
     if (next->second <= now_ms) {
-      questions_.at(next->first).round = last_round_;
-      due_.emplace(last_round_, next->first);
+      due_.emplace(questions_.at(next->first).age, next->first);
       next = sleeping_.erase(next);
     } else {
       ++next;
@@ -73,8 +81,8 @@ const parked_questions::question* parked_questions::find(const std::string& key)
   return found != questions_.end() ? &found->second : nullptr;
 }
 
-const std::string* parked_questions::first_due(std::uint64_t round_max) const {
-  return !due_.empty() && due_.begin()->first <= round_max ? &due_.begin()->second : nullptr;
+bool parked_questions::has_erasure_notice() const {
+  return !questions_.empty() && is_erasure_notice(questions_.rbegin()->first);
 }
 
 std::uint64_t parked_questions::due_ms() const {
@@ -87,6 +95,10 @@ std::uint64_t parked_questions::due_ms() const {
 }
 
 // -- withdrawals ----------------------------------------------------------------------------------
+
+delivery erasure_notice() {
+  return seal({kv::envelope_kind::withdrawal});
+}
 
 kv::txn_block withdraw_if_parked(const question_record& closed) {
   const set_keys keys{closed.receiver_set};

@@ -2,7 +2,7 @@
 //
 // Such a question is *parked* at the end of its inbox. After a change or a load it is *due*, until
 // its handler has run again. The store doesn't record which questions are due, so a crash loses no
-// wake-up. The questions that became due together form a *round*, and rounds run in their order.
+// wake-up. An `erasure_notice` is kept like the youngest question.
 //
 // Thread safety: not thread-safe. Complexity: O(log questions) per question that changes.
 #pragma once
@@ -19,34 +19,36 @@
 
 namespace quorate::durable {
 
+/// Orders an entity's waiting requests and questions: the wall time at which the sender began to
+/// wait, and the order in which this process has parked them. The latter is zero after a load.
+using waiter_age = std::pair<std::uint64_t, std::uint64_t>;
+
 /// Includes the staged changes. A question is identified by its store key.
 class parked_questions {
 public:
-  /// The round of the loaded questions.
-  static constexpr std::uint64_t first_round = 1;
-
   struct question {
     delivery content;
-    revision stored_at{};    ///< Zero if this activation has parked the question.
-    std::uint64_t round = 0; ///< Zero unless the question is due.
+    waiter_age age{};
+    revision stored_at{}; ///< Zero if the handler has run since the load.
   };
+  using due_question = std::pair<waiter_age, std::string>;
 
   void load(const kv::record& stored);
-  /// Adds or replaces a question, which becomes due at the steady time `until_ms` at the latest.
-  void park(const std::string& key, delivery content, std::uint64_t until_ms);
+  /// Adds a question, which becomes due at the steady time `until_ms` at the latest. A question
+  /// that is parked again keeps its age.
+  void park(const std::string& key, delivery content, std::uint64_t order, std::uint64_t until_ms);
   void erase(const std::string& key);
-
   /// Makes the questions due whose time has come; with `never`, all questions.
   void wake(std::uint64_t now_ms);
-  std::uint64_t last_round() const noexcept {
-    return last_round_;
-  }
 
   const question* find(const std::string& key) const;
-  /// Returns the key of the first due question up to that round, or null.
-  const std::string* first_due(std::uint64_t round_max = UINT64_MAX) const;
+  /// Returns the oldest due question, or null.
+  const due_question* first_due() const {
+    return due_.empty() ? nullptr : &*due_.begin();
+  }
   /// Returns when the next question is due: zero if any is due now, or `never`. O(questions).
   std::uint64_t due_ms() const;
+  bool has_erasure_notice() const;
 
   std::size_t size() const noexcept {
     return questions_.size();
@@ -57,14 +59,16 @@ public:
   }
 
 private:
-  void add(const std::string& key, question added);
+  question& add(const std::string& key, delivery content, std::uint64_t order);
 
   std::map<std::string, question> questions_;
-  std::set<std::pair<std::uint64_t, std::string>> due_; ///< The rounds and the keys.
-  std::map<std::string, std::uint64_t> sleeping_;       ///< The other keys, with their `until_ms`.
-  std::uint64_t last_round_ = first_round;
+  std::set<due_question> due_;
+  std::map<std::string, std::uint64_t> sleeping_; ///< The other keys, with their `until_ms`.
   std::size_t bytes_ = 0;
 };
+
+/// Returns the value of `set_keys::erasure_notice`.
+delivery erasure_notice();
 
 // A question that is both parked and closed is withdrawn by a message to its receiver. The asker
 // and the receiver each add one of these blocks, and that of the later transaction sends the

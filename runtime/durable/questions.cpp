@@ -3,8 +3,9 @@
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/durable/parked_questions.hpp"
-#include "runtime/kv/txn_builder.hpp"
-#include "runtime/queues/keys.hpp"
+#include "runtime/queues/transitions.hpp"
+
+#include <algorithm>
 
 namespace quorate::durable {
 
@@ -18,25 +19,15 @@ std::string timeout_name(const std::string& id) {
   return std::string{timeout_reminder_prefix} + id;
 }
 
-delivery timeout_of(const outgoing_question& question, std::uint64_t wall_ms) {
-  const auto& record = question.record;
-  const auto delay = std::to_string(record.timeout_ms - std::min(record.timeout_ms, wall_ms));
+delivery timeout_of(const std::string& id, const question_record& record, std::uint64_t delay_ms) {
   kv::envelope asked{kv::envelope_kind::question, {}, {}, {}, {}, record.tag};
-  asked.question_id = question.id;
+  asked.question_id = id;
   asked.is_strict = true;
-  const error reason{errc::deadline_exceeded, "No reply within " + delay + " ms."};
-  return {timeout_name(question.id), record.timeout_ms, 0,
-          kv::write_envelope(reply_envelope(asked, record.receiver_set, record.receiver, reason)),
-          make_notes({}, delay)};
-}
-
-/// A running job keeps its claim, because its result would be lost otherwise.
-kv::txn_block withdraw_job(const question_record& question) {
-  const queues::queue_keys keys{question.receiver_set};
-  const auto waiting = keys.waiting_key(question.receiver);
-  return {{txns::key_exists(waiting), txns::key_absent(keys.claim_key(question.receiver))},
-          {txns::erase(waiting), txns::erase(keys.details_key(question.receiver))},
-          {}};
+  const error reason{errc::deadline_exceeded,
+                     "No reply within " + std::to_string(delay_ms) + " ms."};
+  return reminder_after(
+    timeout_name(id), record.timeout_ms - delay_ms, delay_ms,
+    kv::write_envelope(reply_envelope(asked, record.receiver_set, record.receiver, reason)));
 }
 
 } // namespace
@@ -50,7 +41,7 @@ result<void> question_table::load(const std::string& prefix,
         return asker.error();
       set_asker(*asker);
       last_number_ = asker->first_number;
-    } else if (auto question = read_record<question_record>(stored.value.view())) {
+    } else if (auto question = read_question(stored.value.view())) {
       replace(kv::unescape_name(id_in(stored.key)).value_or(""), std::move(*question));
     } else {
       return question.error();
@@ -85,26 +76,40 @@ question_view question_table::view(const delivery& handled, bool has_entity) con
   }
   out.id = found->first;
   out.answered = found->second;
+  const bool is_withdrawn = found->second.is_closed
+                            && static_cast<errc>(reply.code) == errc::key_absent;
   if (is_open(found->second))
     --out.open_count;
-  else if (found->second.is_strict || has_entity || open_count_ != 0)
+  else if (found->second.is_strict || is_withdrawn || has_entity || open_count_ != 0)
     out.is_late = true;
   return out;
 }
 
+void question_table::list_cancellations(const question_view& before,
+                                        handler_result& outcome) const {
+  if (!outcome.cancels_questions)
+    return;
+  outcome.cancelled_questions.clear();
+  for (const auto& [id, question] : records_)
+    if (is_open(question) && id != before.id)
+      outcome.cancelled_questions.push_back(id);
+}
+
 result<void> question_table::prepare(const question_view& before, std::uint64_t wall_ms,
-                                     handler_result& outcome) const {
+                                     std::size_t timers_max, handler_result& outcome) const {
   const auto cancel_timeout = [&](const std::string& id) {
-    if (const auto found = records_.find(id);
-        found != records_.end() && found->second.timeout_ms != 0)
-      outcome.reminders.push_back({timeout_name(id), 0, 0, {}});
+    if (const auto found = records_.find(id); found != records_.end()
+                                              && found->second.timeout_ms != 0
+                                              && !found->second.deferred_delay_ms)
+      outcome.reminders.push_back(reminder_cancellation(timeout_name(id)));
   };
   cancel_timeout(before.id);
   for (const auto& id : outcome.cancelled_questions)
     cancel_timeout(id);
   std::size_t copied_bytes = 0;
   auto named_count = names_ != nullptr && !outcome.erases ? names_->size() : 0;
-  for (const auto& each : outcome.questions) {
+  auto timer_count = outcome.erases ? 0 : timer_count_;
+  for (auto& each : outcome.questions) {
     if (each.record.name.size() > limits::name_bytes_max)
       return make_error(errc::invalid_argument, "A question's name is limited to 255 bytes.");
     if (!each.record.name.empty()
@@ -117,8 +122,13 @@ result<void> question_table::prepare(const question_view& before, std::uint64_t 
     if (each.record.is_strict && bytes_ > question_bytes_max)
       return make_error(errc::value_too_large,
                         "An entity's unanswered questions are limited to 64 MiB together.");
-    if (each.record.timeout_ms != 0 && !each.precedes_erasure)
-      outcome.reminders.push_back(timeout_of(each, wall_ms));
+    if (each.record.timeout_ms == 0 || each.precedes_erasure)
+      continue;
+    const auto delay_ms = each.record.timeout_ms - std::min(each.record.timeout_ms, wall_ms);
+    if (++timer_count > timers_max)
+      each.record.deferred_delay_ms = delay_ms;
+    else
+      outcome.reminders.push_back(timeout_of(each.id, each.record, delay_ms));
   }
   return {};
 }
@@ -136,11 +146,11 @@ void question_table::apply(const std::string& prefix, const question_view& befor
   if (before.answered && !before.is_late && !is_open(*before.answered) && recreates)
     set_asker(asker_record{last_number_ + 1, true});
   if (before.is_timeout)
-    close(prefix, before.id, changes);
+    cancel(prefix, before.id, changes);
   else if (before.answered)
     write(prefix, before.id, std::nullopt, changes);
   for (const auto& id : outcome.cancelled_questions)
-    close(prefix, id, changes);
+    cancel(prefix, id, changes);
   if (outcome.erases && !mutated(mutant::durable_reply_reaches_successor)) {
     set_asker(std::nullopt);
     erase_dead_lettered(prefix, limits::durable_outputs_max - outcome.output_count(), changes);
@@ -165,17 +175,53 @@ void question_table::on_dead_letter(const std::string& prefix, const question_vi
   }
 }
 
-void question_table::close(const std::string& prefix, const std::string& id, change_set& changes) {
+std::optional<delivery> question_table::take_next_timeout(const std::string& prefix,
+                                                          const reminder_list& reminders,
+                                                          change_set& changes) {
+  QUORATE_CHECK(has_deferred_timeouts(), "prefix", prefix);
+  const auto comes_first = [time_ms = deferred_.begin()->first.first](const delivery& x) {
+    return x.is_timeout() && x.attempts == 0 && x.due_ms <= time_ms;
+  };
+  if (std::any_of(reminders.begin(), reminders.end(), comes_first))
+    return std::nullopt;
+  const auto id = deferred_.begin()->second;
+  auto question = records_.at(id);
+  auto out = timeout_of(id, question, std::exchange(question.deferred_delay_ms, {}).value());
+  write(prefix, id, std::move(question), changes);
+  return out;
+}
+
+void question_table::withdraw_orphans(const std::string& prefix, change_set& changes) {
+  constexpr std::size_t bytes_target = std::size_t{1} << 20;
+  for (std::size_t count = 0, bytes = 0;
+       has_orphans() && count < limits::durable_outputs_max && bytes < bytes_target; ++count) {
+    const auto id = *orphans_.begin();
+    close(prefix, id, records_.at(id), changes);
+    bytes += changes.writes.back().value.size();
+  }
+}
+
+/// The question becomes strict, so that no entity of the key awaits its reply again.
+void question_table::cancel(const std::string& prefix, const std::string& id, change_set& changes) {
   const auto found = records_.find(id);
   if (found == records_.end() || !is_open(found->second))
     return;
-  auto closed = found->second;
-  closed.is_closed = true;
-  if (closed.is_job)
-    changes.withdrawals.push_back(withdraw_job(closed));
-  else if (!closed.inbox_id.empty())
-    changes.withdrawals.push_back(withdraw_if_parked(closed));
-  write(prefix, id, std::move(closed), changes);
+  auto question = found->second;
+  question.is_strict = true;
+  close(prefix, id, std::move(question), changes);
+}
+
+void question_table::close(const std::string& prefix, const std::string& id,
+                           question_record question, change_set& changes) {
+  question.is_closed = true;
+  question.deferred_delay_ms.reset();
+  if (question.is_job)
+    changes.withdrawals.push_back(queues::withdraw_asked_job(
+      queues::queue_keys{question.receiver_set}, question.receiver,
+      queues::asked_key_beside(prefix, question.receiver_set, question.receiver)));
+  else if (!question.inbox_id.empty())
+    changes.withdrawals.push_back(withdraw_if_parked(question));
+  write(prefix, id, std::move(question), changes);
 }
 
 /// The remaining records wait for the next erasure or removal.
@@ -194,7 +240,7 @@ void question_table::erase_dead_lettered(const std::string& prefix, std::size_t 
 void question_table::write(const std::string& prefix, const std::string& id,
                            std::optional<question_record> next, change_set& changes) {
   changes.writes.push_back(
-    {prefix + kv::escape_name(id), next ? write_record(*next) : std::string{}});
+    {prefix + kv::escape_name(id), next ? write_question(*next) : std::string{}});
   replace(id, std::move(next));
 }
 
@@ -212,7 +258,9 @@ void question_table::replace(const std::string& id, std::optional<question_recor
 void question_table::set_asker(std::optional<asker_record> next) {
   asker_ = next;
   names_.reset();
-  open_count_ = bytes_ = 0;
+  orphans_.clear();
+  deferred_.clear();
+  timer_count_ = open_count_ = bytes_ = 0;
   for (const auto& entry : records_)
     count(entry, true);
 }
@@ -222,9 +270,20 @@ void question_table::count(const record_map::value_type& entry, bool is_added) {
   const auto size = sizeof(entry) + id.size() + question.name.size() + question.receiver.size()
                     + question.layout.size() + question.message.size();
   bytes_ = is_added ? bytes_ + size : bytes_ - size;
-  if (!is_open(question))
+  if (!is_open(question)) {
+    if (is_added && !question.is_job && !question.is_closed && !question.has_dead_letter)
+      orphans_.insert(id);
+    else
+      orphans_.erase(id);
     return;
+  }
   open_count_ = is_added ? open_count_ + 1 : open_count_ - 1;
+  if (question.deferred_delay_ms && is_added)
+    deferred_.emplace(std::pair{question.timeout_ms, question.number}, id);
+  else if (question.deferred_delay_ms)
+    deferred_.erase({question.timeout_ms, question.number});
+  else if (question.timeout_ms != 0)
+    timer_count_ = is_added ? timer_count_ + 1 : timer_count_ - 1;
   if (question.name.empty())
     return;
   if (names_ == nullptr)

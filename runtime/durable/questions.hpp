@@ -2,7 +2,11 @@
 //
 // The asking transaction writes a record, and the transaction that handles the reply deletes it. In
 // between, a timeout, a cancellation or an erasure may close the question, which makes its reply
-// late.
+// late. An erasure only deletes one key. The questions to entities that it leaves are *orphans*,
+// until later transactions withdraw them.
+//
+// Each timeout is a reminder, but an entity's reminders are written whole. So the timeouts beyond
+// a small number are *deferred*: such a timeout gets its reminder when it has become the earliest.
 //
 // Thread safety: not thread-safe. Complexity: O(log questions) per question; O(questions) for an
 // erasure, and for a reply from a host of 0.5.0.
@@ -16,7 +20,9 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace quorate::durable {
@@ -29,14 +35,31 @@ public:
 
   /// Returns what the handler of `handled` knows. `has_entity`: the key has a state or reminders.
   question_view view(const delivery& handled, bool has_entity) const;
-  /// Checks the limits, and adds the changes of the timeouts to `outcome`.
-  result<void> prepare(const question_view& before, std::uint64_t wall_ms,
+  /// Lists the questions that `outcome.cancels_questions` stands for.
+  void list_cancellations(const question_view& before, handler_result& outcome) const;
+  /// Checks the limits, and adds the changes of the timeouts to `outcome`. Defers the timeouts
+  /// beyond `timers_max`.
+  result<void> prepare(const question_view& before, std::uint64_t wall_ms, std::size_t timers_max,
                        handler_result& outcome) const;
   /// Applies a result that `prepare` has accepted. `prefix` is that of the entity's keys.
   void apply(const std::string& prefix, const question_view& before, handler_result& outcome,
              change_set& changes);
   /// Records that a reply has become a dead letter, which an erasure would delete.
   void on_dead_letter(const std::string& prefix, const question_view& before, change_set& changes);
+
+  bool has_deferred_timeouts() const noexcept {
+    return !deferred_.empty();
+  }
+  /// Returns the reminder of the earliest deferred timeout, which the caller has to set, unless a
+  /// timeout in `reminders` comes first.
+  std::optional<delivery> take_next_timeout(const std::string& prefix,
+                                            const reminder_list& reminders, change_set& changes);
+
+  bool has_orphans() const noexcept {
+    return !orphans_.empty();
+  }
+  /// Closes and withdraws as many orphans as fit into a transaction.
+  void withdraw_orphans(const std::string& prefix, change_set& changes);
 
   /// Estimates the memory.
   std::size_t bytes() const noexcept {
@@ -54,7 +77,9 @@ private:
   void replace(const std::string& id, std::optional<question_record> next);
   void write(const std::string& prefix, const std::string& id, std::optional<question_record> next,
              change_set& changes);
-  void close(const std::string& prefix, const std::string& id, change_set& changes);
+  void cancel(const std::string& prefix, const std::string& id, change_set& changes);
+  void close(const std::string& prefix, const std::string& id, question_record question,
+             change_set& changes);
   void erase_dead_lettered(const std::string& prefix, std::size_t count_max, change_set& changes);
   void set_asker(std::optional<asker_record> next);
 
@@ -62,6 +87,10 @@ private:
   std::optional<asker_record> asker_;
   /// Shared with the running handler. Meanwhile the table may be replaced, but isn't changed.
   std::shared_ptr<question_names> names_;
+  std::set<std::string> orphans_;
+  /// The ids of the open questions with deferred timeouts, by their times and numbers.
+  std::map<std::pair<std::uint64_t, std::uint64_t>, std::string> deferred_;
+  std::size_t timer_count_ = 0; ///< The other open questions with a timeout.
   std::size_t open_count_ = 0;
   std::size_t bytes_ = 0;
   std::uint64_t last_number_ = 0;

@@ -1,16 +1,21 @@
 #include "runtime/durable/records.hpp"
 
+#include "runtime/base/decimal.hpp"
+
 namespace quorate::durable {
 
 namespace {
 
-/// The content of the envelope in an annotation is a list of these strings, which release 0.5.0
-/// ignores. Readers accept any length, so further attributes can be appended.
+/// The notes of a delivery are its cause and, after this mark, its header, phase or delay.
+constexpr std::string_view annotation_mark{"\0@", 2};
+constexpr char phase_mark = '=';
+
+/// The content of the envelope in a `delivery::header` is a list of these strings, which release
+/// 0.5.0 ignores. Readers accept any length. Release 0.6.0 has used a fourth attribute.
 enum envelope_attribute : std::size_t {
   question_id_attribute,
   dead_lettered_attribute,
   traceparent_attribute,
-  seen_entity_attribute,
   attribute_count
 };
 
@@ -21,10 +26,41 @@ bool is_extended(std::string_view record) {
   return !record.empty() && record.front() == extended_format;
 }
 
+/// The stored form of a question whose timeout has no reminder.
+struct deferred_question {
+  question_record record;
+  std::uint64_t delay_ms = 0;
+};
+
+template <class Inspector>
+inspected<Inspector, deferred_question> inspect(Inspector& f, deferred_question& x) {
+  return f.object(x).fields(f.field("record", x.record), f.field("delay_ms", x.delay_ms));
+}
+
 } // namespace
 
+std::string pack_notes(const delivery& x) {
+  auto out = x.cause;
+  std::replace(out.begin(), out.end(), annotation_mark.front(), ' ');
+  const auto annotation = x.phase_ms   ? phase_mark + std::to_string(*x.phase_ms)
+                          : x.delay_ms ? std::to_string(*x.delay_ms)
+                                       : x.header;
+  return annotation.empty() ? out : out.append(annotation_mark).append(annotation);
+}
+
+void unpack_notes(std::string_view notes, delivery& x) {
+  x.cause = notes.substr(0, notes.find(annotation_mark));
+  const auto annotation = notes.substr(
+    std::min(notes.size(), x.cause.size() + annotation_mark.size()));
+  x.delay_ms = base::parse_decimal(annotation);
+  if (!annotation.empty() && annotation.front() == phase_mark)
+    x.phase_ms = base::parse_decimal(annotation.substr(1));
+  if (!x.delay_ms && !x.phase_ms)
+    x.header = annotation;
+}
+
 kv::envelope delivery::open() const {
-  auto out = kv::read_envelope(annotation()).value_or(kv::envelope{});
+  auto out = kv::read_envelope(header).value_or(kv::envelope{});
   const auto encoded = std::exchange(out.content, message);
   if (auto wrapped = kv::read_envelope(message.view()))
     out = std::move(*wrapped);
@@ -34,7 +70,6 @@ kv::envelope delivery::open() const {
     attributes->resize(attribute_count);
     out.question_id = std::move(attributes->at(question_id_attribute));
     out.was_dead_lettered = !attributes->at(dead_lettered_attribute).empty();
-    out.has_seen_entity = !attributes->at(seen_entity_attribute).empty();
     if (out.traceparent.empty())
       out.traceparent = parse_traceparent(attributes->at(traceparent_attribute));
   }
@@ -44,25 +79,21 @@ kv::envelope delivery::open() const {
 delivery seal(kv::envelope message) {
   std::vector<std::string> values;
   if ((!message.question_id.empty() && !message.is_strict) || message.was_dead_lettered
-      || !message.traceparent.empty() || message.has_seen_entity)
+      || !message.traceparent.empty())
     values = {message.question_id, message.was_dead_lettered ? "1" : ""};
-  if (!message.traceparent.empty() || message.has_seen_entity)
+  if (!message.traceparent.empty())
     values.push_back(message.traceparent);
-  if (message.has_seen_entity)
-    values.emplace_back("1");
   const shared_bytes attributes = values.empty() ? std::string{} : base::encode(values);
+  delivery out;
   if (message.kind == kv::envelope_kind::message) {
-    auto content = std::exchange(message.content, attributes);
-    return {{}, 0, 0, std::move(content), make_notes({}, kv::write_envelope(std::move(message)))};
+    out.message = std::exchange(message.content, attributes);
+    out.header = kv::write_envelope(std::move(message));
+    return out;
   }
-  return {
-    {},
-    0,
-    0,
-    kv::write_envelope(std::move(message)),
-    make_notes({}, attributes.empty()
-                     ? ""
-                     : kv::write_envelope({kv::envelope_kind::message, {}, {}, {}, attributes}))};
+  out.message = kv::write_envelope(std::move(message));
+  if (!attributes.empty())
+    out.header = kv::write_envelope({kv::envelope_kind::message, {}, {}, {}, attributes});
+  return out;
 }
 
 kv::envelope reply_envelope(const kv::envelope& question, const std::string& set,
@@ -80,6 +111,21 @@ kv::envelope reply_envelope(const kv::envelope& question, const std::string& set
           question.is_strict,
           false,
           question.traceparent};
+}
+
+std::string write_question(const question_record& x) {
+  return x.deferred_delay_ms ? write_record(deferred_question{x, *x.deferred_delay_ms})
+                             : write_record(x);
+}
+
+result<question_record> read_question(std::string_view bytes) {
+  if (auto plain = read_record<question_record>(bytes))
+    return plain;
+  auto deferred = read_record<deferred_question>(bytes);
+  if (!deferred)
+    return deferred.error();
+  deferred->record.deferred_delay_ms = deferred->delay_ms;
+  return std::move(deferred->record);
 }
 
 std::string write_entity_record(const reminder_list& reminders, const row_status& rows) {

@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <tuple>
@@ -19,10 +20,6 @@
 #include <vector>
 
 namespace quorate::durable {
-
-inline constexpr std::string_view annotation_mark{"\0@", 2};
-/// After a periodic reminder has failed, its annotation is this mark and its original due time.
-inline constexpr char phase_mark = '=';
 
 /// The name of the reminder that erases its entity.
 inline constexpr std::string_view expiry_reminder = "_quorate/expiry";
@@ -35,23 +32,13 @@ struct delivery {
   std::uint64_t due_ms = 0;   ///< The earliest next attempt; for a dead letter, the last attempt.
   std::uint32_t attempts = 0; ///< The number of failed attempts.
   shared_bytes message;
-  /// The error of the last attempt, and an annotation. Release 0.4.0 reads no further
-  /// field, but keeps this field intact.
-  std::string notes{};
 
-  std::string_view cause() const noexcept {
-    return std::string_view{notes}.substr(0, notes.find(annotation_mark));
-  }
-  /// Returns a reminder's delay in milliseconds, or a message's envelope without its content. Empty
-  /// if the writer has recorded neither.
-  std::string_view annotation() const noexcept {
-    const auto mark = notes.find(annotation_mark);
-    return mark != notes.npos ? std::string_view{notes}.substr(mark + annotation_mark.size())
-                              : std::string_view{};
-  }
-  bool has_phase() const noexcept {
-    return !annotation().empty() && annotation().front() == phase_mark;
-  }
+  // These members are stored in one field, because release 0.4.0 reads no further field.
+  std::string cause{};                     ///< The error of the last attempt.
+  std::optional<std::uint64_t> delay_ms{}; ///< The delay with which a reminder was set.
+  std::optional<std::uint64_t> phase_ms{}; ///< The first due time of a failing periodic reminder.
+  std::string header{};                    ///< A message's envelope, without its content.
+
   bool is_expiry() const noexcept {
     return reminder == expiry_reminder;
   }
@@ -63,14 +50,25 @@ struct delivery {
   kv::envelope open() const;
 };
 
-/// Returns the `delivery::notes` with these parts.
-inline std::string make_notes(std::string_view cause, std::string_view annotation) {
-  std::string out{cause};
-  std::replace(out.begin(), out.end(), annotation_mark.front(), ' ');
-  if (!annotation.empty())
-    out.append(annotation_mark).append(annotation);
-  return out;
+/// Returns a reminder that is due `delay_ms` after `now_ms`.
+inline delivery reminder_after(std::string name, std::uint64_t now_ms, std::uint64_t delay_ms,
+                               shared_bytes message) {
+  return {std::move(name), now_ms + delay_ms, 0, std::move(message), {}, delay_ms};
 }
+
+/// Returns the entry of `handler_result::reminders` that cancels a reminder.
+inline delivery reminder_cancellation(std::string name) {
+  return {std::move(name), 0, 0, {}};
+}
+
+/// Returns a delivery of these bytes, without a name or a time.
+inline delivery plain_delivery(shared_bytes message) {
+  return {{}, 0, 0, std::move(message)};
+}
+
+/// Convert between a delivery's last members and their stored field.
+std::string pack_notes(const delivery& x);
+void unpack_notes(std::string_view notes, delivery& x);
 
 /// Returns the delivery that `delivery::open` turns into `message`.
 delivery seal(kv::envelope message);
@@ -90,12 +88,23 @@ struct question_record {
   std::string name{};
   std::uint64_t timeout_ms = 0; ///< When the question times out; zero: never.
   std::string layout{};
-  shared_bytes message{};       ///< Empty for a large message that no handler needs.
-  std::uint64_t number = 0;     ///< Orders the questions of a key.
-  bool is_closed = false;       ///< It has timed out, or was cancelled.
+  shared_bytes message{};   ///< Empty for a large message that no handler needs.
+  std::uint64_t number = 0; ///< Orders the questions of a key.
+  /// The question has timed out, was cancelled, or was withdrawn after its asker's erasure.
+  bool is_closed = false;
   bool has_dead_letter = false; ///< Its reply was dead-lettered.
-  std::string inbox_id{};       ///< The id of a strict question in its receiver's inbox.
+  std::string inbox_id{};       ///< The question's id in its receiver's inbox.
+  /// Set while the timeout has no reminder: its whole delay. Release 0.6.0 can't read such a
+  /// record.
+  std::optional<std::uint64_t> deferred_delay_ms{};
 };
+
+/// From this level on, a timeout may be deferred.
+inline constexpr std::uint16_t deferred_timeout_feature_level = 8;
+
+std::string write_question(const question_record& x);
+/// Accepts any input. Errors: `malformed`.
+result<question_record> read_question(std::string_view bytes);
 
 /// Exists while an entity has open questions. An erasure closes them all by deleting this record.
 struct asker_record {
@@ -103,7 +112,8 @@ struct asker_record {
   bool inherits = false;          ///< A reply to an earlier entity has created this entity.
 
   bool awaits(const question_record& x) const noexcept {
-    return !x.is_closed && (x.number >= first_number || (inherits && !x.is_strict));
+    return x.is_strict ? !x.is_closed && x.number >= first_number
+                       : inherits || x.number >= first_number;
   }
 };
 
@@ -226,10 +236,17 @@ struct attachment {
 /// An operator's latest action. Each commit requires that this record is unchanged since its host
 /// has read it. Therefore an operator may edit an entity's keys in a transaction that writes it.
 struct control_record {
-  bool is_paused = false;          ///< Hosts deliver no reminders and no messages.
-  std::vector<std::string> edited; ///< The entities that hosts have to load again.
+  bool is_paused = false; ///< Hosts deliver no reminders and no messages.
+  /// The entities that hosts have to load again. A removal lists its entity twice, because earlier
+  /// releases read no further field.
+  std::vector<std::string> edited;
   bool has_edited_all = false;
   attachment database{};
+
+  /// Returns the key of the entity that the action has removed, or null.
+  const std::string* removed_entity() const noexcept {
+    return edited.size() == 2 && edited.front() == edited.back() ? &edited.front() : nullptr;
+  }
 };
 
 /// A delivery that was running when its host may have crashed.
@@ -273,9 +290,14 @@ inspected<Inspector, owner_record> inspect(Inspector& f, owner_record& x) {
 
 template <class Inspector>
 inspected<Inspector, delivery> inspect(Inspector& f, delivery& x) {
-  return f.object(x).fields(f.field("reminder", x.reminder), f.field("due_ms", x.due_ms),
-                            f.field("attempts", x.attempts), f.field("message", x.message),
-                            f.field("notes", x.notes));
+  const auto before = pack_notes(x);
+  auto notes = before;
+  const bool done = f.object(x).fields(f.field("reminder", x.reminder), f.field("due_ms", x.due_ms),
+                                       f.field("attempts", x.attempts),
+                                       f.field("message", x.message), f.field("notes", notes));
+  if (notes != before) // An encoder's `x` is constant.
+    unpack_notes(notes, x);
+  return done;
 }
 
 template <class Inspector>
@@ -346,7 +368,7 @@ result<Record> read_record(std::string_view bytes) {
 /// Reads an inbox's record or a dead letter. Any other bytes count as the message itself: the bare
 /// envelope of a job's reply, or a record that waits for a release that can read it.
 inline delivery read_delivery(const shared_bytes& stored) {
-  return read_record<delivery>(stored.view()).value_or(delivery{{}, 0, 0, stored});
+  return read_record<delivery>(stored.view()).value_or(plain_delivery(stored));
 }
 
 } // namespace quorate::durable

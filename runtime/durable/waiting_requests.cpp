@@ -1,5 +1,7 @@
 #include "runtime/durable/waiting_requests.hpp"
 
+#include "runtime/base/debug_check.hpp"
+
 namespace quorate::durable {
 
 namespace {
@@ -18,21 +20,26 @@ std::size_t waiting_size(const address& entity, const task& request) {
 void waiting_requests::add(const address& entity, task request, std::uint64_t due_ms) {
   bytes_ += waiting_size(entity, request);
   auto& [location, requests] = *by_entity_.try_emplace(entity).first;
-  const auto waiter = request.waiter;
+  const auto waiter = request.wait.id;
+  QUORATE_DEBUG_CHECK(waiter && requests.by_age.count(waiter) == 0, "key", entity.second);
+  by_call_.emplace(request.call, waiter);
+  if (!request.idempotency_key.empty())
+    requests.by_idempotency_key.emplace(request.idempotency_key, waiter);
   const auto timer = timers_.emplace(due_ms, std::pair{&location, waiter});
-  requests.emplace(waiter, entry{std::move(request), timer});
+  requests.by_age.emplace(waiter, entry{std::move(request), timer});
 }
 
 task waiting_requests::release(const address& entity, entry& removed) {
   bytes_ -= waiting_size(entity, removed.request);
   timers_.erase(removed.timer);
+  by_call_.erase(removed.request.call);
   return std::move(removed.request);
 }
 
 std::list<task> waiting_requests::take_all(const address& entity) {
   std::list<task> out;
   if (auto requests = by_entity_.extract(entity))
-    for (auto& [waiter, each] : requests.mapped())
+    for (auto& [waiter, each] : requests.mapped().by_age)
       out.push_back(release(entity, each));
   return out;
 }
@@ -41,12 +48,33 @@ std::optional<task> waiting_requests::take(const address& entity, const waiter_i
   const auto requests = by_entity_.find(entity);
   if (requests == by_entity_.end())
     return std::nullopt;
-  auto found = requests->second.extract(waiter);
+  auto found = requests->second.by_age.extract(waiter);
   if (!found)
     return std::nullopt;
   auto out = release(entity, found.mapped());
-  if (requests->second.empty())
+  requests->second.by_idempotency_key.erase({out.idempotency_key, waiter});
+  if (requests->second.by_age.empty())
     by_entity_.erase(requests);
+  return out;
+}
+
+std::optional<task> waiting_requests::take(const address& entity, call_id call) {
+  const auto found = by_call_.find(call);
+  return found != by_call_.end() ? take(entity, waiter_id{found->second}) : std::nullopt;
+}
+
+std::list<task> waiting_requests::take_attempts(const address& entity,
+                                                const std::string& idempotency_key) {
+  std::vector<waiter_id> attempts;
+  if (const auto requests = by_entity_.find(entity); requests != by_entity_.end()) {
+    const auto& keys = requests->second.by_idempotency_key;
+    for (auto next = keys.lower_bound({idempotency_key, {}});
+         next != keys.end() && next->first == idempotency_key; ++next)
+      attempts.push_back(next->second);
+  }
+  std::list<task> out;
+  for (const auto& waiter : attempts)
+    out.push_back(take(entity, waiter).value());
   return out;
 }
 
@@ -69,7 +97,7 @@ std::vector<address> waiting_requests::entities(std::optional<std::uint32_t> sha
 
 std::size_t waiting_requests::count(const address& entity) const {
   const auto requests = by_entity_.find(entity);
-  return requests != by_entity_.end() ? requests->second.size() : 0;
+  return requests != by_entity_.end() ? requests->second.by_age.size() : 0;
 }
 
 } // namespace quorate::durable

@@ -11,6 +11,8 @@
 #include <list>
 #include <map>
 #include <optional>
+#include <set>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -18,13 +20,16 @@ namespace quorate::durable {
 
 class waiting_requests {
 public:
-  /// The entity must have no waiting request with the same `task::waiter`. `take_due` returns the
+  /// The entity must have no waiting request with the same `wait_state::id`. `take_due` returns the
   /// request from the steady time `due_ms` on.
   void add(const address& entity, task request, std::uint64_t due_ms);
 
   /// Removes the entity's requests, and returns them, the oldest first.
   std::list<task> take_all(const address& entity);
   std::optional<task> take(const address& entity, const waiter_id& waiter);
+  std::optional<task> take(const address& entity, call_id call);
+  /// Removes the entity's requests with that idempotency key.
+  std::list<task> take_attempts(const address& entity, const std::string& idempotency_key);
   std::optional<std::pair<address, task>> take_due(std::uint64_t now_ms);
 
   /// Returns the entities with waiting requests: those of one shard, or all.
@@ -49,9 +54,15 @@ private:
     timer_map::iterator timer;
   };
 
+  struct entity_requests {
+    std::map<waiter_id, entry> by_age;
+    std::set<std::pair<std::string, waiter_id>> by_idempotency_key;
+  };
+
   task release(const address& entity, entry& removed);
 
-  std::map<address, std::map<waiter_id, entry>> by_entity_;
+  std::map<address, entity_requests> by_entity_;
+  std::map<call_id, waiter_id> by_call_;
   timer_map timers_;
   std::size_t bytes_ = 0;
 };

@@ -1,5 +1,6 @@
 #include "runtime/durable/wakeup_scheduler.hpp"
 
+#include "runtime/base/debug_check.hpp"
 #include "runtime/base/mutants.hpp"
 
 #include <algorithm>
@@ -35,21 +36,42 @@ void skip_reminder(wakeup_state& wakeup, const delivery& reminder) {
     wakeup.is_inbox_blocked = wakeup.holds_reminders = true;
 }
 
-/// Returns the key of the next parked question that belongs to this wake-up, or null.
-const std::string* next_parked(const activation& entity) {
-  const auto& wakeup = *entity.wakeup;
-  return entity.is_loaded && !wakeup.holds_parked ? entity.parked.first_due(wakeup.parked_round_max)
-                                                  : nullptr;
+/// Returns the next parked question that belongs to this wake-up, or null.
+const parked_questions::due_question* next_parked(const activation& entity) {
+  return entity.is_loaded && !entity.wakeup->holds_parked ? entity.parked.first_due() : nullptr;
 }
 
-/// Puts that question before the other deliveries.
+/// Puts that question before the other deliveries. It replaces an earlier offer, because a change
+/// may have woken an older question.
 void offer_parked(activation& entity) {
-  auto& waiting = entity.wakeup->deliveries;
-  const auto* key = next_parked(entity);
-  if (key == nullptr
-      || (!waiting.empty() && (waiting.front().refusal || waiting.front().is_parked_question())))
-    return;
-  add_delivery(*entity.wakeup, waiting.begin(), task::source::inbox, {}).inbox_key = *key;
+  auto& wakeup = *entity.wakeup;
+  auto& waiting = wakeup.deliveries;
+  for (; !waiting.empty() && waiting.front().is_parked_question() && !waiting.front().refusal;
+       --wakeup.tasks)
+    waiting.pop_front();
+  const auto* due = next_parked(entity);
+  if (due != nullptr
+      && (waiting.empty()
+          || !(waiting.front().refusal || is_withdrawal(waiting.front().inbox_key))))
+    add_delivery(wakeup, waiting.begin(), task::source::inbox, {}).inbox_key = due->second;
+}
+
+/// Moves the page's withdrawals to its front. Returns false, and drops everything else, if the next
+/// page may have further withdrawals.
+bool put_withdrawals_first(wakeup_state& wakeup) {
+  auto& page = wakeup.deliveries;
+  const bool is_last_page = !wakeup.partial_page || !is_withdrawal(page.back().inbox_key);
+  std::list<task> withdrawals;
+  for (auto next = page.begin(); next != page.end();)
+    if (const auto current = next++; is_withdrawal(current->inbox_key))
+      withdrawals.splice(withdrawals.end(), page, current);
+  if (!is_last_page) {
+    wakeup.tasks -= std::exchange(page, {}).size();
+    wakeup.holds_parked = true;
+    wakeup.is_complete = false;
+  }
+  page.splice(page.begin(), withdrawals);
+  return is_last_page;
 }
 
 /// A rollback or an earlier task may have changed the question.
@@ -98,11 +120,26 @@ bool wakeup_scheduler::start(activation& entity, const agenda::wakeup& due) {
       read_inbox_by(*entity.wakeup, now().steady_ms);
     return false;
   }
-  active_.insert(entity.id);
-  entity.wakeup.emplace().waiting_since_ms = std::min(due.waiting_since_ms, now().steady_ms);
-  entity.wakeup->started_wall_ms = now().wall_ms;
+  begin(entity, std::min(due.waiting_since_ms, now().steady_ms));
+  entity.parked_retry_ms = 0;
   reader_.read_inbox(entity);
   return true;
+}
+
+void wakeup_scheduler::start_for_parked(activation& entity) {
+  if (const auto due = agenda_.pop_inbox(entity.location, now())) {
+    start(entity, *due);
+    return;
+  }
+  begin(entity, now().steady_ms);
+  entity.wakeup->awaits_load = entity.wakeup->is_complete = false;
+}
+
+void wakeup_scheduler::begin(activation& entity, std::uint64_t waiting_since_ms) {
+  QUORATE_DEBUG_CHECK(!entity.wakeup && !entity.idle_position, "key", entity.location.second);
+  active_.insert(entity.id);
+  entity.wakeup.emplace().waiting_since_ms = waiting_since_ms;
+  entity.wakeup->started_wall_ms = now().wall_ms;
 }
 
 bool wakeup_scheduler::is_expired(const activation& entity) const {
@@ -132,7 +169,9 @@ void wakeup_scheduler::collect_reminders(activation& entity) {
   if (!entity.is_loaded || wakeup.inbox_read || !std::exchange(wakeup.awaits_load, false))
     return;
   entity.parked.wake(now().steady_ms);
-  wakeup.parked_round_max = entity.parked.last_round();
+  if (!put_withdrawals_first(wakeup))
+    return;
+  wakeup.has_reminders = true;
   const auto known = std::exchange(entity.late_revisions, {});
   const auto end = wakeup.deliveries.end();
   std::vector<task_position> messages;
@@ -167,17 +206,39 @@ void wakeup_scheduler::collect_reminders(activation& entity) {
   }
 }
 
+void wakeup_scheduler::add_timeout(activation& entity, const delivery& reminder) {
+  auto& wakeup = *entity.wakeup;
+  const auto due = due_ms(wakeup, reminder);
+  if (!wakeup.has_reminders || due > wakeup.started_wall_ms) {
+    wakeup.is_complete &= !is_inherited(entity, reminder);
+    return;
+  }
+  auto position = wakeup.deliveries.end();
+  // Unless it precedes a reminder that needn't wait, the timeout waits for the inbox's next page.
+  bool follows_next_page = static_cast<bool>(wakeup.partial_page);
+  for (; position != wakeup.deliveries.begin(); --position) {
+    const auto& previous = *std::prev(position);
+    const bool is_reminder = previous.origin == task::source::reminder;
+    if (is_reminder ? previous.content.due_ms <= reminder.due_ms : previous.sent_ms <= due)
+      break;
+    follows_next_page &= !is_reminder || previous.follows_next_page;
+  }
+  auto& added = add_delivery(wakeup, position, task::source::reminder, reminder);
+  added.is_inherited = is_inherited(entity, reminder);
+  added.follows_next_page = follows_next_page;
+}
+
 bool wakeup_scheduler::end_if_done(activation& entity) {
   auto& wakeup = *entity.wakeup;
   if (wakeup.awaits_load || wakeup.inbox_read || wakeup.tasks > 0 || entity.load
       || entity.is_delivering || next_parked(entity) != nullptr)
     return false;
-  if (const auto parked_ms = entity.is_loaded && !wakeup.holds_parked ? entity.parked.due_ms()
-                                                                      : never;
-      parked_ms != never)
-    agenda_.hint_deliveries(entity.location, std::max(parked_ms, now().steady_ms),
-                            std::max(parked_ms, now().steady_ms));
-  wakeup.is_complete &= entity.parked.first_due(parked_questions::first_round) == nullptr;
+  if (const auto parked_ms = entity.is_loaded ? entity.parked.due_ms() : never;
+      parked_ms != never) {
+    const auto next_ms = std::max({parked_ms, entity.parked_retry_ms, now().steady_ms});
+    agenda_.hint_deliveries(entity.location, next_ms, next_ms);
+  }
+  wakeup.is_complete &= entity.parked.first_due() == nullptr;
   auto reminder_ms = never;
   for (const auto& reminder : entity.reminders)
     if (entity.is_loaded && wakeup.postponed_reminders.count(reminder.reminder) == 0)
@@ -223,7 +284,11 @@ void wakeup_scheduler::block_inbox(activation& entity, std::uint64_t delay_ms) {
 
 void wakeup_scheduler::postpone(activation& entity, const task& delayed, std::uint64_t delay_ms) {
   auto& wakeup = *entity.wakeup;
-  wakeup.holds_parked |= delayed.is_parked_question();
+  // No question may run before its withdrawal.
+  if (delayed.is_parked_question() || is_withdrawal(delayed.inbox_key)) {
+    wakeup.holds_parked = true;
+    entity.parked_retry_ms = now().steady_ms + delay_ms;
+  }
   if (delayed.origin == task::source::inbox)
     return block_inbox(entity, delay_ms);
   wakeup.is_stalled = true;
@@ -235,8 +300,8 @@ void wakeup_scheduler::abort(activation& entity, std::uint64_t retry_ms) {
   auto& wakeup = *entity.wakeup;
   wakeup.tasks -= std::exchange(wakeup.deliveries, {}).size();
   wakeup.inbox_read = {};
-  wakeup.holds_parked = true;
-  wakeup.awaits_load = wakeup.is_complete = false;
+  wakeup.holds_parked = wakeup.is_inbox_blocked = true;
+  wakeup.awaits_load = wakeup.has_reminders = wakeup.is_complete = false;
   wakeup.has_backlog = true;
   wakeup.retry_ms = retry_ms;
 }
@@ -269,7 +334,7 @@ bool wakeup_scheduler::may_run_message(activation& entity, const task& next) {
   if (const auto due = clock_.due_ms(next.content);
       due > now().wall_ms && !entity.wakeup->is_inbox_blocked) {
     const auto hinted_ms = entity.wakeup->partial_page ? never : entity.wakeup->next_inbox_ms;
-    block_inbox(entity, due - now().wall_ms);
+    postpone(entity, next, due - now().wall_ms);
     read_inbox_by(*entity.wakeup, hinted_ms); // A new message may precede this one.
   }
   return !entity.wakeup->is_inbox_blocked;
@@ -278,8 +343,7 @@ bool wakeup_scheduler::may_run_message(activation& entity, const task& next) {
 bool wakeup_scheduler::has_delivery(activation& entity, bool is_paused) {
   if (!entity.wakeup || entity.wakeup->awaits_load || (is_paused && !entity.wakeup->is_for_request))
     return false;
-  if (is_paused)
-    entity.wakeup->parked_round_max = 0;
+  entity.wakeup->holds_parked |= is_paused;
   for (auto& waiting = entity.wakeup->deliveries;; waiting.pop_front(), --entity.wakeup->tasks) {
     offer_parked(entity);
     if (waiting.empty())

@@ -3,7 +3,7 @@
 //
 // A reminder runs after the messages that were sent by its due time, and before the others. If such
 // a message blocks the inbox, expiries and timeouts wait for it, but other reminders don't. The due
-// parked questions precede both.
+// parked questions precede both, and withdrawals precede those questions.
 //
 // Thread safety: not thread-safe.
 #pragma once
@@ -39,6 +39,9 @@ public:
 
   /// Returns false if the entity already has a wake-up, whose end then schedules the next.
   bool start(activation& entity, const agenda::wakeup& due);
+  /// Starts a wake-up for the due parked questions, even without capacity, because requests wait
+  /// for them. It reads the inbox only if that may have a new withdrawal.
+  void start_for_parked(activation& entity);
   /// Returns whether the entity is loaded, and its expiry is overdue.
   bool is_expired(const activation& entity) const;
   /// Drops the wake-up of an entity whose shard is released.
@@ -57,6 +60,8 @@ public:
   void on_inbox(activation& entity, const kv::range_reply& page);
   /// Merges the due reminders with the messages, when both have been read.
   void collect_reminders(activation& entity);
+  /// Adds a deferred timeout that has got its reminder, if it was due when the wake-up started.
+  void add_timeout(activation& entity, const delivery& reminder);
   /// Asks the crash guard about the next delivery.
   crash_guard::verdict admit(activation& entity);
   void block_inbox(activation& entity, std::uint64_t delay_ms);
@@ -73,6 +78,7 @@ private:
   }
   bool is_inherited(const activation& entity, const delivery& reminder) const;
   std::uint64_t due_ms(const wakeup_state& wakeup, const delivery& reminder) const;
+  void begin(activation& entity, std::uint64_t waiting_since_ms);
   bool may_run_reminder(activation& entity, task& next);
   bool may_run_message(activation& entity, const task& next);
 

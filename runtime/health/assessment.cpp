@@ -138,6 +138,16 @@ health_problems find_failed_jobs(const std::vector<queue_facts>& queues) {
   return out;
 }
 
+health_problems find_postponed_jobs(const std::vector<queue_facts>& queues) {
+  health_problems out;
+  for (const auto& queue : queues)
+    if (queue.postponed != 0 && !queue.paused)
+      out.push_back({health_check::postponed_jobs, queue.name, queue.postponed, false,
+                     "The workers of the queue " + in_quotes(queue.name) + " keep postponing "
+                       + counted_noun(queue.postponed, "job") + '.'});
+  return out;
+}
+
 health_problems find_dead_letters(const std::vector<durable_set_facts>& sets) {
   health_problems out;
   for (const auto& set : sets)
@@ -286,6 +296,8 @@ std::string_view to_string(health_check check) noexcept {
     return "overdue_deliveries";
   case health_check::crash_loops:
     return "crash_loops";
+  case health_check::postponed_jobs:
+    return "postponed_jobs";
   }
   return "?";
 }
@@ -312,6 +324,7 @@ health_findings assess_health(const health_facts& facts) {
     add_problems(out, find_troubled_entities(durable_sets.items, check, predicate));
   add_problems(out, find_unserved_jobs(queues.items));
   add_problems(out, find_failed_jobs(queues.items));
+  add_problems(out, find_postponed_jobs(queues.items));
   add_problems(out, find_dead_letters(durable_sets.items));
   const auto zones = find_critical_zones(facts);
   if (zones)
@@ -325,7 +338,8 @@ health_findings assess_health(const health_facts& facts) {
            {health_check::unowned_shards, health_check::unreachable_owners,
             health_check::failing_requests, health_check::refused_partitions,
             health_check::crash_loops});
-  gaps.add(queues.failure, "queues", {health_check::unserved_jobs, health_check::failed_jobs});
+  gaps.add(queues.failure, "queues",
+           {health_check::unserved_jobs, health_check::failed_jobs, health_check::postponed_jobs});
   gaps.add(durable_sets.failure, "durable entities",
            {health_check::dead_letters, health_check::overloaded_entities,
             health_check::hung_handlers, health_check::overdue_deliveries});

@@ -54,7 +54,6 @@ struct envelope {
   /// question.
   bool was_dead_lettered = false;
   std::string traceparent{}; ///< A `job_reply`, which the leader copies, stores it as its `layout`.
-  bool has_seen_entity = false; ///< The entity existed when its handler made the question wait.
 
   bool is_reply() const noexcept {
     return kind == envelope_kind::entity_reply || kind == envelope_kind::job_reply;

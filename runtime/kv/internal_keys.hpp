@@ -17,6 +17,10 @@ inline constexpr std::string_view job_key_prefix = "_quorate/1/jobs/";
 /// The states, reminders, inboxes and replies of durable entities, which count as user data.
 inline constexpr std::string_view entity_keys = "_quorate/1/entities/";
 
+/// The last id in an entity's inbox: the notice that the entity's erasure still has waits to end.
+/// Release 0.6.0 takes it for the withdrawal of no question, and deletes it.
+inline constexpr std::string_view erasure_notice_id = "~zw";
+
 /// The commit markers of durable entities: at most one small key per shard.
 inline constexpr std::string_view commit_marker_keys = "_quorate/1/commits/";
 

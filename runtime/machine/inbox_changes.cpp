@@ -86,6 +86,7 @@ inbox_changes::inbox_changes(const kv::store& store,
       } else if (set) {
         receiving_sets_.insert(*set);
         ++added_messages_;
+        notices_ += put->key.substr(put->key.rfind('/') + 1) == kv::erasure_notice_id ? 1 : 0;
         added_bytes_ += message_memory_bytes(put->key, put->value.size());
       }
     }

@@ -38,9 +38,10 @@ public:
   /// The steps must outlive this object. O(steps * log steps).
   inbox_changes(const kv::store& store, const std::vector<const kv::txn_step*>& steps);
 
-  /// Returns true if the steps delete or overwrite exactly one existing message.
+  /// Returns true if the steps delete or overwrite exactly one existing message, or else add the
+  /// notice of an erasure, which a full store must not prevent.
   bool is_delivery() const noexcept {
-    return handled_messages_ == 1;
+    return handled_messages_ == 1 || (handled_messages_ == 0 && notices_ == 1);
   }
   /// Returns true if the steps create more messages than they delete messages and dead letters.
   bool adds_messages() const noexcept {
@@ -59,6 +60,7 @@ public:
 
 private:
   std::uint64_t handled_messages_ = 0;
+  std::uint64_t notices_ = 0;
   std::int64_t added_messages_ = 0;
   std::int64_t added_bytes_ = 0;
   std::set<std::string_view> receiving_sets_; ///< Escaped names.

@@ -281,8 +281,6 @@ bool observation_guard_holds(guard g, const move& subject, const guard_context& 
 }
 
 std::string format_node_for_error(const guard_context& context, node_id id) {
-  if (!id)
-    return "the cluster";
   const auto* row = context.config->find(id);
   if (row == nullptr)
     row = find_changed_row(context, id);
@@ -303,6 +301,9 @@ std::string format_legal_events(position from, initiator source, transition_tabl
 }
 
 error make_move_refusal(errc code, const move& subject, const guard_context& context) {
+  if (!subject.id) // The cluster itself has no states to move between.
+    return make_error(code, std::string{to_string(context.op->event)}
+                              + " was requested: " + std::string{sentence(code)});
   std::string text = format_node_for_error(context, subject.id) + " is "
                      + std::string{to_string(subject.from)} + "; "
                      + std::string{to_string(context.op->event)} + " to "

@@ -244,6 +244,10 @@ result<kv::queue_list_reply> dispatcher::list_queues(
     }
     summary.name = name;
     out.queues.push_back(std::move(summary));
+    if (const auto count = each.state().postponed().count_overdue(leader.now_ms); count != 0) {
+      out.postponed_counts.resize(out.queues.size());
+      out.postponed_counts.back() = count;
+    }
   }
   return out;
 }

@@ -38,8 +38,12 @@ job_replies::keys_of(const std::string& name) const {
   return {asked_.lower_bound({name, {}}), asked_.lower_bound({name + '\0', {}})};
 }
 
-void job_replies::on_asked_key_changed(const parsed_key& key, bool exists) {
-  if (exists)
+void job_replies::on_asked_key_changed(const parsed_key& key, const kv::key_version& now) {
+  if (now && now.mod_revision != now.create_revision)
+    cancelled_.insert(key.name);
+  else
+    cancelled_.erase(key.name);
+  if (now)
     asked_.emplace(key.name, key.asked_key);
   else
     asked_.erase({key.name, key.asked_key});
@@ -57,7 +61,8 @@ std::optional<job_asker> job_replies::find_asker(const kv::store& store, const s
   for (auto [next, end] = keys_of(name); next != end; ++next)
     if (const auto* asked = store.find_content(next->second);
         asked != nullptr && asked->create_revision == created)
-      return job_asker{next->second, asked->value.view(), asked->mod_revision};
+      return job_asker{next->second, asked->value.view(), asked->mod_revision,
+                       asked->mod_revision != created};
   return std::nullopt;
 }
 
@@ -66,6 +71,13 @@ void job_replies::check_next(const kv::store& store, const job_write_context& co
   const auto name = check_times_.earliest_name();
   check_times_.erase(name);
   const auto* waiting = store.find_content(context.keys.waiting_key(name));
+  if (const auto asker = waiting != nullptr ? find_asker(store, name, waiting->create_revision)
+                                            : std::nullopt;
+      asker && asker->has_cancelled
+      && store.find_content(context.keys.claim_key(name)) == nullptr) {
+    batch.add(remove_cancelled_job(context.keys, name, waiting->mod_revision));
+    return check_times_.set_due_time(name, context.wall_ms + check_retry_ms);
+  }
   for (auto [next, end] = keys_of(name); next != end; ++next) {
     const auto* asked = store.find_content(next->second);
     if (asked == nullptr

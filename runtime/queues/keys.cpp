@@ -70,6 +70,11 @@ std::optional<key_kind> kind_of_setting(std::string_view name) {
   return name == "retention" ? std::optional{key_kind::result_retention} : std::nullopt;
 }
 
+/// Returns the prefix of the set of durable entities to which `key` belongs.
+std::string_view set_prefix_of(std::string_view key) {
+  return key.substr(0, key.find('/', kv::entity_keys.size()) + 1);
+}
+
 } // namespace
 
 queue_keys::queue_keys(std::string_view queue)
@@ -170,6 +175,10 @@ std::string asked_key(std::string_view set_prefix, std::string_view queue, std::
   return std::string{set_prefix} + "asked/" + kv::escape_name(queue) + '/' + kv::escape_name(name);
 }
 
+std::string asked_key_beside(std::string_view key, std::string_view queue, std::string_view name) {
+  return asked_key(set_prefix_of(key), queue, name);
+}
+
 std::optional<parsed_key> parse_asked_key(std::string_view key) {
   auto rest = key;
   if (!remove_prefix(rest, kv::entity_keys))
@@ -186,7 +195,7 @@ std::optional<parsed_key> parse_asked_key(std::string_view key) {
 }
 
 std::string inboxes_beside(std::string_view key) {
-  return std::string{key.substr(0, key.find('/', kv::entity_keys.size()))} + "/inbox/";
+  return std::string{set_prefix_of(key)} + "inbox/";
 }
 
 std::string legacy_shard_set_name(std::string_view queue) {

@@ -84,6 +84,8 @@ std::optional<parsed_key> parse_key(std::string_view key);
 /// Returns the key that makes the leader send a job's outcome to an entity. `set_prefix` is the
 /// prefix of the keys of the entity's set.
 std::string asked_key(std::string_view set_prefix, std::string_view queue, std::string_view name);
+/// Likewise, for the set to which `key` belongs.
+std::string asked_key_beside(std::string_view key, std::string_view queue, std::string_view name);
 /// Returns `nullopt` for a key that `asked_key` doesn't produce.
 std::optional<parsed_key> parse_asked_key(std::string_view key);
 /// Returns the prefix of the inboxes in the set of an `asked_key`.

@@ -127,10 +127,10 @@ void queue_dispatcher::assign_ready_jobs(const leader_state& leader, base::rando
   std::deque<available_worker*> order;
   for (auto& each : available)
     order.push_back(&each);
-  txn_builder poison_jobs;
+  txn_builder ended_jobs;
   std::size_t claim_bytes = 0;
   for (std::size_t i = 0; i < limits::jobs_per_batch_max && startable != 0 && !order.empty()
-                          && entry.has_capacity(claim_bytes + poison_jobs.estimated_bytes());
+                          && entry.has_capacity(claim_bytes + ended_jobs.estimated_bytes());
        ++i) {
     const auto* name = tries_postponed_jobs ? index.next_postponed_job() : nullptr;
     if (name == nullptr)
@@ -139,9 +139,11 @@ void queue_dispatcher::assign_ready_jobs(const leader_state& leader, base::rando
       break;
     const auto job = state_.find_job(leader.store, *name);
     QUORATE_CHECK(job.has_value(), "job", *name);
-    if (const auto& policy = order.front()->request->policy;
-        job->details.crashes >= policy.crashes_max) {
-      poison_jobs.add(dead_letter_poison_job(state_.make_write_context(leader, rng), *job, policy));
+    const auto& policy = order.front()->request->policy;
+    if (job->asker && job->asker->has_cancelled) {
+      ended_jobs.add(remove_cancelled_job(state_.keys(), job->name, job->mod_revision));
+    } else if (job->details.crashes >= policy.crashes_max) {
+      ended_jobs.add(dead_letter_poison_job(state_.make_write_context(leader, rng), *job, policy));
     } else if (select_worker(*job, order, leader.now_ms)) {
       auto* chosen = order.front();
       order.pop_front();
@@ -159,7 +161,7 @@ void queue_dispatcher::assign_ready_jobs(const leader_state& leader, base::rando
     index.set_job_reserved(current_reservation_.job_names.emplace_back(*name), true,
                            leader.wall_ms);
   }
-  entry.add(std::move(poison_jobs));
+  entry.add(std::move(ended_jobs));
   for (auto& assignee : available)
     if (assignee.assigned_job_count != 0)
       reserve_slots(assignee, entry);

@@ -309,6 +309,10 @@ std::optional<kv::poll_reply> queue_dispatcher::try_make_reply(const open_poll& 
       if (token <= request.last_received_token)
         reply.claims.push_back({std::string{name}, token});
   add_new_claims_to_reply(request, leader.store, reply);
+  for (const auto& name : state_.replies().cancelled_jobs())
+    if (const auto* claim = state_.index().find_claim(name);
+        claim != nullptr && claim->lease == request.lease)
+      reply.cancelled_claims.push_back({name, claim->token});
   reply.schedule_problem = state_.schedule_problem();
   return reply;
 }

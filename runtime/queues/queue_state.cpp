@@ -1,6 +1,7 @@
 #include "runtime/queues/queue_state.hpp"
 
 #include "runtime/queues/check_timing.hpp"
+#include "runtime/queues/outcome_marks.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -20,6 +21,11 @@ constexpr std::size_t work_per_job = 5;
 /// The work of parsing a schedule and looking up its time zone.
 constexpr std::size_t work_per_schedule = 100;
 
+bool is_postponed_without_delay(std::string_view details) {
+  const auto cause = parse_job_details(details).failure_cause;
+  return has_mark(cause, postponement_mark) && !requested_delay_ms(cause);
+}
+
 } // namespace
 
 queue_state::queue_state(const std::string& name, time_zone_lookup zones)
@@ -37,7 +43,7 @@ void queue_state::on_key_changed(const parsed_key& key, const kv::key_version& n
     replies_.on_job_changed(name);
     break;
   case key_kind::asked:
-    return replies_.on_asked_key_changed(key, static_cast<bool>(now));
+    return replies_.on_asked_key_changed(key, now);
   case key_kind::failed:
     index_.on_failed_job_changed(name, now);
     break;
@@ -50,6 +56,8 @@ void queue_state::on_key_changed(const parsed_key& key, const kv::key_version& n
       index_.set_job_reserved(name, true, leader.wall_ms);
     }
     index_.on_claim_changed(name, now, leader.wall_ms);
+    if (replies_.cancelled_jobs().count(name) != 0)
+      replies_.on_job_changed(name);
     return update_watched_attempt(name, leader);
   case key_kind::schedule:
     if (now)
@@ -57,6 +65,7 @@ void queue_state::on_key_changed(const parsed_key& key, const kv::key_version& n
     schedule_check_times_.erase(name);
     return schedule_firing_.remove(name);
   case key_kind::details:
+    postponed_.update(name, is_postponed_without_delay(now.value.view()), leader.now_ms);
     if (now)
       details_check_times_.set_due_time(name, 0);
     else

@@ -7,6 +7,7 @@
 #include "runtime/queues/agenda.hpp"
 #include "runtime/queues/dispatch_entry.hpp"
 #include "runtime/queues/job_replies.hpp"
+#include "runtime/queues/postponed_jobs.hpp"
 #include "runtime/queues/queue_index.hpp"
 #include "runtime/queues/schedule_firing.hpp"
 #include "runtime/queues/watched_attempts.hpp"
@@ -69,6 +70,12 @@ public:
   const watched_attempts& attempts() const noexcept {
     return attempts_;
   }
+  const job_replies& replies() const noexcept {
+    return replies_;
+  }
+  const postponed_jobs& postponed() const noexcept {
+    return postponed_;
+  }
   bool is_paused() const noexcept {
     return is_paused_;
   }
@@ -95,6 +102,7 @@ private:
   queue_index index_;
   watched_attempts attempts_;
   job_replies replies_;
+  postponed_jobs postponed_;
   agenda schedule_check_times_;
   schedule_firing schedule_firing_;
   agenda details_check_times_; ///< When to check whether a job's details are orphaned or expired.

@@ -19,6 +19,8 @@ namespace {
 /// job's record.
 constexpr std::size_t error_summary_bytes_max = 1'100;
 
+constexpr std::uint64_t postponement_ms_min = 100;
+
 /// Exponential backoff with equal jitter. `failures` is at least 1.
 std::uint64_t backoff_ms(const kv::retry_policy& policy, std::uint32_t failures,
                          base::random& rng) {
@@ -31,15 +33,15 @@ std::uint64_t backoff_ms(const kv::retry_policy& policy, std::uint32_t failures,
 /// prevent a busy loop, and let the job run soon after the cause has ended.
 std::uint64_t postponement_ms(const job_write_context& context, const stored_job& job,
                               const kv::retry_policy& policy) {
-  constexpr std::uint64_t shortest_ms = 100;
-  const auto longest_ms = std::clamp<std::uint64_t>(policy.longest_backoff_ms, shortest_ms, 60'000);
+  const auto longest_ms = std::clamp<std::uint64_t>(policy.longest_backoff_ms, postponement_ms_min,
+                                                    60'000);
   std::uint64_t previous_ms = 0;
   if (context.error_text_bytes_max == 0) // No details record the previous delay.
     previous_ms = longest_ms;
   else if (has_mark(job.details.failure_cause, postponement_mark))
     previous_ms = std::min(job.record.due_ms - job.details.last_failure_ms, longest_ms);
-  const auto delay_ms = std::clamp(std::max(2 * previous_ms, policy.first_backoff_ms), shortest_ms,
-                                   longest_ms);
+  const auto delay_ms = std::clamp(std::max(2 * previous_ms, policy.first_backoff_ms),
+                                   postponement_ms_min, longest_ms);
   return delay_ms - context.rng.below(delay_ms / 4);
 }
 
@@ -151,7 +153,11 @@ kv::txn_block fail_job(const job_write_context& context, const stored_job& job,
   failed.details.worker = worker;
   failed.details.failure_cause = result.output_or_error.view();
   if (is_postponement(result)) {
-    failed.record.due_ms = context.wall_ms + postponement_ms(context, job, policy);
+    const auto requested_ms = requested_delay_ms(result.output_or_error.view());
+    failed.record.due_ms = context.wall_ms
+                           + (requested_ms ? std::clamp(*requested_ms, postponement_ms_min,
+                                                        limits::job_duration_ms_max)
+                                           : postponement_ms(context, job, policy));
   } else {
     auto& attempts = failed.record.failed_attempts;
     attempts = std::max(attempts, attempts + 1); // The counter must not wrap around.
@@ -227,6 +233,23 @@ kv::txn_block add_job(const queue_keys& keys, std::string_view name, const job_r
 void add_asker(kv::txn_block& job, std::string key, const kv::envelope& reply) {
   job.conditions.clear();
   job.then.push_back(put(std::move(key), kv::write_envelope(reply)));
+}
+
+kv::txn_block withdraw_asked_job(const queue_keys& keys, std::string_view name,
+                                 const std::string& key) {
+  kv::put_step rewrite{key, {}, {}};
+  rewrite.keep_value = true;
+  // The leader deletes the job's details.
+  return {{txns::key_exists(key), txns::key_exists(keys.claim_key(name))},
+          {std::move(rewrite)},
+          {erase(keys.waiting_key(name))}};
+}
+
+kv::txn_block remove_cancelled_job(const queue_keys& keys, std::string_view name,
+                                   revision modified) {
+  auto out = make_block_if_unclaimed(keys, name, modified);
+  out.then = {erase(keys.waiting_key(name)), erase(keys.details_key(name))};
+  return out;
 }
 
 void add_reply_steps(kv::txn_block& block, const job_write_context& context, const job_asker& asker,

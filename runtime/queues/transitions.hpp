@@ -41,6 +41,7 @@ struct job_asker {
   std::string_view key;
   std::string_view record;
   revision mod_revision{};
+  bool has_cancelled = false; ///< See `withdraw_asked_job`.
 };
 
 /// A waiting job as read from the store. Its string views point into the stored values.
@@ -113,6 +114,14 @@ kv::txn_block add_job(const queue_keys& keys, std::string_view name, const job_r
 /// and its content is the path of the asker's inbox within the set's inboxes. The job's name must
 /// be unique, because the block loses its conditions.
 void add_asker(kv::txn_block& job, std::string key, const kv::envelope& reply);
+/// Removes a job for its asker, whose `asked_key` is `key`. A running job keeps its claim, because
+/// its result would be lost otherwise. The block then only rewrites `key`, and the leader removes
+/// the job instead of starting another attempt.
+kv::txn_block withdraw_asked_job(const queue_keys& keys, std::string_view name,
+                                 const std::string& key);
+/// Removes a job that its asker has cancelled, unless the job is running.
+kv::txn_block remove_cancelled_job(const queue_keys& keys, std::string_view name,
+                                   revision modified);
 /// Replaces the asker's key by a message with the job's outcome.
 void add_reply_steps(kv::txn_block& block, const job_write_context& context, const job_asker& asker,
                      const result<std::string_view>& outcome);

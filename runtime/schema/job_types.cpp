@@ -91,7 +91,12 @@ std::string_view job_signature_in(std::string_view job_name) {
 
 bool is_job_of(const detail::type_description& message, std::string_view job_name) {
   const auto signature = job_signature_in(job_name);
-  return job_name.substr(0, job_name.rfind('/')) == split_tag(message.tag).type
+  const auto type = split_tag(message.tag).type;
+  const auto schedule = job_name.substr(0, job_name.rfind('@'));
+  if (schedule == type && schedule != job_name
+      && base::parse_decimal(job_name.substr(schedule.size() + 1)))
+    return true;
+  return job_name.substr(0, job_name.rfind('/')) == type
          && (signature.empty() || signature.rfind(signature_prefix_of(message), 0) == 0);
 }
 

@@ -180,7 +180,9 @@ void json_router::ask_authorizer(const json_call_ptr& call, const std::function<
     call->authorized_at = std::chrono::steady_clock::now();
     return then();
   }
-  auto denial = denial_response(admitted.error());
+  const auto& reason = admitted.error();
+  auto denial = denial_response(
+    reason.code == errc::refused ? error{errc::permission_denied, reason.message} : reason);
   // The service has its own scheme, so browsers must not ask for a password.
   if (denial.status == 401)
     denial.fields = {{"WWW-Authenticate", "Bearer"}};

@@ -327,10 +327,10 @@ queue_response handle_heartbeat(queue_request& request) {
   const auto options = read_retry_policy(request.fields);
   if (const auto valid = request.fields.finish(); !valid)
     return valid.error();
-  const auto exists = queue{request.store, claim.queue}.heartbeat(claim.handle, options);
-  if (!exists || !*exists)
-    return exists ? lost_claim_error() : exists.error();
-  return written(json::object());
+  const auto state = queue{request.store, claim.queue}.renew(claim.handle, options);
+  if (!state || *state == claim_state::lost)
+    return state ? lost_claim_error() : state.error();
+  return written(*state == claim_state::cancelled ? json{{"cancelled", true}} : json::object());
 }
 
 /// Records the outcomes, and returns for each the body or the error of a single request.

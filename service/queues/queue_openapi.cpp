@@ -146,8 +146,9 @@ std::string queue_openapi_document() {
                            {"wait_ms", "ttl_ms", "worker", "crashes", "max_jobs", "parse_json"})),
     single_or_batch(with_optional_job("claimed_job"),
                     with_batch(object_of({}), schema_reference("claimed_job"))));
-  add_queue_operation(out, "heartbeat", "The claim is renewed.",
-                      object_of({"claim"}, with_retry_policy({})), object_of({}));
+  add_queue_operation(out, "heartbeat",
+                      "The claim is renewed. `cancelled`: the job's asker no longer waits.",
+                      object_of({"claim"}, with_retry_policy({})), object_of({}, {"cancelled"}));
   add_outcome_operation(out, "complete", {"claim"}, {"result"});
   add_outcome_operation(out, "fail", {"claim", "error"}, {"permanent"});
   add_outcome_operation(out, "refuse", {"claim", "reason"}, {});

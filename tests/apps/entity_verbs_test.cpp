@@ -182,6 +182,17 @@ TEST(entity_verbs, list_all_items_with_a_limit_of_zero) {
   EXPECT_EQ(quorate.run({"entity", "ls", "labels", "--limit", "x"}).code, exit_usage);
 }
 
+TEST(entity_verbs, list_a_set_that_has_only_rows) {
+  static constexpr table<int, label_text> notes{"notes"};
+  command_cluster quorate{1};
+  const auto host = durable_entities::join(
+    quorate.nodes().client(), "s",
+    durable_behavior<label_text>{}.use(notes).on<label_text>(
+      [](auto& self, const label_text& label) { self[notes].put(1, label); }));
+  ASSERT_TRUE(host.value().request("ada", label_text{"x"}));
+  EXPECT_THAT(quorate.run({"entity", "ls"}).out, HasSubstr("s    0 + 1 row "));
+}
+
 TEST(entity_verbs, pause_and_resume_a_set) {
   command_cluster quorate{1};
   store_labels(quorate, {"ada"});

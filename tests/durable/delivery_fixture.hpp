@@ -33,8 +33,7 @@ protected:
   }
   auto reminds_after(std::uint64_t delay_ms, const std::string& name) {
     return [this, delay_ms, name](handler_result& out) {
-      out.reminders.push_back(
-        {name, handler_wall_ms + delay_ms, 0, name, make_notes({}, std::to_string(delay_ms))});
+      out.reminders.push_back(reminder_after(name, handler_wall_ms, delay_ms, name));
     };
   }
   auto crashes(int& count) {

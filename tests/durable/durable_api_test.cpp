@@ -117,7 +117,7 @@ TEST_F(durable_api, commits_all_actions_of_a_handler_or_none) {
   EXPECT_TRUE(reaches(notes, "peer", "works"));
   EXPECT_TRUE(reaches(join("others"), "peer", "id"));
   EXPECT_EQ(checked(queue{cluster.client(), "jobs"}.list(job_state::waiting)).jobs.size(), 1U);
-  EXPECT_TRUE(wait_until([&] { return problems == 2; }));
+  EXPECT_TRUE(wait_until([&] { return problems == 3; }));
 }
 
 TEST_F(durable_api, keeps_the_order_of_requests_while_shards_move) {

@@ -72,8 +72,8 @@ protected:
                          const std::string& message) {
     const auto id = message_id({}, 0, ++letters_added);
     auto key = keys.key(folder::dead, entity, reminder.empty() ? dead_message_id(id) : id);
-    put(key, write_record(delivery{reminder, 1'800'000'000'000, 10, message,
-                                   make_notes("malformed", "note")}));
+    put(key, write_record(
+               delivery{reminder, 1'800'000'000'000, 10, message, "malformed", {}, {}, "header"}));
     return key;
   }
   void set_list(const std::string& entity, const reminder_list& list) {
@@ -223,7 +223,7 @@ TEST_F(durable_edits, retry_messages_in_order_before_their_successors) {
   EXPECT_EQ(order, "123");
   const auto first = inbox().front();
   EXPECT_EQ(first.due_ms + first.attempts, 0U);
-  EXPECT_EQ(first.notes, make_notes("", "note"));
+  EXPECT_EQ(first.cause + first.header, "header");
   EXPECT_THAT(control().edited, ElementsAre("a"));
 }
 

@@ -125,7 +125,7 @@ TEST_F(durable_order, holds_the_expiry_but_no_reminder_behind_a_failing_message)
   EXPECT_EQ(state_of("a"), "srT");
   EXPECT_EQ(call("?"), "overloaded");
   const auto blocking = read_delivery(records_in(range_of(keys, folder::inbox, "a")).at(0).value);
-  EXPECT_THAT(std::string{blocking.cause()}, testing::HasSubstr("precondition_failed"));
+  EXPECT_THAT(blocking.cause, testing::HasSubstr("precondition_failed"));
   actions.erase("f");
   pass(1'000);
   EXPECT_EQ(call("?"), "srTfrenew");

@@ -144,6 +144,52 @@ TEST_F(open_questions, keep_the_result_of_a_cancelled_job_that_was_running) {
   EXPECT_EQ(final_text(), "late N ok;");
 }
 
+TEST_F(open_questions, end_a_cancelled_job_after_its_running_attempt) {
+  const std::vector<std::function<void(const claim_handle&)>> endings{
+    [this](const auto& x) { EXPECT_TRUE(jobs.complete(x, make_error(errc::unreachable))); },
+    [this](const auto& x) { EXPECT_TRUE(jobs.complete(x, postpone("later", 1h))); },
+    [this](const auto& x) { EXPECT_TRUE(store.revoke(x.lease)); }};
+  std::string expected;
+  for (const auto& end : endings) {
+    run([](asker& self) { self.ask(chores, paint{"N"}); });
+    const auto running = claim();
+    EXPECT_EQ(jobs.renew(running).value(), claim_state::held);
+    run([](asker& self) { self.cancel_questions(); });
+    EXPECT_EQ(jobs.renew(running).value(), claim_state::cancelled);
+    end(running);
+    EXPECT_FALSE(jobs.claim({}).value());
+    EXPECT_EQ(final_text(), expected += "late N key_absent;");
+  }
+  EXPECT_TRUE(jobs.list(job_state::waiting)->jobs.empty());
+}
+
+TEST_F(open_questions, show_their_cancellation_to_a_worker_that_keeps_its_claim) {
+  std::atomic<bool> has_started{false};
+  const auto workers = jobs.work(1, [&](const job& attempt) -> result<std::string> {
+    has_started = true;
+    return wait_until(std::cref(attempt.is_cancelled)) && attempt.is_wanted() ? "ok" : "unnoticed";
+  });
+  run([](asker& self) { self.ask(chores, paint{"N"}, named("job")); });
+  ASSERT_TRUE(wait_until([&] { return has_started.load(); }));
+  run([](asker& self) { self.cancel_question("job"); });
+  EXPECT_EQ(final_text(), "late N ok;");
+}
+
+TEST_F(open_questions, are_cancelled_together_with_or_without_names) {
+  run([](asker& self) {
+    self.ask(chores, wash{});
+    self.ask(chores, wash{}, named("x"));
+  });
+  run([](asker& self) {
+    self.ask(chores, wash{});
+    self.cancel_questions();
+    EXPECT_FALSE(self.cancel_question("x"));
+    EXPECT_EQ(self.open_questions(), 0U);
+  });
+  EXPECT_EQ(final_text(), "");
+  EXPECT_TRUE(jobs.list(job_state::waiting)->jobs.empty());
+}
+
 TEST_F(open_questions, replace_the_question_of_the_same_name) {
   run([](asker& self) { self.ask(helpers["h"], paint{"1"}, named("x")); });
   run([](asker& self) {

@@ -55,9 +55,11 @@ TEST_F(durable_rows, are_rolled_back_with_a_refused_transaction) {
     out.rows.puts.emplace("t/refused", "row");
   };
   const auto call = request("k", "full");
+  const auto loaded_before = subject->counts().rows_loaded_total;
   settle("t/refused");
   EXPECT_EQ(replies.at(call), "memory_full");
   EXPECT_EQ(visible_rows(), 3U);
+  EXPECT_EQ(subject->counts().rows_loaded_total, loaded_before);
 }
 
 TEST_F(durable_rows, stay_erased_when_a_crash_interrupts_their_purge) {

@@ -15,9 +15,15 @@ protected:
       if (out.reply.view().find('!') == std::string_view::npos)
         out = {make_error(errc::not_ready)};
     };
-    actions["q"] = [](handler_result& out) {
+    actions["q"] = [this](handler_result& out) {
       out.messages.push_back({"set", "k", "w"});
       out.messages.back().question_tag = "tag";
+      out.messages.back().question_id = std::to_string(++question_count_);
+      out.questions.push_back({out.messages.back().question_id, {"set", "k", "tag"}});
+    };
+    actions["erase"] = [](handler_result& out) {
+      out.state = shared_bytes{};
+      out.erases = true;
     };
   }
 
@@ -33,6 +39,9 @@ protected:
   }
 
   int wait_runs = 0;
+
+private:
+  int question_count_ = 0;
 };
 
 TEST_F(durable_waiting, costs_no_write_and_survives_the_passivation) {
@@ -102,7 +111,7 @@ TEST_F(durable_waiting, replaces_an_attempt_from_a_lost_connection) {
   const auto lost = request("k", "w", {}, {1, 1});
   const auto repeated = request("k", "w", {}, {1, 1});
   change("!");
-  EXPECT_EQ(replies.at(lost), "not_ready");
+  EXPECT_EQ(replies.at(lost), "outcome_unknown");
   EXPECT_EQ(replies.at(repeated), "!w");
   EXPECT_EQ(state_of("k"), "!w");
 }
@@ -142,9 +151,7 @@ TEST_F(durable_waiting, keeps_a_question_that_blocks_no_later_message) {
 
 TEST_F(durable_waiting, wakes_a_question_after_a_crash_that_follows_the_change) {
   change("q", "asker");
-  request("k", "!");
-  execute(write.value().second);
-  ASSERT_EQ(state_of("k"), "!");
+  put(keys.key(folder::state, "k"), "!"); // The owner has crashed before it ran the question.
   restart();
   pass(1'000);
   EXPECT_EQ(state_of("k"), "!w");
@@ -164,6 +171,131 @@ TEST_F(durable_waiting, lets_no_request_interrupt_a_round_of_questions) {
   change("x");
   EXPECT_EQ(state_of("first"), "qx!w");
   EXPECT_EQ(state_of("second"), "q");
+}
+
+TEST_F(durable_waiting, runs_requests_and_questions_by_their_age) {
+  const auto first = request("k", "w", {}, {now.wall_ms, 1});
+  pass(1);
+  change("q", "second");
+  pass(1);
+  const auto third = request("k", "w", {}, {now.wall_ms, 2});
+  request("k", "!");
+  const auto later = request("k", "x");
+  settle();
+  EXPECT_EQ(replies.at(first), "!w");
+  EXPECT_EQ(state_of("second"), "q!ww");
+  EXPECT_EQ(replies.at(third), "!www");
+  EXPECT_EQ(replies.at(later), "!wwwx");
+}
+
+TEST_F(durable_waiting, ends_when_its_caller_has_left) {
+  const auto sleeping = wait();
+  const auto woken = wait();
+  subject->cancel("k", sleeping);
+  actions["!"] = [this, woken](handler_result&) { subject->cancel("k", woken); };
+  change("!");
+  EXPECT_EQ(replies.at(sleeping), "not_ready");
+  EXPECT_EQ(replies.at(woken), "not_ready");
+  EXPECT_EQ(state_of("k"), "!");
+}
+
+TEST_F(durable_waiting, has_no_effect_after_another_attempt_has_denied_it) {
+  const auto lost = request("k", "w", "key", {1, 1});
+  EXPECT_EQ(replies.at(request("k", "w", "key")), "not_ready");
+  change("!");
+  EXPECT_EQ(replies.at(lost), "not_ready");
+  EXPECT_EQ(state_of("k"), "!");
+}
+
+TEST_F(durable_waiting, gets_the_reply_of_another_attempt_that_has_changed_no_state) {
+  const auto first = request("k", "w", "key", {1, 1});
+  actions["w"] = [](handler_result& out) { out.state.reset(); };
+  request("k", "w", "key");
+  subject->stop_waiting("k", {1, 1});
+  deliver();
+  EXPECT_EQ(replies.at(first), "w");
+}
+
+TEST_F(durable_waiting, goes_on_when_the_entity_loses_its_last_row) {
+  actions["put"] = [](handler_result& out) {
+    out.state.reset();
+    out.rows.puts.emplace("t/lock", "row");
+  };
+  actions["release"] = [](handler_result& out) {
+    out.state.reset();
+    out.rows.erased.emplace("t/", "t0");
+  };
+  change("put");
+  const auto waiter = wait();
+  change("q", "asker");
+  change("release");
+  EXPECT_EQ(replies.count(waiter), 0U);
+  change("!");
+  EXPECT_EQ(replies.at(waiter), "!w");
+  EXPECT_EQ(state_of("asker"), "q!ww");
+}
+
+TEST_F(durable_waiting, ends_by_an_erasure_even_if_the_key_is_reused_before_a_crash) {
+  change("x");
+  change("q", "asker");
+  request("k", "erase");
+  execute(write.value().second);
+  put(keys.key(folder::state, "k"), "!");
+  restart();
+  pass(1'000);
+  EXPECT_EQ(state_of("k"), "!");
+  EXPECT_THAT(state_of("asker"), testing::HasSubstr("was erased"));
+  EXPECT_EQ(keys_in(folder::inbox), 0U);
+}
+
+TEST_F(durable_waiting, goes_on_after_the_store_has_refused_an_erasure) {
+  change("x");
+  const auto waiter = wait();
+  request("k", "erase");
+  reply_to_write(make_error(errc::not_authorised));
+  change("!");
+  EXPECT_EQ(replies.at(waiter), "x!w");
+}
+
+TEST_F(durable_waiting, ends_when_an_operator_removes_a_busy_entity) {
+  change("x");
+  const auto waiter = wait();
+  request("k", "y");
+  operate(editor().remove_entity("k"));
+  deliver();
+  EXPECT_EQ(replies.at(waiter), "key_absent");
+}
+
+TEST_F(durable_waiting, withdraws_all_questions_of_an_erased_or_removed_asker_after_a_crash) {
+  for (const bool is_removed : {false, true}) {
+    for (int count = 0; count < 300; ++count)
+      change("q", "asker");
+    if (is_removed) {
+      operate(editor().remove_entity("asker"));
+    } else {
+      request("asker", "erase");
+      execute(write.value().second);
+    }
+    restart();
+    pass(1'000);
+    EXPECT_EQ(keys_in(folder::inbox) + keys_in(folder::open), 0U);
+  }
+}
+
+TEST_F(durable_waiting, applies_more_than_a_page_of_withdrawals_before_their_questions) {
+  for (int count = 0; count < 300; ++count)
+    change("q", "asker");
+  operate(editor().set_paused(true));
+  change("!");
+  for (const auto& stored : records_in(keys.parked("k"))) {
+    question_record closed{"set", "k"};
+    closed.inbox_id = unparked_id(stored.key);
+    execute(txns::single_block_txn(withdraw_if_parked(closed)));
+  }
+  operate(editor().set_paused(false));
+  pass(1'000);
+  EXPECT_EQ(state_of("k"), "!");
+  EXPECT_EQ(keys_in(folder::inbox), 0U);
 }
 
 TEST_F(durable_waiting, dead_letters_a_message_that_is_no_question) {

@@ -152,6 +152,19 @@ TEST_F(asked_job, is_postponed_ever_longer_without_using_an_attempt) {
   EXPECT_EQ(outcomes(), "");
 }
 
+TEST_F(asked_job, is_listed_after_a_minute_of_postponements_without_a_requested_delay) {
+  ASSERT_EQ(fail(make_error(errc::memory_full)), kv::job_result_status::recorded);
+  EXPECT_TRUE(list_queues()->postponed_counts.empty());
+  run_for(62'000);
+  EXPECT_EQ(list_queues()->postponed_counts, std::vector<std::uint64_t>{1});
+  ASSERT_EQ(fail(error{errc::overloaded, postponement_text("later", 7'200'000)}),
+            kv::job_result_status::recorded);
+  const auto stored = value_of(keys.waiting_key("j"));
+  EXPECT_NEAR(parse_job_record(stored).value().due_ms, wall_ms + 7'200'000, 1'000);
+  EXPECT_TRUE(list_queues()->postponed_counts.empty());
+  EXPECT_FALSE(requested_delay_ms(postponement_text("(for 5 ms) a cause", std::nullopt)));
+}
+
 TEST(job_outcome, does_not_depend_on_a_text_that_looks_like_a_mark) {
   const std::string refusal{refusal_mark};
   EXPECT_FALSE(completes_job(to_attempt_result({}, refusal)));

@@ -8,7 +8,7 @@ new=$quorate
 old=$where/quorate-$2
 declare -A levels=([0.1.0]=2 [0.2.0]=3 [0.3.0]=4 [0.4.0]=5 [0.5.0]=6 [0.6.0]=7)
 old_level=${levels[$2]}
-new_level=7
+new_level=8
 if [[ -f $released ]]; then
   xz -dc "$released" >"$old" && chmod +x "$old" || wrong "the released build can't be unpacked"
 else

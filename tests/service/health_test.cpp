@@ -69,6 +69,14 @@ TEST(health_checks, list_outages_first_and_ignore_paused_or_served_queues) {
                           "The durable entities 'accounts' have 1000000 dead letters."));
 }
 
+TEST(health_checks, report_postponed_jobs_unless_their_queue_is_paused) {
+  health_facts facts;
+  facts.application.queues.items = {{"mails", 0, 0, false, true, 3},
+                                    {"paused", 0, 0, true, true, 1}};
+  EXPECT_THAT(finding_messages(facts),
+              ElementsAre("The workers of the queue 'mails' keep postponing 3 jobs."));
+}
+
 TEST(health_checks, list_only_the_largest_problems_and_count_all) {
   health_facts facts;
   for (std::uint64_t i = 1; i <= 5'000; ++i)

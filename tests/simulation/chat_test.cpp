@@ -75,7 +75,8 @@ TEST(chat, shows_each_line_once_and_posts_each_webhook_in_order) {
         100ms, [&] {
           const auto text = std::to_string(said.size());
           post_until_accepted(world, "/rooms/lobby/say", {{"who", "ada"}, {"text", text}});
-          post_until_accepted(world, "/endpoints/shop/event", {{"body", text}});
+          post_until_accepted(world, "/endpoints/shop/event",
+                              {{"body", std::string(4 - text.size(), '0') + text}});
           said.push_back(text);
         }};
       fault_options faults;

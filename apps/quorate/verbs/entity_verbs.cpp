@@ -198,6 +198,8 @@ int print_entity_sets(call& context) {
     object["has_database"] = set.has_database;
     if (set.has_database)
       rows.back()[1] += " + database";
+    if (set.rows != 0) // Only states count as entities, and an entity may have only rows.
+      rows.back()[1] += " + " + std::to_string(set.rows) + (set.rows == 1 ? " row" : " rows");
     if (has_paused)
       rows.back().emplace_back(set.paused ? "paused" : "active");
   }

@@ -15,7 +15,7 @@
 #ifndef WARM_SPARES
 #define WARM_SPARES 1
 #endif
-#define FEATURE_LEVEL 7
+#define FEATURE_LEVEL 8
 #define lost 0 /* Disks are lost in rollout.pml only. */
 #define NONE NODES
 

@@ -14,6 +14,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -22,7 +23,7 @@
 namespace quorate {
 
 /// Returns a refusal like `refuse`, but with the code `not_found`, which is status 404 in HTTP.
-inline error not_found(std::string reason) {
+[[nodiscard]] inline error not_found(std::string reason) {
   return {errc::not_found, std::move(reason)};
 }
 
@@ -73,7 +74,7 @@ public:
   /// A handler returns this error to make its request or question wait. The call's changes are
   /// discarded, and the handler runs again after the entity's next change (docs/waiting.md).
   [[nodiscard]] error wait() const;
-  /// Like `wait`, but the handler also runs again at `time`, which must be after `now`.
+  /// Like `wait`, but the handler also runs again at `time`, which must not be before `now`.
   template <class Duration>
   [[nodiscard]] error wait_until(
     std::chrono::time_point<std::chrono::system_clock, Duration> time) const {
@@ -114,7 +115,7 @@ public:
     set_reminder(name, delay_until(time), message);
   }
   /// Like `set_periodic_reminder`, at the occurrences of a schedule's rule (docs/schedules.md),
-  /// such as `0 9 * * MON-FRI Europe/Berlin`.
+  /// such as `0 9 * * MON-FRI Europe/Berlin`. Setting the same rule again keeps the due time.
   template <class Message>
   void set_cron_reminder(const std::string& name, std::string_view rule, const Message& message) {
     add_cron_reminder(name, rule, detail::description_of<Message>(),
@@ -130,6 +131,9 @@ public:
   }
   /// Cancels a reminder if it exists, even if it is already due or dead-lettered.
   void cancel_reminder(std::string name);
+  /// Returns the due times of the entity's reminders by their names, with this call's changes. A
+  /// reminder is listed while its handler runs. Expiries, timeouts and dead letters aren't.
+  std::map<std::string, std::chrono::system_clock::time_point> reminders() const;
 
   /// Lets the entity expire: after `delay`, it is erased as by `durable_entity::erase`. Replaces
   /// an earlier expiry, so calling it in each handler expires idle entities.
@@ -193,10 +197,13 @@ public:
     add_question(jobs.name, job_name, detail::description_of<Message>(), bytes, question);
     return job_name;
   }
-  /// Closes the open question of that name, and returns whether there was one. Its job is deleted
-  /// unless it is running; its message is still delivered, but doesn't wait. The outcome goes to
+  /// Closes the open question of that name, and returns whether there was one. Its job starts no
+  /// further attempt; its message is still delivered, but doesn't wait. The outcome goes to
   /// `on_late_reply`. A question of the same handler call is never sent.
   bool cancel_question(const std::string& name);
+  /// Likewise for all open questions, with or without a name. Each counts against the limit of 128
+  /// messages and jobs.
+  void cancel_questions();
   /// Returns the number of questions whose outcomes `on_reply` has yet to get.
   std::size_t open_questions() const noexcept;
   /// Returns the name of the question whose outcome is being handled, or an empty string.
@@ -232,7 +239,7 @@ private:
     std::chrono::time_point<std::chrono::system_clock, Duration> time) const {
     using wide = std::chrono::duration<long double, std::milli>;
     const auto delay = wide{time.time_since_epoch()} - wide{now().time_since_epoch()};
-    return std::chrono::ceil<std::chrono::milliseconds>(std::clamp(delay, wide{0}, wide{1e15}));
+    return std::chrono::ceil<std::chrono::milliseconds>(std::clamp(delay, wide{-1}, wide{1e15}));
   }
 
   error wait_for(std::chrono::milliseconds delay) const;
@@ -289,8 +296,8 @@ public:
   void save() noexcept {
     is_saved_ = true;
   }
-  /// Deletes the state, the rows, the reminders and the dead letters, and closes the open
-  /// questions. The next message finds a new entity.
+  /// Deletes the state, the rows, the reminders and the dead letters, closes the open
+  /// questions, and ends the waits for this entity. The next message finds a new entity.
   void erase() {
     state_ = State{};
     unchanged_ = fields::write_tagged(state_).value_or("");

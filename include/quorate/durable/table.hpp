@@ -22,6 +22,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <tuple>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -47,11 +49,35 @@ using event_list = row_list<std::uint64_t, Event>;
 
 namespace detail {
 
+/// For each part of a key, the description of its enum, or null.
+using key_enum_list = std::vector<const type_description*>;
+
+template <class Key>
+key_enum_list key_enums_of() { // NOLINT(misc-no-recursion): once for each level of a type.
+  key_enum_list out;
+  if constexpr (fields::is_tuple<Key>::value) {
+    const auto append = [&out](const key_enum_list& x) {
+      out.insert(out.end(), x.begin(), x.end());
+    };
+    std::apply(
+      [&append](const auto&... parts) {
+        (append(key_enums_of<std::decay_t<decltype(parts)>>()), ...);
+      },
+      Key{});
+  } else if constexpr (std::is_enum_v<Key>) {
+    out.push_back(&description_of<Key>());
+  } else {
+    out.push_back(nullptr);
+  }
+  return out;
+}
+
 /// A `table` without its types.
 struct table_type {
   std::string_view name{};
   std::string key_layout{};
   const type_description* row = nullptr;
+  key_enum_list (*describe_key_enums)() = nullptr;
 };
 
 template <class Key, class Row>
@@ -59,7 +85,7 @@ table_type table_type_of(const table<Key, Row>& declared) {
   static_assert(
     fields::is_named<Row>(),
     "quorate: a table's row needs QUORATE_SCHEMA, or a codec with a name (docs/types.md).");
-  return {declared.name, row_key_layout<Key>(), &description_of<Row>()};
+  return {declared.name, row_key_layout<Key>(), &description_of<Row>(), key_enums_of<Key>};
 }
 
 /// A range of encoded keys. An empty `to` is the table's end.

@@ -343,12 +343,23 @@ void queue_worker::on_reply(sent_poll& poll, kv::poll_reply reply, std::uint64_t
     // Otherwise another reply has delivered the job.
     if (reply.jobs[i].claim.claim_token > newest_claim_token_)
       start_attempt(std::move(reply.jobs[i]), parse_traceparent(reply.traceparents[i]), now_ms);
+  if (!reply.cancelled_claims.empty())
+    report_cancellations(reply.cancelled_claims);
   newest_claim_token_ = std::max(newest_claim_token_, reply.last_received_token);
   if (reply.jobs.size() > 1 && reply.jobs.size() >= poll.free_slots) // The queue has a backlog.
     batch_results_until_ms_ = now_ms + result_batching_delay_ms;
   if (!reply.schedule_problem.empty()
       && reply.schedule_problem != std::exchange(last_reported_problem_, reply.schedule_problem))
     effects_.problems.push_back(make_error(errc::invalid_argument, reply.schedule_problem));
+}
+
+void queue_worker::report_cancellations(const std::vector<kv::job_claim>& cancelled) {
+  std::set<std::pair<revision, std::string_view>> claims;
+  for (const auto& claim : cancelled)
+    claims.emplace(claim.claim_token, claim.name);
+  for (const auto& [id, running] : running_attempts_)
+    if (claims.count({running.claim.claim_token, running.claim.name}) != 0)
+      effects_.cancelled_attempts.push_back(id);
 }
 
 /// Reconciles with the leader's list of this worker's claims: abandons running attempts that aren't

@@ -96,6 +96,8 @@ public:
     std::vector<started_job> jobs_to_start;
     /// Attempts that should stop, because they were cancelled or timed out, or the lease was lost.
     std::vector<attempt_id> lost_attempts;
+    /// Running attempts whose askers have cancelled the jobs. An attempt may appear repeatedly.
+    std::vector<attempt_id> cancelled_attempts;
     /// Each started attempt appears here exactly once.
     std::vector<ended_attempt> ended_attempts;
     /// The number of `ended_attempts` that may run again, because the lease has ended.
@@ -171,6 +173,7 @@ private:
   void on_refusal(sent_poll& poll, const error& reason, std::uint64_t now_ms);
   void handle_refused_results(std::vector<pending_result>& results, const error& reason);
   void reconcile_claims(const sent_poll& poll, const std::vector<kv::job_claim>& listed);
+  void report_cancellations(const std::vector<kv::job_claim>& cancelled);
   void start_attempt(kv::assigned_job job, std::string traceparent, std::uint64_t now_ms);
   void release_claim(kv::job_claim claim);
   void end_attempt(pending_result ended, bool is_recorded);

@@ -126,6 +126,8 @@ void inbound_calls::declare_waiting(started_call_id id) {
   if (const auto running = running_calls_.find(id); running != running_calls_.end()) {
     waiting_count_ += std::exchange(running->second.is_waiting, true) ? 0 : 1;
     remove_from_unanswered(running->second);
+    if (running->second.has_replied) // The caller has left before the handler knew the call.
+      effects_.cancelled_calls.push_back({id, running->second.key});
   }
 }
 

@@ -322,8 +322,7 @@ void inbound_calls::on_disconnect(caller_id caller) {
     remove_queued_calls_if(
       next++, [caller](const queued_call& queued) { return queued.call.caller == caller; });
   for (auto& [id, running] : running_calls_)
-    if (running.caller == caller && !std::exchange(running.has_replied, true)
-        && !running.is_waiting)
+    if (running.caller == caller && !std::exchange(running.has_replied, true))
       effects_.cancelled_calls.push_back({id, running.key});
   last_refused_retry_round_.erase(
     last_refused_retry_round_.lower_bound({caller, 0}),

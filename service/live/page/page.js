@@ -14,7 +14,7 @@ const HISTORY_MAX = 30;
 const PROBLEMS_MAX = 20;
 const CERTIFICATES_MAX = 12;
 /** The console's list for each health check. @type {Record<string, string>} */
-const PROBLEM_LISTS = { failed_jobs: "failed", unserved_jobs: "waiting", dead_letters: "dead" };
+const PROBLEM_LISTS = { failed_jobs: "failed", unserved_jobs: "waiting", postponed_jobs: "waiting", dead_letters: "dead" };
 
 /** @type {Live | null} */
 let newest = null;

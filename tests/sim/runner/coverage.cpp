@@ -201,6 +201,11 @@ constexpr std::string_view situation_names[] = {
   "durable_waiter_refused",
   "durable_rows_purged",
   "durable_rows_orphaned",
+  "durable_timeout_deferred",
+  "durable_request_erased",
+  "durable_question_erased",
+  "durable_asker_erased",
+  "durable_permit_handed_over",
 };
 
 static_assert(std::size(situation_names) == static_cast<std::size_t>(situation::count));

@@ -205,6 +205,11 @@ enum class situation : std::uint8_t {
   durable_waiter_refused,
   durable_rows_purged,
   durable_rows_orphaned,
+  durable_timeout_deferred,
+  durable_request_erased,
+  durable_question_erased,
+  durable_asker_erased,
+  durable_permit_handed_over,
   count, ///< How many there are.
 };
 

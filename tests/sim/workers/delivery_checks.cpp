@@ -17,7 +17,7 @@ void delivery_checks::on_record(durable::folder kind, const std::string& key,
       --(kind == durable::folder::dead ? stored_[command].letters : stored_[command].queued);
       changed_.insert(command);
     }
-  if (value.empty() || (kind != durable::folder::reminders && durable::is_withdrawal(key)))
+  if (value.empty() || durable::is_withdrawal(key) || durable::is_erasure_notice(key))
     return;
   if (kind != durable::folder::reminders)
     return add_copy(kind, key, durable::read_record<durable::delivery>(value).value());
@@ -38,7 +38,7 @@ void delivery_checks::add_copy(durable::folder kind, const std::string& key,
   commands_by_key_[key].push_back(command);
   changed_.insert(command);
   auto& stored = stored_[command];
-  const bool is_blamed = copy.cause().find("crashed") != std::string_view::npos;
+  const bool is_blamed = copy.cause.find("crashed") != std::string::npos;
   require(copy.attempts <= history_.commands.at(command).runs + (is_blamed ? 1 : 0),
           "only a handler that knows the types uses up attempts", command);
   if (kind == durable::folder::dead) {
@@ -53,6 +53,20 @@ void delivery_checks::add_copy(durable::folder kind, const std::string& key,
   queued.content = copy;
   queued.inbox_key = key;
   stored.hash = queued.delivery_hash();
+}
+
+void delivery_checks::on_question(std::size_t question, bool is_deferred) {
+  if (!history_.commands.at(question).has_timeout
+      || std::exchange(stored_[question + 2].is_deferred, is_deferred) == is_deferred)
+    return;
+  changed_.insert(question + 2);
+  situations_.hit(situation::durable_timeout_deferred);
+}
+
+void delivery_checks::on_removed(const std::string& entity) {
+  for (const auto command : waiting_)
+    if (history_.commands[command].entity == entity && stored_[command].is_deferred)
+      changed_.insert(command);
 }
 
 // -- handler calls --------------------------------------------------------------------------------
@@ -180,7 +194,7 @@ std::vector<delivery_checks::dead_letter> delivery_checks::end_revision(bool is_
       if (was_dismissed || (removed.runs > 0 && erased_entities_.count(removed.entity) != 0))
         waiting_.erase(command);
     }
-    const auto queued = static_cast<int>(waiting_.count(command));
+    const auto queued = stored.is_deferred ? 0 : static_cast<int>(waiting_.count(command));
     const auto letters = static_cast<int>(dead_.count(command));
     require(stored.queued <= queued, "a handled, cancelled or removed delivery never returns",
             command, stored.last_event);

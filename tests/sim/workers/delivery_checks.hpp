@@ -36,6 +36,9 @@ public:
 
   /// Takes a changed key of an inbox, a reminder list or a dead letter. Empty `value`: deleted.
   void on_record(durable::folder kind, const std::string& key, std::string_view value);
+  /// Takes the record of a question, whose timeout may have no reminder yet.
+  void on_question(std::size_t question, bool is_deferred);
+  void on_removed(const std::string& entity);
   void on_call(const durable_call& call);
   /// `is_edit`: an operator has written the revision, and not a host.
   std::vector<dead_letter> end_revision(bool is_edit, bool is_paused, std::uint64_t now_ms);
@@ -64,6 +67,7 @@ private:
     std::uint64_t hash = 0;
     const char* last_event = "uncommitted"; ///< Explains a violation.
     std::uint64_t stored_by_ms = UINT64_MAX;
+    bool is_deferred = false;
     bool was_dead_lettered = false;
     bool is_blamed_for_crashes = false;
   };

@@ -38,6 +38,16 @@ void durable_checks::on_revision(const changed_keys& changes, revision written) 
   using durable::folder;
   const auto control = changes.find(keys_.control());
   const bool is_edit = control != changes.end();
+  const auto edit = is_edit ? durable::read_record<durable::control_record>(control->second.view())
+                                .value()
+                            : durable::control_record{};
+  has_edits_ |= is_edit;
+  if (const auto* entity = edit.removed_entity()) {
+    removed_entities_.insert(*entity);
+    if (is_pool(*entity))
+      on_removed(*entity);
+  }
+  std::vector<std::size_t> pool_calls;
   for (const auto& [changed_key, value] : changes) {
     if (changed_key.rfind(keys_.prefix(), 0) != 0)
       continue;
@@ -53,13 +63,21 @@ void durable_checks::on_revision(const changed_keys& changes, revision written) 
       reply_keys_.insert(key);
       stored_replies_.emplace(key, value.view());
     }
-    if (const auto asker = keys_.entity_of(folder::open, key); asker && is_edit)
-      replies_.on_reply_removed(*asker, sharding::parse_decimal(durable::id_in(key)).value_or(0));
+    if (const auto question = sharding::parse_decimal(durable::id_in(key));
+        question && keys_.entity_of(folder::open, key)) {
+      deliveries.on_question(*question,
+                             !value.empty()
+                               && durable::read_question(value.view()).value().deferred_delay_ms);
+      if (is_edit)
+        replies_.on_reply_removed(history.commands.at(*question).sender, *question);
+    }
+    if (key.rfind(keys_.prefix() + std::string{pool_journal_folder}, 0) == 0)
+      pool_calls.push_back(sharding::parse_decimal(value.view()).value());
     const auto entity = keys_.entity_of(folder::state, key);
+    if (entity && is_pool(*entity)) // A tombstone.
+      continue;
     if (entity && is_edit && (value.empty() || value.view() == durable::tombstone)) {
-      situations_.hit(situation::durable_entity_removed);
-      replies_.on_erased(*entity);
-      removed_journals_[*entity].push_back(std::exchange(journals_[*entity], {}));
+      on_removed(*entity);
     } else if (entity && value.empty()) { // The handlers never delete a state.
       const auto row = database.states.rows.find(*entity);
       require(row != database.states.rows.end() && row->second.state.view() == journals_[*entity],
@@ -69,6 +87,8 @@ void durable_checks::on_revision(const changed_keys& changes, revision written) 
       on_state(*entity, value.view(), written);
     }
   }
+  for (const auto index : pool_calls)
+    on_pool_call(index, written);
   rows_.end_revision(journals_);
   waits_.end_revision(journals_, written);
   for (const auto& letter : deliveries.end_revision(is_edit, is_paused_, time_.now() / 1'000))
@@ -76,9 +96,29 @@ void durable_checks::on_revision(const changed_keys& changes, revision written) 
   for (const auto& [key, value] : changes)
     on_owner_key(key, value.view());
   if (is_edit)
-    is_paused_ = durable::read_record<durable::control_record>(control->second.view())->is_paused;
+    is_paused_ = edit.is_paused;
   if (is_edit && is_paused_)
     situations_.hit(situation::durable_paused);
+}
+
+void durable_checks::on_removed(const std::string& entity) {
+  situations_.hit(situation::durable_entity_removed);
+  replies_.on_erased(entity);
+  waits_.on_asker_erased(entity);
+  deliveries.on_removed(entity);
+  removed_journals_[entity].push_back(std::exchange(journals_[entity], {}));
+}
+
+void durable_checks::on_pool_call(std::size_t index, revision written) {
+  const auto& call = history.calls.at(index);
+  const auto& command = history.commands[call.command];
+  auto& journal = journals_[command.entity];
+  require(call.seen_permits == last_call_in(history, journal).rows, "permits are conserved",
+          call.command);
+  if (command.has_waited && call.rows.size() > call.seen_permits.size())
+    situations_.hit(situation::durable_permit_handed_over);
+  journal += std::to_string(index) + ' ';
+  on_call(call, written);
 }
 
 void durable_checks::on_owner_key(std::string_view key, std::string_view value) {
@@ -118,7 +158,9 @@ void durable_checks::on_call(const durable_call& call, revision written) {
     require(!previous, "a request or delivery takes effect once", call.command);
   }
   require(call.has_seen_its_rows, "a handler sees the rows of its entity", call.command);
-  waits_.on_call(call);
+  if (call.effect == durable_command::action::erase)
+    last_erasures_[command.entity] = written;
+  waits_.on_call(call, written);
   deliveries.on_call(call);
   replies_.on_call(call);
   if (command.kind == durable_command::action::reply)
@@ -128,7 +170,9 @@ void durable_checks::on_call(const durable_call& call, revision written) {
 
 void durable_checks::on_request(std::size_t request) {
   check_log();
-  if (const auto& command = history.commands[request]; !command.is_idempotent)
+  first_sent_at_.emplace(request, log_.store().current_revision());
+  if (const auto& command = history.commands[request];
+      !command.is_idempotent && !is_pool(command.entity))
     committed_at_start_[request] = {removed_journals_[command.entity].size(),
                                     journals_[command.entity].size()};
 }
@@ -147,8 +191,14 @@ void durable_checks::on_reply(std::size_t request, const result<shared_bytes>& r
     return journal.rfind(record.content.view(), 0) == 0;
   };
   const auto& removed = removed_journals_[command.entity];
-  if (static_cast<errc>(record.code) == errc::key_absent)
-    return require(command.has_waited && !removed.empty(), "only a removal ends a wait", request);
+  if (static_cast<errc>(record.code) == errc::key_absent) {
+    situations_.hit(situation::durable_request_erased);
+    command.is_denied = !command.is_idempotent;
+    return require(command.has_waited && (command.is_idempotent || !command.applied_at)
+                     && (removed_entities_.count(command.entity) != 0
+                         || last_erasures_[command.entity] > first_sent_at_.at(request)),
+                   "only an erasure or a removal ends a wait with key_absent", request);
+  }
   require(has_reply(journals_[command.entity])
             || std::any_of(removed.begin(), removed.end(), has_reply),
           "a reply reveals only committed state", request);

@@ -59,6 +59,13 @@ public:
   bool has_dropped_rows() const {
     return rows_.has_dropped_rows();
   }
+  bool has_erasure_notices() const noexcept {
+    return waits_.has_notices();
+  }
+  /// Returns whether the set's control record has been written.
+  bool has_edits() const noexcept {
+    return has_edits_;
+  }
   std::size_t committed_call_count(const std::string& entity) {
     return call_count_of(journals_[entity]);
   }
@@ -76,6 +83,8 @@ private:
   using changed_keys = std::map<std::string_view, shared_bytes>;
 
   void on_revision(const changed_keys& changes, revision written);
+  void on_removed(const std::string& entity);
+  void on_pool_call(std::size_t index, revision written);
   void on_owner_key(std::string_view key, std::string_view value);
   void on_state(const std::string& entity, std::string_view journal, revision written);
   void on_call(const durable_call& call, revision written);
@@ -93,6 +102,10 @@ private:
   std::size_t checked_events_ = 0;
   std::set<std::string> reply_keys_;
   bool is_paused_ = false;
+  bool has_edits_ = false;
+  std::set<std::string> removed_entities_;
+  std::map<std::string, revision> last_erasures_; ///< By entity.
+  std::map<std::size_t, revision> first_sent_at_; ///< By request.
   std::map<std::string, std::string> journals_;
   /// For each request in flight, its entity's number of removals and journal size at its start.
   std::map<std::size_t, std::pair<std::size_t, std::size_t>> committed_at_start_;

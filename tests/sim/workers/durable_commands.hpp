@@ -25,6 +25,8 @@ struct durable_command {
     remind,
     cancel_reminder,
     erase,
+    acquire,
+    release,
     receive,
     fire,
     reply,
@@ -48,6 +50,7 @@ struct durable_command {
   /// A request or question waits until its entity's journal has this many calls.
   std::size_t awaited_calls = 0;
   std::uint64_t wait_ends_ms = 0; ///< On the simulation's clock. Zero: never.
+  std::uint64_t since_ms = 0;     ///< For a request, the wall time of its first attempt.
 
   std::uint32_t runs = 0; ///< The handler calls by releases that know the types.
   revision applied_at{};
@@ -77,12 +80,35 @@ struct durable_call {
                                               ///< it.
   std::map<std::string, std::string> rows{};  ///< The model's rows after the call.
   bool has_seen_its_rows = true;              ///< The handler's rows were those of the model.
+  std::map<std::string, std::string> seen_permits{}; ///< For a pool, its rows before the call.
 };
 
 struct durable_history {
   std::vector<durable_command> commands;
   std::vector<durable_call> calls;
 };
+
+/// A *pool* is a semaphore without a state: each of its rows is a permit. Its handler writes the
+/// index of each call to a key with this infix.
+inline constexpr std::string_view pool_journal_folder = "journal/";
+
+inline bool is_pool(const std::string& entity) {
+  return entity.front() == 'p';
+}
+
+/// The first pool is a lock, so that it loses its last row while callers wait.
+inline std::size_t permit_count_of(const std::string& pool) {
+  return pool == "p0" ? 1 : 2;
+}
+
+/// Returns the rows of a pool.
+inline std::map<std::string, std::string> permits_in(const durable::invocation& x) {
+  std::map<std::string, std::string> out;
+  if (is_pool(x.key) && x.rows != nullptr)
+    for (const auto& [key, value] : x.rows->rows())
+      out.emplace(key, value.view());
+  return out;
+}
 
 inline std::size_t call_count_of(std::string_view journal) {
   return static_cast<std::size_t>(std::count(journal.begin(), journal.end(), ' '));

@@ -1,6 +1,7 @@
 #include "tests/sim/workers/durable_handler.hpp"
 
 #include "runtime/kv/key_ranges.hpp"
+#include "runtime/kv/txn_builder.hpp"
 #include "tests/sim/checks/violation.hpp"
 
 #include <algorithm>
@@ -33,6 +34,17 @@ bool has_rows(const durable::row_overlay& rows, const std::map<std::string, std:
   return seen == model;
 }
 
+bool takes_permit(const durable::invocation& input, const durable_command& command) {
+  return command.kind == durable_command::action::acquire
+         || input.envelope.kind == kv::envelope_kind::question;
+}
+
+bool is_condition_met(const durable::invocation& input, const durable_command& command) {
+  if (!is_pool(input.key))
+    return call_count_of(input.state.view()) >= command.awaited_calls;
+  return !takes_permit(input, command) || permits_in(input).size() < permit_count_of(input.key);
+}
+
 } // namespace
 
 std::optional<durable::handler_result> durable_handler::handle(const durable::invocation& input) {
@@ -60,9 +72,13 @@ std::optional<durable::handler_result> durable_handler::handle(const durable::in
     return out;
   auto call = start_call(input, index);
   perform(input, call, out);
-  change_rows(input, call, out);
   const std::string journal{input.state.view()};
-  out.state = out.reply = journal + std::to_string(history.calls.size()) + ' ';
+  if (is_pool(input.key)) {
+    change_permits(input, call, out);
+  } else {
+    change_rows(input, call, out);
+    out.state = out.reply = journal + std::to_string(history.calls.size()) + ' ';
+  }
   if (command.is_delivery())
     out.reply = {};
   history.calls.push_back(std::move(call));
@@ -87,9 +103,11 @@ durable_call durable_handler::start_call(const durable::invocation& input, std::
                     ? action::write
                     : static_cast<action>(rng_.between(static_cast<std::uint64_t>(action::send),
                                                        static_cast<std::uint64_t>(action::erase)));
+  if (is_pool(input.key) && call.effect == action::send)
+    call.effect = action::release;
   call.needs_new_release = draws_new_type();
   call.wall_ms = input.wall_ms;
-  call.had_state = !input.state.empty();
+  call.had_state = !input.state.empty() || !permits_in(input).empty();
   call.is_late = input.questions.is_late;
   call.open_questions = input.questions.open_count;
   if ((is_expiry || input.questions.is_timeout) && workload_.clock_step_pause_ms_max == 0
@@ -107,7 +125,9 @@ bool durable_handler::knows_types(const durable::invocation& input,
 }
 
 void durable_handler::draw_wait(durable_command& command) {
-  if (workload_.wait_percent == 0 || !rng_.chance(workload_.wait_percent))
+  if (is_pool(command.entity)
+        ? !command.is_question && command.kind != durable_command::action::acquire
+        : workload_.wait_percent == 0 || !rng_.chance(workload_.wait_percent))
     return;
   command.awaited_calls = checks_.committed_call_count(command.entity)
                           + rng_.between(1, command.is_question ? 20 : 4);
@@ -121,7 +141,7 @@ std::optional<durable::handler_result> durable_handler::wait(const durable::invo
   const auto now_ms = world_.now() / 1'000;
   // A retried dead letter is no question any more.
   const bool may_wait = input.call || input.envelope.kind == kv::envelope_kind::question;
-  if (!may_wait || call_count_of(input.state.view()) >= command.awaited_calls
+  if (!may_wait || is_condition_met(input, command)
       || (command.wait_ends_ms != 0 && now_ms >= command.wait_ends_ms)) {
     if (command.has_waited)
       world_.situations().hit(input.call ? situation::durable_request_woken
@@ -165,6 +185,28 @@ void durable_handler::change_rows(const durable::invocation& input, durable_call
   out.rows = std::move(rows).take_changes();
 }
 
+/// A caller whose wait has lasted too long takes no permit.
+void durable_handler::change_permits(const durable::invocation& input, durable_call& call,
+                                     durable::handler_result& out) {
+  const auto index = std::to_string(checks_.history.calls.size());
+  call.rows = call.seen_permits = permits_in(input);
+  durable::row_overlay rows{input.rows};
+  if (out.erases) {
+    call.rows.clear();
+  } else if (call.effect == durable_command::action::release && !call.rows.empty()) {
+    rows.erase(kv::single_key(call.rows.extract(call.rows.begin()).key()));
+  } else if (takes_permit(input, checks_.history.commands[call.command])
+             && call.rows.size() < permit_count_of(input.key)) {
+    const auto key = durable::table_prefix("permits") + index;
+    rows.put(key, call.rows[key] = std::to_string(call.command));
+  }
+  out.rows = std::move(rows).take_changes();
+  const auto journal_key = durable::set_keys{workload_.engine.set}.prefix()
+                           + std::string{pool_journal_folder}
+                           + kv::fixed_hex(checks_.history.calls.size(), 8);
+  out.jobs.push_back({{}, {txns::put(journal_key, index)}, {}});
+}
+
 /// Checks only the first attempt, because a retry has its own due time.
 void durable_handler::check_due(const durable::invocation& input, std::size_t index) {
   const auto& reminder = checks_.history.commands[index];
@@ -185,7 +227,7 @@ void durable_handler::perform(const durable::invocation& input, durable_call& ca
   call.created = checks_.history.commands.size();
   out.erases = call.effect == action::erase;
   if (call.effect == action::send) {
-    const auto receiver = std::to_string(rng_.below(workload_.entities));
+    const auto receiver = workload_.draw_entity(rng_);
     out.messages.push_back(
       {workload_.engine.set, receiver, create({action::receive, receiver, input.key})});
     if (workload_.question_percent > 0 && rng_.chance(workload_.question_percent))
@@ -197,18 +239,17 @@ void durable_handler::perform(const durable::invocation& input, durable_call& ca
     call.cancelled_question = sharding::parse_decimal(names->rbegin()->second).value();
   } else if (call.effect == action::cancel_reminder) {
     call.reminder = "r" + std::to_string(rng_.below(3));
-    out.reminders.push_back({call.reminder, 0, 0, {}});
+    out.reminders.push_back(durable::reminder_cancellation(call.reminder));
   } else if (call.effect == action::remind) {
     call.reminder = "r" + std::to_string(rng_.chance(70) ? rng_.below(3) : call.created);
     if (workload_.expiry_percent > 0 && rng_.chance(workload_.expiry_percent))
       call.reminder = durable::expiry_reminder;
     const auto delay_ms = rng_.below(rng_.chance(50) ? 50 : workload_.reminder_delay_ms_max);
     const auto due_ms = input.wall_ms + delay_ms;
-    out.reminders.push_back(
-      {call.reminder, due_ms, 0,
-       create(
-         {action::fire, input.key, {}, call.reminder, due_ms, world_.now() / 1'000 + delay_ms}),
-       durable::make_notes({}, std::to_string(delay_ms))});
+    out.reminders.push_back(durable::reminder_after(
+      call.reminder, input.wall_ms, delay_ms,
+      create(
+        {action::fire, input.key, {}, call.reminder, due_ms, world_.now() / 1'000 + delay_ms})));
   }
 }
 

@@ -1,5 +1,6 @@
 // The handler of the simulated durable entities in one process. It appends each call to the
 // entity's journal, and sends, asks, reminds, cancels, waits, changes rows and fails at random.
+// The handler of a pool takes and returns permits.
 //
 // Thread safety: not thread-safe.
 #pragma once
@@ -48,6 +49,8 @@ private:
   std::optional<durable::handler_result> wait(const durable::invocation& input, std::size_t index);
   void change_rows(const durable::invocation& input, durable_call& call,
                    durable::handler_result& out);
+  void change_permits(const durable::invocation& input, durable_call& call,
+                      durable::handler_result& out);
   durable_call start_call(const durable::invocation& input, std::size_t index);
   std::string create(durable_command delivery);
   bool draws_new_type();

@@ -67,7 +67,7 @@ durable::edit durable_operator::choose_edit(const record_list& records) {
   if (is_quiescing_)
     return has_final_work() ? editor.erase({}, {durable::range_of(keys_, folder::dead, {})})
                             : durable::edit{};
-  const auto entity = std::to_string(rng_.below(workload_.entities));
+  const auto entity = workload_.draw_entity(rng_);
   const auto roll = rng_.below(100);
   if (roll < 12)
     return editor.set_paused(true);
@@ -76,7 +76,9 @@ durable::edit durable_operator::choose_edit(const record_list& records) {
   if (roll < 70)
     return remove_reminder(editor, records, entity);
   if (roll < 85) {
-    const auto inbox = select(records, folder::inbox, entity);
+    auto inbox = select(records, folder::inbox, entity);
+    if (!inbox.empty() && durable::is_erasure_notice(inbox.back().key))
+      inbox.pop_back();
     return inbox.empty()
              ? durable::edit{}
              : settle_before(
@@ -84,7 +86,8 @@ durable::edit durable_operator::choose_edit(const record_list& records) {
                records);
   }
   return settle_before(
-    roll < 98 || editor.database().uses_database() || workload_.question_percent > 0
+    roll < 98 || editor.database().uses_database()
+        || workload_.question_percent + workload_.pools > 0
       ? editor.remove_entity(entity, workload_.row_percent > 0 && rng_.chance(50))
       : editor.erase({}, durable::entity_ranges(keys_, {})),
     editor, records);

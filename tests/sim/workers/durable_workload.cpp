@@ -4,7 +4,7 @@ namespace quorate::sim {
 
 namespace {
 
-void add_waiting_and_rows(base::random rng, durable_workload& workload) {
+void add_waiting_and_rows(base::random rng, bool has_memory_limit, durable_workload& workload) {
   if (rng.chance(70)) {
     workload.wait_percent = rng.between(10, 90);
     if (rng.chance(70))
@@ -14,6 +14,13 @@ void add_waiting_and_rows(base::random rng, durable_workload& workload) {
   if (rng.chance(70)) {
     workload.row_percent = rng.between(20, 90);
     workload.engine.erased_rows_max = rng.between(2, rng.chance(70) ? 4 : 100);
+  }
+  // The journals of pools would fill the store.
+  if (workload.wait_percent != 0 && !has_memory_limit && rng.chance(60))
+    workload.pools = rng.between(1, 2);
+  if (rng.chance(70)) {
+    workload.feature_level = durable::deferred_timeout_feature_level;
+    workload.engine.timers_max = rng.below(2);
   }
 }
 
@@ -69,7 +76,7 @@ void add_durable_faults(base::random rng, bool has_memory_limit, durable_workloa
     workload.deployment_pause_ms_max = workload.engine.reply_retention_ms;
   if (has_memory_limit)
     workload.padding_bytes_max = rng.between(4'000, 16'000);
-  add_waiting_and_rows(rng.fork(1), workload);
+  add_waiting_and_rows(rng.fork(1), has_memory_limit, workload);
   if (!rng.chance(50))
     return;
   auto& database = workload.engine.database.emplace();

@@ -35,13 +35,21 @@ struct durable_workload {
   std::uint64_t database_failure_percent = 0; ///< With `engine.database`.
   std::uint64_t wait_percent = 0;             ///< Requests and questions that wait for changes.
   std::uint64_t row_percent = 0;              ///< Handler calls that change rows.
+  std::uint64_t pools = 0;                    ///< Further entities; see `is_pool`.
+  std::uint16_t feature_level = 0;
+
+  std::string draw_entity(base::random& rng) const {
+    if (pools != 0 && rng.chance(50))
+      return 'p' + std::to_string(rng.below(pools));
+    return std::to_string(rng.below(entities));
+  }
 };
 
 durable_workload random_durable_workload(base::random rng, const std::string& set,
                                          std::uint32_t shard_count);
 
 /// Adds a random subset of: two releases, crashing handlers, operators, clock steps, questions,
-/// expiries, deployments, waiting, rows and a database.
+/// expiries, deployments, waiting, rows, pools, deferred timeouts and a database.
 void add_durable_faults(base::random rng, bool has_memory_limit, durable_workload& workload);
 
 } // namespace quorate::sim

@@ -6,37 +6,60 @@
 
 namespace quorate::sim {
 
-void request_wait_checks::on_call(const durable::invocation& input, bool waits, bool is_owner) {
-  // A repetition may have had its turn without a handler call, and then have been rolled back.
-  const bool is_new_request = is_owner && input.call && input.idempotency_key.empty()
-                              && requests_.count(input.call) == 0;
-  for (auto& [call, earlier] : requests_) {
-    if (earlier.entity != input.key || !earlier.seen_state)
-      continue;
-    if (input.state.empty() && !earlier.seen_state->empty()) // `key_absent` needs no handler.
-      earlier.seen_state.reset();
-    else if (is_new_request && call < input.call && *earlier.seen_state != input.state.view())
-      earlier.is_overtaken = true;
+void process_wait_checks::on_call(const durable::invocation& input, const call_facts& facts) {
+  const auto command = command_in(input);
+  const waiter_key key{input.call, input.call ? 0 : command};
+  auto& current = waiters_[key];
+  const bool has_waited = current.seen_state && current.token == input.token;
+  require(!current.has_left, "a caller that has left takes nothing", command);
+  require(!current.is_denied, "no request runs after an error that denies its effect", command);
+  require(!current.is_overtaken_by_new_request, "no wake-up of a request is lost", command);
+  if (has_waited && !is_disturbed_) {
+    require(!current.is_overtaken, "no waiter is overtaken", command);
+    require(!current.is_erased, "an erasure ends every wait", command);
   }
-  if (!input.call)
-    return;
-  auto& current = requests_[input.call];
-  require(!current.is_overtaken, "no wake-up of a request is lost", command_in(input));
-  current.entity = input.key;
-  current.seen_state.reset();
-  if (waits && input.idempotency_key.empty()) // A stored reply needs no handler either.
-    current.seen_state = input.state.view();
+  std::string state{input.state.view()};
+  for (const auto& [permit, holder] : permits_in(input))
+    state += permit;
+  // A repetition may have had its turn without a handler call, and then have been rolled back.
+  const bool is_new_request = input.call && input.idempotency_key.empty() && !current.has_run;
+  for (auto& [other_key, other] : waiters_) {
+    if (other.entity != input.key || other.token != input.token || !other.seen_state
+        || other_key == key || !facts.is_owner)
+      continue;
+    const bool is_request = static_cast<bool>(other_key.first);
+    const bool has_missed_state = *other.seen_state != state && !other.is_erased;
+    other.is_erased |= facts.erases && is_request; // `key_absent` needs no handler.
+    if (!has_missed_state)
+      continue;
+    other.is_overtaken |= (!has_waited || other.since_ms < facts.since_ms)
+                          && (input.call || !is_request || !facts.may_be_expired);
+    // An entity without a state may have been removed unnoticed.
+    other.is_overtaken_by_new_request |= is_new_request && is_request && !other.has_key
+                                         && other_key < key && !input.state.empty();
+  }
+  current = {input.key,      input.token,
+             facts.since_ms, facts.waits ? std::optional{state} : std::nullopt,
+             true,           !input.idempotency_key.empty()};
+  if (!input.call && !facts.waits)
+    waiters_.erase(key);
 }
 
 void question_wait_checks::on_key(const std::string& key, std::string_view value,
                                   revision written) {
-  if (value.empty()) {
+  const auto receiver = keys_.entity_of(durable::folder::inbox, key);
+  if (receiver && durable::is_erasure_notice(key)) {
+    if (value.empty())
+      notices_.erase(*receiver);
+    else
+      notices_.insert(*receiver);
+  } else if (value.empty()) {
     parked_.erase(key);
-  } else if (keys_.entity_of(durable::folder::inbox, key)) {
+  } else if (receiver) {
     on_message(key, durable::read_record<durable::delivery>(value).value().open(), written);
   } else if (const auto question = sharding::parse_decimal(durable::id_in(key));
              question && keys_.entity_of(durable::folder::open, key)
-             && durable::read_record<durable::question_record>(value).value().is_closed) {
+             && durable::read_question(value).value().is_closed) {
     closed_.insert(*question);
   }
 }
@@ -49,14 +72,35 @@ void question_wait_checks::on_message(const std::string& key, const kv::envelope
   }
   const auto command = command_in(content);
   stored_at_.emplace(command, written);
-  if (durable::is_parked(key))
-    parked_.emplace(key, parked_question{command});
+  parked_at_.erase(command);
+  if (content.content.view().find("was erased") != std::string_view::npos)
+    situations_.hit(situation::durable_question_erased);
+  if (!durable::is_parked(key))
+    return;
+  parked_.emplace(key, parked_question{command});
+  parked_at_.emplace(command, written);
 }
 
-void question_wait_checks::on_call(const durable_call& call) {
-  if (const auto& command = history_.commands[call.command];
-      command.is_delivery() && command.reminder.empty() && !command.has_waited)
+void question_wait_checks::on_call(const durable_call& call, revision written) {
+  using action = durable_command::action;
+  const auto& command = history_.commands[call.command];
+  if (command.is_delivery() && command.reminder.empty() && !command.has_waited)
     delivered_.insert(call.command);
+  if (const auto parked = parked_at_.find(call.command); parked != parked_at_.end())
+    require(erased_at_[command.entity] <= parked->second, "an erasure ends every wait",
+            call.command);
+  if (call.effect == action::send && history_.commands[call.created].is_question)
+    asked_[command.entity].push_back(call.created);
+  if (call.effect != action::erase)
+    return;
+  on_asker_erased(command.entity);
+  if (call.had_state)
+    erased_at_[command.entity] = written;
+}
+
+void question_wait_checks::on_asker_erased(const std::string& entity) {
+  for (const auto question : std::exchange(asked_[entity], {}))
+    orphans_.insert(question);
 }
 
 void question_wait_checks::end_revision(const std::map<std::string, std::string>& journals,
@@ -68,12 +112,17 @@ void question_wait_checks::end_revision(const std::map<std::string, std::string>
                 || stored_at_.at(message) <= question.ready_at,
               "no wake-up of a question is lost", question.command, "before", message);
     const auto journal = journals.find(command.entity);
-    if (!question.ready_at && journal != journals.end()
+    if (!question.ready_at && journal != journals.end() && !is_pool(command.entity)
         && call_count_of(journal->second) >= command.awaited_calls)
       question.ready_at = written;
     require(closed_.count(question.command)
               == withdrawn_ids_.count(std::string{durable::unparked_id(key)}),
             "a parked question is withdrawn exactly if it is closed", question.command);
+    if (orphans_.count(question.command) == 0)
+      continue;
+    situations_.hit(situation::durable_asker_erased);
+    require(closed_.count(question.command) + notices_.count(command.sender) != 0,
+            "no waiter outlives its asker", question.command);
   }
   delivered_.clear();
 }

@@ -13,32 +13,69 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 namespace quorate::sim {
 
-/// In one process: a waiting request sees each state of its entity before a newer request does.
-class request_wait_checks {
+/// In one process: a waiter sees each state of its entity before a younger waiter or anything that
+/// hasn't waited does, and a request doesn't run again after its wait has ended.
+class process_wait_checks {
 public:
-  /// Takes each handler call of the process. A former owner may load changes of its successor,
-  /// which wake none of its own waiters.
-  void on_call(const durable::invocation& input, bool waits, bool is_owner);
+  /// The facts about a handler call that its invocation lacks.
+  struct call_facts {
+    std::uint64_t since_ms = 0; ///< When the request or message was first sent.
+    bool waits = false;
+    bool erases = false; ///< The call erases an entity that exists.
+    /// A former owner may load changes of its successor, which wake none of its own waiters.
+    bool is_owner = false;
+    bool may_be_expired = false; ///< Requests then let deliveries pass.
+  };
+
+  /// Takes each handler call of the process.
+  void on_call(const durable::invocation& input, const call_facts& facts);
+  /// From now on, the process may roll back changes, or postpone parked questions. Only the order
+  /// of its requests can still be checked.
+  void on_disturbance() noexcept {
+    is_disturbed_ = true;
+  }
+  /// The caller of a waiting request has left.
+  void on_caller_left(durable::call_id call) {
+    waiters_[{call, 0}].has_left = true;
+  }
+  /// Another attempt of the request has been told that the request has no effect.
+  void on_denied(durable::call_id call) {
+    waiters_[{call, 0}].is_denied = true;
+  }
   void on_reply(durable::call_id call) {
-    requests_.erase(call);
+    waiters_.erase({call, 0});
   }
 
 private:
-  struct request {
+  /// A request's call, or a question's command.
+  using waiter_key = std::pair<durable::call_id, std::size_t>;
+  /// The process may already have answered a waiter, so its flags count only if it runs again.
+  struct waiter {
     std::string entity;
-    std::optional<std::string> seen_state; ///< Set while the request waits.
-    /// The process may already have answered the request, so this counts only if it runs again.
+    revision token{};
+    std::uint64_t since_ms = 0;
+    std::optional<std::string> seen_state; ///< Set while it waits.
+    bool has_run = false;
+    bool has_key = false; ///< A stored reply needs no handler.
     bool is_overtaken = false;
+    bool is_overtaken_by_new_request = false;
+    bool is_erased = false;
+    bool has_left = false;
+    bool is_denied = false;
   };
 
-  std::map<durable::call_id, request> requests_; ///< Those whose handlers have run.
+  std::map<waiter_key, waiter> waiters_;
+  bool is_disturbed_ = false;
 };
 
 /// In the committed log: a parked question whose condition holds precedes the messages that are
-/// stored afterwards, and a parked question is withdrawn exactly if its asker has closed it.
+/// stored afterwards. A parked question is withdrawn exactly if its asker has closed it, and
+/// outlives neither its asker nor its receiver.
 class question_wait_checks {
 public:
   question_wait_checks(const durable_history& history, const durable::set_keys& keys,
@@ -53,9 +90,14 @@ public:
 
   /// Takes any changed key of the set. Empty `value`: deleted.
   void on_key(const std::string& key, std::string_view value, revision written);
-  void on_call(const durable_call& call);
+  void on_call(const durable_call& call, revision written);
+  void on_asker_erased(const std::string& entity);
   /// `journals` are the committed states, by entity.
   void end_revision(const std::map<std::string, std::string>& journals, revision written);
+
+  bool has_notices() const noexcept {
+    return !notices_.empty();
+  }
 
 private:
   struct parked_question {
@@ -70,6 +112,12 @@ private:
   coverage& situations_;
   std::map<std::string, parked_question> parked_; ///< By store key.
   std::map<std::size_t, revision> stored_at_;     ///< By command.
+  std::map<std::size_t, revision> parked_at_; ///< By command, unless it has returned to the inbox.
+  std::map<std::string, std::vector<std::size_t>> asked_; ///< By asker, since its last erasure.
+  std::set<std::size_t> orphans_;             ///< The questions whose askers were erased.
+  std::map<std::string, revision> erased_at_; ///< By entity: the last erasure of an existing
+                                              ///< entity.
+  std::set<std::string> notices_;             ///< The entities with an erasure notice.
   std::set<std::size_t> closed_;
   std::set<std::string> withdrawn_ids_;
   std::set<std::size_t> delivered_; ///< The messages of the current revision.

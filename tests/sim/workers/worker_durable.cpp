@@ -37,7 +37,7 @@ worker_durable::worker_durable(world& cluster, base::random rng, const durable_w
       rng_.fork(3), workload_, checks,
       {[this](std::uint64_t delay_ms, auto action) { post_after(delay_ms, std::move(action)); },
        [this](const auto& request, const auto& then) { submit(request, then); }}) {
-  // nop
+  engine_.set_feature_level(workload.feature_level);
 }
 
 void worker_durable::post_after(std::uint64_t delay_ms, std::function<void()> action) {
@@ -110,7 +110,7 @@ void worker_durable::schedule_requests() {
     if (is_quiescing_)
       return;
     for (auto left = rng_.between(1, 5); left > 0; --left)
-      if (const auto entity = std::to_string(rng_.below(workload_.entities));
+      if (const auto entity = workload_.draw_entity(rng_);
           tokens_.count(checks_.shard_of(entity)) != 0)
         make_request(entity);
     schedule_requests();
@@ -133,6 +133,9 @@ void worker_durable::make_request(const std::string& entity) {
     index = commands.size();
     commands.push_back(
       {rng_.chance(4) ? action::erase : kinds[rng_.below(std::size(kinds))], entity});
+    if (is_pool(entity) && commands.back().kind != action::erase && rng_.chance(70))
+      commands.back().kind = rng_.chance(60) ? action::acquire : action::release;
+    commands.back().since_ms = wall_ms();
     commands.back().is_idempotent = rng_.chance(40);
     handler_.draw_wait(commands.back());
   }
@@ -143,20 +146,46 @@ void worker_durable::make_request(const std::string& entity) {
   durable::incoming_request content{commands[index].is_idempotent ? text : "", text, index + 1};
   auto deadline_ms = world_.now() / 1'000 + rng_.below(3'000);
   if (commands[index].awaited_calls != 0 && rng_.chance(90)) {
-    // Repetitions of a request share their id, as a caller's attempts do.
-    content.waiter = {index, 1};
+    // A caller's attempts share their id. Another caller with the same key has its own id.
+    content.waiter = {commands[index].since_ms, 2 * index + rng_.between(1, 2)};
     deadline_ms += durable::wait_margin_ms;
+    waiting_calls_.insert(call);
     if (rng_.chance(20))
-      post_after(rng_.below(300), [this, key = commands[index].entity, waiter = content.waiter] {
-        engine().stop_waiting(key, waiter);
-      });
+      post_after(rng_.below(300),
+                 [this, call, key = commands[index].entity, waiter = content.waiter] {
+                   leave(call);
+                   engine().stop_waiting(key, waiter);
+                 });
   }
   if (call.value % 11 == 0)
     content.start_by_ms = world_.now() / 1'000 + call.value % 200;
   if (call.value % 13 == 0)
-    post_after(call.value % 50,
-               [this, key = commands[index].entity, call] { engine().cancel(key, call); });
+    post_after(call.value % 50, [this, key = commands[index].entity, call] {
+      leave(call);
+      engine().cancel(key, call);
+    });
   engine().request(call, commands[index].entity, std::move(content), deadline_ms);
+}
+
+void worker_durable::leave(durable::call_id call) {
+  if (waiting_calls_.count(call) != 0)
+    waits_.on_caller_left(call);
+}
+
+void worker_durable::on_replies(const durable::effects& effects) {
+  std::set<std::size_t> denied;
+  for (const auto& [call, reply] : effects.replies) {
+    const auto request = requests_.extract(call);
+    require(!request.empty(), "a request to an entity gets one reply", call.value);
+    checks_.on_reply(request.mapped(), reply);
+    waits_.on_reply(call);
+    waiting_calls_.erase(call);
+    if (!reply && reply.error().code == errc::not_ready)
+      denied.insert(request.mapped());
+  }
+  for (const auto& [call, command] : requests_)
+    if (denied.count(command) != 0)
+      waits_.on_denied(call);
 }
 
 void worker_durable::run_handler(const durable::invocation& input) {
@@ -168,7 +197,13 @@ void worker_durable::run_handler(const durable::invocation& input) {
   auto outcome = handler_.handle(input);
   const auto& command = checks_.history.commands[index];
   const bool waits = outcome && outcome->failure.code == errc::not_ready;
-  waits_.on_call(input, waits, checks_.is_owner(shard, input.token));
+  const bool erases = outcome && outcome->erases && outcome->failure.code == errc::none
+                      && checks_.history.calls.back().had_state;
+  checks_.check_log();
+  if (checks_.has_edits() || (outcome && outcome->kind == durable::failure_kind::unknown_type))
+    waits_.on_disturbance();
+  waits_.on_call(input, {input.call ? command.since_ms : input.envelope.period_ms, waits, erases,
+                         checks_.is_owner(shard, input.token), workload_.expiry_percent != 0});
   if (command.kind != durable_command::action::read || waits)
     log(command.is_delivery() ? " delivers " : " hands request ", index, " ", command.reminder,
         " to entity ", input.key, " of shard ", shard,
@@ -183,7 +218,6 @@ void worker_durable::run_handler(const durable::invocation& input) {
       engine().finished(id, done);
     });
   }
-  checks_.check_log();
   const bool is_suspect = checks_.is_owner(shard, input.token)
                           && checks_.crashes.is_counted(shard, index);
   post_after(duration_ms,
@@ -224,12 +258,7 @@ bool worker_durable::step() {
   }
   for (const auto id : effects.closed_watches)
     host_.watches.cancel(kv::watch_id{id.value + durable_watch_offset});
-  for (const auto& [call, reply] : effects.replies) {
-    const auto request = requests_.extract(call);
-    require(!request.empty(), "a request to an entity gets one reply", call.value);
-    checks_.on_reply(request.mapped(), reply);
-    waits_.on_reply(call);
-  }
+  on_replies(effects);
   for (const auto& each : effects.problems)
     log(" reports for entity '", each.key, "': ", each.reason.message.substr(0, 120));
   return !effects.requests.empty() || engine_.has_runnable();
@@ -256,6 +285,8 @@ void worker_durable::submit_for_engine(durable::request_id id, const sharding::r
   submit(request, [this, id, writes_owner_record](durable::store_response reply) {
     if (!reply)
       log(" gets ", to_string(reply.error().code), " for its engine's request ", id.value);
+    if (!reply && !sharding::is_transient(reply.error().code))
+      waits_.on_disturbance();
     if (!reply && reply.error().code == errc::memory_full && writes_owner_record)
       is_unprotected_ = true;
     engine().on_reply(id, std::move(reply));

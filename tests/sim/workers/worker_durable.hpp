@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 
 namespace quorate::sim {
@@ -67,6 +68,8 @@ private:
   durable::engine& engine();
   void schedule_requests();
   void make_request(const std::string& entity);
+  void leave(durable::call_id call);
+  void on_replies(const durable::effects& effects);
   void schedule_clock_step();
   void set_clock_error(std::int64_t hours);
   void run_handler(const durable::invocation& input);
@@ -93,7 +96,8 @@ private:
   durable_operator operator_;
   std::map<std::uint32_t, revision> tokens_;         ///< By shard.
   std::map<durable::call_id, std::size_t> requests_; ///< The commands that await a reply.
-  request_wait_checks waits_;
+  std::set<durable::call_id> waiting_calls_;         ///< Those of `requests_` that may wait.
+  process_wait_checks waits_;
   std::uint64_t last_call_ = 0;
   turn turn_ = turn::none;
   /// The store has had no memory for an `owner_record`. The engine then doesn't count crashes.

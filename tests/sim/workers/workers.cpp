@@ -345,7 +345,7 @@ bool workers::is_balanced() const {
 
 bool workers::are_durable_entities_idle() const {
   return environment_.durable.deliveries.waiting().empty()
-         && !environment_.durable.has_dropped_rows()
+         && !environment_.durable.has_dropped_rows() && !environment_.durable.has_erasure_notices()
          && std::none_of(incarnations_.begin(), incarnations_.end(),
                          [](const auto& x) { return x->has_durable_work(); });
 }
