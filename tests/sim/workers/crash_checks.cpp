@@ -16,14 +16,14 @@ void crash_checks::on_owner_record(std::uint32_t shard, std::string_view value) 
     state.recorded_crashes[key] = listed.crashes;
     if (const auto command = deliveries_.find(listed);
         command && listed.crashes + were_counted.count(*command) > previous[key])
-      state.counted.insert(*command);
+      state.counted.emplace(*command, listed.crashes);
   }
 }
 
 void crash_checks::on_ownership_ended(std::uint32_t shard) {
   auto& state = shards_[shard];
-  for (const auto command : std::exchange(state.counted, {}))
-    if (crashed_by_suspects_.count(state.token) == 0)
+  for (const auto& [command, crashes] : std::exchange(state.counted, {}))
+    if (crashed_by_suspects_.count(state.token) == 0 || (crashes == 1 && crashes_max_ > 3))
       ++interruptions_[command];
 }
 

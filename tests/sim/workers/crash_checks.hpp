@@ -4,7 +4,8 @@
 //   handed off, if the store has no memory for an `owner_record`, or if its handler returns. A
 //   crash doesn't count if the process no longer owns the shard, or if its clock is ahead.
 // - A healthy delivery is dead-lettered for crashes only if `crashes_max - 2` ownerships have ended
-//   while it was counted. A crash by another suspect is no excuse, because suspects run alone.
+//   while it was counted. A crash by another suspect excuses only the delivery's first counted
+//   crash, and only if that crash can't dead-letter it, because otherwise it runs alone.
 //
 // Thread safety: not thread-safe. Errors: a broken guarantee is a `violation`.
 #pragma once
@@ -57,7 +58,7 @@ private:
   struct shard_state {
     revision token{}; ///< The writer of the latest record.
     std::map<std::pair<std::string, std::uint64_t>, std::uint32_t> recorded_crashes;
-    std::set<std::size_t> counted;
+    std::map<std::size_t, std::uint32_t> counted; ///< The crashes, by delivery.
     std::map<std::size_t, std::uint32_t> crashes_in_a_row;
   };
 
