@@ -61,7 +61,7 @@ def run(shop: UpgradedShop) -> None:
     shop.deploy(OLD_SAGA, level=6)
 
     shop.restock_share = Shop.restock_share
-    shop.deploy(NEW_SAGA, level=7)
+    shop.deploy(NEW_SAGA, level=8)
     require(shop.server.sql("SELECT count(*) FROM quorate_superseded") != "0", "no evicted entity was changed")
     for entity_set in ("orders", "stock"):  # The command fails if the database and the store disagree.
         shop.cluster.command("entity", "reconcile", entity_set, "--postgres", shop.server.url())
