@@ -222,11 +222,12 @@ int run_application(int argc, const char* const* argv,
     return fail(outcome.failure, EXIT_FAILURE);
   if (outcome.status == node_process_outcome::kind::start_failed)
     return fail(outcome.failure, exit_invalid_options);
-  return fail(outcome.failure, EXIT_FAILURE,
-              settings->is_dev
-                ? " After a change of a type, you can instead start anew by removing the directory "
-                    + settings->node.data_dir + '.'
-                : "");
+  return fail(
+    outcome.failure, EXIT_FAILURE,
+    settings->is_dev
+      ? " After a change of a type, you can instead start with an empty store by removing the directory "
+          + settings->node.data_dir + '.'
+      : "");
 }
 
 } // namespace quorate::service

@@ -20,7 +20,7 @@
 
 namespace quorate::durable {
 
-/// What a request keeps while it waits, is woken, and waits again.
+/// The data that a request keeps while it waits, is woken, and waits again.
 struct wait_state {
   waiter_id id{};          ///< See `incoming_request`.
   std::uint64_t order = 0; ///< See `waiter_age`. Zero until the request has waited.
@@ -176,8 +176,12 @@ struct activation {
   std::size_t decoded_bytes() const noexcept {
     return decoded != nullptr ? 8 * decoded->source.size() : 0;
   }
+  /// Returns the number of tasks in the mailbox that a handler has taken.
+  std::ptrdiff_t started_count() const noexcept {
+    return is_running && !is_result_stale ? 1 : 0;
+  }
   std::list<task>::iterator first_unstarted() noexcept {
-    return std::next(mailbox.begin(), is_running && !is_result_stale ? 1 : 0);
+    return std::next(mailbox.begin(), started_count());
   }
   bool exists() const noexcept {
     return !state.empty() || !rows.empty() || !reminders.empty();

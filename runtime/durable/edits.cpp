@@ -169,14 +169,16 @@ kv::comparison set_editor::no_new_owner() const {
 
 /// An empty name in `entities` stands for all entities.
 edit set_editor::make_edit(const std::set<std::string>& entities, const kv::txn_block& changes,
-                           revision legacy_token) const {
+                           revision legacy_token, bool is_removal) const {
   if (changes.then.empty())
     return {};
   control_record control{is_paused_, {entities.begin(), entities.end()}, false};
   if (entities.count({}) != 0 || write_record(control).size() > edited_bytes_max)
     control = {is_paused_, {}, true};
   const auto announcement = write_control(control);
-  auto block = announcement;
+  if (is_removal)
+    control.edited.push_back(*entities.begin());
+  auto block = write_control(std::move(control));
   block.conditions.push_back(no_new_owner());
   block.conditions.insert(block.conditions.end(), changes.conditions.begin(),
                           changes.conditions.end());
@@ -216,9 +218,7 @@ edit set_editor::remove_entity(const std::string& entity, bool leaves_rows) cons
       changes.then.emplace_back(kv::erase_step{{range.from, notice_key}});
     else if (!leaves_rows || range.from != keys_.rows(entity))
       changes.then.emplace_back(kv::erase_step{range});
-  auto out = make_edit({entity}, changes, legacy_token_of(entity));
-  out.transaction.blocks.front().then.front() = write_control({is_paused_, {entity, entity}, false})
-                                                  .then.front();
+  auto out = make_edit({entity}, changes, legacy_token_of(entity), true);
   txns::nest_block(out.transaction, 0,
                    {{txns::key_exists(keys_.asker(entity))},
                     {txns::put(notice_key, write_record(erasure_notice()))},

@@ -138,7 +138,7 @@ private:
   kv::txn_block write_control(control_record control) const;
   kv::comparison no_new_owner() const;
   edit make_edit(const std::set<std::string>& entities, const kv::txn_block& changes,
-                 revision legacy_token) const;
+                 revision legacy_token, bool is_removal = false) const;
 
   std::string set_;
   set_keys keys_;

@@ -163,7 +163,7 @@ private:
     std::set<std::string> edited{};
     std::map<std::string, revision> removals{}; ///< By entity.
   };
-  /// What an entity's handler can take next.
+  /// The kind of task that an entity's handler can take next.
   enum class turn : std::uint8_t { none, request, delivery };
   struct database_parts {
     database_parts(engine& host, base::random rng);

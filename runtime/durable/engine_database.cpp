@@ -19,10 +19,10 @@ void engine::on_database_reply(request_id id, result<database_reply> reply) {
 }
 
 std::optional<std::uint64_t> engine::last_use_ms(const address& location) const {
-  const auto found = by_address_.find(location);
-  if (found == by_address_.end())
+  const auto* entity = find(location);
+  if (entity == nullptr)
     return std::nullopt;
-  return found->second->idle_position ? found->second->idle_since_ms : now().steady_ms;
+  return entity->idle_position ? entity->idle_since_ms : now().steady_ms;
 }
 
 void engine::load_evicted_state(activation& entity, export_marks marks, revision store_revision) {

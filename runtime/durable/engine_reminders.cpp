@@ -14,10 +14,23 @@ namespace {
 /// Beyond this number, the dead letters of cancelled reminders wouldn't fit into one transaction.
 constexpr std::size_t cancelled_letters_max = limits::durable_outputs_max;
 
+bool have_same_rule(const delivery& a, const delivery& b) {
+  const auto first = a.open();
+  if (first.kind != kv::envelope_kind::cron_reminder)
+    return false;
+  const auto second = b.open();
+  return second.kind == first.kind && second.subject == first.subject;
+}
+
 /// Sets a reminder, or cancels it if `change` has no message. Returns whether the list changed.
-bool replace_reminder(reminder_list& reminders, const delivery& change) {
+/// `keeps_times`: a reminder that is replaced with the same rule only gets the new message.
+bool replace_reminder(reminder_list& reminders, const delivery& change, bool keeps_times = false) {
   const auto previous = find_reminder(reminders, change.reminder);
   const bool existed = previous != reminders.end();
+  if (existed && keeps_times && have_same_rule(*previous, change)) {
+    previous->message = change.message;
+    return true;
+  }
   if (existed)
     reminders.erase(previous);
   if (change.message.empty())
@@ -26,20 +39,6 @@ bool replace_reminder(reminder_list& reminders, const delivery& change) {
   reminders.insert(std::upper_bound(reminders.begin(), reminders.end(), change, is_earlier),
                    change);
   return true;
-}
-
-/// Returns `change`, with the times of the reminder that it replaces if both have the same rule.
-delivery keep_unchanged_rule(reminder_list& reminders, const delivery& change) {
-  const auto previous = find_reminder(reminders, change.reminder);
-  if (previous == reminders.end())
-    return change;
-  const auto before = previous->open();
-  if (before.kind != kv::envelope_kind::cron_reminder || change.open().kind != before.kind
-      || change.open().subject != before.subject)
-    return change;
-  auto out = *previous;
-  out.message = change.message;
-  return out;
 }
 
 /// Returns a delivery with the cause of its failure.
@@ -120,8 +119,7 @@ result<void> engine::change_record(activation& entity, const handler_result& out
     if (!change.message.empty()
         && (change.reminder.empty() || change.reminder.size() > limits::durable_key_bytes_max))
       return make_error(errc::invalid_argument, "A reminder's name must have 1 to 4,096 bytes.");
-    has_changed = replace_reminder(reminders, keep_unchanged_rule(reminders, change))
-                  || has_changed;
+    has_changed = replace_reminder(reminders, change, true) || has_changed;
     if (reminders.size() > limits::durable_reminders_max)
       return make_error(errc::too_many_keys, "An entity is limited to 4,096 reminders.");
   }

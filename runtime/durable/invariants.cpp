@@ -26,8 +26,7 @@ std::size_t check_tasks(const activation& entity) {
     }
   // The woken requests are at the front of the mailbox, the oldest first.
   const task* previous = nullptr;
-  for (auto next =
-         std::next(entity.mailbox.begin(), entity.is_running && !entity.is_result_stale ? 1 : 0);
+  for (auto next = std::next(entity.mailbox.begin(), entity.started_count());
        next != entity.mailbox.end(); previous = &*next++)
     QUORATE_CHECK(!next->wait.has_waited() || previous == nullptr
                     || (previous->wait.has_waited() && !(next->wait.id < previous->wait.id)),

@@ -16,6 +16,7 @@
 #include <string>
 #include <string_view>
 #include <tuple>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -290,12 +291,12 @@ inspected<Inspector, owner_record> inspect(Inspector& f, owner_record& x) {
 
 template <class Inspector>
 inspected<Inspector, delivery> inspect(Inspector& f, delivery& x) {
-  const auto before = pack_notes(x);
-  auto notes = before;
+  constexpr bool decodes = std::is_same_v<Inspector, base::decoder>;
+  auto notes = decodes ? std::string{} : pack_notes(x);
   const bool done = f.object(x).fields(f.field("reminder", x.reminder), f.field("due_ms", x.due_ms),
                                        f.field("attempts", x.attempts),
                                        f.field("message", x.message), f.field("notes", notes));
-  if (notes != before) // An encoder's `x` is constant.
+  if constexpr (decodes)
     unpack_notes(notes, x);
   return done;
 }

@@ -6,6 +6,12 @@ namespace quorate::queues {
 
 namespace {
 
+/// An asker cancels its running job by rewriting its `asked_key`.
+template <class Version>
+bool is_cancellation(const Version& asked) {
+  return asked.mod_revision != asked.create_revision;
+}
+
 /// Returns the outcome of a job that was added at the revision `created`, and has ended.
 result<std::string_view> outcome_in(const kv::store& store, const queue_keys& keys,
                                     const std::string& name, revision created) {
@@ -39,7 +45,7 @@ job_replies::keys_of(const std::string& name) const {
 }
 
 void job_replies::on_asked_key_changed(const parsed_key& key, const kv::key_version& now) {
-  if (now && now.mod_revision != now.create_revision)
+  if (now && is_cancellation(now))
     cancelled_.insert(key.name);
   else
     cancelled_.erase(key.name);
@@ -62,7 +68,7 @@ std::optional<job_asker> job_replies::find_asker(const kv::store& store, const s
     if (const auto* asked = store.find_content(next->second);
         asked != nullptr && asked->create_revision == created)
       return job_asker{next->second, asked->value.view(), asked->mod_revision,
-                       asked->mod_revision != created};
+                       is_cancellation(*asked)};
   return std::nullopt;
 }
 

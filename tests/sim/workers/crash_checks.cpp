@@ -1,5 +1,6 @@
 #include "tests/sim/workers/crash_checks.hpp"
 
+#include "runtime/durable/crash_guard.hpp"
 #include "tests/sim/checks/violation.hpp"
 
 namespace quorate::sim {
@@ -23,7 +24,8 @@ void crash_checks::on_owner_record(std::uint32_t shard, std::string_view value) 
 void crash_checks::on_ownership_ended(std::uint32_t shard) {
   auto& state = shards_[shard];
   for (const auto& [command, crashes] : std::exchange(state.counted, {}))
-    if (crashed_by_suspects_.count(state.token) == 0 || (crashes == 1 && crashes_max_ > 3))
+    if (crashed_by_suspects_.count(state.token) == 0
+        || (crashes == 1 && crashes_max_ > durable::crash_guard::crashes_to_find_suspects + 1))
       ++interruptions_[command];
 }
 
