@@ -30,16 +30,21 @@ struct pooled_connection {
 /// An audit needs the primary, because it would take a standby's lag for a loss.
 bool needs_primary(const database_request& request) {
   return !std::holds_alternative<load_request>(request)
-         && !std::holds_alternative<binding_query>(request);
+         && !std::holds_alternative<binding_query>(request)
+         && !std::holds_alternative<reminder_query>(request);
 }
 
 /// Returns whether a reply shows that the connection leads to the right tables.
 bool is_confirmation(const database_request& request, const database_reply& reply) {
   const auto* load = std::get_if<load_request>(&request);
-  return load != nullptr ? reply.marks.size() == load->marks.size() : !reply.accepted.empty();
+  if (load != nullptr)
+    return reply.marks.size() == load->marks.size();
+  // A listing proves nothing, but the exporter's checks use the same connections.
+  return !reply.accepted.empty() || std::holds_alternative<reminder_query>(request);
 }
 
-result<void> prepare_primary(pooled_connection& pooled, const bind_request* bind) {
+result<void> prepare_primary(pooled_connection& pooled, const database_request& request) {
+  const auto* bind = std::get_if<bind_request>(&request);
   if (bind != nullptr && !bind->expected.cluster && pooled.format != table_format::none)
     if (auto own = check_current_schema(pooled.link, to_string(bind->binding.owner.cluster)); !own)
       return own;
@@ -47,7 +52,10 @@ result<void> prepare_primary(pooled_connection& pooled, const bind_request* bind
     if (auto migrated = migrate(pooled.link, pooled.format); !migrated)
       return migrated;
   pooled.format = table_format::current;
-  return check_no_subscription(pooled.link);
+  if (auto allowed = check_no_subscription(pooled.link);
+      !allowed || !std::holds_alternative<index_request>(request))
+    return allowed;
+  return create_reminder_index(pooled.link);
 }
 
 result<database_reply> run_request(pooled_connection& pooled, const std::string& set,
@@ -60,11 +68,12 @@ result<database_reply> run_request(pooled_connection& pooled, const std::string&
     pooled.format = *found;
   }
   database_reply out;
-  // Only a binding creates the tables, so a wrong URL leaves no trace in its database.
+  // Only a binding creates the tables, with their indexes, so a wrong URL leaves no trace.
+  out.has_reminder_index = pooled.format == table_format::none;
   if (pooled.format == table_format::none && bind == nullptr)
     return out;
   if (needs_primary(request))
-    if (const auto prepared = prepare_primary(pooled, bind); !prepared)
+    if (const auto prepared = prepare_primary(pooled, request); !prepared)
       return prepared.error();
   const bool scans = std::holds_alternative<audit_request>(request)
                      || (bind != nullptr
@@ -84,7 +93,7 @@ result<database_reply> run_request(pooled_connection& pooled, const std::string&
   return reply;
 }
 
-/// Has as many connections as it has had concurrent requests: up to two for each set.
+/// Has as many connections as it has had concurrent requests: up to three for each set.
 class pooled_database final : public entity_database {
 public:
   explicit pooled_database(std::string url) : url_(std::move(url)) {

@@ -1,4 +1,4 @@
-// The statements of loads, binding queries and audits, and the results of all statements.
+// The statements of loads, listings, binding queries and audits, and the results of all statements.
 #include <charconv>
 
 #include "postgres/sql_fragments.hpp"
@@ -23,6 +23,13 @@ FROM (SELECT *, sum(length(bytes)) OVER (ORDER BY id) - coalesce(length(bytes), 
             WHERE entity_set = $1 AND id > $8 AND revision > 0 ORDER BY id LIMIT 900) AS page) AS measured
 WHERE coalesce(earlier_bytes, 0) < 4194304)";
 
+constexpr const char* reminders_sql = R"(
+SELECT 'reminder', coalesce(long_id, id), due, due || id
+FROM (SELECT id, long_id, )" QUORATE_DUE_TIME_SQL R"( AS due FROM quorate_states
+      WHERE entity_set = $1 AND partition = ANY($2) AND )" QUORATE_HAS_REMINDER_SQL R"() AS reminders
+WHERE (due, id) > (substr($3, 1, 8), substr($3, 9)) AND due <= int8send($4)
+ORDER BY due, id LIMIT $5)";
+
 // Tables of format 1 lack the column `newest_revision`. The witnesses repeat that revision, because
 // the two tables may have been restored from different dumps.
 constexpr const char* binding_sql = R"(
@@ -35,15 +42,22 @@ FROM quorate_partitions p WHERE entity_set = $1 GROUP BY 2, 3, 4, 5, 6)";
 
 constexpr const char* has_rows_sql = "SELECT 'rows' WHERE " QUORATE_HAS_ROWS_SQL;
 
+// Neither a URL nor a dump of the tables can carry this comment.
+constexpr const char* is_copy_sql = R"(
+SELECT 'copy' FROM pg_database
+WHERE datname = current_database() AND shobj_description(oid, 'pg_database') = 'quorate copy')";
+
 // One snapshot covers all three tables, because exports move rows from one table to the next.
 constexpr const char* audit_sql = R"(
 SELECT 'sum', partition, count(*) FILTER (WHERE is_evicted),
        (sum()" QUORATE_CHECKSUM_SQL R"() FILTER (WHERE is_evicted) % 4294967296)::bigint,
-       count(*) FILTER (WHERE is_current), count(*) FILTER (WHERE lacks_json), NULL::bigint, NULL::bigint
-FROM (SELECT id, partition, revision, bytes, true AS is_current, state IS NULL AS lacks_json
+       count(*) FILTER (WHERE is_current), count(*) FILTER (WHERE lacks_json),
+       count(*) FILTER (WHERE has_header), count(*) FILTER (WHERE has_header AND )" QUORATE_ROWS_FLAG_SQL R"()
+FROM (SELECT id, partition, revision, bytes, true AS is_current, state IS NULL AS lacks_json,
+             )" QUORATE_HAS_HEADER_SQL R"( AS has_header
       FROM quorate_states WHERE entity_set = $1 AND bytes IS NOT NULL
       UNION ALL
-      SELECT id, partition, revision, bytes, false, false FROM quorate_superseded WHERE entity_set = $1) AS versions
+      SELECT id, partition, revision, bytes, false, false, false FROM quorate_superseded WHERE entity_set = $1) AS versions
   LEFT JOIN (SELECT )" QUORATE_ID_SQL R"( AS id, created FROM unnest($3, $4) AS r (k, created)) AS residents USING (id),
   LATERAL (SELECT revision <= $2 AND (created IS NULL OR revision < created) AS is_evicted) AS status
 GROUP BY partition
@@ -86,6 +100,13 @@ void read_row(const row_set& rows, int row, database_reply& out) {
     out.rows.push_back(
       {std::string{bytes_at(1)}, shared_bytes::copy_of(bytes_at(2)), revision{number_at(3)}});
     out.cursor = std::max(std::string_view{out.cursor}, bytes_at(5));
+  } else if (kind == "reminder") {
+    out.reminders.push_back({number_at(2), std::string{bytes_at(1)}});
+    out.cursor = bytes_at(3);
+  } else if (kind == "copy") {
+    out.is_copy = true;
+  } else if (kind == "index") {
+    out.has_reminder_index = true;
   } else if (kind == "version") {
     out.versions[std::string{bytes_at(1)}] = {revision{number_at(2)}, low_bits_at(3)};
   } else if (kind == "accepted") {
@@ -108,6 +129,8 @@ void read_row(const row_set& rows, int row, database_reply& out) {
     add_evicted_rows();
     out.states += number_at(4);
     out.states_without_json += number_at(5);
+    out.states_with_header += number_at(6);
+    out.states_with_rows += number_at(7);
   } else if (kind == "baseline") {
     auto& audit = add_evicted_rows();
     audit.baseline = {number_at(4), low_bits_at(5)};
@@ -130,7 +153,18 @@ std::vector<statement> statements_of(const std::string& set, const load_request&
 
 /// Rows are written after the binding, so this order never finds a new set's rows without it.
 std::vector<statement> statements_of(const std::string& set, const binding_query&) {
-  return {{has_rows_sql, {text(set)}}, {binding_sql, {text(set)}}};
+  return {{has_rows_sql, {text(set)}}, {binding_sql, {text(set)}}, {is_copy_sql}};
+}
+
+std::vector<statement> statements_of(const std::string& set, const reminder_query& request) {
+  return {{reminders_sql,
+           {text(set), partition_array(request.partitions), bytes(request.cursor),
+            number(request.until_ms), number(request.limit)}}};
+}
+
+/// Follows `create_reminder_index`.
+std::vector<statement> statements_of(const std::string&, const index_request&) {
+  return {{"SELECT 'index' FROM pg_index WHERE " QUORATE_IS_REMINDER_INDEX_SQL " AND indisvalid"}};
 }
 
 std::vector<statement> statements_of(const std::string& set, const audit_request& request) {

@@ -2,6 +2,8 @@
 
 #include "quorate/postgres.hpp"
 
+#include "postgres/sql_fragments.hpp"
+
 namespace quorate::postgres {
 
 namespace {
@@ -47,6 +49,21 @@ constexpr const char* add_columns_sql = R"(ALTER TABLE quorate_partitions
        ADD IF NOT EXISTS audited_from bigint,
        ADD IF NOT EXISTS counted_at timestamptz)";
 
+// A dump blocks ALTER TABLE, and loads would queue up behind it.
+constexpr const char* lock_timeout = "'500ms'";
+
+// Only sets that evict reminders need this index, so it belongs to no format.
+#define QUORATE_REMINDER_INDEX_SQL                                                                 \
+  " IF NOT EXISTS quorate_reminders_by_time\n"                                                     \
+  "       ON quorate_states (entity_set, " QUORATE_DUE_TIME_SQL                                    \
+  ", id) WHERE " QUORATE_HAS_REMINDER_SQL
+
+constexpr const char* reminder_index_status_sql = R"(
+SELECT pg_has_role(relowner, 'USAGE'), relkind = 'p', indexrelid IS NOT NULL, indisvalid,
+       EXISTS (SELECT FROM pg_locks WHERE relation = t.oid AND mode = 'ShareUpdateExclusiveLock')
+FROM pg_class t LEFT JOIN pg_index ON )" QUORATE_IS_REMINDER_INDEX_SQL R"(
+WHERE t.oid = 'quorate_states'::regclass)";
+
 constexpr const char* format_sql = R"(
 SELECT max(version),
        EXISTS (SELECT FROM pg_attribute WHERE attrelid = 'quorate_partitions'::regclass AND attname = 'counted_at')
@@ -73,7 +90,8 @@ std::string ddl() {
   std::string out;
   for (const std::string sql : create_sql)
     out += sql + ";\n";
-  return out + add_index_sql + ";\n" + add_columns_sql + ";\n";
+  return out + add_index_sql + ";\nCREATE INDEX" QUORATE_REMINDER_INDEX_SQL ";\nSET lock_timeout = "
+         + lock_timeout + ";\n" + add_columns_sql + ";\nRESET lock_timeout;\n";
 }
 
 result<table_format> read_format(connection& link) {
@@ -96,21 +114,42 @@ result<table_format> read_format(connection& link) {
 
 result<void> migrate(connection& link, table_format found) {
   std::vector<statement> statements{{lock_schema_sql}};
-  if (found == table_format::none)
+  if (found == table_format::none) {
     for (const auto* sql : create_sql)
       statements.push_back({sql});
+    statements.push_back({"CREATE INDEX" QUORATE_REMINDER_INDEX_SQL});
+  }
   statements.push_back({add_index_sql});
   auto done = link.run(std::move(statements),
                        found == table_format::none ? work::lookup : work::scan);
-  // A dump blocks ALTER TABLE, and loads would queue up behind it.
-  if (done)
-    done = link.run({{"SELECT set_config('lock_timeout', '500ms', true)"}, {add_columns_sql}});
-  if (done)
+  const auto* advice =
+    ". The tables couldn't be created or migrated; their owner can run the script of 'quorate entity ddl'.";
+  if (done) { // The role owns the tables.
+    advice =
+      ". The tables couldn't be migrated. If a dump or another transaction holds a lock on quorate_partitions, the migration follows when that transaction has ended.";
+    done = link.run({{std::string{"SELECT set_config('lock_timeout', "} + lock_timeout + ", true)"},
+                     {add_columns_sql}});
+  }
+  return done ? result<void>{}
+              : make_error(errc::database_unavailable, done.error().message + advice);
+}
+
+/// A concurrent build must be alone in its transaction. It leaves an invalid index if it fails.
+result<void> create_reminder_index(connection& link) {
+  enum column : std::uint8_t { is_owner, is_partitioned, exists, is_valid, is_busy };
+  const auto found = link.run({{reminder_index_status_sql}}, work::scan);
+  if (!found)
+    return found.error();
+  const auto holds = [&](column which) { return found->front().number_at(0, which) != 0; };
+  if (holds(is_valid) || !holds(is_owner))
     return {};
-  return make_error(
-    errc::database_unavailable,
-    done.error().message
-      + ". The tables couldn't be created or migrated; their owner can run the script of 'quorate entity ddl'.");
+  if (holds(exists) && holds(is_busy))
+    return unavailable("the index quorate_reminders_by_time is being built.");
+  const auto built = link.resume(
+    {{holds(exists)           ? "REINDEX INDEX CONCURRENTLY quorate_reminders_by_time"
+      : holds(is_partitioned) ? "CREATE INDEX" QUORATE_REMINDER_INDEX_SQL
+                              : "CREATE INDEX CONCURRENTLY" QUORATE_REMINDER_INDEX_SQL}});
+  return built ? result<void>{} : built.error();
 }
 
 result<void> check_current_schema(connection& link, const std::string& cluster) {

@@ -19,6 +19,9 @@ enum class table_format : std::uint8_t {
 result<table_format> read_format(connection& link);
 /// Creates the tables, or migrates them from `found`.
 result<void> migrate(connection& link, table_format found);
+/// Builds the index for a `reminder_query`, unless it exists or the role doesn't own the table.
+/// Only a partitioned table blocks exports meanwhile.
+result<void> create_reminder_index(connection& link);
 
 /// Fails if the tables are in a later schema of the search path, unless `cluster` already uses
 /// them.

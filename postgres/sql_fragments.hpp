@@ -9,6 +9,7 @@
 
 #include "runtime/durable/database/entity_database.hpp"
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,17 @@
 #define QUORATE_HAS_ROWS_SQL                                                                       \
   "(EXISTS (SELECT FROM quorate_states WHERE entity_set = $1) "                                    \
   " OR EXISTS (SELECT FROM quorate_superseded WHERE entity_set = $1))"
+
+/// The parts of `bytes` that row_value.hpp describes. The first byte of a due time is zero.
+#define QUORATE_HAS_HEADER_SQL "substr(bytes, 1, 2) = decode('0001', 'hex')"
+#define QUORATE_HAS_REMINDER_SQL "substr(bytes, 1, 3) = decode('000100', 'hex')"
+#define QUORATE_DUE_TIME_SQL "substr(bytes, 3, 8)"
+#define QUORATE_ROWS_FLAG_SQL "substr(bytes, 11, 1) <> decode('00', 'hex')"
+
+/// Selects the index for a `reminder_query` from `pg_index`.
+#define QUORATE_IS_REMINDER_INDEX_SQL                                                              \
+  "indrelid = 'quorate_states'::regclass "                                                         \
+  "AND indexrelid IN (SELECT oid FROM pg_class WHERE relname = 'quorate_reminders_by_time')"
 
 /// `partition_audit::audited_from`, in a row of `quorate_partitions`.
 #define QUORATE_AUDITED_FROM_SQL "CASE WHEN counted_at = used_at THEN audited_from END"
@@ -109,6 +121,13 @@ inline std::vector<parameter> mark_parameters(const std::string& set,
 inline statement select_foreign_witnesses(const std::string& set, const durable::timeline& owner) {
   return {"SELECT 'foreign', " QUORATE_FOREIGN_WITNESSES_SQL,
           {text(set), text(to_string(owner.cluster)), number(owner.generation)}};
+}
+
+inline parameter partition_array(const std::set<std::uint32_t>& partitions) {
+  array_builder out{sql_bigint};
+  for (const auto partition : partitions)
+    out.add(partition);
+  return out.build();
 }
 
 /// Returns the keys, and their partitions.

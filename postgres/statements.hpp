@@ -23,6 +23,9 @@ std::vector<statement> statements_of(const std::string& set,
 std::vector<statement> statements_of(const std::string& set, const durable::binding_query& request);
 std::vector<statement> statements_of(const std::string& set, const durable::audit_request& request);
 std::vector<statement> statements_of(const std::string& set, const durable::bind_request& request);
+std::vector<statement> statements_of(const std::string& set,
+                                     const durable::reminder_query& request);
+std::vector<statement> statements_of(const std::string& set, const durable::index_request& request);
 
 /// Adds the results of any of these statements to `reply`.
 void read_results(const std::vector<row_set>& results, durable::database_reply& reply);

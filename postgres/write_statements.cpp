@@ -226,13 +226,6 @@ std::string_view as_text(std::string_view value) {
   return base::is_utf8(value) && value.find('\0') == value.npos ? value : std::string_view{};
 }
 
-parameter partition_array(const std::set<std::uint32_t>& partitions) {
-  array_builder out{sql_bigint};
-  for (const auto partition : partitions)
-    out.add(partition);
-  return out.build();
-}
-
 void append(std::vector<statement>& out, std::vector<statement> more) {
   std::move(more.begin(), more.end(), std::back_inserter(out));
 }

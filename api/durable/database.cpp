@@ -36,6 +36,28 @@ result<durable::database_administrator> administrator_of(const client& store,
   return durable::database_administrator{set, {submit, execute, *cluster, api::real_clock()}};
 }
 
+/// Returns an entity's state or its reminders.
+result<std::vector<durable_item>> read_entity_items(const client& store, const std::string& set,
+                                                    const std::string& key,
+                                                    entity_database& database,
+                                                    durable::folder kind) {
+  if (const auto valid = durable::check_request_keys(key, {}); !valid)
+    return valid.error();
+  const auto administrator = administrator_of(store, set, database);
+  const auto entity = administrator ? administrator->read_entity(key) : administrator.error();
+  const auto types = entity ? api::type_registry::read(store, set) : entity.error();
+  if (!types)
+    return types.error();
+  const auto value = kind == durable::folder::state
+                       ? entity->state
+                       : shared_bytes{durable::write_entity_record(entity->record->reminders, {})};
+  if (value.empty())
+    return std::vector<durable_item>{};
+  const durable::set_keys keys{set};
+  return api::items_in({{keys.key(kind, key), value}}, keys, kind,
+                       [&](std::string_view x) { return types->layout_of(x); });
+}
+
 /// Returns the first record of a range, as any replica has it.
 result<std::optional<kv::record>> read_first_locally(const client& store, kv::key_range keys) {
   auto query = txns::key_value_query(std::move(keys));
@@ -98,23 +120,26 @@ result<bool> has_durable_database(const client& store, const std::string& set) {
   return control ? result<bool>{control->database.uses_database()} : control.error();
 }
 
+result<void> api::allow_evicted_reminders(const client& store, const std::string& set,
+                                          entity_database& database) {
+  const auto administrator = administrator_of(store, set, database);
+  return administrator ? administrator->evict_reminders() : administrator.error();
+}
+
 result<std::optional<durable_item>> read_durable_state(const client& store, const std::string& set,
                                                        const std::string& key,
                                                        entity_database& database) {
-  if (const auto valid = durable::check_request_keys(key, {}); !valid)
-    return valid.error();
-  const auto administrator = administrator_of(store, set, database);
-  const auto state = administrator ? administrator->read_state(key) : administrator.error();
-  const auto types = state ? api::type_registry::read(store, set) : state.error();
-  if (!types)
-    return types.error();
-  if (state->empty())
-    return std::optional<durable_item>{};
-  const durable::set_keys keys{set};
-  return std::optional{api::items_in({{keys.key(durable::folder::state, key), *state}}, keys,
-                                     durable::folder::state,
-                                     [&](std::string_view x) { return types->layout_of(x); })
-                         .at(0)};
+  const auto items = read_entity_items(store, set, key, database, durable::folder::state);
+  if (!items)
+    return items.error();
+  return items->empty() ? std::nullopt : std::optional{items->front()};
+}
+
+result<std::vector<durable_item>> read_durable_reminders(const client& store,
+                                                         const std::string& set,
+                                                         const std::string& key,
+                                                         entity_database& database) {
+  return read_entity_items(store, set, key, database, durable::folder::reminders);
 }
 
 result<reconcile_outcome> reconcile_durable_set(const client& store, const std::string& set,

@@ -24,5 +24,12 @@ result<std::vector<std::string>> list_attached_sets(const client& store);
 result<durable::database_reply> read_database_page(const client& store, const std::string& set,
                                                    entity_database& database,
                                                    const std::string& cursor);
+/// See `database_administrator::evict_reminders`.
+result<void> allow_evicted_reminders(const client& store, const std::string& set,
+                                     entity_database& database);
+
+/// Lets the entity's host write its state and its reminders to the store, where an operator can
+/// edit them. Returns whether the entity has a state.
+result<bool> bring_into_store(const client& store, const std::string& set, const std::string& key);
 
 } // namespace quorate::api

@@ -211,13 +211,17 @@ result<std::vector<error>> handler_table::register_types(const client& store) {
     return valid.error();
   store_ = store;
   jobs_.use_store(store);
+  std::vector<std::string> recorded_tables;
   // Hosts that start together write the same records.
   const auto registered = client_side::retry_conflicts(
     real_clock(),
     make_error(errc::overloaded, "Other hosts keep changing the set's recorded layouts."), [&] {
       auto registry = type_registry::read(store, set_);
       const auto added = registry ? add_types(*registry) : registry.error();
-      return added ? registry->write() : added.error();
+      if (!added)
+        return result<bool>{added.error()};
+      recorded_tables = registry->tables();
+      return registry->write();
     });
   if (!registered)
     return registered.error();
@@ -226,7 +230,17 @@ result<std::vector<error>> handler_table::register_types(const client& store) {
       return recorded.error();
   if (!program_.questions.empty()) // Usually spares a handler this request.
     static_cast<void>(require_job_replies());
-  return finish_types();
+  auto problems = finish_types();
+  for (const auto& name : recorded_tables)
+    if (problems && std::none_of(tables_.begin(), tables_.end(), [&](const auto& x) {
+          return x.name == name;
+        }))
+      problems->push_back(make_error(
+        errc::invalid_argument,
+        "The set has recorded the table '" + name
+          + "', which this behavior doesn't use. No handler of this process sees its rows, also if the table was renamed. If it isn't needed, delete the key "
+          + durable::set_keys{set_}.table(name) + '.'));
+  return problems;
 }
 
 result<std::vector<error>> handler_table::finish_types() {

@@ -83,6 +83,7 @@ void durable_host::add_counters(std::vector<counter>& counters) {
   add(metric::durable_evicted_total, database->evicted_total);
   add(metric::durable_export_lag_ms, database->export_lag_ms);
   add(metric::durable_exported_total, database->exported_total);
+  add(metric::durable_failover_margin_seconds, database->failover_margin_ms / 1'000);
   add(metric::durable_refused_partitions, database->refused_partitions);
   add(metric::durable_refused_rows, database->refused_rows);
   add(metric::durable_unexported, database->unexported);

@@ -52,7 +52,7 @@ public:
         announcement = std::move(edit->announcement);
         const auto written = api::write_and_wait(store_, std::move(edit->transaction));
         // Another operator may shrink the control record again after its announcement.
-        if (!written && (written.error().code != errc::memory_full || ++refusals > 5))
+        if (!written && (!base::has_trait(written.error().code, base::out_of_space) || ++refusals > 5))
           return written.error();
         if (written && written->blocks.at(0).succeeded)
           erased = take_results(*written);
@@ -64,17 +64,41 @@ public:
   /// Like `apply`, for the record at `key`. Returns false, and changes nothing, if the key is
   /// absent, or doesn't have the `stamp`.
   result<bool> apply_to_listed(
-    const std::string& key, std::optional<std::uint64_t> stamp,
+    const std::string& key, std::uint64_t stamp,
     const std::function<result<durable::edit>(const durable::set_editor&, const kv::record&)>&
       plan) {
     const auto changed = apply(
       {txns::key_value_query(kv::single_key(key))},
       [&](const durable::set_editor& editor, const auto& found) -> result<durable::edit> {
-        if (found.empty() || (stamp && durable::stamp_of(found[0]) != *stamp))
+        if (found.empty() || durable::stamp_of(found[0]) != stamp)
           return durable::edit{};
         return plan(editor, found[0]);
       });
     return changed ? result<bool>{changed->has_value()} : changed.error();
+  }
+
+  /// Like `apply`, for an entity's reminders, which are first brought into the store if they may be
+  /// evicted. Returns false if there was nothing to change.
+  result<bool> apply_to_reminders(
+    const std::string& key,
+    const std::function<result<durable::edit>(const durable::set_editor&,
+                                              const durable::stored_reminders&)>& plan) {
+    const durable::set_keys keys{set_};
+    bool needs_host = false;
+    for (bool may_have_state = true;;) {
+      const auto changed = apply(durable::reminder_queries(keys, key),
+                                 [&](const durable::set_editor& editor, const auto& found) {
+                                   const auto stored = durable::reminders_among(found, keys, key);
+                                   needs_host = may_have_state && editor.may_lack_reminders(stored);
+                                   return needs_host ? durable::edit{} : plan(editor, stored);
+                                 });
+      if (!changed || !needs_host)
+        return changed ? result<bool>{changed->has_value()} : changed.error();
+      const auto has_state = api::bring_into_store(store_, set_, key);
+      if (!has_state)
+        return has_state.error();
+      may_have_state = *has_state;
+    }
   }
 
   /// Reads one response, which the store limits to about 1 MiB.
@@ -301,21 +325,24 @@ result<void> edit_entity(const client& store, const std::string& set, const std:
 }
 
 /// Reads the reminder lists that a retry of `letters` needs, up to the size of a transaction.
-result<std::map<std::string, kv::record>> read_reminder_lists(
+result<std::map<std::string, durable::stored_reminders>> read_reminder_lists(
   const set_operation& operation, const durable::set_keys& keys,
   const std::vector<kv::record>& letters) {
-  std::map<std::string, kv::record> out;
+  std::map<std::string, durable::stored_reminders> out;
   std::size_t bytes = 0;
   for (const auto& letter : letters) {
     const auto entity = keys.entity_of(durable::folder::dead, letter.key);
     if (!entity || out.count(*entity) != 0 || durable::reminder_of(letter).empty())
       continue;
-    const auto list = operation.read(
-      txns::key_value_query(durable::range_of(keys, durable::folder::reminders, *entity)), 1);
-    if (!list)
-      return list.error();
-    out[*entity] = list->records.empty() ? kv::record{} : list->records.front();
-    bytes += out[*entity].value.size();
+    std::vector<kv::record> found;
+    for (const auto& query : durable::reminder_queries(keys, *entity)) {
+      const auto page = operation.read(query, 1);
+      if (!page)
+        return page.error();
+      found.insert(found.end(), page->records.begin(), page->records.end());
+    }
+    const auto& stored = out[*entity] = durable::reminders_among(found, keys, *entity);
+    bytes += stored.list.value.size() + stored.state.value.size();
     if (bytes >= durable::set_editor::bytes_target)
       break;
   }
@@ -423,7 +450,7 @@ result<void> remove_durable_reminder(const client& store, const std::string& set
   set_operation operation{store, set};
   std::vector<std::string> letter_keys;
   const auto plan = [&](const durable::set_editor& editor,
-                        const std::vector<kv::record>& list) -> result<durable::edit> {
+                        const durable::stored_reminders& stored) -> result<durable::edit> {
     letter_keys.clear();
     const auto scanned = operation.for_each(
       durable::range_of(keys, durable::folder::dead, key), [&](const kv::record& letter) {
@@ -433,14 +460,13 @@ result<void> remove_durable_reminder(const client& store, const std::string& set
       });
     if (!scanned)
       return scanned.error();
-    return editor.remove_reminder(key, name, list.empty() ? kv::record{} : list[0], letter_keys);
+    return editor.remove_reminder(key, name, stored, letter_keys);
   };
   for (bool is_first = true;; is_first = false) {
-    const auto changed = operation.apply(
-      {txns::key_value_query(durable::range_of(keys, durable::folder::reminders, key))}, plan);
+    const auto changed = operation.apply_to_reminders(key, plan);
     if (!changed)
       return changed.error();
-    if (is_first && !changed->has_value())
+    if (is_first && !*changed)
       return make_error(errc::key_absent, "The entity has no reminder of that name.");
     if (letter_keys.size() < durable::set_editor::letters_max)
       return {};
@@ -467,19 +493,18 @@ result<bool> remove_durable_item(const client& store, const std::string& set,
                       "Only a reminder, a message or a dead letter can be removed as an item.");
   if (auto valid = durable::check_request_keys(item.key, {}); !valid)
     return valid.error();
-  const durable::set_keys keys{set};
-  const auto listed = api::folder_of(kind);
-  const bool is_reminder = kind == durable_item_kind::reminder;
-  const auto key = is_reminder ? keys.key(listed, item.key)
-                               : keys.key(listed, item.key, {}) + item.id;
   set_operation operation{store, set};
+  if (kind == durable_item_kind::reminder)
+    return operation.apply_to_reminders(
+      item.key, [&](const durable::set_editor& editor, const durable::stored_reminders& stored) {
+        return durable::erase_listed_reminder(editor, item.key, stored, item.reminder, item.stamp);
+      });
   if (kind == durable_item_kind::dead_letter)
     operation.accept_legacy_owners();
+  const auto listed = api::folder_of(kind);
   return operation.apply_to_listed(
-    key, is_reminder ? std::nullopt : std::optional{item.stamp},
-    [&](const durable::set_editor& editor, const kv::record& stored) -> result<durable::edit> {
-      if (is_reminder)
-        return durable::erase_listed_reminder(editor, item.key, stored, item.reminder, item.stamp);
+    durable::set_keys{set}.key(listed, item.key, {}) + item.id, item.stamp,
+    [&](const durable::set_editor& editor, const kv::record& stored) {
       return durable::erase_listed_record(editor, listed, item.key, stored);
     });
 }

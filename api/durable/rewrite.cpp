@@ -44,9 +44,9 @@ result<rewriter::page> to_rewrite_page(result<durable::database_reply> found) {
 }
 
 /// Without `joined`, connects on first use, so that a mistyped name creates no shard set.
-result<rewrite_outcome> run_rewriter(const client& store, const std::string& set,
-                                     const durable_entities* joined,
-                                     const rewrite_options& options) {
+result<rewrite_outcome> run_rewriter(
+  const client& store, const std::string& set, const durable_entities* joined,
+  const rewrite_options& options, result<rewrite_outcome> (rewriter::*run)() && = &rewriter::run) {
   rewriter::endpoints io;
   io.read = [&](const kv::range_request& request) {
     return api::request_and_wait<kv::range_reply>(store, kv::store_request{request});
@@ -72,7 +72,7 @@ result<rewrite_outcome> run_rewriter(const client& store, const std::string& set
   };
   io.clock = api::real_clock();
   io.progress = options.progress;
-  return rewriter{set, std::move(io), api::clamp_job_duration_ms(options.retry_timeout)}.run();
+  return (rewriter{set, std::move(io), api::clamp_job_duration_ms(options.retry_timeout)}.*run)();
 }
 
 } // namespace
@@ -85,6 +85,26 @@ result<rewrite_outcome> rewrite_durable_set(const client& store, const std::stri
 result<rewrite_outcome> rewrite_durable_set(const client& store, const durable_entities& set,
                                             const rewrite_options& options) {
   return run_rewriter(store, set.name(), &set, options);
+}
+
+result<rewrite_outcome> evict_durable_reminders(const client& store, const std::string& set,
+                                                const rewrite_options& options) {
+  if (options.database == nullptr)
+    return make_error(errc::invalid_argument, "rewrite_options::database is required.");
+  const auto allowed = api::allow_evicted_reminders(store, set, *options.database);
+  return allowed ? run_rewriter(store, set, nullptr, options, &rewriter::run_for_reminders)
+                 : allowed.error();
+}
+
+result<bool> api::bring_into_store(const client& store, const std::string& set,
+                                   const std::string& key) {
+  const auto caller = durable_entities::connect(store, set);
+  const auto written = caller ? caller->request(key, durable::rewrite_request{}) : caller.error();
+  if (written)
+    return !written->empty();
+  return make_error(written.error().code,
+                    "The entity's reminders may be evicted, and only a host can load them: "
+                      + written.error().message);
 }
 
 } // namespace quorate

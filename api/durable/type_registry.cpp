@@ -91,6 +91,14 @@ result<void> type_registry::add_table(const std::string& name, const std::string
   return {};
 }
 
+std::vector<std::string> type_registry::tables() const {
+  std::vector<std::string> out;
+  for (const auto& [key, stored] : records_)
+    if (auto name = keys_.table_of(key))
+      out.push_back(std::move(*name));
+  return out;
+}
+
 result<bool> type_registry::write() {
   // The layouts for release 0.4.0 come first: their prefix sorts last.
   for (auto next = records_.rbegin(); next != records_.rend(); ++next) {

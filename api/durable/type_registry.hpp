@@ -28,6 +28,8 @@ public:
   /// Likewise for the type of a table's keys.
   result<void> add_table(const std::string& name, const std::string& key_layout,
                          const detail::key_enum_list& key_enums);
+  /// Returns the tables that the set has recorded.
+  std::vector<std::string> tables() const;
   /// Writes the changed records. Returns false if another process has changed a record meanwhile.
   result<bool> write();
 

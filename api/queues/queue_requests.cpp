@@ -28,11 +28,6 @@ result<void> check_new_job(const std::string& queue, const std::string& name,
   return {};
 }
 
-kv::queue_list_request feature_level_request() {
-  // No queue name sorts after this name, so the reply lists no queues.
-  return {std::string(limits::name_bytes_max + 1, '\xff')};
-}
-
 result<void> require_queue_settings_level(const client& store, const std::string& operation) {
   const auto page = request_and_wait<kv::queue_list_reply>(
     store, kv::store_request{feature_level_request()});

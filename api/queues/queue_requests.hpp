@@ -6,6 +6,7 @@
 #include "quorate/queue.hpp"
 #include "api/replies.hpp"
 #include "runtime/client/blocking_range.hpp"
+#include "runtime/client/store_request.hpp"
 #include "runtime/queues/keys.hpp"
 
 #include <chrono>
@@ -30,8 +31,7 @@ result<kv::txn_block> make_enqueue_block(const std::string& queue, const std::st
                                          const std::string& value, const job_options& options,
                                          std::size_t position);
 
-/// Returns a request whose reply has only the cluster's feature level.
-kv::queue_list_request feature_level_request();
+using sharding::feature_level_request;
 /// Fails with `feature_level_too_low`, naming `operation`, below
 /// `kv::queue_settings_feature_level`.
 result<void> require_queue_settings_level(const client& store, const std::string& operation);

@@ -1,6 +1,7 @@
-// durable_postgres ENTITIES SECONDS: measures durable entities of 200 bytes with the database of
+// durable_postgres ENTITIES SECONDS [expiring]: measures durable entities of 200 bytes with the database of
 // $POSTGRES_URL. Three processes with synced disks and a memory limit of 256 MiB host the entities,
 // and one of them also sends the requests. tests/postgres/server.py starts a database for it.
+// With `expiring`, each entity has an expiry, and a sample of reminders fires across a SIGKILL.
 #include "bench/cluster_files.hpp"
 #include "bench/kv_load/histogram.hpp"
 #include "bench/own_process.hpp"
@@ -36,12 +37,20 @@ struct add_amount {
   using reply = std::uint64_t;
   std::uint64_t amount = 0; ///< Zero only reads.
   bool passivates = false;
-  QUORATE_SCHEMA("add", 1, amount, passivates)
+  bool expires = false;
+  std::uint32_t repeats_after_ms = 0; ///< If set, a reminder adds the amount instead.
+  QUORATE_SCHEMA("add", 1, amount, passivates, expires, repeats_after_ms)
 };
 
 std::uint64_t add_to_count(durable_entity<timed_count>& self, const add_amount& x) {
   if (x.passivates)
     self.passivate();
+  if (x.expires)
+    self.erase_after(std::chrono::hours{30 * 24});
+  if (x.repeats_after_ms != 0) {
+    self.set_reminder("add", std::chrono::milliseconds{x.repeats_after_ms}, add_amount{x.amount});
+    return self->count;
+  }
   if (x.amount != 0)
     self->changed_ms = static_cast<std::uint64_t>(
       std::chrono::system_clock::now().time_since_epoch() / 1ms);
@@ -143,11 +152,11 @@ json measure_resident(const count_service& service, double seconds) {
 }
 
 /// Creates or reads the entities, each of which has its number plus one. Retries a full store.
-json visit_all(count_service& service, std::uint64_t entities, bool creates) {
+json visit_all(count_service& service, std::uint64_t entities, bool creates, bool expires = false) {
   std::atomic<std::uint64_t> retries{0};
   std::function<void(std::uint64_t, const std::function<void()>&)> send;
   send = [&](std::uint64_t number, const std::function<void()>& done) {
-    service.large->request("order-" + std::to_string(number), add_amount{creates ? number + 1 : 0},
+    service.large->request("order-" + std::to_string(number), add_amount{creates ? number + 1 : 0, false, expires},
                            {"", 1min}, [&, number, done](const result<std::uint64_t>& reply) {
                              if (!reply && reply.error().code != errc::outcome_unknown)
                                return ++retries, send(number, done);
@@ -197,7 +206,38 @@ json measure_first_requests(const count_service& service, std::uint64_t entities
   return out;
 }
 
-void run_with_database(const std::string& url, std::uint64_t entities, double seconds) {
+/// Sets reminders that are due over ten seconds, and calls `kill_host` in the middle of that time.
+json fire_across_a_kill(count_service& service, std::uint64_t entities,
+                        const std::function<void()>& kill_host) {
+  constexpr std::uint32_t sample = 1'000;
+  constexpr std::uint32_t first_ms = 45'000; // An owner forgets such a distant reminder.
+  const auto request = [&](std::uint32_t index, const add_amount& message) {
+    return service.large->request("order-" + std::to_string(index * entities / sample), message, {"", 1min})
+      .value();
+  };
+  const auto start = steady_clock::now();
+  std::vector<std::uint64_t> before;
+  for (std::uint32_t index = 0; index < sample; ++index) {
+    const auto elapsed_ms = static_cast<std::uint32_t>((steady_clock::now() - start) / 1ms);
+    before.push_back(request(index, {1, true, false, first_ms + 10 * index - elapsed_ms}));
+  }
+  std::this_thread::sleep_until(start + 40s);
+  json out;
+  const auto sets = list_durable_sets(service.local_node.client()).value();
+  for (const auto& set : sets)
+    if (set.name == "large")
+      out["lists_in_the_store"] = set.with_reminders;
+  std::this_thread::sleep_until(start + 50s);
+  kill_host();
+  std::this_thread::sleep_until(start + 80s);
+  std::map<std::string, std::uint64_t> by_firings;
+  for (std::uint32_t index = 0; index < sample; ++index)
+    ++by_firings[std::to_string(request(index, {}) - before[index])];
+  out["entities_by_firings"] = by_firings;
+  return out;
+}
+
+void run_with_database(const std::string& url, std::uint64_t entities, double seconds, bool expires) {
   const scratch_directory files;
   node_options options;
   options.memory_limit_bytes = std::uint64_t{256} << 20;
@@ -213,7 +253,7 @@ void run_with_database(const std::string& url, std::uint64_t entities, double se
     for (;;)
       ::pause();
   };
-  const child_process first{[&] { serve("n1"); }};
+  std::optional<child_process> first{[&] { serve("n1"); }};
   const child_process second{[&] { serve("n2"); }};
   count_service service{options_of("n3"), url};
   const auto start = steady_clock::now();
@@ -226,11 +266,13 @@ void run_with_database(const std::string& url, std::uint64_t entities, double se
     std::cout << name << ' ' << x << std::endl;
   };
   print("resident", measure_resident(service, seconds));
-  print("created", visit_all(service, entities, true));
+  print("created", visit_all(service, entities, true, expires));
   print("read", visit_all(service, entities, false));
   print("first_request", measure_first_requests(service, entities, 3 * seconds));
   query("SELECT pg_total_relation_size('quorate_states') / count(*) FROM quorate_states",
         [&](std::uint64_t x) { print("table_bytes_per_entity", x); });
+  if (expires)
+    print("reminders", fire_across_a_kill(service, entities, [&] { first.reset(); }));
 }
 
 } // namespace
@@ -239,9 +281,10 @@ void run_with_database(const std::string& url, std::uint64_t entities, double se
 
 int main(int argc, char** argv) try {
   const auto* url = std::getenv("POSTGRES_URL");
-  if (argc != 3 || url == nullptr || std::stoull(argv[1]) < 10)
-    return std::cerr << "Usage: POSTGRES_URL=URL durable_postgres ENTITIES SECONDS\n", 2;
-  quorate::bench::run_with_database(url, std::stoull(argv[1]), std::stod(argv[2]));
+  const bool expires = argc == 4 && std::string_view{argv[3]} == "expiring";
+  if (argc != (expires ? 4 : 3) || url == nullptr || std::stoull(argv[1]) < (expires ? 1'000 : 10))
+    return std::cerr << "Usage: POSTGRES_URL=URL durable_postgres ENTITIES SECONDS [expiring]\n", 2;
+  quorate::bench::run_with_database(url, std::stoull(argv[1]), std::stod(argv[2]), expires);
 } catch (const std::exception& failure) {
   std::cerr << "durable_postgres: " << failure.what() << '\n';
   return 1;

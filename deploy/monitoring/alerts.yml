@@ -254,6 +254,14 @@ groups:
         annotations:
           summary: Messages or reminders are overdue
           description: "quorate status names the entity (docs/troubleshooting.md#deliveries-are-overdue)."
+      - alert: QuorateEarlyEvictions
+        expr: max by (job, shards) (quorate_health_early_evictions) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: A failover of a set's database tolerates less lag
+          description: "Free memory, or use synchronous replication (docs/postgres.md#early-eviction)."
       - alert: QuorateHostCrashLoop
         expr: max by (job, shards) (quorate_health_crash_loops) > 0
         labels:

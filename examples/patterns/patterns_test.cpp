@@ -1,5 +1,6 @@
 // The tests of the patterns in docs/patterns.md.
 #include "examples/patterns/approval.hpp"
+#include "examples/patterns/archive.hpp"
 #include "examples/patterns/broadcast.hpp"
 #include "examples/patterns/fan_out.hpp"
 #include "examples/patterns/leaderboard.hpp"
@@ -149,6 +150,28 @@ TEST(webhooks_pattern, a_refused_or_cancelled_event_blocks_no_later_event) {
 
 } // namespace
 } // namespace webhooks
+
+namespace archive {
+namespace {
+
+TEST(archive_pattern, an_idle_log_keeps_no_rows_and_its_pages_have_each_entry_once) {
+  quorate::testing::durable_set subject{logs, log_behavior()};
+  for (int number = 1; number <= 250; ++number)
+    ASSERT_TRUE(subject.request("room", entry{std::to_string(number)}));
+  EXPECT_EQ(subject.rows(recent, "room").size(), 50U);
+  subject.advance(std::chrono::hours{48});
+  EXPECT_TRUE(subject.rows(recent, "room").empty());
+  std::uint64_t next = 1;
+  for (const auto& sent : subject.sent<page>()) {
+    EXPECT_EQ(sent.message.first, next);
+    for (const auto& each : sent.message.entries)
+      EXPECT_EQ(each.text, std::to_string(next++));
+  }
+  EXPECT_EQ(next, 251U);
+}
+
+} // namespace
+} // namespace archive
 
 namespace leaderboard {
 namespace {

@@ -195,6 +195,8 @@ inline void on_reserved(order_entity& self, const quorate::result<void>& held) {
 
 /// Step 3: confirms the order, or declines it.
 inline void on_charged(order_entity& self, const quorate::result<std::string>& receipt) {
+  if (self->status == phase::confirmed) // A restored job has repeated the charge.
+    return;
   if (self->status != phase::paying) { // An earlier release has left the question open.
     enqueue_refund(self, {self.key(), self->payment});
   } else if (receipt) {

@@ -42,6 +42,8 @@ enum class health_check : std::uint8_t {
   overdue_deliveries,  ///< Hosts with a message or reminder that is a minute overdue.
   crash_loops,         ///< Processes that keep dying while they own shards.
   postponed_jobs,      ///< Jobs that their workers have kept postponing for over a minute.
+  lagging_exports,     ///< Hosts whose changes haven't reached the set's database for a minute.
+  early_evictions,     ///< Hosts that evict states before `evict_after`, because memory is scarce.
 };
 
 inline constexpr std::array all_health_checks{
@@ -51,7 +53,8 @@ inline constexpr std::array all_health_checks{
   health_check::unreachable_owners, health_check::failing_requests,
   health_check::refused_partitions, health_check::overloaded_entities,
   health_check::hung_handlers,      health_check::overdue_deliveries,
-  health_check::crash_loops,        health_check::postponed_jobs};
+  health_check::crash_loops,        health_check::postponed_jobs,
+  health_check::lagging_exports,    health_check::early_evictions};
 
 /// Returns the name of the enumerator.
 QUORATE_EXPORT std::string_view to_string(health_check check) noexcept;

@@ -36,11 +36,19 @@ constexpr std::uint32_t hash_position_of(std::string_view key) noexcept {
   return static_cast<std::uint32_t>(hash >> 32);
 }
 
+/// Which processes may join a shard set (sharding/restriction.hpp). A process that qualifies for a
+/// restriction also qualifies for the lower restrictions.
+enum class restriction : std::uint8_t {
+  none,
+  database,          ///< Since release 0.5.0.
+  evicted_reminders, ///< Since release 0.7.0.
+};
+
 /// The settings on which all processes of a shard set must agree.
 struct shard_layout {
   std::uint32_t count = 64;
   shard_hash hash = shard_hash::fnv1a;
-  bool is_restricted = false; ///< Only qualified processes may join (sharding/restriction.hpp).
+  restriction restricted = restriction::none;
 
   constexpr std::uint32_t shard_of(std::string_view key) const noexcept {
     if (hash == shard_hash::fnv1a)

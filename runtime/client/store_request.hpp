@@ -8,6 +8,7 @@
 #include "quorate/result.hpp"
 #include "messages/store.hpp"
 #include "runtime/base/backoff.hpp"
+#include "runtime/base/limits.hpp"
 #include "runtime/base/tables/error_table.hpp"
 #include "runtime/kv/txn_builder.hpp"
 
@@ -35,6 +36,12 @@ using store_response = result<kv::store_reply>;
 /// Returns a linearizable read of up to 1,010 ranges at one revision.
 inline request grouped_read(const std::vector<kv::txn_step>& queries) {
   return {kv::store_request{kv::txn_read_request{txns::grouped_steps(queries)}}};
+}
+
+/// Returns a request whose `queue_list_reply` has only the cluster's feature level.
+inline kv::queue_list_request feature_level_request() {
+  // No queue name sorts after this name, so the reply lists no queues.
+  return {std::string(limits::name_bytes_max + 1, '\xff')};
 }
 
 /// Returns the reply in `response`, or null after an error. `failure_of` then returns that error.

@@ -6,6 +6,7 @@ quorate_runtime_sources(
   database/administration_adopt.cpp
   database/administration_detach.cpp
   database/administration_reconcile.cpp
+  database/adoption.cpp
   database/attacher.cpp
   database/context.cpp
   database/database_fit.cpp
@@ -15,7 +16,9 @@ quorate_runtime_sources(
   database/loader.cpp
   database/marks.cpp
   database/memory_tables.cpp
+  database/reminder_poller.cpp
   database/row_json.cpp
+  database/row_value.cpp
   delivery_clock.cpp
   edits.cpp
   engine.cpp

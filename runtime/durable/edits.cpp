@@ -15,7 +15,7 @@ namespace {
 /// Every host receives the control record, and a full store keeps it in its reserve.
 constexpr std::size_t edited_bytes_max = std::size_t{16} << 10;
 
-static_assert(2 * set_editor::letters_max + 2 <= limits::txn_steps_max);
+static_assert(3 * set_editor::letters_max + 2 <= limits::txn_steps_max);
 
 std::string letter_group(const kv::record& letter, const std::string& name) {
   return letter.key.substr(0, letter.key.rfind('/') + 1) + name;
@@ -63,6 +63,22 @@ std::vector<kv::key_range> entity_ranges(const set_keys& keys, const std::string
   return {range_of(keys, folder::state, entity), range_of(keys, folder::reminders, entity),
           range_of(keys, folder::inbox, entity), range_of(keys, folder::dead, entity),
           kv::single_key(keys.asker(entity)),    range_of(keys, folder::rows, entity)};
+}
+
+std::vector<kv::range_query> reminder_queries(const set_keys& keys, const std::string& entity) {
+  return {txns::key_value_query(range_of(keys, folder::reminders, entity)),
+          txns::key_value_query(range_of(keys, folder::state, entity))};
+}
+
+stored_reminders reminders_among(const std::vector<kv::record>& records, const set_keys& keys,
+                                 const std::string& entity) {
+  const auto find = [&](folder kind) {
+    const auto found = std::find_if(
+      records.begin(), records.end(),
+      [key = keys.key(kind, entity)](const kv::record& x) { return x.key == key; });
+    return found != records.end() ? *found : kv::record{};
+  };
+  return {find(folder::reminders), find(folder::state)};
 }
 
 std::string reminder_of(const kv::record& letter) {
@@ -264,19 +280,46 @@ edit set_editor::settle(folder kind, const std::vector<kv::record>& records,
   return out;
 }
 
+/// A reminder that is due immediately may be a retried dead letter; see `add_evicted_reminders`.
+bool set_editor::may_lack_reminders(const stored_reminders& stored) const {
+  const auto record = read_entity_record(stored.list.value.view());
+  return database_.evicts_reminders() && !stored.state.mod_revision && record
+         && !record->rows.has_rows
+         && std::all_of(record->reminders.begin(), record->reminders.end(),
+                        [](const delivery& x) { return x.due_ms == 0; });
+}
+
+void set_editor::require_unchanged(const std::string& entity, const stored_reminders& stored,
+                                   kv::txn_block& changes) const {
+  changes.conditions.push_back(
+    txns::mod_revision_equals(keys_.key(folder::reminders, entity), stored.list.mod_revision));
+  if (database_.evicts_reminders())
+    changes.conditions.push_back(
+      txns::mod_revision_equals(keys_.key(folder::state, entity), stored.state.mod_revision));
+}
+
+/// Like a host, also writes a resident state whose row holds the reminders.
+void set_editor::write_reminders(const std::string& entity, const stored_reminders& stored,
+                                 const entity_record& next, kv::txn_block& changes) const {
+  const auto key = keys_.key(folder::reminders, entity);
+  auto value = write_entity_record(next.reminders, next.rows);
+  changes.then.push_back(value.empty() ? txns::erase(key) : txns::put(key, std::move(value)));
+  if (database_.evicts_reminders() && stored.state.mod_revision)
+    changes.then.push_back(txns::put(stored.state.key, stored.state.value));
+}
+
 result<edit> set_editor::remove_reminder(const std::string& entity, const std::string& name,
-                                         const kv::record& list,
+                                         const stored_reminders& stored,
                                          const std::vector<std::string>& letter_keys) const {
-  auto record = read_entity_record(list.value.view());
+  auto record = read_entity_record(stored.list.value.view());
   if (!record)
     return record.error();
-  const auto key = keys_.key(folder::reminders, entity);
-  kv::txn_block changes{{txns::mod_revision_equals(key, list.mod_revision)}, {}, {}};
+  kv::txn_block changes;
+  require_unchanged(entity, stored, changes);
   auto& reminders = record->reminders;
   if (const auto found = find_reminder(reminders, name); found != reminders.end()) {
     reminders.erase(found);
-    auto value = write_entity_record(reminders, record->rows);
-    changes.then.push_back(value.empty() ? txns::erase(key) : txns::put(key, std::move(value)));
+    write_reminders(entity, stored, *record, changes);
   }
   for (const auto& letter_key : letter_keys)
     changes.then.push_back(txns::erase(letter_key));
@@ -284,7 +327,7 @@ result<edit> set_editor::remove_reminder(const std::string& entity, const std::s
 }
 
 retry_edit set_editor::retry(const std::vector<kv::record>& letters,
-                             const std::map<std::string, kv::record>& lists,
+                             const std::map<std::string, stored_reminders>& lists,
                              const letter_index& index) const {
   retry_edit out;
   kv::txn_block changes;
@@ -311,10 +354,9 @@ retry_edit set_editor::retry(const std::vector<kv::record>& letters,
       if (list == lists.end())
         break;
       if (opened.count(*entity) == 0) {
-        opened.emplace(*entity, read_entity_record(list->second.value.view()));
-        changes.conditions.push_back(txns::mod_revision_equals(
-          keys_.key(folder::reminders, *entity), list->second.mod_revision));
-        bytes += list->second.value.size();
+        opened.emplace(*entity, read_entity_record(list->second.list.value.view()));
+        require_unchanged(*entity, list->second, changes);
+        bytes += list->second.list.value.size() + list->second.state.value.size();
       }
       auto& record = opened.at(*entity);
       if (!record || find_reminder(record->reminders, letter.reminder) == record->reminders.end()) {
@@ -329,12 +371,10 @@ retry_edit set_editor::retry(const std::vector<kv::record>& letters,
     changes.conditions.push_back(txns::mod_revision_equals(stored.key, stored.mod_revision));
     changes.then.push_back(txns::erase(stored.key));
     entities.insert(*entity);
-    bytes += 7 * stored.key.size() + stored.value.size(); // Three ranges and a put have such keys.
+    bytes += 10 * stored.key.size() + stored.value.size(); // Four ranges and two puts have keys.
   }
   for (const auto& entity : extended)
-    changes.then.push_back(
-      txns::put(keys_.key(folder::reminders, entity),
-                write_entity_record(opened.at(entity)->reminders, opened.at(entity)->rows)));
+    write_reminders(entity, lists.at(entity), *opened.at(entity), changes);
   static_cast<edit&>(out) = make_edit(entities, changes, legacy_token);
   return out;
 }

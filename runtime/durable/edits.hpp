@@ -61,6 +61,17 @@ struct retry_edit : edit {
   std::size_t kept = 0;     ///< The letters that stay, because a list is full or unreadable.
 };
 
+/// The keys that an edit of an entity's reminders needs. An absent key is an empty record.
+struct stored_reminders {
+  kv::record list{};
+  kv::record state{}; ///< Only a set that evicts reminders needs the state.
+};
+
+/// Returns the reads for `reminders_among`.
+std::vector<kv::range_query> reminder_queries(const set_keys& keys, const std::string& entity);
+stored_reminders reminders_among(const std::vector<kv::record>& records, const set_keys& keys,
+                                 const std::string& entity);
+
 /// Summarizes all dead letters of a retry, which may need several transactions.
 class letter_index {
 public:
@@ -83,8 +94,8 @@ private:
 /// The control record and the shard owners of a set at one revision, and the edits based on them.
 class set_editor {
 public:
-  /// A transaction has two conditions and two steps for each letter, and the store allows 128.
-  static constexpr std::size_t letters_max = 60;
+  /// A transaction has three conditions and three steps for each letter, and the store allows 128.
+  static constexpr std::size_t letters_max = 40;
   /// A retry takes no further letter into a transaction of this size.
   static constexpr std::size_t bytes_target = std::size_t{1} << 20;
 
@@ -102,6 +113,9 @@ public:
   const attachment& database() const noexcept {
     return database_;
   }
+  revision control_revision() const noexcept {
+    return control_revision_;
+  }
   kv::comparison is_control_unchanged() const;
 
   edit set_paused(bool is_paused) const;
@@ -118,16 +132,19 @@ public:
   /// Answers each question with `key_absent`, and deletes the record of each reply's question.
   /// `are_deleted`: the caller has already deleted them.
   edit settle(folder kind, const std::vector<kv::record>& records, bool are_deleted = false) const;
-  /// Removes a reminder from `list`, which is an empty record if the entity has no reminders. Also
-  /// deletes the reminder's dead letters, of which `letter_keys` may name up to `letters_max`. They
-  /// must be read after `list`. Errors: `malformed` for an unreadable list.
+  /// Returns whether the entity may have further reminders in the database.
+  bool may_lack_reminders(const stored_reminders& stored) const;
+  /// Removes a reminder from the store, so an evicted reminder stays. Also deletes the reminder's
+  /// dead letters, of which `letter_keys` may name up to `letters_max`. They must be read after
+  /// `stored`. Errors: `malformed` for an unreadable list.
   result<edit> remove_reminder(const std::string& entity, const std::string& name,
-                               const kv::record& list,
+                               const stored_reminders& stored,
                                const std::vector<std::string>& letter_keys) const;
-  /// Retries the first of the `letters`, which are in key order. `lists` maps entities to their
-  /// reminder lists as above. Stops at a reminder's letter whose entity isn't in `lists`.
+  /// Retries the first of the `letters`, which are in key order. Stops at
+  /// a reminder's letter whose entity isn't in `lists`.
   retry_edit retry(const std::vector<kv::record>& letters,
-                   const std::map<std::string, kv::record>& lists, const letter_index& index) const;
+                   const std::map<std::string, stored_reminders>& lists,
+                   const letter_index& index) const;
 
 private:
   explicit set_editor(const std::string& set) : set_(set), keys_(set), shard_keys_(set) {
@@ -137,6 +154,10 @@ private:
   revision legacy_token_of(const std::string& entity) const;
   kv::txn_block write_control(control_record control) const;
   kv::comparison no_new_owner() const;
+  void require_unchanged(const std::string& entity, const stored_reminders& stored,
+                         kv::txn_block& changes) const;
+  void write_reminders(const std::string& entity, const stored_reminders& stored,
+                       const entity_record& next, kv::txn_block& changes) const;
   edit make_edit(const std::set<std::string>& entities, const kv::txn_block& changes,
                  revision legacy_token, bool is_removal = false) const;
 

@@ -56,6 +56,8 @@ void engine::set_time(instant measured) {
       {}, errc::precondition_failed,
       "The wall clock has jumped back. Reminders that were set before wait for their whole delay at most.");
     scanner_.rescan(false);
+    if (database_)
+      database_->reminders.restart();
     for (const auto& [id, entity] : activations_) // The scan misses staged reminders.
       agenda_.hint_reminder(entity.location, clock_.due_ms(entity.reminders));
   }
@@ -74,8 +76,10 @@ void engine::acquire(std::uint32_t shard, revision token) {
   writer_.observe(token);
   guard_.add_shard(shard, token);
   scanner_.add_shard(shard);
-  if (database_)
+  if (database_) {
     database_->exports.add_shard(shard, token);
+    database_->reminders.restart();
+  }
 }
 
 void engine::release(std::uint32_t shard) {
@@ -203,6 +207,7 @@ void engine::advance(activation& entity) {
   if (needs_state || entity.wakeup || entity.load || entity.is_running || !entity.staged.empty()
       || entity.idle_position)
     return;
+  forget_distant_reminders(entity);
   if ((entity.passivates && entity.late_revisions.empty()) || !entity.is_loaded)
     return passivate(entity);
   entity.idle_position = idle_.insert(idle_.end(), &entity);
@@ -298,12 +303,23 @@ bool engine::can_wake() const noexcept {
          && !control_.is_pending;
 }
 
+/// The agenda and the evicted reminders take turns.
+std::optional<agenda::wakeup> engine::pop_wakeup() {
+  const bool is_agenda_due = agenda_.due_in_ms(now()) == 0;
+  if (database_ && (!std::exchange(database_->has_last_turn, false) || !is_agenda_due))
+    if (auto evicted = database_->reminders.pop()) {
+      database_->has_last_turn = true;
+      return evicted;
+    }
+  return is_agenda_due ? std::optional{agenda_.pop(now())} : std::nullopt;
+}
+
 void engine::start_wakeups() {
-  while (can_wake() && agenda_.due_in_ms(now()) == 0) {
-    const auto due = agenda_.pop(now());
-    if (auto& entity = activate(due.entity); wakeups_.start(entity, due))
+  while (const auto due = can_wake() ? pop_wakeup() : std::nullopt)
+    if (auto& entity = activate(due->entity); wakeups_.start(entity, *due))
       advance(entity);
-  }
+  if (database_)
+    database_->reminders.advance();
 }
 
 /// Starts a wake-up, even in a pause, if requests wait for an overdue expiry. Fails them if the

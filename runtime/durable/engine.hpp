@@ -18,6 +18,7 @@
 #include "runtime/durable/database/attacher.hpp"
 #include "runtime/durable/database/exporter.hpp"
 #include "runtime/durable/database/loader.hpp"
+#include "runtime/durable/database/reminder_poller.hpp"
 #include "runtime/durable/delivery_clock.hpp"
 #include "runtime/durable/group_commit.hpp"
 #include "runtime/durable/handler_monitor.hpp"
@@ -157,7 +158,7 @@ private:
     revision modified{}; ///< Zero until the record has been read.
     std::uint64_t version = 0;
     bool is_paused = false;
-    bool uses_database = false;
+    attachment database{};
     bool is_pending = false;
     bool has_edited_all = false;
     std::set<std::string> edited{};
@@ -172,6 +173,8 @@ private:
     attacher attachment;
     exporter exports;
     loader loads;
+    reminder_poller reminders;
+    bool has_last_turn = false; ///< The last wake-up was for an evicted reminder.
   };
 
   // -- engine.cpp: the lifecycle of activations
@@ -190,6 +193,7 @@ private:
   std::optional<revision> inbox_revision_min(const activation& entity) const;
   void on_inbox(activation& entity, const result<kv::range_reply>& page);
   bool can_wake() const noexcept;
+  std::optional<agenda::wakeup> pop_wakeup();
   void start_wakeups();
   void settle_expiry(activation& entity, bool is_stalled);
   bool wake_for_parked(activation& entity);
@@ -248,7 +252,10 @@ private:
   // -- engine_database.cpp
   std::optional<std::uint64_t> last_use_ms(const address& location) const;
   void load_evicted_state(activation& entity, export_marks marks, revision store_revision);
-  void on_evicted_state(const state_load& load, result<shared_bytes> state);
+  void on_evicted_state(const state_load& load, result<row_value> row);
+  void on_reminders_evicted(const address& location, std::uint64_t due_ms);
+  void forget_distant_reminders(const activation& entity);
+  void pair_state_with_record(activation& entity, change_set& changes) const;
   void advance_database();
   std::uint64_t database_due_ms() const;
 

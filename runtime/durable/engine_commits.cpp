@@ -40,8 +40,8 @@ void engine::on_commit(commit_result outcome) {
       if (database_)
         database_->exports.on_changed(entity->location);
     }
-  if (database_ && failure.code == errc::memory_full)
-    database_->exports.on_memory_pressure();
+  if (database_ && base::has_trait(failure.code, base::out_of_space))
+    database_->exports.on_memory_full();
   for (const auto& [id, key] : outcome.dropped_jobs) {
     const auto* entity = find(id);
     const auto job = queues::parse_key(key).value_or(queues::parsed_key{});

@@ -37,7 +37,7 @@ void engine::on_control(const kv::record& stored) {
   control_.created = stored.create_revision;
   control_.modified = stored.mod_revision;
   control_.version = stored.version;
-  control_.uses_database = record.database.uses_database();
+  control_.database = record.database;
   if (!database_)
     return;
   database_->exports.set_control_revision(stored.mod_revision);
@@ -46,6 +46,7 @@ void engine::on_control(const kv::record& stored) {
     context.attached_at = stored.mod_revision;
     context.access = database_access::unchecked;
     database_->exports.restart();
+    database_->reminders.restart();
   }
   if (control_.has_edited_all)
     database_->exports.rescan();

@@ -364,15 +364,15 @@ result<change_set> engine::apply(activation& entity, handler_result& outcome) {
 }
 
 void engine::write_state(activation& entity, handler_result& outcome, change_set& changes) {
-  const bool is_forced = outcome.forces_export && control_.uses_database;
+  const bool is_forced = outcome.forces_export && control_.database.uses_database();
   if (!outcome.state || (!is_forced && *outcome.state == entity.state))
     return;
   entity.state = std::move(*outcome.state);
-  const bool leaves_tombstone = entity.state.empty() && control_.uses_database
+  const bool leaves_tombstone = entity.state.empty() && control_.database.uses_database()
                                 && !mutated(mutant::database_erase_leaves_no_tombstone);
   changes.writes.push_back({keys_.key(folder::state, entity.location.second),
                             leaves_tombstone ? shared_bytes::copy_of(tombstone) : entity.state});
-  changes.is_visible = true;
+  changes.is_visible = changes.has_state = true;
 }
 
 /// Moves the first task out of the mailbox. Even a task without changes waits for earlier commits,
@@ -387,6 +387,7 @@ void engine::stage(activation& entity, change_set changes) {
   const bool is_visible = changes.is_visible;
   if (handled.has_changes) {
     set_next_timeout(entity, changes);
+    pair_state_with_record(entity, changes);
     changes.activation = entity.id;
     changes.shard = {entity.location.first, entity.token};
     changes.is_inbox_delivery = handled.origin == task::source::inbox

@@ -35,9 +35,7 @@ bool replace_reminder(reminder_list& reminders, const delivery& change, bool kee
     reminders.erase(previous);
   if (change.message.empty())
     return existed;
-  const auto is_earlier = [](const delivery& a, const delivery& b) { return a.due_ms < b.due_ms; };
-  reminders.insert(std::upper_bound(reminders.begin(), reminders.end(), change, is_earlier),
-                   change);
+  insert_reminder(reminders, change);
   return true;
 }
 
@@ -131,6 +129,7 @@ result<void> engine::change_record(activation& entity, const handler_result& out
                       "An entity's reminders are limited to 1 MiB together.");
   changes.writes.push_back(
     {keys_.key(folder::reminders, entity.location.second), std::move(encoded)});
+  changes.has_record = true;
   entity.reminders = std::move(reminders);
   entity.listed_reminders = nullptr;
   agenda_.set_reminder(entity.location, clock_.due_ms(entity.reminders));
@@ -163,6 +162,7 @@ result<void> engine::cancel_dead_letters(const activation& entity, const handler
 void engine::write_reminders(activation& entity, change_set& changes) const {
   changes.writes.push_back({keys_.key(folder::reminders, entity.location.second),
                             write_entity_record(entity.reminders, entity.rows.status())});
+  changes.has_record = true;
   entity.listed_reminders = nullptr;
 }
 

@@ -56,6 +56,8 @@ struct change_set {
   std::vector<kv::txn_block> withdrawals{};
   std::size_t erased_rows = 0;
   bool is_visible = false; ///< A handler can see the changes: in state, rows or open questions.
+  bool has_state = false;  ///< The `writes` include the entity's state.
+  bool has_record = false; ///< The `writes` include the `entity_record`.
 
   bool empty() const noexcept {
     return writes.empty() && jobs.empty() && erased_ranges.empty();

@@ -70,6 +70,13 @@ public:
   std::string table(std::string_view name) const {
     return types_prefix() + "%table/" + kv::escape_name(name);
   }
+  /// Returns the name in a key from `table`, or nothing for any other key.
+  std::optional<std::string> table_of(std::string_view store_key) const {
+    const auto start = table({});
+    return store_key.substr(0, start.size()) == start
+             ? kv::unescape_name(store_key.substr(start.size()))
+             : std::nullopt;
+  }
   /// Returns the key of the recorded `field_defaults` of a state's type.
   std::string defaults(std::string_view name, std::uint64_t version) const;
   /// Returns the key of the set's `control_record`.

@@ -37,17 +37,17 @@ inline edit erase_listed_record(const set_editor& editor, folder kind, const std
   return out;
 }
 
-/// Removes a reminder from `list`. The edit is empty unless the reminder has this stamp.
+/// Removes a reminder from the store. The edit is empty unless the reminder has this stamp.
 inline result<edit> erase_listed_reminder(const set_editor& editor, const std::string& entity,
-                                          const kv::record& list, const std::string& name,
+                                          const stored_reminders& stored, const std::string& name,
                                           std::uint64_t stamp) {
-  auto record = read_entity_record(list.value.view());
+  auto record = read_entity_record(stored.list.value.view());
   if (!record)
     return record.error();
   const auto found = find_reminder(record->reminders, name);
   if (found == record->reminders.end() || stamp_of(*found) != stamp)
     return edit{};
-  return editor.remove_reminder(entity, name, list, {});
+  return editor.remove_reminder(entity, name, stored, {});
 }
 
 } // namespace quorate::durable

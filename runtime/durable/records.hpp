@@ -9,6 +9,7 @@
 #include "messages/txn.hpp"
 #include "runtime/base/codec.hpp"
 #include "runtime/kv/envelope.hpp"
+#include "runtime/kv/internal_keys.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -126,6 +127,12 @@ inline reminder_list::iterator find_reminder(reminder_list& reminders, std::stri
                       [name](const delivery& x) { return x.reminder == name; });
 }
 
+/// Inserts a reminder after those that are due no later.
+inline void insert_reminder(reminder_list& reminders, const delivery& added) {
+  const auto is_earlier = [](const delivery& a, const delivery& b) { return a.due_ms < b.due_ms; };
+  reminders.insert(std::upper_bound(reminders.begin(), reminders.end(), added, is_earlier), added);
+}
+
 /// The part of an `entity_record` that concerns the entity's rows.
 struct row_status {
   /// If false, all stored rows belong to an entity that was removed.
@@ -203,7 +210,7 @@ struct reply_record {
 errc error_in_reply(std::string_view record);
 
 /// The value of an erased entity's state key, until the eviction deletes that key.
-inline constexpr std::string_view tombstone{"\0\0erased", 8};
+inline constexpr std::string_view tombstone = kv::entity_tombstone;
 
 inline bool is_tombstone(const shared_bytes& stored) noexcept {
   return stored.view() == tombstone;
@@ -228,11 +235,22 @@ struct attachment {
                                 ///< same cluster.
   std::uint64_t id = 0;         ///< A random number that the database has, too.
   std::uint64_t epoch = 0;      ///< Rises with each change, which starts new export sessions.
+  bool has_reminders = false;   ///< The rows may hold reminders (row_value.hpp).
 
   bool uses_database() const noexcept {
     return phase == attachment_phase::attached || phase == attachment_phase::detaching;
   }
+  bool evicts_reminders() const noexcept {
+    return has_reminders && uses_database();
+  }
 };
+
+/// From this level on, a set may evict reminders.
+inline constexpr std::uint16_t evicted_reminders_feature_level = 8;
+
+/// An `attachment_phase`, plus `with_reminders`. Release 0.6.0 can't read the higher values, so its
+/// commands change no set that evicts reminders.
+enum class stored_phase : std::uint8_t { first = 0, with_reminders = 4, last = 7 };
 
 /// An operator's latest action. Each commit requires that this record is unchanged since its host
 /// has read it. Therefore an operator may edit an entity's keys in a transaction that writes it.
@@ -266,9 +284,16 @@ struct owner_record {
 
 template <class Inspector>
 inspected<Inspector, attachment> inspect(Inspector& f, attachment& x) {
-  return f.object(x).fields(f.field("phase", x.phase), f.field("cluster", x.cluster),
-                            f.field("generation", x.generation), f.field("id", x.id),
-                            f.field("epoch", x.epoch));
+  constexpr auto flag = static_cast<int>(stored_phase::with_reminders);
+  auto phase = static_cast<stored_phase>(static_cast<int>(x.phase) + (x.has_reminders ? flag : 0));
+  const bool done = f.object(x).fields(f.field("phase", phase), f.field("cluster", x.cluster),
+                                       f.field("generation", x.generation), f.field("id", x.id),
+                                       f.field("epoch", x.epoch));
+  if constexpr (std::is_same_v<Inspector, base::decoder>) {
+    x.phase = static_cast<attachment_phase>(static_cast<int>(phase) % flag);
+    x.has_reminders = phase >= stored_phase::with_reminders;
+  }
+  return done;
 }
 
 template <class Inspector>
@@ -377,8 +402,8 @@ inline delivery read_delivery(const shared_bytes& stored) {
 namespace quorate::base {
 
 template <>
-struct enum_bounds<durable::attachment_phase>
-  : contiguous_enum_range<durable::attachment_phase, durable::attachment_phase::none,
-                          durable::attachment_phase::cleaning> {};
+struct enum_bounds<durable::stored_phase>
+  : contiguous_enum_range<durable::stored_phase, durable::stored_phase::first,
+                          durable::stored_phase::last> {};
 
 } // namespace quorate::base

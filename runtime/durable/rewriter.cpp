@@ -1,6 +1,7 @@
 #include "runtime/durable/rewriter.hpp"
 
 #include "runtime/client/store_request.hpp"
+#include "runtime/durable/database/memory_pressure.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
 #include "runtime/sharding/keys.hpp"
@@ -17,9 +18,6 @@ constexpr std::size_t rewrite_batch_bytes_target = std::size_t{512} << 10;
 constexpr std::size_t rewrite_failures_max = 1'000;
 /// A host that has just joined owns no shard yet.
 constexpr std::uint64_t rewrite_owner_timeout_ms = 5'000;
-/// Evicted states return to the store. Hosts evict early from 60 % of the memory limit, and
-/// backpressure starts at 75 %.
-constexpr std::uint32_t rewrite_evicted_percent_max = 70;
 /// Resident states only add their new fields.
 constexpr std::uint32_t rewrite_resident_percent_max = 90;
 
@@ -56,9 +54,9 @@ result<rewrite_outcome> rewriter::run() && {
   const auto before = read_attachment();
   auto done = before ? check_preconditions(before->uses_database()) : before.error();
   if (done)
-    done = rewrite_pages(false);
+    done = rewrite_pages(source::states);
   if (done && before->uses_database())
-    done = rewrite_pages(true);
+    done = rewrite_pages(source::database);
   const auto after = done ? retry(retry_timeout_ms_, [this] { return read_attachment(); })
                           : done.error();
   if (!after)
@@ -68,6 +66,13 @@ result<rewrite_outcome> rewriter::run() && {
                       "The set's database was attached or detached meanwhile, so states may have "
                       "been missed. Repeat the rewrite.");
   return std::move(outcome_);
+}
+
+result<rewrite_outcome> rewriter::run_for_reminders() && {
+  auto done = check_preconditions(true);
+  if (done)
+    done = rewrite_pages(source::reminders);
+  return done ? result<rewrite_outcome>{std::move(outcome_)} : done.error();
 }
 
 result<attachment> rewriter::read_attachment() const {
@@ -106,8 +111,8 @@ result<void> rewriter::check_preconditions(bool has_database) const {
   });
 }
 
-result<rewriter::page> rewriter::list_store(const std::string& cursor) const {
-  auto rest = kv::prefix_range(keys_.prefix(folder::state));
+result<rewriter::page> rewriter::list_store(folder kind, const std::string& cursor) const {
+  auto rest = kv::prefix_range(keys_.prefix(kind));
   rest.from = std::max(rest.from, cursor);
   auto query = txns::key_value_query(std::move(rest));
   query.limit = 4 * rewrite_batch_keys_max;
@@ -117,18 +122,26 @@ result<rewriter::page> rewriter::list_store(const std::string& cursor) const {
   page out;
   const auto& records = found->range.records;
   for (const auto& record : records)
-    if (auto key = keys_.entity_of(folder::state, record.key))
+    if (auto key = keys_.entity_of(kind, record.key))
       out.states.push_back({std::move(*key), record.value.size()});
   if (found->range.has_more && !records.empty())
     out.cursor = records.back().key + '\0';
   return out;
 }
 
-result<void> rewriter::rewrite_pages(bool is_database) {
+result<void> rewriter::rewrite_pages(source listed_from) {
+  const bool is_database = listed_from == source::database;
+  const auto at_start = retry(retry_timeout_ms_, io_.status);
+  if (!at_start)
+    return at_start.error();
+  const auto percent_max = listed_from == source::states
+                             ? rewrite_resident_percent_max
+                             : rewrite_percent_max(at_start->memory_percent);
+  const auto kind = listed_from == source::reminders ? folder::reminders : folder::state;
   std::string cursor;
   do {
     auto listed = retry(retry_timeout_ms_, [&] {
-      return is_database ? io_.list_database(cursor) : list_store(cursor);
+      return is_database ? io_.list_database(cursor) : list_store(kind, cursor);
     });
     if (!listed)
       return listed.error();
@@ -140,7 +153,7 @@ result<void> rewriter::rewrite_pages(bool is_database) {
            ++next) {
         if (is_database && resident_.count(next->key) != 0)
           continue;
-        if (!is_database && io_.list_database)
+        if (listed_from == source::states && io_.list_database)
           resident_.insert(next->key);
         bytes += next->key.size() + next->bytes;
         batch.push_back(std::move(next->key));
@@ -148,8 +161,7 @@ result<void> rewriter::rewrite_pages(bool is_database) {
       if (batch.empty())
         break;
       auto done = retry(retry_timeout_ms_, [&] {
-        const auto fits = check_memory(is_database ? rewrite_evicted_percent_max
-                                                   : rewrite_resident_percent_max);
+        const auto fits = check_memory(percent_max);
         return fits ? rewrite_batch(batch) : fits;
       });
       if (io_.progress)

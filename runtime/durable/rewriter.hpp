@@ -53,15 +53,19 @@ public:
   rewriter(const std::string& set, endpoints io, std::uint64_t retry_timeout_ms);
 
   result<rewrite_outcome> run() &&;
+  /// Rewrites only the entities that have reminders in the store.
+  result<rewrite_outcome> run_for_reminders() &&;
 
 private:
+  enum class source : std::uint8_t { states, database, reminders };
+
   template <class Step>
   auto retry(std::uint64_t timeout_ms, Step step) const;
   result<attachment> read_attachment() const;
   result<void> require_key(const std::string& prefix, error otherwise) const;
   result<void> check_preconditions(bool has_database) const;
-  result<page> list_store(const std::string& cursor) const;
-  result<void> rewrite_pages(bool is_database);
+  result<page> list_store(folder kind, const std::string& cursor) const;
+  result<void> rewrite_pages(source listed_from);
   result<void> check_memory(std::uint32_t percent_max) const;
   result<void> rewrite_batch(std::vector<std::string>& pending);
 

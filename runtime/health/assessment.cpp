@@ -298,6 +298,10 @@ std::string_view to_string(health_check check) noexcept {
     return "crash_loops";
   case health_check::postponed_jobs:
     return "postponed_jobs";
+  case health_check::lagging_exports:
+    return "lagging_exports";
+  case health_check::early_evictions:
+    return "early_evictions";
   }
   return "?";
 }
@@ -320,7 +324,11 @@ health_findings assess_health(const health_facts& facts) {
   for (const auto& [check, predicate] :
        {std::pair{health_check::hung_handlers, "have a hung handler"},
         std::pair{health_check::overloaded_entities, "are overloaded"},
-        std::pair{health_check::overdue_deliveries, "have overdue deliveries"}})
+        std::pair{health_check::overdue_deliveries, "have overdue deliveries"},
+        std::pair{health_check::lagging_exports, "haven't reached their database for a minute"},
+        std::pair{health_check::early_evictions,
+                  "are evicted early for lack of memory, so the margin for a failover of their "
+                  "database has shrunk"}})
     add_problems(out, find_troubled_entities(durable_sets.items, check, predicate));
   add_problems(out, find_unserved_jobs(queues.items));
   add_problems(out, find_failed_jobs(queues.items));
@@ -342,7 +350,8 @@ health_findings assess_health(const health_facts& facts) {
            {health_check::unserved_jobs, health_check::failed_jobs, health_check::postponed_jobs});
   gaps.add(durable_sets.failure, "durable entities",
            {health_check::dead_letters, health_check::overloaded_entities,
-            health_check::hung_handlers, health_check::overdue_deliveries});
+            health_check::hung_handlers, health_check::overdue_deliveries,
+            health_check::lagging_exports, health_check::early_evictions});
   if (!zones)
     gaps.add(zones.error(), "zones", {health_check::critical_zones});
   if (!facts.nodes)

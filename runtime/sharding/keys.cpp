@@ -91,8 +91,11 @@ std::string shard_keys::ownership_key(std::uint32_t number) const {
   return ownership_prefix() + padded_number(number);
 }
 
-kv::key_range shard_keys::members_range() const {
-  return {restriction_key() + '\0', kv::prefix_range(members_prefix()).to};
+kv::key_range shard_keys::members_range(restriction passed) const {
+  auto out = kv::prefix_range(members_prefix());
+  if (passed != restriction::none)
+    out.from = restriction_key(passed) + '\0';
+  return out;
 }
 
 kv::key_range shard_keys::ownership_and_member_range() const {
@@ -144,7 +147,8 @@ std::optional<shard_key> shard_keys::parse(std::string_view key) const {
 
 std::string to_text(const shard_layout& layout) {
   return std::to_string(layout.count) + (layout.hash == shard_hash::mixed ? " mixed" : "")
-         + (layout.is_restricted ? " restricted" : "");
+         + (layout.restricted != restriction::none ? " restricted" : "")
+         + (layout.restricted == restriction::evicted_reminders ? " reminders" : "");
 }
 
 std::optional<shard_layout> parse_layout(std::string_view text) {
@@ -154,7 +158,9 @@ std::optional<shard_layout> parse_layout(std::string_view text) {
     return std::nullopt;
   const shard_layout out{static_cast<std::uint32_t>(*count),
                          text.find(" mixed") != text.npos ? shard_hash::mixed : shard_hash::fnv1a,
-                         text.find(" restricted") != text.npos};
+                         text.find(" reminders") != text.npos    ? restriction::evicted_reminders
+                         : text.find(" restricted") != text.npos ? restriction::database
+                                                                 : restriction::none};
   return to_text(out) == text ? std::optional{out} : std::nullopt;
 }
 

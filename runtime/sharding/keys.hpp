@@ -62,6 +62,9 @@ inline constexpr std::array health_report_folders{
   std::pair{shard_key_kind::refused_partitions, "refused/"},
   std::pair{shard_key_kind::exposed_messages, "exposes/"}};
 
+/// The value of a `qualification_key`. Releases 0.5.0 and 0.6.0 write an empty value.
+inline constexpr std::string_view reminders_qualification = "reminders";
+
 struct shard_key {
   shard_key_kind kind{};
   std::string process;            ///< Empty if the key doesn't name a process.
@@ -89,11 +92,12 @@ public:
   std::string member_key(std::string_view process) const {
     return members_prefix() + escape_name(process);
   }
-  /// Returns the keys of all members, without the `restriction_key`.
-  kv::key_range members_range() const;
-  /// Returns the key that a restricted set has in place of a member with an empty name.
-  std::string restriction_key() const {
-    return members_prefix();
+  /// Returns the keys of all members, and the keys of the restrictions above `passed`.
+  kv::key_range members_range(restriction passed = restriction::evicted_reminders) const;
+  /// Returns the key that a restricted set has among its members. It names no process, and sorts
+  /// before the keys of higher restrictions.
+  std::string restriction_key(restriction level) const {
+    return members_prefix() + (level == restriction::database ? "" : std::string{"\0/", 2});
   }
   /// Returns the key that a qualified process writes with its member key.
   std::string qualification_key(std::string_view process) const {

@@ -36,14 +36,15 @@ kv::txn member_txn_factory::make_join_txn(shard_layout layout, const member_valu
   std::vector<kv::txn_step> join{make_member_put_step(member),
                                  erase(keys_.successor_key(process_))};
   if (is_qualified)
-    join.push_back(put(keys_.qualification_key(process_), {}, lease_));
+    join.push_back(
+      put(keys_.qualification_key(process_), std::string{reminders_qualification}, lease_));
   join.emplace_back(keys_only_query(kv::single_key(keys_.member_key(process_))));
   std::vector<kv::txn_block> cases{
     {{key_absent(keys_.layout_key())}, {put(keys_.layout_key(), to_text(layout))}, {}}};
   add_join_cases(layout, member, cases);
-  layout.is_restricted = true;
   if (is_qualified)
-    add_join_cases(layout, member, cases);
+    for (const auto level : {restriction::database, restriction::evicted_reminders})
+      add_join_cases({layout.count, layout.hash, level}, member, cases);
   for (auto& each : cases)
     each.then.insert(each.then.end(), join.begin(), join.end());
   cases.back().otherwise = {key_value_query(kv::single_key(keys_.layout_key()))};
@@ -52,7 +53,7 @@ kv::txn member_txn_factory::make_join_txn(shard_layout layout, const member_valu
 
 /// Adds the conditions under which the member may join with `layout`, and the steps that precede
 /// the join. The cases of a restricted layout follow the other cases, so they are reached without
-/// other members only if the `restriction_key` exists.
+/// other members only if its `restriction_key` exists.
 void member_txn_factory::add_join_cases(const shard_layout& layout, const member_value& member,
                                         std::vector<kv::txn_block>& cases) const {
   const auto put_layout = put(keys_.layout_key(), to_text(layout));
@@ -60,8 +61,7 @@ void member_txn_factory::add_join_cases(const shard_layout& layout, const member
   const auto is_empty = [](kv::key_range keys) {
     return kv::comparison{std::move(keys), kv::compare_target::created, kv::relation::equal, 0, {}};
   };
-  const auto members = layout.is_restricted ? keys_.members_range()
-                                            : kv::prefix_range(keys_.members_prefix());
+  const auto members = keys_.members_range(layout.restricted);
   cases.push_back({{txns::value_equals(keys_.layout_key(), to_text(layout))}, {}, {}});
   cases.push_back({{is_empty(members)}, {put_layout, no_assignments}, {}});
   // A member's value starts with its weight. A draining host has weight 0 too, but owns shards.

@@ -159,9 +159,11 @@ void shard_owner::on_successor_published(const kv::change_result& done) {
   is_waiting_as_successor_ = true;
   const auto& steps = done.results.blocks.at(0).steps;
   const auto* layout = first_record_of(steps.at(0));
-  const shard_layout restricted{options_.shard_count, options_.hash, options_.is_qualified};
-  if (layout == nullptr || layout->value.view() == to_text(options_.layout())
-      || layout->value.view() == to_text(restricted))
+  if (layout == nullptr)
+    return;
+  if (const auto stored = parse_layout(layout->value.view());
+      stored && stored->count == options_.shard_count && stored->hash == options_.hash
+      && (stored->restricted == restriction::none || options_.is_qualified))
     return;
   for (const auto& member : std::get<kv::range_result>(steps.at(1)).records) {
     const auto value = parse_member_value(member.value.view());
@@ -228,7 +230,7 @@ void shard_owner::on_other_layout(std::string_view recorded) {
   if (adopt_shard_count(recorded))
     return;
   const auto layout = parse_layout(recorded);
-  if (layout && layout->is_restricted && !options_.is_qualified) {
+  if (layout && layout->restricted != restriction::none && !options_.is_qualified) {
     layout_mismatch_error_ = make_error(
       errc::invalid_argument, "A database is attached to '" + options_.name
                                 + "', so each host needs durable_options::database. Start the "

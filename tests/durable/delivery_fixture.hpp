@@ -72,7 +72,7 @@ protected:
     letter_index index;
     for (const auto& each : letters)
       index.add(each);
-    operate(editor().retry(letters, {{key, list.empty() ? kv::record{} : list[0]}}, index));
+    operate(editor().retry(letters, {{key, {list.empty() ? kv::record{} : list[0]}}}, index));
   }
 };
 

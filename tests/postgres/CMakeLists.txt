@@ -21,7 +21,7 @@ set(programs $<TARGET_FILE:quorate_app> $<TARGET_FILE:quorate_ledger>)
 foreach(case attaches_and_detaches_a_running_set refuses_evicted_entities_without_the_right_database restores_both_systems
              works_through_pgbouncer detects_a_failover_to_a_replica_that_is_behind keeps_old_hosts_out
              adopts_the_states_after_the_store_is_lost notices_a_store_from_copied_directories moves_to_a_logical_replica
-             upgrades_and_rolls_back_its_hosts)
+             protects_the_original_database_from_a_copy upgrades_and_rolls_back_its_hosts)
   quorate_add_test(NAME postgres.${case} FIXED_PORTS
                    COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/operations.py" ${programs} ${case}
                            "${PROJECT_SOURCE_DIR}/build/released")

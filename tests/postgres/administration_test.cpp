@@ -60,6 +60,29 @@ TEST_F(real_postgres, needs_few_privileges_and_fails_under_row_security) {
   EXPECT_THAT(failure_of(*host, load), HasSubstr("row-level security"));
 }
 
+TEST_F(real_postgres, builds_the_index_of_reminders_on_request_if_the_role_owns_the_table) {
+  EXPECT_TRUE(execute(index_request{}).has_reminder_index); // The binding will create it.
+  bind();
+  sql("DROP INDEX quorate_reminders_by_time");
+  sql("CREATE ROLE tenant");
+  sql("GRANT USAGE ON SCHEMA " + schema + " TO tenant");
+  sql("GRANT SELECT ON ALL TABLES IN SCHEMA " + schema + " TO tenant");
+  const auto tenant = open(url + "%20-crole%3Dtenant").value();
+  EXPECT_FALSE(tenant->execute("set", index_request{}).value().has_reminder_index);
+  EXPECT_TRUE(execute(index_request{}).has_reminder_index);
+  sql("UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'quorate_reminders_by_time'::regclass");
+  EXPECT_FALSE(tenant->execute("set", index_request{}).value().has_reminder_index);
+  EXPECT_TRUE(execute(index_request{}).has_reminder_index);
+}
+
+TEST_F(real_postgres, runs_no_script_that_queues_loads_behind_a_dump) {
+  bind();
+  auto dump = connection::open(url).value();
+  ASSERT_TRUE(dump.run({{"BEGIN"}, {"LOCK quorate_partitions IN ACCESS SHARE MODE"}}));
+  const auto script = connection::open(url).value().run({{"DO $$ BEGIN " + ddl() + " END $$"}});
+  EXPECT_THAT(script.error().message, HasSubstr("lock timeout"));
+}
+
 TEST_F(real_postgres, migrates_format_1_without_rewriting_rows) {
   bind();
   execute(export_of({{"k", "s", revision{2}}}));

@@ -178,6 +178,33 @@ def restores_both_systems(case: Case) -> None:
     wait_until(lambda: server.sql(SUM, "restored") == str(5 * len(ACCOUNTS)), "the exports go on")
 
 
+def protects_the_original_database_from_a_copy(case: Case) -> None:
+    original, backup = case.server.url(), str(case.cluster.directory / "backup")
+    case.start_with_evicted_accounts(original)
+    case.cluster.command("backup", "save", backup)
+    case.deposit(2)
+    case.await_eviction()
+    case.server.run("pg_dump", "-f", "dump.sql", original)
+    case.server.sql("CREATE DATABASE copy")
+    case.server.run("psql", "-Xqf", "dump.sql", case.server.url("copy"))
+    members = ",".join(f"n{node}=127.0.0.1:{NODE_PORT + node}" for node in NODES)
+    for node in NODES:
+        case.cluster.stop(node, signal.SIGKILL)
+    case.replace_directories(None)
+    case.use(case.server.url("copy"))
+    for node in NODES:
+        subprocess.run([case.cluster.quorate, "backup", "restore", backup, "--copy", "--name", f"n{node}", "--data-dir",
+                        case.cluster.directory / f"n{node}", "--initial-nodes", members], check=True)
+        case.cluster.spawn(node)
+    for verb, option in (("reconcile", "--roll-back"), ("adopt", "--accept-loss")):
+        case.eventually_says("may be the original's", "entity", verb, "accounts", option, "--postgres", original)
+    case.server.sql("COMMENT ON DATABASE copy IS 'quorate copy'")
+    case.eventually_says("reconciled", "entity", "reconcile", "--all", "--roll-back", "--postgres",
+                         case.server.url("copy"))
+    case.require_balances(1)
+    require(case.server.sql(SUM) == str(3 * len(ACCOUNTS)), "the original database has changed")
+
+
 def adopts_the_states_after_the_store_is_lost(case: Case) -> None:
     database = ("--all", "--postgres", case.server.url())
     case.start_with_evicted_accounts(case.server.url())

@@ -1,10 +1,13 @@
 // The requests of `quorate::postgres`.
 #include "runtime/base/random.hpp"
 #include "runtime/durable/database/memory_tables.hpp"
+#include "runtime/durable/database/row_value.hpp"
 #include "tests/postgres/real_postgres.hpp"
 
 #include <algorithm>
 #include <sstream>
+
+#include "postgres/statements.hpp"
 
 namespace quorate::postgres {
 
@@ -27,7 +30,9 @@ std::string describe(database_reply reply) {
     out << "audit " << partition << ':' << x.evicted.count << ',' << x.baseline.count << ','
         << x.baseline.checksum << ',' << x.audited_from.value() << ',' << x.pruned_revision << ' ';
   if (reply.states != 0)
-    out << reply.states << " states, " << reply.states_without_json << " without JSON ";
+    out << reply.states << " states, " << reply.states_without_json << " without JSON, " << reply.states_with_header << " with a header, " << reply.states_with_rows << " with rows ";
+  for (const auto& each : reply.reminders)
+    out << "reminder " << each.key << '@' << each.due_ms << ' ';
   if (const auto& x = reply.binding)
     out << to_string(x->owner.cluster) << ' ' << x->owner.generation << ' ' << x->id << ' '
         << to_string(x->former_cluster) << ' ' << x->former_revision << ' ' << x->pruned_revision
@@ -82,6 +87,8 @@ public:
                           marks(),
                           {{1, {rng_.next(), UINT32_MAX}}}};
     }
+    if (roll < 53)
+      return reminder_query{{0, static_cast<std::uint32_t>(rng_.below(3))}, rng_.below(400), 2};
     export_request out{owner,
                        rng_.chance(95) ? 7U : 8U,
                        session(),
@@ -94,7 +101,7 @@ public:
       out.retention_ms = rng_.chance(30) ? 0 : 3'600'000;
     for (const auto& key : keys_)
       if (const auto written = rng_.between(5, 100); rng_.chance(40))
-        out.rows.push_back({key, written % 7 == 0 ? "" : "s" + std::to_string(written),
+        out.rows.push_back({key, written % 7 == 0 ? "" : value_at(written),
                             revision{written}, revision{written / 5 * 5}, "t/1",
                             rng_.chance(70) ? "{}" : ""});
       else
@@ -103,6 +110,11 @@ public:
   }
 
 private:
+  static shared_bytes value_at(std::uint64_t written) {
+    const auto state = "s" + std::to_string(written);
+    const reminder_list reminders(written % 4 != 0 ? 1 : 0, reminder_after("r", 0, written / 10 * 40, "m"));
+    return written % 3 == 0 ? state : write_row_value(state, {reminders, {written % 5 == 0}});
+  }
   std::uint64_t session() {
     return rng_.below(3) * (UINT64_MAX / 2);
   }
@@ -133,6 +145,34 @@ TEST_F(real_postgres, replies_like_the_tables_of_the_simulators) {
         << "seed " << seed << ", step " << step << ", request " << request.index();
     }
   }
+}
+
+TEST_F(real_postgres, lists_due_reminders_page_by_page_from_the_index) {
+  bind();
+  std::vector<state_row> rows;
+  std::multiset<std::string> due;
+  for (std::uint64_t number = 0; number < 900; ++number) {
+    const auto key = std::string(number % 2 * 600, 'k') + std::to_string(number);
+    rows.push_back({key, write_row_value("s", {{reminder_after("r", 0, number / 30, "m")}}), revision{2}});
+    if (number / 30 <= 1)
+      due.insert(key);
+  }
+  const auto request = export_of(std::move(rows));
+  execute(request);
+  std::multiset<std::string> listed;
+  for (reminder_query query{request.partitions, 1, 7}; listed.empty() || !query.cursor.empty();) {
+    const auto page = execute(query);
+    ASSERT_FALSE(listed.empty() && page.reminders.empty());
+    for (const auto& each : page.reminders)
+      listed.insert(each.key);
+    query.cursor = page.cursor;
+  }
+  EXPECT_EQ(listed, due);
+  auto plan = statements_of("set", reminder_query{request.partitions, 1, 7}).front();
+  plan.sql = "EXPLAIN (FORMAT YAML) " + plan.sql;
+  const auto explained = connection::open(url).value().run({plan}).value();
+  EXPECT_THAT(std::string{explained.front().bytes_at(0, 0)},
+              testing::AllOf(HasSubstr("quorate_reminders_by_time"), testing::Not(HasSubstr("Sort"))));
 }
 
 TEST_F(real_postgres, stores_any_key_and_state) {

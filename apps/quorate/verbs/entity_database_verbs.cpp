@@ -1,6 +1,7 @@
 #include "apps/quorate/verbs/entity_database_verbs.hpp"
 
 #include "quorate/durable/database.hpp"
+#include "quorate/durable/rewrite.hpp"
 #include "apps/quorate/command/options.hpp"
 #include "apps/quorate/command/text.hpp"
 #include "apps/quorate/kv/kv_text.hpp"
@@ -29,11 +30,12 @@ int fail_database_change(call& context, const error& reason) {
 
 /// Changes a set, adds the outcome to `body`, and returns the outcome as text.
 using set_change = result<std::string> (*)(const invocation&, const client&, const std::string& set,
-                                           entity_database&, json_object& body);
+                                           const std::shared_ptr<entity_database>&,
+                                           json_object& body);
 
 /// Reports each set when it is done. A failure doesn't stop the remaining sets.
-int change_all_sets(call& context, const client& store, entity_database& database,
-                    set_change change) {
+int change_all_sets(call& context, const client& store,
+                    const std::shared_ptr<entity_database>& database, set_change change) {
   const auto sets = list_durable_sets(store);
   if (!sets)
     return context.fail(sets.error());
@@ -72,18 +74,19 @@ int change_sets(call& context) {
     return context.fail(cluster.error());
   disable_default_timeout(context);
   if (given.has("all"))
-    return change_all_sets(context, (*cluster)->client(), **database, Change);
+    return change_all_sets(context, (*cluster)->client(), *database, Change);
   json_object body;
   set_bytes_field(body, "set", given.operands[0]);
-  const auto text = Change(given, (*cluster)->client(), given.operands[0], **database, body);
+  const auto text = Change(given, (*cluster)->client(), given.operands[0], *database, body);
   return text ? context.answer("cli-entity-change", std::move(body), *text)
               : fail_database_change(context, text.error());
 }
 
 result<std::string> reconcile_set(const invocation& given, const client& store,
-                                  const std::string& set, entity_database& database,
+                                  const std::string& set,
+                                  const std::shared_ptr<entity_database>& database,
                                   json_object& body) {
-  const auto done = reconcile_durable_set(store, set, database,
+  const auto done = reconcile_durable_set(store, set, *database,
                                           {given.has("roll-back"), given.has("accept-loss")});
   if (!done)
     return done.error();
@@ -114,8 +117,8 @@ result<std::string> reconcile_set(const invocation& given, const client& store,
 }
 
 result<std::string> adopt_set(const invocation& given, const client& store, const std::string& set,
-                              entity_database& database, json_object& body) {
-  const auto done = adopt_durable_set(store, set, database, given.has("accept-loss"));
+                              const std::shared_ptr<entity_database>& database, json_object& body) {
+  const auto done = adopt_durable_set(store, set, *database, given.has("accept-loss"));
   if (!done)
     return done.error();
   body["changed"] = done->changed;
@@ -124,17 +127,47 @@ result<std::string> adopt_set(const invocation& given, const client& store, cons
   body["replaced_states"] = done->replaced_states;
   if (!done->changed)
     return std::string{"nothing to adopt.\n"};
+  for (const auto& [name, count] : {std::pair{"deleted_rows", done->deleted_rows},
+                                    {"deleted_reminders", done->deleted_reminders},
+                                    {"deleted_messages", done->deleted_messages},
+                                    {"closed_questions", done->closed_questions},
+                                    {"outdated_rows", done->outdated_rows},
+                                    {"outdated_reminders", done->outdated_reminders},
+                                    {"outdated_messages", done->outdated_messages},
+                                    {"mixed_entities", done->mixed_entities},
+                                    {"entities_without_rows", done->entities_without_rows}})
+    body[name] = count;
+  auto& mixed = body["mixed_keys"] = json_object::array();
+  for (const auto& key : done->mixed_keys)
+    set_bytes_field(mixed.emplace_back(json_object::object()), "key", key);
   return "adopted " + std::to_string(done->states) + " states, and replaced "
-         + std::to_string(done->replaced_states)
-         + " in the store. Reminders, messages, jobs and idempotency keys that the store lacked are lost. Back up the store and the database now.\n";
+         + std::to_string(done->replaced_states) + " in the store. " + printable(done->losses)
+         + " Back up the store and the database now.\n";
 }
 
 result<std::string> detach_set(const invocation&, const client& store, const std::string& set,
-                               entity_database& database, json_object& body) {
-  if (const auto done = detach_durable_set(store, set, database); !done)
+                               const std::shared_ptr<entity_database>& database,
+                               json_object& body) {
+  if (const auto done = detach_durable_set(store, set, *database); !done)
     return done.error();
   body["changed"] = true;
   return std::string{"detached; restart the hosts without the database.\n"};
+}
+
+result<std::string> evict_reminders(const invocation&, const client& store, const std::string& set,
+                                    const std::shared_ptr<entity_database>& database,
+                                    json_object& body) {
+  rewrite_options options;
+  options.database = database;
+  const auto done = evict_durable_reminders(store, set, options);
+  if (!done)
+    return done.error();
+  body["changed"] = true;
+  body["states"] = done->rewritten;
+  const auto failed = "; " + std::to_string(done->failed)
+                      + " keep their reminders in the store, and 'quorate entity rewrite' says why";
+  return "reminders are evicted from now on. Rewrote " + std::to_string(done->rewritten)
+         + " entities" + (done->failed != 0 ? failed : "") + ".\n";
 }
 
 int print_database_ddl(call& context) {
@@ -193,7 +226,7 @@ void add_entity_database_verbs(verb_table& table) {
      with_connection(
        {database_option(), all,
         with_value("accept-loss", "",
-                   "adopt the states, without the reminders and messages that the store lacks")}),
+                   "adopt the states, without the rows and messages that the store lacks")}),
      change_sets<adopt_set>});
   table.push_back(
     {"entity detach",
@@ -207,6 +240,16 @@ void add_entity_database_verbs(verb_table& table) {
      {{"entity detach orders --postgres postgresql://db/shop", "before a downgrade to 0.4.0"}},
      with_connection({database_option(), all}),
      change_sets<detach_set>});
+  table.push_back(
+    {"entity evict-reminders",
+     "[SET]",
+     0,
+     1,
+     "let a set evict reminders with their states",
+     "For a set that an earlier release has attached (docs/postgres.md). Builds an index, and lets the hosts rewrite the entities that have reminders. Afterwards, no process of release 0.6.0 can join or change the set. After an interruption, repeat the command.",
+     {{"entity evict-reminders --all --postgres postgresql://db/shop", "after the upgrade"}},
+     with_connection({database_option(), all}),
+     change_sets<evict_reminders>});
   table.push_back(
     {"entity ddl",
      "",

@@ -92,14 +92,22 @@ std::string text_of_item(const item_category& category, const durable_item& item
   return out + (item.cause.empty() ? "" : ": " + quote_last_field(item.cause)) + '\n';
 }
 
-/// With a database, the state of a single entity may come from the database.
+/// With a database, the state and the reminders of a single entity may come from the database.
 result<durable_page> read_item_page(call& context, const client& store, durable_item_kind kind,
                                     const std::string& key, const std::string& cursor) {
   const auto& set = context.given().operands[0];
-  if (kind != durable_item_kind::state || key.empty() || !names_database(context))
+  const bool is_state = kind == durable_item_kind::state;
+  if ((!is_state && kind != durable_item_kind::reminder) || key.empty() || !names_database(context))
     return list_durable_items(store, set, kind, key, cursor);
   const auto database = open_database(context);
-  const auto state = database ? read_durable_state(store, set, key, **database) : database.error();
+  if (!database)
+    return database.error();
+  if (!is_state) {
+    auto reminders = read_durable_reminders(store, set, key, **database);
+    return reminders ? result<durable_page>{durable_page{std::move(*reminders)}}
+                     : reminders.error();
+  }
+  const auto state = read_durable_state(store, set, key, **database);
   if (!state)
     return state.error();
   return *state ? durable_page{{**state}} : durable_page{};
@@ -119,7 +127,8 @@ int print_items(call& context, const std::vector<item_category>& categories,
   auto items = json_object::array();
   std::string text;
   bool has_more = false;
-  bool omits_evicted = categories.front().kind == durable_item_kind::state
+  bool omits_evicted = (categories.front().kind == durable_item_kind::state
+                        || categories.front().kind == durable_item_kind::reminder)
                        && (key.empty() || !names_database(context))
                        && has_durable_database(store, context.given().operands[0]).value_or(false);
   for (const auto& category : categories) {
@@ -142,9 +151,10 @@ int print_items(call& context, const std::vector<item_category>& categories,
       }
     } while (!cursor.empty() && count <= *limit);
   }
-  const auto* evicted_advice = key.empty()
-                                 ? "Evicted states aren't listed; query the view quorate_entities."
-                                 : "The state may be evicted; --postgres URL reads it.";
+  const auto*
+    evicted_advice = key.empty()
+                       ? "Evicted entities aren't listed; query the view quorate_entities."
+                       : "The state may be evicted; --postgres URL reads it, and its reminders.";
   if (!key.empty() && items.empty() && text.empty() && omits_evicted)
     return context.fail_with_advice(
       make_error(errc::database_unavailable, "The store has nothing for that entity."),
@@ -353,6 +363,10 @@ int remove_entity_items(call& context) {
   const auto removed = reminder  ? remove_durable_reminder(store, set, key, *reminder)
                        : message ? remove_durable_message(store, set, key, *message)
                                  : remove_durable_entity(store, set, key);
+  if (removed && !reminder && !message && !context.json()
+      && has_durable_database(store, set).value_or(false))
+    context.around().err
+      << "The database keeps the state until a host of the set has exported the removal.\n";
   if (removed)
     return report_entity_change(context, true, "removed.");
   if (removed.error().code == errc::key_absent)
@@ -478,7 +492,7 @@ void add_entity_verbs(verb_table& table) {
      "show a durable entity",
      "Prints the entity's committed state, reminders, undelivered messages, dead letters, unanswered questions and rows, "
      "without activating it. Exits with code 1 if nothing is stored for the key. An evicted "
-     "state needs --postgres.",
+     "entity needs --postgres.",
      {{"entity show accounts ada", "inspect one account"}},
      with_connection({limit, database_option()}),
      show_entity});

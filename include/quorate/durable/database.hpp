@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace quorate {
 
@@ -25,6 +26,12 @@ QUORATE_EXPORT result<std::optional<durable_item>> read_durable_state(const clie
                                                                       const std::string& set,
                                                                       const std::string& key,
                                                                       entity_database& database);
+
+/// Returns the entity's reminders, including those that are evicted with its state.
+QUORATE_EXPORT result<std::vector<durable_item>> read_durable_reminders(const client& store,
+                                                                        const std::string& set,
+                                                                        const std::string& key,
+                                                                        entity_database& database);
 
 /// What `reconcile_durable_set` may do.
 struct reconcile_options {
@@ -63,6 +70,22 @@ struct adoption_outcome {
   std::uint64_t replaced_states = 0;  ///< The states in the store that a row has replaced.
   std::uint32_t lossy_partitions = 0; ///< The partitions in which the database is older than the
                                       ///< store.
+  /// The store's keys of entities that have changed or were erased since the backup.
+  std::uint64_t deleted_rows = 0;
+  std::uint64_t deleted_reminders = 0; ///< Omits the reminders that newer reminders replace.
+  std::uint64_t deleted_messages = 0;  ///< Includes dead letters.
+  std::uint64_t closed_questions = 0;
+  /// The keys that stay, although they are older than their entities' states.
+  std::uint64_t outdated_rows = 0;
+  std::uint64_t outdated_reminders = 0;
+  std::uint64_t outdated_messages = 0;
+  /// The entities that have outdated keys or closed questions, and the first 1,000 of their keys.
+  std::uint64_t mixed_entities = 0;
+  std::vector<std::string> mixed_keys{};
+  /// The entities that had rows, and have none in the store. Known only if the set evicts
+  /// reminders.
+  std::uint64_t entities_without_rows = 0;
+  std::string losses{}; ///< Describes all of this in sentences.
 };
 
 /// Makes a new or restored store continue from the database's states. Errors: `precondition_failed`
@@ -73,9 +96,9 @@ QUORATE_EXPORT result<adoption_outcome> adopt_durable_set(const client& store,
                                                           entity_database& database,
                                                           bool accept_loss);
 
-/// Copies the evicted states into the store, after which hosts need no database. The rows stay.
-/// Errors: `key_absent` as above; `memory_full` if the states don't fit, and the set stays
-/// attached.
+/// Copies the evicted states and reminders into the store, after which hosts need no database. The
+/// rows stay. Errors: `key_absent` as above; `memory_full` if the states don't fit, and the set
+/// stays attached.
 QUORATE_EXPORT result<void> detach_durable_set(const client& store, const std::string& set,
                                                entity_database& database);
 

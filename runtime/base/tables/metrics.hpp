@@ -39,6 +39,7 @@ enum class metric : std::uint8_t {
   durable_evicted_total,
   durable_export_lag_ms,
   durable_exported_total,
+  durable_failover_margin_seconds,
   durable_handler_calls_total,
   durable_handler_ms_total,
   durable_overdue_ms,

@@ -1,7 +1,9 @@
 #include "runtime/durable/database/administration.hpp"
 
+#include "runtime/durable/database/attacher.hpp"
 #include "runtime/durable/database/loader.hpp"
 #include "runtime/durable/database/marks.hpp"
+#include "runtime/kv/internal_keys.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
 #include "runtime/sharding/restriction.hpp"
@@ -34,6 +36,16 @@ error database_administrator::database_changed_error() {
 }
 
 // -- the store ------------------------------------------------------------------------------------
+
+result<std::vector<kv::record>> database_administrator::read_records(
+  const std::vector<kv::txn_step>& queries) const {
+  return sharding::records_in(io_.store(sharding::grouped_read(queries)));
+}
+
+result<kv::range_reply> database_administrator::read_range(kv::range_query query) const {
+  return sharding::to_range_reply(
+    io_.store({kv::store_request{kv::range_request{std::move(query)}}}));
+}
 
 result<database_administrator::snapshot> database_administrator::read() const {
   auto queries = set_editor::queries(set_);
@@ -92,10 +104,9 @@ result<void> database_administrator::write_while_unchanged(
 result<void> database_administrator::visit_states(kv::range_query page,
                                                   const client_side::page_visitor& visit) const {
   page.keys = range_of(keys_, folder::state, {});
-  const auto read_range = [this](const kv::range_request& request) {
-    return sharding::to_range_reply(io_.store({kv::store_request{request}}));
-  };
-  return client_side::for_each_page(read_range, std::move(page), visit);
+  return client_side::for_each_page(
+    [this](const kv::range_request& request) { return read_range(request.query); }, std::move(page),
+    visit);
 }
 
 /// Returns a revision up to which a restored store and the database have the same history. It is at
@@ -122,7 +133,7 @@ result<database_administrator::comparison> database_administrator::compare() con
   auto current = found ? read() : found.error();
   if (!current)
     return current.error();
-  const auto fit = fit_of(*found, io_.cluster, current->editor.database(),
+  const auto fit = fit_of(*found, io_.cluster, current->editor,
                           read_horizon(keys_, current->records));
   return comparison{std::move(*found), std::move(*current), fit};
 }
@@ -145,6 +156,48 @@ result<void> database_administrator::check_idle(const set_binding& binding) {
                     "The cluster " + to_string(binding.owner.cluster)
                       + " has used this database within the last 12 seconds. If that cluster has "
                         "stopped, repeat the command. A copy for tests needs its own database.");
+}
+
+/// A copy for tests looks like the original's replacement, so it may take over only a database
+/// whose owner has declared it a copy.
+result<void> database_administrator::check_own_database(const database_reply& found) const {
+  if (found.is_copy)
+    return {};
+  const auto marker = read_records(
+    {txns::keys_only_query(kv::single_key(std::string{kv::copy_marker_key}))});
+  // The roles of earlier releases may lack access to the marker.
+  if (!marker && marker.error().code != errc::not_authorised)
+    return marker.error();
+  if (!marker || marker->empty())
+    return {};
+  return make_error(
+    errc::precondition_failed,
+    "This cluster is a copy for tests, and the database may be the original's. Restore a dump into a new database, and declare that new database a copy: COMMENT ON DATABASE name IS 'quorate copy'.");
+}
+
+result<void> database_administrator::create_reminder_index() const {
+  const auto reply = io_.database(index_request{});
+  if (!reply)
+    return reply.error();
+  return reply->has_reminder_index ? result<void>{} : missing_index_error();
+}
+
+result<void> database_administrator::evict_reminders() const {
+  const auto current = read_if_matching();
+  if (!current)
+    return current.error();
+  const auto& attached = current->editor.database();
+  auto done = check_level_for_reminders(
+    io_.store({kv::store_request{sharding::feature_level_request()}}));
+  if (done)
+    done = create_reminder_index();
+  if (!done || attached.has_reminders)
+    return done;
+  const auto changed = change(attached, [this](attachment& next, const snapshot& before) {
+    next.has_reminders = true;
+    return attachment_steps(set_, before.records, true);
+  });
+  return changed ? result<void>{} : changed.error();
 }
 
 result<void> database_administrator::bind(const bind_request& request) const {
@@ -170,22 +223,28 @@ result<database_reply> database_administrator::read_page(const std::string& curs
   return page;
 }
 
-result<shared_bytes> database_administrator::read_state(const std::string& key) const {
-  const auto state_key = keys_.key(folder::state, key);
-  const auto records = sharding::records_in(io_.store(
-    sharding::grouped_read({txns::key_value_query(kv::single_key(state_key)),
-                            txns::key_value_query(mark_range(keys_, partition_of(key)))})));
+result<row_value> database_administrator::read_entity(const std::string& key) const {
+  const auto own = reminder_queries(keys_, key);
+  std::vector<kv::txn_step> queries{own.begin(), own.end()};
+  queries.emplace_back(txns::key_value_query(mark_range(keys_, partition_of(key))));
+  const auto records = read_records(queries);
   if (!records)
     return records.error();
-  if (records->empty() || records->front().key == state_key)
-    return records->empty() ? shared_bytes{} : state_in(records->front().value);
+  const auto stored = reminders_among(*records, keys_, key);
+  auto record = read_entity_record(stored.list.value.view()).value_or(entity_record{});
   // A host may write and export a newer state meanwhile, which is as good.
   const state_load load{{}, {}, key, read_marks(keys_, *records), revision{sharding::never}};
+  if (stored.state.mod_revision || load.marks.empty())
+    return row_value{state_in(stored.state.value), std::move(record)};
   const auto current = read_if_matching();
   const auto reply = current ? io_.database(
                        load_request{timeline_of(current->editor.database()), load.marks, {key}})
                              : current.error();
-  return reply ? loaded_state(load, *reply) : reply.error();
+  const auto row = reply ? loaded_state(load, *reply) : reply.error();
+  if (!row)
+    return row.error();
+  add_evicted_reminders(*row, record);
+  return row_value{row->state, std::move(record)};
 }
 
 } // namespace quorate::durable

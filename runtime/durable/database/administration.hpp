@@ -9,6 +9,7 @@
 #include "runtime/client/blocking_range.hpp"
 #include "runtime/client/blocking_retry.hpp"
 #include "runtime/client/store_request.hpp"
+#include "runtime/durable/database/adoption.hpp"
 #include "runtime/durable/database/database_fit.hpp"
 #include "runtime/durable/edits.hpp"
 
@@ -40,14 +41,16 @@ public:
     // nop
   }
 
-  /// Returns an entity's state from the store or the database; empty if the entity has none.
-  result<shared_bytes> read_state(const std::string& key) const;
+  /// Returns an entity's state and record, from the store or the database.
+  result<row_value> read_entity(const std::string& key) const;
   /// Returns a page of all rows, including tombstones. The first page has an empty cursor.
   result<database_reply> read_page(const std::string& cursor) const;
   /// See `reconcile_durable_set`, `adopt_durable_set` and `detach_durable_set`.
   result<reconcile_outcome> reconcile(const reconcile_options& allowed) const;
   result<adoption_outcome> adopt(bool accepts_loss) const;
   result<void> detach() const;
+  /// Lets the hosts evict the reminders of the states that they write from now on.
+  result<void> evict_reminders() const;
 
 private:
   static constexpr std::size_t write_bytes_target = std::size_t{1} << 20;
@@ -73,6 +76,14 @@ private:
     std::vector<std::string> newer_rows;
     std::uint64_t foreign_witnesses = 0;
   };
+  struct adoption_run {
+    snapshot current;
+    revision common{}; ///< Only a newer row changes an entity.
+    bool writes = false;
+    adoption_outcome counts{};
+    kv::txn_block batch{}; ///< The steps that haven't been written.
+    std::size_t batch_bytes = 0;
+  };
   /// Changes an attachment, and returns the further steps of that transaction.
   using transition = std::function<result<kv::txn_block>(attachment&, const snapshot&)>;
 
@@ -80,6 +91,9 @@ private:
   static error not_attached_error();
   static error database_changed_error();
   static result<void> check_idle(const set_binding& binding);
+  result<void> check_own_database(const database_reply& found) const;
+  result<std::vector<kv::record>> read_records(const std::vector<kv::txn_step>& queries) const;
+  result<kv::range_reply> read_range(kv::range_query query) const;
   result<snapshot> read() const;
   result<comparison> compare() const;
   result<snapshot> read_if_matching() const;
@@ -90,6 +104,7 @@ private:
                                      const std::vector<kv::txn_block>& blocks) const;
   result<void> visit_states(kv::range_query page, const client_side::page_visitor& visit) const;
   result<void> bind(const bind_request& request) const;
+  result<void> create_reminder_index() const;
   revision common_revision(const snapshot& current) const;
 
   // -- administration_reconcile.cpp
@@ -101,13 +116,20 @@ private:
   result<void> bind_restored(const snapshot& current, const bind_request& request) const;
 
   // -- administration_adopt.cpp
-  result<void> replace_residents(snapshot& current, revision common, bool writes,
-                                 adoption_outcome& counts) const;
-  result<void> take_over(const snapshot& current, const set_binding& former) const;
-  result<kv::txn_block> restrict_if_unattached(const snapshot& current) const;
+  result<stored_entity> read_stored_entity(const std::string& key) const;
+  result<void> adopt_folder(folder kind, adoption_run& run) const;
+  result<void> adopt_entity(folder kind, const state_row& row, adoption_run& run) const;
+  result<void> write_adopted(adoption_run& run) const;
+  result<void> erase_in_batches(kv::key_range keys, adoption_run& run) const;
+  result<std::vector<std::string>> recorded_tables() const;
+  result<void> take_over(const snapshot& current, const set_binding& former,
+                         bool has_reminders) const;
+  result<kv::txn_block> restrict_for_adoption(const snapshot& current, bool has_reminders) const;
 
   // -- administration_detach.cpp
   result<void> copy_into_store(const snapshot& current) const;
+  result<kv::txn> plan_copy(const snapshot& current,
+                            const std::vector<const state_row*>& rows) const;
   result<void> check_free_memory() const;
   result<void> delete_tombstones(const snapshot& current) const;
 

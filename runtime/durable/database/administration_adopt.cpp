@@ -1,13 +1,22 @@
 // The part of `database_administrator` that makes a store continue from the database's states.
 #include "runtime/base/random.hpp"
 #include "runtime/durable/database/administration.hpp"
+#include "runtime/durable/database/attacher.hpp"
 #include "runtime/durable/database/marks.hpp"
+#include "runtime/durable/group_commit.hpp"
+#include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
-#include "runtime/sharding/restriction.hpp"
+
+#include <array>
 
 namespace quorate::durable {
 
 namespace {
+
+/// An entity is handled with the first of these folders in which it has a key. A folder precedes
+/// those that an adoption may empty without it, so no entity is handled twice.
+constexpr std::array adopted_folders{folder::state, folder::open, folder::inbox,
+                                     folder::dead,  folder::rows, folder::reminders};
 
 error unconfirmed_adoption_error(const adoption_outcome& planned) {
   const auto behind = "The database also lacks evicted states of "
@@ -16,9 +25,8 @@ error unconfirmed_adoption_error(const adoption_outcome& planned) {
     errc::precondition_failed,
     "The adoption would take over " + std::to_string(planned.states) + " states from the database, "
       + std::to_string(planned.replaced_states) + " of which replace other states in the store. "
-      + (planned.lossy_partitions != 0 ? behind : "")
-      + "It loses unexported changes, and all reminders, expiries, messages, jobs and idempotency keys that the store lacks. Those in a restored store may repeat work. "
-        "States may be from different moments, and earlier backups no longer fit the database. To continue, dump the database, and accept the loss.");
+      + (planned.lossy_partitions != 0 ? behind : "") + planned.losses
+      + " Earlier backups no longer fit the database afterwards. To continue, dump the database, and accept the loss.");
 }
 
 } // namespace
@@ -31,7 +39,9 @@ result<adoption_outcome> database_administrator::adopt(bool accepts_loss) const 
     return adoption_outcome{};
   if (compared->fit == database_fit::missing || compared->fit == database_fit::outdated)
     return make_error(errc::precondition_failed, fit_error(compared->fit, set_).message);
-  auto& current = compared->store;
+  if (const auto own = check_own_database(compared->found); !own)
+    return own.error();
+  const auto& current = compared->store;
   const auto attached = current.editor.database();
   const auto binding = compared->found.binding.value_or(set_binding{});
   const bool is_repetition = binding.owner.cluster == io_.cluster
@@ -39,10 +49,14 @@ result<adoption_outcome> database_administrator::adopt(bool accepts_loss) const 
                              && !binding.former_cluster && !binding.newest_revision;
   if (const auto idle = check_idle(binding); !idle && compared->found.binding && !is_repetition)
     return idle.error();
-  const auto restriction = restrict_if_unattached(current);
-  const auto rows = restriction ? io_.database(audit_request{current.marks}) : restriction.error();
+  const auto rows = io_.database(audit_request{current.marks});
   if (!rows)
     return rows.error();
+  const bool has_reminders = attached.has_reminders || rows->states_with_header != 0;
+  const auto restriction = restrict_for_adoption(current, has_reminders);
+  const auto tables = restriction ? recorded_tables() : restriction.error();
+  if (!tables)
+    return tables.error();
   const bool is_related = attached.uses_database()
                           && (binding.id == attached.id
                               || (!compared->found.binding && !rows->marks.empty()));
@@ -50,71 +64,177 @@ result<adoption_outcome> database_administrator::adopt(bool accepts_loss) const 
     return make_error(
       errc::precondition_failed,
       "The store has evicted states to another database, or before an earlier adoption. Check the URL, or adopt this database's states into a new store.");
-  adoption_outcome out{true, rows->states};
-  out.lossy_partitions = static_cast<std::uint32_t>(
-    partitions_of(missing_marks(current.marks, rows->marks)).size());
   const auto common = is_repetition ? adopted_revision
                       : is_related  ? common_revision(current)
                                     : revision{};
-  auto done = replace_residents(current, common, accepts_loss, out);
+  adoption_run run{current, common, accepts_loss, {true, rows->states}};
+  auto& out = run.counts;
+  out.lossy_partitions = static_cast<std::uint32_t>(
+    partitions_of(missing_marks(current.marks, rows->marks)).size());
+  out.entities_without_rows = rows->states_with_rows;
+  auto done = accepts_loss && has_reminders ? create_reminder_index() : result<void>{};
+  for (const auto kind : adopted_folders)
+    done = done ? adopt_folder(kind, run) : done;
+  out.losses = describe_losses(out, *tables);
   if (done)
-    done = accepts_loss ? take_over(current, binding) : unconfirmed_adoption_error(out);
-  return done ? result<adoption_outcome>{out} : done.error();
+    done = accepts_loss ? take_over(run.current, binding, has_reminders)
+                        : unconfirmed_adoption_error(out);
+  if (done)
+    return out;
+  auto failure = done.error();
+  if (accepts_loss && out.mixed_entities != 0) // A repeated command skips the adopted entities.
+    failure.message += " So far: " + out.losses;
+  return failure;
 }
 
-result<kv::txn_block> database_administrator::restrict_if_unattached(
-  const snapshot& current) const {
-  if (current.editor.database().uses_database())
+result<kv::txn_block> database_administrator::restrict_for_adoption(const snapshot& current,
+                                                                    bool has_reminders) const {
+  if (const auto& attached = current.editor.database();
+      attached.uses_database() && attached.has_reminders == has_reminders)
     return kv::txn_block{};
-  auto out = sharding::restrict_set(sharding::shard_keys{set_}, current.records);
+  auto out = attachment_steps(set_, current.records, has_reminders);
   if (!out)
     return make_error(out.error().code,
                       out.error().message + " Start the set's hosts with the database first.");
   return out;
 }
 
-/// A row replaces a resident state, unless the row belongs to the `common` history.
-result<void> database_administrator::replace_residents(snapshot& current, revision common,
-                                                       bool writes,
-                                                       adoption_outcome& counts) const {
-  constexpr std::uint64_t page_keys_max = 100; // A transaction has at most 128 steps.
-  kv::range_query page;
-  page.limit = page_keys_max;
-  return visit_states(page, [&](const kv::range_reply& states) -> result<void> {
-    load_request request;
-    std::map<std::string, shared_bytes> stored;
-    for (const auto& record : states.range.records) {
-      request.keys.push_back(keys_.entity_of(folder::state, record.key).value_or(""));
-      stored[request.keys.back()] = record.value;
-    }
-    const auto found = io_.database(request);
-    if (!found)
-      return found.error();
-    for (auto next = found->rows.begin(); next != found->rows.end();) {
-      kv::txn_block block;
-      for (std::size_t bytes = 0; next != found->rows.end() && bytes < write_bytes_target; ++next) {
-        const auto state = next->state.empty() ? shared_bytes::copy_of(tombstone) : next->state;
-        if (next->modified <= common || stored[next->key] == state)
-          continue;
-        bytes += next->key.size() + state.size();
-        block.then.push_back(txns::put(keys_.key(folder::state, next->key), state));
-      }
-      counts.replaced_states += block.then.size();
-      if (!writes || block.then.empty())
-        continue;
-      auto changed = change(current.editor.database(),
-                            [&](attachment&, const snapshot&) { return block; });
-      if (!changed)
-        return changed.error();
-      current = std::move(*changed);
-    }
-    return {};
-  });
+result<std::vector<std::string>> database_administrator::recorded_tables() const {
+  const auto records = read_records({txns::keys_only_query(kv::prefix_range(keys_.table({})))});
+  if (!records)
+    return records.error();
+  std::vector<std::string> out;
+  for (const auto& record : *records)
+    if (auto name = keys_.table_of(record.key))
+      out.push_back(std::move(*name));
+  return out;
 }
 
+// -- the entities in the store --------------------------------------------------------------------
+
+/// Compares each entity that has a key in the folder with its row.
+result<void> database_administrator::adopt_folder(folder kind, adoption_run& run) const {
+  constexpr std::uint64_t page_keys_max = 100;
+  auto query = txns::keys_only_query(range_of(keys_, kind, {}));
+  query.limit = page_keys_max;
+  for (;;) {
+    const auto page = read_range(query);
+    if (!page || page->range.records.empty())
+      return page ? result<void>{} : page.error();
+    load_request request;
+    for (const auto& record : page->range.records) {
+      query.keys.from = record.key + '\0';
+      const auto key = keys_.entity_of(kind, record.key);
+      if (!key)
+        continue;
+      query.keys.from = range_of(keys_, kind, *key).to;
+      if (request.keys.empty() || request.keys.back() != *key)
+        request.keys.push_back(*key);
+    }
+    const auto found = io_.database(std::move(request));
+    if (!found)
+      return found.error();
+    for (const auto& row : found->rows)
+      if (auto adopted = adopt_entity(kind, row, run); !adopted)
+        return adopted;
+    if (auto written = write_adopted(run); !written)
+      return written;
+  }
+}
+
+result<stored_entity> database_administrator::read_stored_entity(const std::string& key) const {
+  const auto own = reminder_queries(keys_, key);
+  kv::txn_block reads{{}, {own.begin(), own.end()}, {}};
+  reads.then.emplace_back(txns::keys_only_query(kv::single_key(keys_.asker(key))));
+  const auto first_count = reads.then.size();
+  for (const auto kind : adopted_folders) {
+    auto query = txns::keys_only_query(range_of(keys_, kind, key));
+    query.count_only = true;
+    reads.then.emplace_back(std::move(query));
+  }
+  const auto reply = io_.store(
+    {kv::store_request{kv::txn_read_request{txns::single_block_txn(std::move(reads))}}});
+  const auto records = sharding::records_in(reply);
+  if (!records)
+    return records.error();
+  const auto stored = reminders_among(*records, keys_, key);
+  const auto& steps = std::get<kv::txn_read_reply>(*reply).results.blocks.at(0).steps;
+  stored_entity out{key, stored.state.value, stored.list.value,
+                    sharding::first_record_of(steps.at(first_count - 1)) != nullptr};
+  for (std::size_t index = 0; index < adopted_folders.size(); ++index)
+    if (const auto count = std::get<kv::range_result>(steps.at(first_count + index)).count)
+      out.key_counts[adopted_folders.at(index)] = count;
+  return out;
+}
+
+result<void> database_administrator::adopt_entity(folder kind, const state_row& row,
+                                                  adoption_run& run) const {
+  constexpr std::size_t batch_steps_target = 100; // A transaction has at most 128 steps.
+  const auto header = read_row_header(row.state.view());
+  const bool has_rows = header && header->has_rows;
+  const bool is_newer = row.modified > run.common;
+  if (!is_newer && !has_rows)
+    return {};
+  const auto stored = read_stored_entity(row.key);
+  const auto newer = stored ? read_row_value(row.state) : stored.error();
+  if (!newer)
+    return newer.error();
+  if (kind != *std::find_if(adopted_folders.begin(), adopted_folders.end(), [&](folder x) {
+        return x == kind || stored->count(x) != 0;
+      }))
+    return {};
+  if (has_rows && stored->count(folder::rows) != 0 && run.counts.entities_without_rows != 0)
+    --run.counts.entities_without_rows;
+  const auto plan = is_newer ? plan_adoption(keys_, *stored, *newer, run.counts)
+                             : entity_adoption{};
+  if (!run.writes)
+    return {};
+  for (const auto& range : plan.erased_first)
+    if (auto erased = erase_in_batches(range, run); !erased)
+      return erased;
+  run.batch.then.insert(run.batch.then.end(), plan.steps.begin(), plan.steps.end());
+  run.batch_bytes += 8 * row.key.size() + row.state.size() + stored->record.size();
+  if (!plan.erases_rows && run.batch.then.size() < batch_steps_target
+      && run.batch_bytes < write_bytes_target)
+    return {};
+  const auto written = write_adopted(run);
+  return written && plan.erases_rows ? erase_in_batches(range_of(keys_, folder::rows, row.key), run)
+                                     : written;
+}
+
+/// Writes the control record too, so that running hosts load the entities again.
+result<void> database_administrator::write_adopted(adoption_run& run) const {
+  run.batch_bytes = 0;
+  if (run.batch.then.empty())
+    return {};
+  auto changed = change(
+    run.current.editor.database(),
+    [block = std::exchange(run.batch, {})](attachment&, const snapshot&) { return block; });
+  if (!changed)
+    return changed.error();
+  run.current = std::move(*changed);
+  return {};
+}
+
+result<void> database_administrator::erase_in_batches(kv::key_range keys, adoption_run& run) const {
+  auto query = txns::keys_only_query(std::move(keys));
+  query.limit = batch_erased_rows_max;
+  for (;;) {
+    const auto page = read_range(query);
+    if (!page || page->range.records.empty())
+      return page ? result<void>{} : page.error();
+    const auto end = page->range.records.back().key + '\0';
+    run.batch.then.emplace_back(kv::erase_step{{std::exchange(query.keys.from, end), end}});
+    if (auto written = write_adopted(run); !written)
+      return written;
+  }
+}
+
+// -- the attachment -------------------------------------------------------------------------------
+
 /// Binds the database to a new timeline, and then attaches it with a mark in every partition.
-result<void> database_administrator::take_over(const snapshot& current,
-                                               const set_binding& former) const {
+result<void> database_administrator::take_over(const snapshot& current, const set_binding& former,
+                                               bool has_reminders) const {
   const auto& attached = current.editor.database();
   const timeline owner{io_.cluster, std::max(former.owner.generation, attached.generation) + 1};
   base::random rng{former.id ^ io_.cluster.high ^ current.at.value};
@@ -130,8 +250,13 @@ result<void> database_administrator::take_over(const snapshot& current,
   if (const auto missing = missing_marks(request.assumed, rows->marks); !missing.empty())
     return database_behind_error(partitions_of(missing).size());
   const auto changed = change(attached, [&](attachment& next, const snapshot& before) {
-    next = {attachment_phase::attached, owner.cluster, owner.generation, request.binding.id};
-    auto block = restrict_if_unattached(before);
+    next = {attachment_phase::attached,
+            owner.cluster,
+            owner.generation,
+            request.binding.id,
+            0,
+            has_reminders};
+    auto block = restrict_for_adoption(before, has_reminders);
     for (std::uint32_t partition = 0; block && partition < partition_count; ++partition) {
       const auto added = rows->audits[partition].evicted - evicted_digest(before.marks, partition);
       block->then.push_back(

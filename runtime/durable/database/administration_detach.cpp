@@ -10,6 +10,7 @@ namespace {
 
 /// A detachment leaves the rest of the store's memory to running services.
 constexpr std::uint32_t detach_memory_percent_max = 90;
+constexpr std::size_t copied_rows_max = txns::grouped_blocks_max / 2;
 
 } // namespace
 
@@ -38,7 +39,8 @@ result<void> database_administrator::detach() const {
     }
     current = change(attached, [this](attachment& next, const snapshot&) {
       next.phase = attachment_phase::cleaning;
-      return kv::txn_block{{}, {kv::erase_step{mark_range(keys_)}}, {}};
+      return kv::txn_block{
+        {}, {kv::erase_step{mark_range(keys_)}, txns::erase(reminders_since_key(keys_))}, {}};
     });
   }
   if (const auto cleaned = current ? delete_tombstones(*current) : current.error(); !cleaned)
@@ -72,24 +74,51 @@ result<void> database_administrator::copy_into_store(const snapshot& current) co
     if (!page)
       return page.error();
     for (auto next = page->rows.begin(); next != page->rows.end();) {
-      std::vector<kv::txn_block> blocks;
+      std::vector<const state_row*> batch;
       for (std::size_t bytes = 0;
-           next != page->rows.end() && blocks.size() < txns::grouped_blocks_max
-           && bytes < write_bytes_target;
-           ++next) {
-        if (next->state.empty() || evicted_partitions.count(partition_of(next->key)) == 0)
-          continue;
-        const auto key = keys_.key(folder::state, next->key);
-        bytes += key.size() + next->state.size();
-        blocks.push_back({{txns::key_absent(key)}, {txns::put(key, next->state)}, {}});
-      }
+           next != page->rows.end() && batch.size() < copied_rows_max && bytes < write_bytes_target;
+           ++next)
+        if (!next->state.empty() && evicted_partitions.count(partition_of(next->key)) != 0) {
+          bytes += 6 * next->key.size() + next->state.size(); // Two ranges and two puts have keys.
+          batch.push_back(&*next);
+        }
       const auto fits = check_free_memory();
-      if (const auto written = fits ? write_while_unchanged(current, blocks) : fits; !written)
+      const auto plan = [&](const snapshot& before) { return plan_copy(before, batch); };
+      if (const auto written = fits ? write_in_epoch(current.editor.database().epoch, plan) : fits;
+          !written)
         return written.error();
     }
     if (cursor = std::move(page->cursor); cursor.empty())
       return {};
   }
+}
+
+/// The conditions also cover the reminders: a host writes them with the state, and an operator with
+/// the control record.
+result<kv::txn> database_administrator::plan_copy(const snapshot& current,
+                                                  const std::vector<const state_row*>& rows) const {
+  std::vector<kv::txn_step> queries;
+  for (const auto* row : rows)
+    if (read_row_header(row->state.view()))
+      queries.emplace_back(txns::key_value_query(range_of(keys_, folder::reminders, row->key)));
+  const auto lists = queries.empty() ? std::vector<kv::record>{} : read_records(queries);
+  if (!lists)
+    return lists.error();
+  std::vector<kv::txn_block> blocks;
+  for (const auto* row : rows) {
+    const auto value = read_row_value(row->state);
+    auto record = value
+                    ? read_entity_record(reminders_among(*lists, keys_, row->key).list.value.view())
+                    : value.error();
+    if (!record)
+      return record.error();
+    const auto key = keys_.key(folder::state, row->key);
+    blocks.push_back({{txns::key_absent(key)}, {txns::put(key, value->state)}, {}});
+    if (add_evicted_reminders(*value, *record))
+      blocks.back().then.push_back(txns::put(keys_.key(folder::reminders, row->key),
+                                             write_entity_record(record->reminders, {})));
+  }
+  return txns::grouped_txn({{current.editor.is_control_unchanged()}, {}, {}}, std::move(blocks));
 }
 
 result<void> database_administrator::check_free_memory() const {

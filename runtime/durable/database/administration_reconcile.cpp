@@ -112,6 +112,11 @@ result<database_administrator::audit_result> database_administrator::audit(
 result<bind_request> database_administrator::plan_binding(const comparison& compared,
                                                           const reconcile_options& allowed) const {
   const auto& attached = compared.store.editor.database();
+  if (!attached.uses_database() && compared.fit == database_fit::foreign)
+    return make_error(
+      errc::precondition_failed,
+      "The database has the set '" + set_
+        + "', but the store has never attached it: the set is younger than the backup, or belongs to another cluster. In the first case, keep its states with 'quorate entity adopt', or delete its rows as after a detachment.");
   if (!attached.uses_database())
     return not_attached_error();
   if (compared.fit == database_fit::foreign)
@@ -126,6 +131,8 @@ result<bind_request> database_administrator::plan_binding(const comparison& comp
                    compared.store.at};
   if (compared.fit != database_fit::newer)
     return out;
+  if (const auto own = check_own_database(compared.found); !own)
+    return own.error();
   const auto target = common_revision(compared.store);
   const bool has_same_cluster = binding.owner.cluster == io_.cluster;
   if (const auto possible = check_rollback(binding, attached, target, allowed.accept_loss);
@@ -158,8 +165,7 @@ result<void> database_administrator::outdate_rows(const snapshot& current,
                                                   const std::vector<std::string>& entities) const {
   for (const auto& entity : entities) {
     const auto key = keys_.key(folder::state, entity);
-    const auto stored = sharding::records_in(
-      io_.store(sharding::grouped_read({txns::key_value_query(kv::single_key(key))})));
+    const auto stored = read_records({txns::key_value_query(kv::single_key(key))});
     if (!stored)
       return stored.error();
     for (const auto& state : *stored)

@@ -9,6 +9,33 @@
 
 namespace quorate::durable {
 
+result<kv::txn_block> attachment_steps(const std::string& set,
+                                       const std::vector<kv::record>& records, bool has_reminders) {
+  using sharding::restriction;
+  auto out = sharding::restrict_set(sharding::shard_keys{set}, records,
+                                    has_reminders ? restriction::evicted_reminders
+                                                  : restriction::database);
+  if (out && has_reminders)
+    out->then.push_back(txns::put(reminders_since_key(set_keys{set}), {}));
+  return out;
+}
+
+result<void> check_level_for_reminders(const store_response& reply) {
+  const auto* page = sharding::reply_in<kv::queue_list_reply>(reply);
+  if (page == nullptr)
+    return sharding::failure_of(reply);
+  if (page->feature_level < evicted_reminders_feature_level)
+    return make_error(errc::feature_level_too_low,
+                      "Evicting reminders needs feature level 8; upgrade all members to 0.7.0.");
+  return {};
+}
+
+error missing_index_error() {
+  return make_error(errc::precondition_failed,
+                    "The index quorate_reminders_by_time is missing, and only the owner of the "
+                    "tables can create it, with the script of 'quorate entity ddl'.");
+}
+
 // -- checking -------------------------------------------------------------------------------------
 
 std::uint64_t attacher::due_ms() const noexcept {
@@ -45,14 +72,13 @@ void attacher::on_records(const result<database_reply>& found, const store_respo
   if (!editor || editor->database().epoch != epoch_ || context_.attached.epoch != epoch_)
     return end_attempt(editor ? error{} : editor.error());
   if (found)
-    fit_ = fit_of(*found, context_.options.cluster, context_.attached,
-                  read_horizon(context_.keys, *records));
+    fit_ = fit_of(*found, context_.options.cluster, *editor, read_horizon(context_.keys, *records));
   const auto states = range_of(context_.keys, folder::state, {});
   context_.access = allowed_access(
     std::any_of(records->begin(), records->end(),
                 [&](const kv::record& x) { return kv::in_range(states, x.key); }));
   if (found && fit_ == database_fit::unused)
-    return bind(*editor, *records);
+    return attach({*editor, *records});
   end_attempt(found ? fit_error(*fit_, context_.set) : found.error());
 }
 
@@ -82,28 +108,61 @@ void attacher::end_attempt(const error& failure) {
 
 // -- attaching ------------------------------------------------------------------------------------
 
-void attacher::bind(const set_editor& editor, const std::vector<kv::record>& records) {
-  const auto restriction = sharding::restrict_set(sharding::shard_keys{context_.set}, records);
-  if (!restriction)
-    return end_attempt(restriction.error());
+/// The set evicts reminders, unless a process, the feature level or the database forbids it.
+void attacher::attach(const pending_attachment& next) {
+  if (const auto allowed = attachment_steps(context_.set, next.records, false); !allowed)
+    return end_attempt(allowed.error());
+  if (const auto allowed = attachment_steps(context_.set, next.records, true); !allowed)
+    return bind_without_reminders(next, allowed.error());
+  context_.send(sharding::request{kv::store_request{sharding::feature_level_request()}},
+                [this, next](const store_response& reply) {
+                  if (const auto allowed = check_level_for_reminders(reply))
+                    prepare_reminders(next);
+                  else if (sharding::is_transient(allowed.error().code))
+                    end_attempt(allowed.error());
+                  else
+                    bind_without_reminders(next, allowed.error());
+                });
+}
+
+void attacher::prepare_reminders(const pending_attachment& next) {
+  context_.send(index_request{}, [this, next](const result<database_reply>& reply) {
+    if (!reply)
+      end_attempt(reply.error());
+    else if (reply->has_reminder_index)
+      bind(next, true);
+    else
+      bind_without_reminders(next, missing_index_error());
+  });
+}
+
+void attacher::bind_without_reminders(const pending_attachment& next, const error& cause) {
+  context_.report("Reminders stay in the store until 'quorate entity evict-reminders' has run",
+                  cause);
+  bind(next, false);
+}
+
+void attacher::bind(const pending_attachment& next, bool has_reminders) {
   context_.send(
-    bind_request{{}, {{context_.options.cluster, editor.database().generation}, rng_.next()}},
-    [this, editor, block = *restriction](const result<database_reply>& bound) {
-      on_bound(editor, block, bound);
-    });
+    bind_request{{}, {{context_.options.cluster, next.editor.database().generation}, rng_.next()}},
+    [this, editor = next.editor, has_reminders,
+     block = attachment_steps(context_.set, next.records, has_reminders).value()](
+      const result<database_reply>& bound) { on_bound(editor, block, has_reminders, bound); });
 }
 
 void attacher::on_bound(const set_editor& editor, const kv::txn_block& restriction,
-                        const result<database_reply>& reply) {
+                        bool has_reminders, const result<database_reply>& reply) {
   if (!reply)
     return end_attempt(reply.error());
   auto next = editor.database();
   // The database has changed since the check. The next attempt finds the cause.
-  if (!reply->binding || fit_of(*reply, context_.options.cluster, next, {}) != database_fit::unused)
+  if (!reply->binding
+      || fit_of(*reply, context_.options.cluster, editor, {}) != database_fit::unused)
     return end_attempt({});
   next.phase = attachment_phase::attached;
   next.cluster = context_.options.cluster;
   next.id = reply->binding->id;
+  next.has_reminders = has_reminders;
   context_.send(sharding::request{kv::change{editor.set_database(next, restriction)}},
                 [this](const store_response& written) {
                   const auto succeeded = sharding::has_succeeded(written);

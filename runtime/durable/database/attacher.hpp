@@ -14,6 +14,18 @@
 
 namespace quorate::durable {
 
+/// Returns the conditions and steps that precede an attachment: they keep out the processes that
+/// don't support it. `records` are those of `sharding::restriction_queries`.
+result<kv::txn_block> attachment_steps(const std::string& set,
+                                       const std::vector<kv::record>& records, bool has_reminders);
+
+/// Checks the reply to a `sharding::feature_level_request`. Errors: `feature_level_too_low`, and
+/// those of the request.
+result<void> check_level_for_reminders(const store_response& reply);
+
+/// Returns the error for a database that has replied to an `index_request` without the index.
+error missing_index_error();
+
 class attacher {
 public:
   attacher(database_context& context, base::random rng) : context_(context), rng_(rng) {
@@ -34,11 +46,20 @@ public:
   }
 
 private:
+  /// The store as the attempt has read it.
+  struct pending_attachment {
+    set_editor editor;
+    std::vector<kv::record> records;
+  };
+
   void on_binding(const result<database_reply>& found);
   void on_records(const result<database_reply>& found, const store_response& reply);
   database_access allowed_access(bool has_states) const;
-  void bind(const set_editor& editor, const std::vector<kv::record>& records);
-  void on_bound(const set_editor& editor, const kv::txn_block& restriction,
+  void attach(const pending_attachment& next);
+  void prepare_reminders(const pending_attachment& next);
+  void bind_without_reminders(const pending_attachment& next, const error& cause);
+  void bind(const pending_attachment& next, bool has_reminders);
+  void on_bound(const set_editor& editor, const kv::txn_block& restriction, bool has_reminders,
                 const result<database_reply>& reply);
   void end_attempt(const error& failure);
 

@@ -1,4 +1,5 @@
-// The options, the state and the output that the exporter, the loader and the attacher share.
+// The options, the state and the output that the exporter, the loader, the poller and the attacher
+// share.
 //
 // Thread safety: not thread-safe.
 #pragma once
@@ -25,7 +26,8 @@ struct database_options {
   /// The interval at which an idle exporter checks that the database still has its exports.
   std::uint64_t check_interval_ms = 5'000;
   std::uint64_t load_timeout_ms = 3'000;
-  std::size_t batch_keys_max = 1'000; ///< A store transaction has at most 1,024 steps.
+  std::size_t batch_keys_max = 1'000;      ///< A store transaction has at most 1,024 steps.
+  std::uint64_t poll_interval_ms = 15'000; ///< See `reminder_poller`.
 };
 
 struct database_counts {
@@ -34,6 +36,8 @@ struct database_counts {
   std::uint64_t exported_total = 0;
   std::uint64_t loads_total = 0;
   std::uint64_t export_lag_ms = 0; ///< The age of the oldest unexported change.
+  /// How long states are idle before their eviction. Below `evict_after_ms` during early evictions.
+  std::uint64_t failover_margin_ms = 0;
   std::uint64_t refused_partitions = 0;
   std::uint64_t refused_rows = 0;
   std::uint64_t unexported = 0;
@@ -63,8 +67,11 @@ public:
     // nop
   }
 
+  const instant& now() const noexcept {
+    return clock_.now();
+  }
   std::uint64_t now_ms() const noexcept {
-    return clock_.now().steady_ms;
+    return now().steady_ms;
   }
 
   void send(sharding::request request, std::function<void(const store_response&)> then);

@@ -19,7 +19,8 @@ database_fit unattached_fit(const database_reply& found, const timeline& next) {
 } // namespace
 
 database_fit fit_of(const database_reply& found, const fingerprint& cluster,
-                    const attachment& attached, revision horizon) {
+                    const set_editor& store, revision horizon) {
+  const auto& attached = store.database();
   if (attached.phase == attachment_phase::cleaning)
     return database_fit::outdated;
   if (attached.phase == attachment_phase::none)
@@ -33,6 +34,10 @@ database_fit fit_of(const database_reply& found, const fingerprint& cluster,
     return database_fit::newer;
   if (binding->owner.cluster != attached.cluster || binding->owner.generation < attached.generation)
     return database_fit::foreign;
+  // Only release 0.5.0 rolls back without writing the horizon. It leaves the newest revision of the
+  // discarded history, which precedes the control record of the restored store.
+  if (!horizon && binding->former_cluster)
+    horizon = store.control_revision();
   const bool has_newer_rows = binding->newest_revision > horizon
                               && !mutated(mutant::database_older_store_unnoticed);
   return has_newer_rows || binding->owner.generation > attached.generation ? database_fit::newer
@@ -59,11 +64,11 @@ error fit_error(database_fit fit, const std::string& set) {
   case database_fit::newer:
     return refuse(
       "The store has been restored or recovered, so the database of " + name
-      + " may be newer than the store. Run 'quorate entity reconcile --roll-back', or keep the newer states with 'quorate entity adopt'; both take the set's name or --all");
+      + " may be newer than the store. A copy for tests needs its own database, and must never get the original's URL. If this cluster replaces the original, run 'quorate entity reconcile --roll-back', or keep the newer states with 'quorate entity adopt'; both take the set's name or --all");
   case database_fit::foreign:
     return refuse(
       "The database has " + name
-      + " from another cluster or attachment. Check its URL and schema. If the store was lost, restore its backup, or keep the database's states with 'quorate entity adopt'");
+      + " from another cluster or attachment. Check its URL and schema; a copy for tests needs its own database. If that cluster is lost, restore a backup that has the set, or keep the database's states with 'quorate entity adopt'");
   }
   return {};
 }

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "runtime/durable/database/entity_database.hpp"
-#include "runtime/durable/records.hpp"
+#include "runtime/durable/edits.hpp"
 
 #include <cstdint>
 #include <string>
@@ -27,7 +27,7 @@ inline timeline timeline_of(const attachment& attached) noexcept {
 /// `found` is the reply to a `binding_query`. The store of `cluster` must have been read
 /// afterwards.
 database_fit fit_of(const database_reply& found, const fingerprint& cluster,
-                    const attachment& attached, revision horizon);
+                    const set_editor& store, revision horizon);
 
 /// Returns the cause and the remedy as `database_unavailable`; no error for `matching` and
 /// `unused`.

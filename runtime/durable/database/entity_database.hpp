@@ -75,7 +75,7 @@ struct timeline {
 
 struct state_row {
   std::string key;
-  shared_bytes state; ///< Empty: a tombstone.
+  shared_bytes state; ///< See row_value.hpp. Empty: a tombstone.
   revision modified{};
   // Only exports have the remaining members.
   /// The creation of the state's key. An older row has been evicted, so a backup may need that row.
@@ -171,8 +171,24 @@ struct bind_request {
   std::optional<std::uint64_t> audited_witnesses{};
 };
 
+/// Lists a page of the rows with a reminder that is due by `until_ms`, the earliest first.
+struct reminder_query {
+  std::set<std::uint32_t> partitions{};
+  std::uint64_t until_ms = 0;
+  std::uint64_t limit = 0;
+  std::string cursor{}; ///< Empty for the first page.
+};
+
+/// Creates the index for a `reminder_query`, unless the role may not. New tables have that index.
+struct index_request {};
+
 using database_request = std::variant<load_request, export_request, binding_query, audit_request,
-                                      bind_request>;
+                                      bind_request, reminder_query, index_request>;
+
+struct listed_reminder {
+  std::uint64_t due_ms = 0; ///< The earliest due time of the entity's reminders.
+  std::string key;
+};
 
 struct row_version {
   revision modified{};
@@ -199,6 +215,9 @@ struct database_reply {
   reached_sequences marks{};
   std::string cursor{}; ///< The cursor of the next page; empty after the last page.
 
+  std::vector<listed_reminder> reminders{};
+  bool has_reminder_index = false;
+
   std::set<std::uint32_t> accepted{};
   /// By key: the exported rows as they were sent, and the `keys_to_verify` as they are stored. An
   /// audit has the revisions of the rows up to `as_of` that are newer than their states in the
@@ -210,10 +229,13 @@ struct database_reply {
 
   std::optional<set_binding> binding{};
   bool has_rows = false;
+  bool is_copy = false; ///< The database's owner has declared it a copy for tests.
 
   std::map<std::uint32_t, partition_audit> audits{};
   std::uint64_t states = 0; ///< The audit's count of the rows in the view.
   std::uint64_t states_without_json = 0;
+  std::uint64_t states_with_header = 0; ///< See `row_header`.
+  std::uint64_t states_with_rows = 0;   ///< Likewise.
   /// A checksum of the witnesses that don't belong to the audit's `next_owner`, or to the owner in
   /// a `bind_request`. Zero if there are none.
   std::uint64_t foreign_witnesses = 0;

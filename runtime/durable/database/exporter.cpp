@@ -15,10 +15,10 @@ constexpr std::array unexported_stages{resident_stage::changed, resident_stage::
 
 } // namespace
 
-exporter::exporter(database_context& context, base::random rng, use_lookup last_use_ms)
+exporter::exporter(database_context& context, base::random rng, callbacks host)
   : context_(context),
     rng_(rng),
-    last_use_ms_(std::move(last_use_ms)),
+    host_(std::move(host)),
     batch_limit_(context.options.batch_keys_max) {
   // nop
 }
@@ -127,6 +127,8 @@ std::uint64_t exporter::round_due_ms() const {
 }
 
 void exporter::add_counts(database_counts& counts) const {
+  counts.failover_margin_ms = context_.now_ms() < early_until_ms_ ? early_idle_ms_
+                                                                  : context_.options.evict_after_ms;
   if (!is_active())
     return;
   auto since_ms = std::min(scan_since_ms_, context_.now_ms());

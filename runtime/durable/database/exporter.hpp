@@ -5,8 +5,9 @@
 // 2. Export those states, and verify the rows of the idle states. The database accepts a partition
 //    only if it has reached the store's marks and this session's last acknowledged export, so a
 //    later export never hides a gap.
-// 3. Delete the verified states if they are unchanged, and record the mark of the export that saved
-//    them in the same transaction. That mark replaces the marks that its export has required.
+// 3. Delete the verified states if they are unchanged, with the reminders that their rows hold.
+//    Record the mark of the export that saved them in the same transaction.
+//    That mark replaces the marks that its export has required.
 //
 // A database that lacks an acknowledged export starts a new session, which exports all resident
 // states again.
@@ -32,10 +33,14 @@ namespace quorate::durable {
 
 class exporter {
 public:
-  /// `last_use_ms` returns the steady time at which an entity was last active, if it is cached.
-  using use_lookup = std::function<std::optional<std::uint64_t>(const address&)>;
+  struct callbacks {
+    /// Returns the steady time at which an entity was last active, if it is cached.
+    std::function<std::optional<std::uint64_t>(const address&)> last_use_ms;
+    /// Gets an entity whose reminders have left the store, and their earliest due time.
+    std::function<void(const address&, std::uint64_t wall_ms)> on_reminders_evicted;
+  };
 
-  exporter(database_context& context, base::random rng, use_lookup last_use_ms);
+  exporter(database_context& context, base::random rng, callbacks host);
 
   void add_shard(std::uint32_t shard, revision token);
   void remove_shard(std::uint32_t shard);
@@ -49,12 +54,20 @@ public:
   void on_changed(const address& location);
   /// Finds the changes for which `on_changed` wasn't called.
   void rescan();
-  void on_memory_pressure() noexcept;
+  /// Declares that the store has refused a write for lack of memory or disk space.
+  void on_memory_full() noexcept;
 
   void advance();
   std::uint64_t due_ms() const;
   void add_counts(database_counts& counts) const;
   std::set<std::uint32_t> owned_partitions() const;
+  bool has_shards() const noexcept {
+    return !tokens_.empty();
+  }
+  /// Returns false for an entity of another host, and for a state that was found in the store.
+  bool may_be_evicted(const address& location) const {
+    return tokens_.count(location.first) != 0 && !residents_.is_stored(location);
+  }
 
 private:
   struct round {
@@ -62,6 +75,7 @@ private:
     std::uint64_t started_ms = 0;
     std::set<std::uint32_t> partitions{};
     bool is_check = false;
+    bool reads_reminders = false;
     export_marks marks{};
     export_stamp stamp{};
     std::size_t evictions_in_flight = 0;
@@ -73,7 +87,7 @@ private:
   };
 
   bool is_active() const noexcept {
-    return context_.attached.uses_database() && !tokens_.empty();
+    return context_.attached.uses_database() && has_shards();
   }
   bool may_export() const noexcept {
     return is_active() && context_.access == database_access::full;
@@ -92,7 +106,9 @@ private:
   void start_check();
   std::vector<kv::txn_step> take_changes();
   void on_states(const store_response& reply);
-  export_request make_export(const std::vector<kv::record>& records);
+  export_request make_export(const std::vector<kv::record>& records, revision reminders_since);
+  shared_bytes read_resident(resident& entity, const kv::record& state, const kv::record* reminders,
+                             revision reminders_since);
   void raise_horizon(export_request request);
   void send_export(export_request request);
   void on_exported(const result<database_reply>& reply);
@@ -108,6 +124,7 @@ private:
   std::uint64_t eviction_due_ms() const;
   std::uint64_t memory_check_due_ms() const;
   void check_memory();
+  void on_memory_status(kv::store_state store);
   void give_up_refused_json();
   void take_idle_states();
   bool needs_mark_upgrade(std::uint32_t partition) const;
@@ -115,12 +132,12 @@ private:
   void evict();
   void send_eviction(std::uint32_t partition, const std::vector<const resident*>& entities,
                      export_stamp stamp);
-  void on_evicted(const mark_id& id, const std::vector<address>& locations,
+  void on_evicted(const mark_id& id, const std::vector<address>& locations, revision control,
                   const store_response& reply);
 
   database_context& context_;
   base::random rng_;
-  const use_lookup last_use_ms_;
+  const callbacks host_;
   std::map<std::uint32_t, revision> tokens_; ///< By shard.
   revision horizon_{};                       ///< As the last round has read it.
   revision control_revision_{};
@@ -145,7 +162,10 @@ private:
   sharding::retry_backoff scan_backoff_;
 
   std::uint64_t next_memory_check_ms_ = 0; ///< `never` while a check is in flight.
-  std::uint64_t pressure_ends_ms_ = 0;
+  std::uint64_t full_until_ms_ = 0;        ///< Until then, the store counts as full.
+  std::uint64_t early_bytes_ = 0;      ///< The memory that is still to be freed by early evictions.
+  std::uint64_t early_idle_ms_ = 0;    ///< The idle time of the last state that was evicted early.
+  std::uint64_t early_until_ms_ = 0;   ///< Until then, `early_idle_ms_` is reported.
   std::uint64_t next_eviction_ms_ = 0; ///< The end of the delay after a failed eviction.
 };
 

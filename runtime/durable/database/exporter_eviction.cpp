@@ -2,6 +2,7 @@
 #include "runtime/base/mutants.hpp"
 #include "runtime/durable/database/exporter.hpp"
 #include "runtime/durable/database/marks.hpp"
+#include "runtime/durable/database/memory_pressure.hpp"
 #include "runtime/kv/txn_builder.hpp"
 #include "runtime/sharding/keys.hpp"
 
@@ -11,20 +12,21 @@ namespace quorate::durable {
 
 namespace {
 
-/// From this share of the store's memory limit on, states are evicted early.
-constexpr std::uint32_t pressure_percent = 60;
 /// Bounds the keys and states whose checksums the database computes in one round.
 constexpr std::size_t verified_bytes_target = std::size_t{16} << 20;
-/// An eviction has a condition for each state, shard and mark, and the store allows 128.
+/// An eviction has a condition for each state, shard and mark, and two steps for each state. The
+/// store allows 128.
 constexpr std::size_t evicted_states_max = 60;
 constexpr std::size_t replaced_marks_max = 4;
+/// For this time after an early eviction, the host reports the smaller failover margin.
+constexpr std::uint64_t early_report_ms = 60'000;
 
 } // namespace
 
 // -- memory pressure ------------------------------------------------------------------------------
 
-void exporter::on_memory_pressure() noexcept {
-  pressure_ends_ms_ = context_.now_ms() + 3 * context_.options.export_delay_ms;
+void exporter::on_memory_full() noexcept {
+  full_until_ms_ = context_.now_ms() + 3 * context_.options.export_delay_ms;
 }
 
 std::uint64_t exporter::memory_check_due_ms() const {
@@ -39,11 +41,21 @@ void exporter::check_memory() {
                 [this](const store_response& reply) {
                   next_memory_check_ms_ = context_.now_ms() + context_.options.export_delay_ms;
                   const auto* status = sharding::reply_in<kv::store_state>(reply);
-                  if (status == nullptr || status->memory_percent < pressure_percent)
-                    return;
-                  on_memory_pressure();
-                  give_up_refused_json();
+                  on_memory_status(status != nullptr ? *status : kv::store_state{});
                 });
+}
+
+/// The host's shards stand for the whole set.
+void exporter::on_memory_status(kv::store_state store) {
+  if (context_.now_ms() < full_until_ms_) { // The leader may have a lower limit than this replica.
+    store.memory_percent = std::max(store.memory_percent, 100U);
+    store.key_value_bytes = std::max(store.key_value_bytes, residents_.bytes());
+  }
+  const auto shards = context_.layout.count;
+  const auto set_bytes = has_shards() ? residents_.bytes() * shards / tokens_.size() : 0;
+  early_bytes_ = bytes_to_evict_early(store, set_bytes) * tokens_.size() / shards;
+  if (early_bytes_ != 0)
+    give_up_refused_json();
 }
 
 /// A state whose row lacks only its JSON must not fill the store.
@@ -60,9 +72,8 @@ void exporter::give_up_refused_json() {
 
 std::uint64_t exporter::evict_after_ms() const noexcept {
   const auto& options = context_.options;
-  return context_.now_ms() < pressure_ends_ms_
-           ? std::min(options.evict_after_ms, options.export_delay_ms)
-           : options.evict_after_ms;
+  return early_bytes_ != 0 ? std::min(options.evict_after_ms, options.export_delay_ms)
+                           : options.evict_after_ms;
 }
 
 /// The oldest state waits a little longer than it must, so that others join its batch.
@@ -88,13 +99,20 @@ void exporter::take_idle_states() {
   for (auto left = std::min(exported.size(), 2 * batch_limit_.keys());
        left > 0 && bytes < verified_bytes_target && is_idle(exported.front().since_ms); --left) {
     auto& entity = exported.front();
-    if (const auto used_ms = last_use_ms_(*entity.location);
-        !entity.is_tombstone && used_ms && !is_idle(*used_ms)) {
+    const bool is_early = entity.since_ms + context_.options.evict_after_ms > now_ms;
+    if (const auto used_ms = host_.last_use_ms(*entity.location);
+        !entity.is_tombstone && used_ms
+        && (!is_idle(*used_ms) || (is_early && *used_ms > entity.since_ms))) {
       entity.since_ms = now_ms;
       residents_.move_to_back(entity, resident_stage::exported);
       continue;
     }
-    bytes += entity.location->second.size() + entity.state_bytes;
+    bytes += entity.bytes;
+    early_bytes_ -= std::min<std::uint64_t>(early_bytes_, entity.bytes);
+    if (is_early) {
+      early_idle_ms_ = now_ms - entity.since_ms;
+      early_until_ms_ = now_ms + early_report_ms;
+    }
     round_->partitions.insert(partition_of(entity.location->second));
     residents_.move_to_back(entity, resident_stage::evicting);
   }
@@ -192,6 +210,8 @@ void exporter::send_eviction(std::uint32_t partition, const std::vector<const re
     if (!mutated(mutant::database_changed_state_evicted))
       block.conditions.push_back(txns::mod_revision_equals(key, entity->exported.modified));
     block.then.push_back(txns::erase(key));
+    if (entity->reminder_ms != never) // A change of the reminders would have written the state.
+      block.then.push_back(txns::erase(keys.key(folder::reminders, name)));
     if (!entity->is_tombstone)
       mark.evicted = mark.evicted + row_digest{1, entity->exported.checksum};
   }
@@ -199,14 +219,13 @@ void exporter::send_eviction(std::uint32_t partition, const std::vector<const re
   round_->marks[own_id] = mark;
   ++round_->evictions_in_flight;
   context_.send(sharding::request{kv::change{txns::single_block_txn(std::move(block))}},
-                [this, own_id, sent = std::move(locations)](const store_response& reply) {
-                  on_evicted(own_id, sent, reply);
-                });
+                [this, own_id, sent = std::move(locations), control = control_revision_](
+                  const store_response& reply) { on_evicted(own_id, sent, control, reply); });
 }
 
 /// After a failure, any of the states may have changed or have been evicted, so all are read again.
 void exporter::on_evicted(const mark_id& id, const std::vector<address>& locations,
-                          const store_response& reply) {
+                          revision control, const store_response& reply) {
   const auto changed = sharding::to_change_result(store_response{reply});
   const bool is_evicted = changed && changed->results.blocks.at(0).succeeded;
   if (!changed && !sharding::is_transient(changed.error().code))
@@ -227,6 +246,8 @@ void exporter::on_evicted(const mark_id& id, const std::vector<address>& locatio
     }
     ++context_.counts.evicted_total;
     refused_rows_.erase(location);
+    if (entity->reminder_ms != never && control == control_revision_) // No operator has added any.
+      host_.on_reminders_evicted(location, entity->reminder_ms);
     residents_.remove(*entity);
   }
   if (--round_->evictions_in_flight == 0)

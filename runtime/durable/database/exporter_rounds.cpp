@@ -3,6 +3,8 @@
 #include "runtime/durable/database/database_fit.hpp"
 #include "runtime/durable/database/exporter.hpp"
 #include "runtime/durable/database/marks.hpp"
+#include "runtime/durable/database/memory_pressure.hpp"
+#include "runtime/durable/database/row_value.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
 
@@ -13,6 +15,7 @@ namespace quorate::durable {
 namespace {
 
 constexpr std::size_t export_key_bytes_target = std::size_t{256} << 10;
+constexpr std::size_t export_queries_target = 1'000; // See `txns::grouped_steps`.
 constexpr const char* export_activity = "States can't be exported";
 
 /// Returns the recorded layouts among `records`. A full layout replaces that of release 0.4.0.
@@ -30,6 +33,7 @@ std::map<std::string, std::string> layouts_in(const set_keys& keys,
 
 void exporter::start_round() {
   round_ = round{session_, context_.now_ms()};
+  round_->reads_reminders = context_.attached.evicts_reminders();
   if (context_.now_ms() >= next_check_ms_)
     start_check();
   auto queries = take_changes();
@@ -40,7 +44,8 @@ void exporter::start_round() {
     for (const auto& prefix : {context_.keys.prefix(folder::layout), context_.keys.types_prefix()})
       queries.emplace_back(txns::key_value_query(kv::prefix_range(prefix)));
   queries.emplace_back(txns::key_value_query(mark_range(context_.keys)));
-  queries.emplace_back(txns::keys_only_query(kv::single_key(horizon_key(context_.keys))));
+  for (const auto& key : {horizon_key(context_.keys), reminders_since_key(context_.keys)})
+    queries.emplace_back(txns::keys_only_query(kv::single_key(key)));
   context_.send(sharding::grouped_read(queries),
                 [this](const store_response& reply) { on_states(reply); });
 }
@@ -73,19 +78,24 @@ std::vector<kv::txn_step> exporter::take_changes() {
   // A round that has another reason leaves recent changes alone, or busy entities would be exported
   // as often as rounds run.
   const bool takes_changed = !changed.empty() && changed.front().since_ms <= changes_due_since_ms();
-  for (std::size_t bytes = 0;
-       out.size() < batch_limit_.keys() && bytes < export_key_bytes_target;) {
+  for (std::size_t bytes = 0, count = 0;
+       count < batch_limit_.keys() && out.size() < export_queries_target
+       && bytes < export_key_bytes_target;
+       ++count) {
     const bool has_changed = takes_changed && !changed.empty();
     if (!has_changed && inherited.empty())
       break;
-    auto& entity = has_changed && (inherited.empty() || out.size() % 2 == 0) ? changed.front()
-                                                                             : inherited.front();
+    auto& entity = has_changed && (inherited.empty() || count % 2 == 0) ? changed.front()
+                                                                        : inherited.front();
     const auto& key = entity.location->second;
     bytes += key.size();
     entity.has_changed_again = false;
     residents_.move_to_back(entity, resident_stage::exporting);
     round_->partitions.insert(partition_of(key));
     out.emplace_back(txns::key_value_query(kv::single_key(context_.keys.key(folder::state, key))));
+    if (round_->reads_reminders)
+      out.emplace_back(
+        txns::key_value_query(kv::single_key(context_.keys.key(folder::reminders, key))));
   }
   return out;
 }
@@ -100,9 +110,15 @@ void exporter::on_states(const store_response& reply) {
     start_session();
     return fail_round({});
   }
+  const auto since = std::find_if(
+    records->begin(), records->end(),
+    [key = reminders_since_key(context_.keys)](const kv::record& x) { return x.key == key; });
+  if (since != records->end() && !round_->reads_reminders) // The control record is on its way.
+    return fail_round(make_error(errc::unreachable));
   round_->marks = read_marks(context_.keys, *records);
   round_->stamp = {++last_sequence_, std::get<kv::txn_read_reply>(*reply).store_revision};
-  auto request = make_export(*records);
+  auto request = make_export(*records,
+                             since != records->end() ? since->create_revision : revision{never});
   if (std::any_of(request.rows.begin(), request.rows.end(),
                   [this](const state_row& x) { return x.modified > horizon_; }))
     raise_horizon(std::move(request));
@@ -110,7 +126,30 @@ void exporter::on_states(const store_response& reply) {
     send_export(std::move(request));
 }
 
-export_request exporter::make_export(const std::vector<kv::record>& records) {
+/// Updates the entity from its keys in the store, and returns the bytes of its row.
+shared_bytes exporter::read_resident(resident& entity, const kv::record& state,
+                                     const kv::record* reminders, revision reminders_since) {
+  entity.stored = state.mod_revision;
+  entity.is_tombstone = is_tombstone(state.value);
+  entity.reminder_ms = never;
+  auto bytes = stored_memory(1, state.key.size() + state.value.size());
+  auto out = state_in(state.value);
+  if (!entity.is_tombstone && state.mod_revision > reminders_since)
+    if (const auto record = read_entity_record(reminders != nullptr ? reminders->value.view() : "");
+        record && fits_into_row(record->reminders)) {
+      out = write_row_value(out.view(), *record);
+      if (reminders != nullptr && !record->rows.has_rows) {
+        entity.reminder_ms = read_row_header(out.view())->due_ms;
+        bytes += stored_memory(1, reminders->key.size() + reminders->value.size());
+      }
+    }
+  residents_.set_bytes(entity, bytes);
+  return out;
+}
+
+/// In `records`, an entity's reminders follow its state.
+export_request exporter::make_export(const std::vector<kv::record>& records,
+                                     revision reminders_since) {
   export_request out{timeline_of(context_.attached), context_.attached.id,  session_,
                      round_->stamp.sequence,         round_->stamp.read_at, round_->partitions};
   if (round_->is_check)
@@ -119,22 +158,23 @@ export_request exporter::make_export(const std::vector<kv::record>& records) {
   for (auto& entity : residents_[resident_stage::exporting])
     entity.stored = {};
   const auto states = kv::prefix_range(context_.keys.prefix(folder::state));
-  for (const auto& record : records) {
+  for (auto next = records.begin(); next != records.end();) {
+    const auto& record = *next++;
     if (!kv::in_range(states, record.key))
       continue;
     auto key = context_.keys.entity_of(folder::state, record.key).value_or("");
     auto* entity = residents_.find({context_.layout.shard_of(key), key});
     if (entity == nullptr || entity->stage != resident_stage::exporting)
       continue;
-    entity->stored = record.mod_revision;
-    entity->state_bytes = static_cast<std::uint32_t>(record.value.size());
-    entity->is_tombstone = is_tombstone(record.value);
+    const bool has_reminders = next != records.end()
+                               && next->key == context_.keys.key(folder::reminders, key);
+    auto bytes = read_resident(*entity, record, has_reminders ? &*next : nullptr, reminders_since);
     if (entity->stored == entity->exported.modified && refused_rows_.count(*entity->location) == 0)
       continue;
     entity->exported = {};
     out.marked.insert(partition_of(key));
     out.rows.push_back(
-      {std::move(key), state_in(record.value), record.mod_revision, record.create_revision});
+      {std::move(key), std::move(bytes), record.mod_revision, record.create_revision});
   }
   for (const auto& entity : residents_[resident_stage::evicting])
     out.keys_to_verify.push_back(entity.location->second);
@@ -188,7 +228,8 @@ void exporter::on_exported(const result<database_reply>& reply) {
     acknowledged_[id.first] = round_->stamp.sequence;
     if (needs_mark_upgrade(id.first))
       mark_upgrades_[id.first] = {
-        round_->stamp, context_.now_ms() + std::min(evict_after_ms(), upgrade_delay_ms_max)};
+        round_->stamp,
+        context_.now_ms() + std::min(context_.options.evict_after_ms, upgrade_delay_ms_max)};
   }
   if (reply->accepted.size() < round_->partitions.size())
     context_.report("The database refuses exports",

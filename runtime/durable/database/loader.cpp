@@ -20,18 +20,18 @@ error load_failure() {
 
 } // namespace
 
-result<shared_bytes> loaded_state(const state_load& load, const database_reply& reply) {
+result<row_value> loaded_state(const state_load& load, const database_reply& reply) {
   if (!missing_marks(load.marks, reply.marks).empty() && !mutated(mutant::database_gap_unchecked))
     return database_behind_error(1);
   const auto row = std::find_if(reply.rows.begin(), reply.rows.end(),
                                 [&](const state_row& x) { return x.key == load.key; });
   if (row == reply.rows.end() || load.marks.empty())
-    return shared_bytes{};
+    return row_value{};
   if (row->modified > load.store_revision)
     return make_error(errc::database_unavailable,
                       "A row is newer than the store. Either its shard has just moved, or the "
                       "store's disks were replaced by older copies.");
-  return row->state;
+  return read_row_value(row->state);
 }
 
 bool loader::is_new(const export_marks& marks) const noexcept {
@@ -76,7 +76,7 @@ void loader::advance() {
 void loader::end_without_database() {
   batch_size_ = 0;
   for (const auto& load : std::exchange(loads_, {}))
-    on_loaded_(load, is_new(load.marks) ? result<shared_bytes>{shared_bytes{}} : load_failure());
+    on_loaded_(load, is_new(load.marks) ? result<row_value>{row_value{}} : load_failure());
 }
 
 void loader::on_reply(const result<database_reply>& reply) {
@@ -89,6 +89,10 @@ void loader::on_reply(const result<database_reply>& reply) {
     const auto load = std::move(loads_.front());
     loads_.pop_front();
     auto state = loaded_state(load, *reply);
+    if (state && state->record && !context_.attached.has_reminders)
+      state = make_error(errc::database_unavailable,
+                         "A row holds reminders, but the set doesn't evict reminders. Run 'quorate "
+                         "entity evict-reminders'.");
     if (state)
       ++context_.counts.loads_total;
     else
@@ -102,7 +106,7 @@ void loader::fail_all(const error& reason) {
   backoff_.record_failure(context_.now_ms());
   batch_size_ = 0;
   for (const auto& load : std::exchange(loads_, {}))
-    on_loaded_(load, mutated(mutant::database_error_means_absent) ? result<shared_bytes>{""}
+    on_loaded_(load, mutated(mutant::database_error_means_absent) ? result<row_value>{row_value{}}
                                                                   : load_failure());
 }
 

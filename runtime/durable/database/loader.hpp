@@ -5,6 +5,7 @@
 #pragma once
 
 #include "runtime/durable/database/context.hpp"
+#include "runtime/durable/database/row_value.hpp"
 #include "runtime/durable/handler.hpp"
 
 #include <cstdint>
@@ -24,12 +25,12 @@ struct state_load {
   std::uint64_t deadline_ms = 0;
 };
 
-/// Returns the state of `load` in a reply; empty if the entity has no state.
-result<shared_bytes> loaded_state(const state_load& load, const database_reply& reply);
+/// Returns the row of `load` in a reply.
+result<row_value> loaded_state(const state_load& load, const database_reply& reply);
 
 class loader {
 public:
-  using callback = std::function<void(const state_load&, result<shared_bytes>)>;
+  using callback = std::function<void(const state_load&, result<row_value>)>;
 
   loader(database_context& context, callback on_loaded)
     : context_(context),

@@ -112,6 +112,10 @@ revision read_horizon(const set_keys& keys, const std::vector<kv::record>& recor
   return {};
 }
 
+std::string reminders_since_key(const set_keys& keys) {
+  return keys.markers_prefix() + "reminders";
+}
+
 error database_behind_error(std::size_t partitions) {
   return make_error(errc::database_unavailable,
                     "The database lacks evicted states of " + std::to_string(partitions)

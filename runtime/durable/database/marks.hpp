@@ -36,6 +36,11 @@ std::string horizon_key(const set_keys& keys);
 /// Returns the horizon among `records`, or zero.
 revision read_horizon(const set_keys& keys, const std::vector<kv::record>& records);
 
+/// This key is created when the set starts to evict reminders. Only a newer state's row holds
+/// reminders, because only then each change of the reminders has written the state too. So each
+/// revision of a state has one row, whichever host exports it, and however late.
+std::string reminders_since_key(const set_keys& keys);
+
 /// Returns the error for a database that lacks the marks of so many partitions.
 error database_behind_error(std::size_t partitions);
 

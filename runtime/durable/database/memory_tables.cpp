@@ -2,6 +2,7 @@
 
 #include "runtime/base/mutants.hpp"
 #include "runtime/durable/database/marks.hpp"
+#include "runtime/durable/database/row_value.hpp"
 
 #include <algorithm>
 
@@ -65,8 +66,32 @@ database_reply memory_tables::run(const load_request& request) const {
   return out;
 }
 
+database_reply memory_tables::run(const reminder_query& request) const {
+  constexpr std::size_t due_digits = 16;
+  std::map<std::string, listed_reminder> by_cursor;
+  for (const auto& [key, row] : states.rows)
+    if (const auto header = read_row_header(row.state.view());
+        header && header->due_ms <= request.until_ms
+        && request.partitions.count(partition_of(key)) != 0)
+      by_cursor[kv::fixed_hex(header->due_ms, due_digits) + key] = {header->due_ms, key};
+  database_reply out;
+  for (auto next = by_cursor.upper_bound(request.cursor);
+       next != by_cursor.end() && out.reminders.size() < request.limit; ++next) {
+    out.cursor = next->first;
+    out.reminders.push_back(next->second);
+  }
+  return out;
+}
+
+database_reply memory_tables::run(const index_request&) {
+  database_reply out;
+  out.has_reminder_index = true;
+  return out;
+}
+
 database_reply memory_tables::run(const binding_query&) const {
   database_reply out;
+  out.is_copy = is_copy;
   out.has_rows = !states.rows.empty() || !states.witnesses.empty() || !superseded.empty();
   out.binding = partitions.binding;
   if (!out.binding)
@@ -96,6 +121,9 @@ database_reply memory_tables::run(const audit_request& request) const {
       add(row);
       ++out.states;
       out.states_without_json += row.json.empty() ? 1 : 0;
+      const auto header = read_row_header(row.state.view());
+      out.states_with_header += header ? 1 : 0;
+      out.states_with_rows += header && header->has_rows ? 1 : 0;
     }
   for (const auto& each : superseded)
     add(each.row);

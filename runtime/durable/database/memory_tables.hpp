@@ -47,6 +47,7 @@ public:
   std::vector<superseded_row> superseded; ///< The oldest first.
   partitions_table partitions;
   reached_sequences exports;
+  bool is_copy = true; ///< See `database_reply`. Tables in memory serve only tests.
   constraint refuses = [](std::uint32_t, const state_row&) { return false; };
 
 private:
@@ -56,6 +57,8 @@ private:
   database_reply run(const binding_query& request) const;
   database_reply run(const audit_request& request) const;
   database_reply run(const bind_request& request);
+  database_reply run(const reminder_query& request) const;
+  static database_reply run(const index_request& request);
   reached_sequences reached(const export_marks& marks, const std::optional<timeline>& owner) const;
   std::uint64_t raise_mark(const mark_id& id, std::uint64_t sequence);
   void write(state_row row, database_reply& reply);

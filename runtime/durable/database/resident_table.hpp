@@ -40,7 +40,9 @@ struct resident {
   revision stored{};          ///< The last revision read from the store; zero if the key is absent.
   row_version exported{};     ///< The row that the current session has exported.
   export_stamp saved_by{};
-  std::uint32_t state_bytes = 0;
+  /// The earliest due time of the reminders that leave the store with the state, or `never`.
+  std::uint64_t reminder_ms = never;
+  std::uint32_t bytes = 0; ///< The `stored_memory` that the eviction frees. Set by `set_bytes`.
   bool is_tombstone = false;
   bool has_changed_again = false; ///< While `exporting` or `evicting`.
 };
@@ -59,6 +61,18 @@ public:
   resident* find(const address& location) {
     const auto found = index_.find(location);
     return found != index_.end() ? &*found->second : nullptr;
+  }
+  bool is_stored(const address& location) const {
+    const auto found = index_.find(location);
+    return found != index_.end() && found->second->stored;
+  }
+  /// Returns the sum of all `resident::bytes`.
+  std::uint64_t bytes() const noexcept {
+    return bytes_;
+  }
+  void set_bytes(resident& entity, std::uint64_t bytes) noexcept {
+    bytes_ = bytes_ - entity.bytes + bytes;
+    entity.bytes = static_cast<std::uint32_t>(bytes);
   }
   /// Requires that the table lacks the entity.
   resident& add(const address& location, resident_stage stage, std::uint64_t now_ms) {
@@ -90,11 +104,13 @@ private:
     entity.stage = stage;
   }
   void erase(index::iterator entry) {
+    bytes_ -= entry->second->bytes;
     (*this)[entry->second->stage].erase(entry->second);
     index_.erase(entry);
   }
 
   index index_;
+  std::uint64_t bytes_ = 0;
   std::array<queue, static_cast<std::size_t>(resident_stage::evicting) + 1> queues_;
 };
 

@@ -1,5 +1,6 @@
 #include "runtime/durable/database/row_json.hpp"
 
+#include "runtime/durable/database/row_value.hpp"
 #include "runtime/durable/keys.hpp"
 #include "runtime/schema/layout_json.hpp"
 #include "runtime/schema/stored_type.hpp"
@@ -17,14 +18,15 @@ void add_json(export_request& request) {
   for (auto& row : request.rows) {
     if (row.state.empty())
       continue;
-    const auto tag = split_tag(row.state.view());
+    const auto state = state_in_row(row.state.view());
+    const auto tag = split_tag(state);
     row.type = type_path(tag.type, tag.version);
     const auto [converter, is_new] = converters.try_emplace(row.type);
     if (const auto layout = request.layouts.find(row.type);
         is_new && layout != request.layouts.end())
       converter->second.emplace(layout->second);
     if (converter->second)
-      row.json = converter->second->convert(row.state.view(), json_form::api).value_or("");
+      row.json = converter->second->convert(state, json_form::api).value_or("");
     if (row.json.size() > row_json_bytes_max)
       row.json = {};
     // Every backslash starts an escape of the form \uXXXX.

@@ -157,7 +157,7 @@ void simulated_administrator::overwrite_resident_rows() {
     stores_.hit("row overwritten");
     row->second.modified = stored.create_revision;
     row->second.state = "older";
-    if (!state.empty() && rng_.chance(30)) {
+    if (!state.state.empty() && rng_.chance(30)) {
       rows.erase(row);
       // A late export could fill the gap with an old row, which the audit would report as extra.
       ++stores_.connection_epoch;

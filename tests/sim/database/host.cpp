@@ -79,22 +79,64 @@ void database_host::on_control(const kv::record& control) {
   });
 }
 
-/// An entity has one request at a time, so its handler never sees staged changes.
 void database_host::run_handler(const durable::invocation& input) {
+  entity_image seen{std::string{input.state.view()},
+                    input.reminders != nullptr ? *input.reminders : durable::reminder_times{}};
+  if (input.rows != nullptr && !input.rows->rows().empty())
+    seen.row = input.rows->rows().begin()->second.view();
   const sharding::shard_layout layout{options.shard_count, shard_hash::mixed};
   const auto owner = stores_.find(
     sharding::shard_keys{options.set}.ownership_key(layout.shard_of(input.key)));
   if (owner.create_revision == input.token) {
     require(options.database || !stores_.attachment().uses_database(),
             "only a host with the database owns a shard of an attached set", name);
-    stores_.check_read(input.key, input.state.view());
+    if (outputs_[input.key] != std::pair{input.activation, seen})
+      stores_.check_read(input.key, seen);
   }
-  inputs_[input.key] = input.state.view();
   durable::handler_result out;
   out.passivates = rng_.chance(50);
-  if (const auto kind = static_cast<action>(input.message.view().front()); kind != action::read)
-    out.state = kind == action::erase ? "" : "s" + std::to_string(rng_.below(1'000'000'000));
+  auto next = seen;
+  if (input.is_reminder) {
+    const auto fired = next.reminders.extract(std::string{input.message.view()});
+    require(fired && fired.mapped() <= input.wall_ms, "only a due reminder fires", input.key);
+    if (!stores_.find(stores_.keys.key(durable::folder::reminders, input.key)).mod_revision)
+      stores_.hit("evicted reminder fired");
+  }
+  change(input.is_reminder ? (rng_.chance(50) ? action::read : action::write)
+                           : static_cast<action>(input.message.view().front()),
+         input, next, out);
+  if (!(next == seen)) {
+    out.messages.push_back(
+      {simulated_stores::journal_set, input.key, std::to_string(stores_.calls.size())});
+    stores_.calls.push_back({input.key, std::move(seen), next});
+    outputs_[input.key] = {input.activation, std::move(next)};
+  }
   engine_.finished(input.activation, std::move(out));
+}
+
+/// Applies an action to both `image` and `out`.
+void database_host::change(action kind, const durable::invocation& input, entity_image& image,
+                           durable::handler_result& out) {
+  const auto draw_value = [this] { return std::to_string(rng_.below(1'000'000'000)); };
+  if (kind == action::erase) {
+    image = {};
+    out.erases = true;
+  } else if (kind == action::remind) {
+    const auto reminder = "r" + std::to_string(rng_.below(3));
+    const auto delay_ms = rng_.chance(20) ? distant_ms : rng_.between(1, 15'000);
+    const bool cancels = rng_.chance(30);
+    out.reminders.push_back(
+      cancels ? durable::reminder_cancellation(reminder)
+              : durable::reminder_after(reminder, input.wall_ms, delay_ms, reminder));
+    image.reminders.erase(reminder);
+    if (!cancels)
+      image.reminders.emplace(reminder, input.wall_ms + delay_ms);
+  } else if (kind == action::write_row) {
+    out.rows.puts.emplace(entity_image::row_key, image.row = draw_value());
+  }
+  if (kind == action::write || (kind != action::read && kind != action::erase && rng_.chance(30)))
+    image.state = "s" + draw_value();
+  out.state = image.state;
 }
 
 void database_host::perform(const durable::effects& effects) {
@@ -103,7 +145,7 @@ void database_host::perform(const durable::effects& effects) {
     stores_.submit(
       [this, reply, sent = request] {
         if (stores_.store_epoch == store_epoch_)
-          *reply = stores_.execute(sent, &inputs_);
+          *reply = stores_.execute(sent);
       },
       [this, reply, sent = id](bool has_failed) {
         update(
@@ -120,6 +162,8 @@ void database_host::perform(const durable::effects& effects) {
           control.mod_revision >= watch.start_revision)
         on_control(control);
     }
+  if (effects.requests_turn)
+    stores_.time.after(ms(1), [this] { update([this] { engine_.grant_turn(); }); });
   for (const auto& [call, reply] : effects.replies) {
     const auto entity = requests_.extract(call).mapped();
     replies[entity] += reply ? 1 : 0;

@@ -1,4 +1,5 @@
-// A process of `simulate_database`: an engine, and a handler that reads, writes or erases.
+// A process of `simulate_database`: an engine, and a handler that changes its state, its reminders
+// and a row.
 //
 // Thread safety: not thread-safe.
 #pragma once
@@ -22,7 +23,10 @@ struct failure_rates {
 /// A host stays allocated after its death, because its requests may still arrive.
 class database_host {
 public:
-  enum class action : std::uint8_t { read, write, erase };
+  enum class action : std::uint8_t { read, write, remind, write_row, erase };
+
+  /// The delay of a reminder that stays until the end of the run.
+  static constexpr std::uint64_t distant_ms = 1'000'000'000;
 
   database_host(simulated_stores& stores, const failure_rates& rates, std::string process_name,
                 const durable::engine_options& settings, base::random rng);
@@ -46,6 +50,8 @@ private:
   template <class Event>
   void update(Event event);
   void run_handler(const durable::invocation& input);
+  void change(action kind, const durable::invocation& input, entity_image& image,
+              durable::handler_result& out);
   void perform(const durable::effects& effects);
   void submit(durable::request_id id, const durable::database_request& request);
   void set_timer();
@@ -55,7 +61,8 @@ private:
   const std::uint64_t store_epoch_;
   base::random rng_;
   durable::engine engine_;
-  entity_states inputs_;
+  /// The last result of each entity, which its next handler may see before the commit.
+  std::map<std::string, std::pair<durable::activation_id, entity_image>> outputs_;
   std::map<durable::call_id, std::string> requests_;
   std::uint64_t last_call_ = 0;
   std::optional<kv::watch_id> control_watch_;

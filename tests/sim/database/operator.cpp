@@ -38,13 +38,10 @@ durable::database_administrator simulated_operator::commands() {
 
 void simulated_operator::operate() {
   const auto roll = relies_on_database_ ? 100 : rng_.below(100);
-  if (roll < 30) {
-    const auto records = sharding::records_in(
-      stores_.execute(sharding::grouped_read(durable::set_editor::queries(simulated_stores::set))));
-    const auto editor = durable::set_editor::from(simulated_stores::set, *records);
-    const auto removal = editor->remove_entity(stores_.random_entity()).transaction;
-    stores_.run_for(ms(rng_.below(50)));
-    static_cast<void>(stores_.execute({kv::change{removal}}));
+  if (roll < 25) {
+    edit_entity();
+  } else if (roll < 30) {
+    evict_reminders();
   } else if (roll < 42) {
     const auto detached = commands().detach();
     stores_.log(" detaches: ", detached ? "done" : detached.error().message);
@@ -58,6 +55,29 @@ void simulated_operator::operate() {
   } else {
     repair();
   }
+}
+
+/// Removes an entity, or one of its reminders.
+void simulated_operator::edit_entity() {
+  using durable::folder;
+  const auto& entity = stores_.random_entity();
+  const auto editor = stores_.editor();
+  const durable::stored_reminders stored{stores_.find(stores_.keys.key(folder::reminders, entity)),
+                                         stores_.find(stores_.keys.key(folder::state, entity))};
+  const auto reminder = "r" + std::to_string(rng_.below(3));
+  auto edit = rng_.chance(50) && !editor.may_lack_reminders(stored)
+                ? editor.remove_reminder(entity, reminder, stored, {}).value()
+                : editor.remove_entity(entity);
+  stores_.run_for(ms(rng_.below(50)));
+  if (!edit.transaction.blocks.empty())
+    static_cast<void>(stores_.execute({kv::change{std::move(edit.transaction)}}));
+}
+
+void simulated_operator::evict_reminders() {
+  const bool had_reminders = stores_.attachment().has_reminders;
+  stores_.feature_level = durable::evicted_reminders_feature_level;
+  if (commands().evict_reminders() && !had_reminders)
+    stores_.hit("reminders evicted by command");
 }
 
 // -- replacing the store --------------------------------------------------------------------------
@@ -107,7 +127,7 @@ void simulated_operator::lose_store() {
     return;
   simulated_stores::backup empty;
   for (const auto& [entity, state] : stores_.states)
-    empty.states[entity] = stores_.row_of(entity);
+    empty.states[entity] = stores_.load(entity, simulated_stores::sources::database);
   ++stores_.connection_epoch;
   relies_on_database_ = needs_adoption_ = true;
   replace_store(empty, restore_kind::recovery);
@@ -159,12 +179,16 @@ bool simulated_operator::reconcile() {
 
 void simulated_operator::adopt() {
   const bool is_new_store = !stores_.attachment().uses_database();
-  stores_.accepts_loss = true;
+  stores_.accepts_loss = stores_.is_adopting = true;
   const auto outcome = commands().adopt(true);
-  stores_.accepts_loss = false;
+  stores_.accepts_loss = stores_.is_adopting = false;
+  const bool is_first_attempt = !std::exchange(has_tried_adoption_, !outcome);
   stores_.log(" adopts: ", outcome ? "done" : outcome.error().message);
   if (!outcome)
     return;
+  if (is_first_attempt && !stores_.may_have_lost)
+    stores_.check_adoption(*outcome);
+  stores_.accept_images();
   stores_.backups.clear();
   relies_on_database_ = needs_adoption_ = false;
   stores_.hit(is_new_store ? "adopted by a new store" : "adopted by a restored store");

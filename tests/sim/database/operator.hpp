@@ -26,6 +26,8 @@ public:
 
   durable::database_administrator commands();
   void operate();
+  /// Upgrades the members, and lets the set evict reminders.
+  void evict_reminders();
   /// Returns whether the set needs nothing more.
   bool repair();
 
@@ -37,6 +39,7 @@ public:
   }
 
 private:
+  void edit_entity();
   void restore_backup();
   void restore_directories();
   void lose_store();
@@ -51,6 +54,7 @@ private:
   const std::function<void()> kill_all_hosts_;
   bool relies_on_database_ = false;
   bool needs_adoption_ = false;
+  bool has_tried_adoption_ = false; ///< An interrupted adoption reports its own changes.
 };
 
 } // namespace quorate::sim

@@ -1,5 +1,6 @@
 #include "tests/sim/database/simulation.hpp"
 
+#include "runtime/durable/database/row_value.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
 #include "runtime/sharding/member_txn_factory.hpp"
@@ -46,6 +47,7 @@ private:
   void inject_fault();
 
   // -- the final checks
+  bool is_settled() const;
   void require_reply(const std::string& entity);
   void require_exact_audit();
   void require_purge();
@@ -59,6 +61,7 @@ private:
   std::vector<std::unique_ptr<database_host>> hosts_;
   std::array<database_host*, 3> running_{};
   std::uint64_t plain_host_percent_ = 0;
+  std::vector<host_action> actions_{host_action::write}; ///< The changes that requests choose from.
   std::optional<simulated_administrator> administrator_;
   std::optional<simulated_operator> operator_;
 };
@@ -80,6 +83,13 @@ database_run::database_run(std::uint64_t seed, trace& lines, database_coverage& 
   database_.check_interval_ms = rng_.between(100, database_.retention_ms < 200 ? 300 : 3'000);
   database_.load_timeout_ms = rng_.between(100, 1'000);
   database_.batch_keys_max = rng_.between(1, 8);
+  database_.poll_interval_ms = rng_.between(100, 2'000);
+  options_.crashes_max = UINT32_MAX; // The hosts are killed regardless of their handlers.
+  if (rng_.chance(30))
+    --stores_.feature_level;
+  for (const auto kind : {host_action::remind, host_action::remind, host_action::write_row})
+    if (rng_.chance(60))
+      actions_.push_back(kind);
   stores_.delay_ms_max = rng_.between(2, 20);
   rates_.store_percent = rng_.chance(60) ? rng_.below(15) : 0;
   plain_host_percent_ = rng_.below(40);
@@ -165,7 +175,7 @@ void database_run::maintain_hosts() {
 void database_run::make_request() {
   const auto& entity = stores_.random_entity();
   const auto kind = rng_.chance(40)   ? host_action::read
-                    : rng_.chance(80) ? host_action::write
+                    : rng_.chance(80) ? actions_[rng_.below(actions_.size())]
                                       : host_action::erase;
   for (auto* host : running_)
     if (host != nullptr && rates_.has_faults)
@@ -205,6 +215,15 @@ void database_run::run_with_faults() {
   }
 }
 
+/// Returns whether all states are evicted, and only the distant reminders are left.
+bool database_run::is_settled() const {
+  for (const auto& [entity, image] : stores_.states)
+    for (const auto& [name, due_ms] : image.reminders)
+      if (due_ms < database_host::distant_ms)
+        return false;
+  return stores_.range(kv::prefix_range(stores_.keys.prefix(durable::folder::state))).empty();
+}
+
 void database_run::require_reply(const std::string& entity) {
   const auto count_replies = [&] {
     std::uint64_t out = 0;
@@ -236,7 +255,7 @@ void database_run::require_exact_audit() {
   const auto passed = operator_->commands().reconcile({});
   require(passed.has_value(), "complete rows pass the audit", passed ? "" : passed.error().message);
   const auto& entity = stores_.random_entity();
-  if (stores_.states.at(entity).empty())
+  if (stores_.states.at(entity).state.empty())
     return;
   auto& rows = stores_.tables.states.rows;
   const auto row = rows.at(entity);
@@ -261,24 +280,31 @@ void database_run::require_convergence() {
            && stores_.fit() == durable::database_fit::matching;
   };
   stores_.run_for(seconds(5)); // Most requests in flight end.
-  const auto resident = kv::prefix_range(stores_.keys.prefix(durable::folder::state));
   bool needs_repair = stores_.may_have_lost;
-  for (int attempt = 0; needs_repair || !is_attached() || !stores_.range(resident).empty();
+  for (int attempt = 0; needs_repair || !is_attached() || !is_settled();
        ++attempt, stores_.run_for(seconds(1))) {
-    require_in_time(attempt < 150, "the set can be repaired, and every idle state is evicted");
+    require_in_time(
+      attempt < 150,
+      "the set can be repaired, every due reminder fires, and every idle state is evicted");
     if (needs_repair || !is_attached())
       needs_repair = !operator_->repair();
+    if (stores_.may_have_lost) // The accepted rows may hold reminders.
+      operator_->evict_reminders();
   }
-  for (const auto& [entity, state] : stores_.states) {
-    require(stores_.row_of(entity) == state, "the database has the committed state", entity);
+  for (const auto& [entity, image] : stores_.states) {
+    require(stores_.load(entity) == image, "the database has the committed entity", entity);
+    const auto header = durable::read_row_header(stores_.row_of(entity));
+    require(!header || header->has_rows || stores_.may_have_lost
+              || !stores_.find(stores_.keys.key(durable::folder::reminders, entity)).mod_revision,
+            "an evicted entity without rows has no key in the store", entity);
     require_reply(entity);
   }
   require_purge();
   require_exact_audit();
   require(operator_->commands().detach().has_value(), "a set without faults can be detached");
-  for (const auto& [entity, state] : stores_.states)
-    require(stores_.find(stores_.keys.key(durable::folder::state, entity)).value.view() == state,
-            "the store of a detached set has the committed state", entity);
+  for (const auto& [entity, image] : stores_.states)
+    require(stores_.load(entity, simulated_stores::sources::store) == image, "the store of a detached set has the committed entity",
+            entity);
   kill_host(0);
   start_host(0, false);
   require(running_[0] != nullptr, "a host without the database joins a detached set");

@@ -46,6 +46,9 @@ TEST(simulated_database, never_yields_an_empty_or_older_state) {
   }
   for (const auto* each : {"state evicted",
                            "tombstone evicted",
+                           "reminders evicted",
+                           "evicted reminder fired",
+                           "reminders evicted by command",
                            "state copied back",
                            "request refused",
                            "failover",

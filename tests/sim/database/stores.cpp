@@ -1,6 +1,7 @@
 #include "tests/sim/database/stores.hpp"
 
 #include "runtime/durable/database/marks.hpp"
+#include "runtime/durable/database/row_value.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_rules.hpp"
 
@@ -34,13 +35,41 @@ durable::attachment simulated_stores::attachment() const {
 }
 
 durable::database_fit simulated_stores::fit() {
-  return durable::fit_of(*execute(durable::binding_query{}), cluster, attachment(),
+  return durable::fit_of(*execute(durable::binding_query{}), cluster, editor(),
                          find(durable::horizon_key(keys)).mod_revision);
 }
 
 std::string simulated_stores::row_of(const std::string& entity) const {
   const auto row = tables.states.rows.find(entity);
   return row != tables.states.rows.end() ? std::string{row->second.state.view()} : "";
+}
+
+durable::set_editor simulated_stores::editor() {
+  const auto records = sharding::records_in(
+    execute(sharding::grouped_read(durable::set_editor::queries(set))));
+  return durable::set_editor::from(set, *records).value();
+}
+
+entity_image simulated_stores::load(const std::string& entity, sources from) const {
+  const auto stored = [&](const std::string& key) {
+    return from != sources::database ? find(key) : kv::record{};
+  };
+  auto record = durable::read_entity_record(
+                  stored(keys.key(folder::reminders, entity)).value.view())
+                  .value();
+  entity_image out;
+  if (const auto state = stored(keys.key(folder::state, entity)); state.mod_revision) {
+    out.state = durable::state_in(state.value).view();
+  } else if (from != sources::store) {
+    const auto row = durable::read_row_value(row_of(entity)).value();
+    out.state = row.state.view();
+    durable::add_evicted_reminders(row, record);
+  }
+  for (const auto& each : record.reminders)
+    out.reminders.emplace(each.reminder, each.due_ms);
+  if (record.rows.has_rows)
+    out.row = stored(keys.rows(entity) + entity_image::row_key).value.view();
+  return out;
 }
 
 void simulated_stores::submit(std::function<void()> run, std::function<void(bool)> then,
@@ -63,12 +92,16 @@ void simulated_stores::submit(std::function<void()> run, std::function<void(bool
   });
 }
 
-durable::store_response simulated_stores::execute(const sharding::request& request,
-                                                  const entity_states* inputs) {
+durable::store_response simulated_stores::execute(const sharding::request& request) {
   if (const auto* query = std::get_if<kv::store_request>(&request.content)) {
     if (const auto* ranged = std::get_if<kv::range_request>(query)) // Small pages.
       return kv::store_reply{
         kv::range_reply{store_->range(ranged->query, 200).value(), store_->current_revision()}};
+    if (std::holds_alternative<kv::queue_list_request>(*query)) {
+      kv::queue_list_reply level;
+      level.feature_level = feature_level;
+      return kv::store_reply{std::move(level)};
+    }
     const auto* read = std::get_if<kv::txn_read_request>(query);
     if (read == nullptr)
       return kv::store_reply{kv::store_state{}};
@@ -78,51 +111,78 @@ durable::store_response simulated_stores::execute(const sharding::request& reque
   }
   const auto& change = std::get<kv::change>(request.content);
   require(kv::check_txn(std::get<kv::txn>(change)).has_value(), "the store accepts a transaction");
-  entity_states before;
-  for (const auto& record : range(kv::prefix_range(keys.prefix(folder::state))))
-    before.emplace(record.key, record.value.view());
+  const auto revisions_of = [this](const std::string& entity) {
+    return std::pair{find(keys.key(folder::state, entity)).mod_revision,
+                     find(keys.key(folder::reminders, entity)).mod_revision};
+  };
+  std::map<std::string, std::pair<revision, revision>> before;
+  for (const auto& [entity, image] : states)
+    before.emplace(entity, revisions_of(entity));
   const auto previous = store_->current_revision();
   auto out = store_->execute(change);
   if (store_->current_revision() != previous) {
     log_.push_back(change);
-    apply_to_model(before, out.at_revision, inputs);
+    std::set<std::string> changed;
+    for (const auto& [entity, revisions] : before)
+      if (revisions != revisions_of(entity))
+        changed.insert(entity);
+    apply_to_model(std::get<kv::txn>(change), changed, out.at_revision);
   }
   return kv::store_reply{std::move(out)};
 }
 
-/// Only a commit and an operator's edit change an entity. Any other write only moves its state.
-void simulated_stores::apply_to_model(const entity_states& before, revision written,
-                                      const entity_states* inputs) {
+void simulated_stores::replace(const std::string& entity, entity_image next) {
+  states.at(entity) = std::move(next);
+  if (!is_adopting)
+    committed_[entity].insert(states.at(entity));
+}
+
+/// The model follows what the handlers have asked for, and not what the host has written.
+void simulated_stores::apply_commit(const kv::txn& applied, revision written) {
+  const durable::set_keys journal{journal_set};
+  for (const auto& block : applied.blocks)
+    for (const auto& step : block.then) {
+      const auto* put = std::get_if<kv::put_step>(&step);
+      if (put == nullptr || !journal.entity_of(folder::inbox, put->key))
+        continue;
+      const auto& [entity, before, after] = calls.at(
+        sharding::parse_decimal(durable::read_delivery(put->value).message.view()).value());
+      log(" revision ", written.value, " commits ", entity, " = ", after.text());
+      require(before == states.at(entity), "a commit builds on the committed entity", entity, "has",
+              states.at(entity).text(), "but the handler saw", before.text());
+      replace(entity, after);
+      committed_[entity].insert(after);
+    }
+}
+
+/// Only a commit and an operator's edit change an entity. Any other write only moves it.
+void simulated_stores::apply_to_model(const kv::txn& applied, const std::set<std::string>& changed,
+                                      revision written) {
   const auto control = find(keys.control());
   const bool is_edit = control.mod_revision == written;
   const auto markers = range({keys.markers_prefix() + '0', keys.markers_prefix() + ':'});
-  const bool is_commit = std::any_of(markers.begin(), markers.end(),
-                                     [&](const auto& x) { return x.mod_revision == written; });
-  for (auto& [entity, state] : states) {
-    const auto key = keys.key(folder::state, entity);
-    const auto stored = find(key);
-    const bool is_deleted = !stored.mod_revision && before.count(key) != 0;
-    if (stored.mod_revision != written && !is_deleted)
-      continue;
-    const std::string value{stored.value.view() == durable::tombstone ? "" : stored.value.view()};
-    log(" revision ", written.value,
-        is_commit ? " commits "
-        : is_edit ? " edits "
-                  : " moves ",
-        entity, is_deleted ? " away" : " = ", value);
-    if (is_commit) {
-      require(inputs->at(entity) == state, "a commit builds on the entity's committed state",
-              entity, "has", state, "but the handler saw", inputs->at(entity));
-    } else if (is_edit) {
-      replaced_states_.emplace(entity, state);
+  if (std::any_of(markers.begin(), markers.end(),
+                  [&](const auto& x) { return x.mod_revision == written; }))
+    return apply_commit(applied, written);
+  for (const auto& entity : changed) {
+    const auto& image = states.at(entity);
+    const bool is_resident = static_cast<bool>(find(keys.key(folder::state, entity)).mod_revision);
+    log(" revision ", written.value, is_edit ? " edits " : " moves ", entity,
+        is_resident ? " in the store" : " out of the store");
+    if (is_edit) {
+      auto next = load(entity, is_adopting ? sources::both : sources::store);
+      if (!is_resident && !is_adopting && attachment().uses_database()) // The state is evicted.
+        next.state = image.state;
+      replaced_states_.emplace(entity, image);
+      replace(entity, std::move(next));
+    } else if (is_resident) {
+      require(load(entity) == image, "a detachment copies the committed entity", entity);
+      hit("state copied back");
     } else {
-      require(is_deleted || value == state, "a detachment copies the committed state", entity);
-      hit(!is_deleted     ? "state copied back"
-          : state.empty() ? "tombstone evicted"
-                          : "state evicted");
-      continue;
+      hit(image.state.empty() ? "tombstone evicted" : "state evicted");
+      if (!image.reminders.empty() && !find(keys.key(folder::reminders, entity)).mod_revision)
+        hit("reminders evicted");
     }
-    state = value;
   }
   if (!is_edit)
     return;
@@ -134,10 +194,29 @@ void simulated_stores::apply_to_model(const entity_states& before, revision writ
   on_control(control);
 }
 
-void simulated_stores::check_read(const std::string& entity, std::string_view state) const {
-  require(state == states.at(entity) || replaced_states_.count({entity, std::string{state}}) != 0,
-          "a handler sees the entity's committed state", entity, "has", states.at(entity),
-          "but the handler saw", state);
+void simulated_stores::check_read(const std::string& entity, const entity_image& seen) const {
+  require(seen == states.at(entity) || replaced_states_.count({entity, seen}) != 0,
+          "a handler sees the committed entity", entity, "has", states.at(entity).text(),
+          "but the handler saw", seen.text());
+}
+
+/// A row may be lost, and so may reminders that the database doesn't have.
+void simulated_stores::check_adoption(const adoption_outcome& reported) const {
+  const auto& mixed = reported.mixed_keys;
+  for (const auto& entry : states) {
+    const auto& now = entry.second;
+    const bool has_reminders = durable::read_row_header(row_of(entry.first)).has_value();
+    const auto is_same_moment = [&](const entity_image& x) {
+      return x.state == now.state && (x.row == now.row || now.row.empty())
+             && (x.reminders == now.reminders || (!has_reminders && now.reminders.empty()));
+    };
+    const auto committed = committed_.find(entry.first);
+    require(
+      now == entity_image{} || std::count(mixed.begin(), mixed.end(), entry.first) != 0
+        || (committed != committed_.end()
+            && std::any_of(committed->second.begin(), committed->second.end(), is_same_moment)),
+      "an adoption joins no parts from two moments silently", entry.first, now.text());
+  }
 }
 
 result<durable::database_reply> simulated_stores::execute(
@@ -146,7 +225,7 @@ result<durable::database_reply> simulated_stores::execute(
   const auto* batch = std::get_if<durable::export_request>(&request);
   if ((bind != nullptr && is_being_administered) || (batch != nullptr && refuses_exports))
     return make_error(errc::database_unavailable);
-  entity_states evicted;
+  std::map<std::string, std::string> evicted;
   for (const auto& row : batch != nullptr ? batch->rows : std::vector<durable::state_row>{})
     if (!may_have_lost && !is_being_administered && attachment().uses_database()
         && attachment().id == batch->id
@@ -177,10 +256,12 @@ void simulated_stores::accept_loss(const durable::bind_request& request) {
   auto lossy = durable::partitions_of(request.assumed);
   for (const auto& [partition, baseline] : request.baselines)
     lossy.insert(partition);
-  for (auto& [entity, state] : states)
+  for (const auto& [entity, image] : states)
     if (lossy.count(durable::partition_of(entity)) != 0
-        && !find(keys.key(folder::state, entity)).mod_revision)
-      replaced_states_.emplace(entity, std::exchange(state, row_of(entity)));
+        && !find(keys.key(folder::state, entity)).mod_revision) {
+      replaced_states_.emplace(entity, image);
+      replace(entity, load(entity));
+    }
   // Copies that have the lost states would bring them back.
   backups.clear();
   dumps.clear();

@@ -1,15 +1,17 @@
 // The store and the database of `simulate_database`, and the model of each entity's committed
-// state.
+// state, reminders and row.
 //
 // Thread safety: not thread-safe. Errors: a broken guarantee is a `violation`.
 #pragma once
 
+#include "quorate/durable/database.hpp"
 #include "runtime/base/random.hpp"
 #include "runtime/durable/database/database_fit.hpp"
 #include "runtime/durable/database/memory_tables.hpp"
 #include "runtime/durable/engine.hpp"
 #include "runtime/kv/store.hpp"
 #include "tests/sim/cluster/events.hpp"
+#include "tests/sim/database/entity_image.hpp"
 #include "tests/sim/runner/trace.hpp"
 
 #include <functional>
@@ -21,8 +23,6 @@
 
 namespace quorate::sim {
 
-using entity_states = std::map<std::string, std::string>; ///< An empty state is an absent entity.
-
 /// How often each situation has occurred.
 using database_coverage = std::map<std::string, std::uint64_t>;
 
@@ -30,18 +30,25 @@ class simulated_stores {
 public:
   static constexpr const char* set = "set";
 
+  /// A handler call with changes. It sends its index in `calls` to this set, which has no host.
+  static constexpr const char* journal_set = "journal";
+  struct handler_call {
+    std::string entity;
+    entity_image before;
+    entity_image after;
+  };
+
   struct backup {
     std::vector<kv::change> log; ///< Without the revision jumps.
     std::map<std::size_t, std::uint64_t> jumps;
-    entity_states states;
+    entity_images states;
     fingerprint cluster{};
   };
 
   simulated_stores(base::random rng, trace& lines, database_coverage& situations);
 
-  /// Executes a request at once. `inputs` has the states that a host's last handlers have seen.
-  durable::store_response execute(const sharding::request& request,
-                                  const entity_states* inputs = nullptr);
+  /// Executes a request at once.
+  durable::store_response execute(const sharding::request& request);
   result<durable::database_reply> execute(const durable::database_request& request);
   /// Executes a request after a delay. The request may fail, also before or after it takes effect.
   void submit(std::function<void()> run, std::function<void(bool has_failed)> then,
@@ -51,10 +58,21 @@ public:
   std::vector<kv::record> range(const kv::key_range& keys) const;
   durable::attachment attachment() const;
   durable::database_fit fit();
-  /// Returns the state in the entity's row; empty if there is none.
+  /// Returns the bytes of the entity's row; empty if there is none.
   std::string row_of(const std::string& entity) const;
-  /// Checks the state that an entity's owner has passed to a handler.
-  void check_read(const std::string& entity, std::string_view state) const;
+  enum class sources : std::uint8_t { both, store, database };
+  /// Returns what a host would load.
+  entity_image load(const std::string& entity, sources from = sources::both) const;
+  durable::set_editor editor();
+  /// Checks what an entity's owner has passed to a handler.
+  void check_read(const std::string& entity, const entity_image& seen) const;
+  /// Checks that an adoption has reported each entity whose parts were never committed together.
+  void check_adoption(const adoption_outcome& reported) const;
+  /// Declares that the operator has accepted all entities as they are.
+  void accept_images() {
+    for (const auto& [entity, image] : states)
+      committed_[entity].insert(image);
+  }
 
   backup save() const {
     return {log_, jumps_, states, cluster};
@@ -84,9 +102,11 @@ public:
   const durable::set_keys keys{set};
   events time;
   fingerprint cluster{1, 1};
-  entity_states states;
+  entity_images states;
   durable::memory_tables tables;
+  std::vector<handler_call> calls;
   std::uint64_t delay_ms_max = 5;
+  std::uint16_t feature_level = durable::evicted_reminders_feature_level;
   std::function<void(const kv::record&)> on_control;
   std::vector<backup> backups;
   std::vector<durable::memory_tables> dumps;
@@ -97,13 +117,17 @@ public:
   bool refuses_exports = false;
   bool is_being_administered = false; ///< Bindings fail meanwhile.
   bool may_have_lost = false;         ///< Only then may the operator have to accept a loss.
-  bool accepts_loss = false;          ///< The operator's current command does.
+  bool is_adopting = false;
+  bool accepts_loss = false; ///< The operator's current command does.
   /// The rows that a host has verified, and may evict at any moment.
   std::set<std::pair<std::string, revision>> verified;
 
 private:
   void accept_loss(const durable::bind_request& request);
-  void apply_to_model(const entity_states& before, revision written, const entity_states* inputs);
+  void apply_to_model(const kv::txn& applied, const std::set<std::string>& changed,
+                      revision written);
+  void apply_commit(const kv::txn& applied, revision written);
+  void replace(const std::string& entity, entity_image next);
 
   base::random rng_;
   trace& lines_;
@@ -114,7 +138,9 @@ private:
   bool was_attached_ = false;
   std::map<std::uint64_t, std::uint64_t> generations_; ///< By the attachment's id.
   /// States that an operator has replaced. A host may serve reads of them until it notices.
-  std::set<std::pair<std::string, std::string>> replaced_states_;
+  std::set<std::pair<std::string, entity_image>> replaced_states_;
+  std::map<std::string, std::set<entity_image>> committed_; ///< All `states` that no adoption has
+                                                            ///< made.
 };
 
 } // namespace quorate::sim

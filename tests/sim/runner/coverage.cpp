@@ -194,6 +194,7 @@ constexpr std::string_view situation_names[] = {
   "durable_clock_stepped",
   "durable_reminder_by_delay",
   "durable_state_evicted",
+  "durable_reminders_evicted",
   "durable_state_loaded",
   "durable_request_woken",
   "durable_question_woken",

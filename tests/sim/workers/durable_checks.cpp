@@ -52,7 +52,7 @@ void durable_checks::on_revision(const changed_keys& changes, revision written) 
     if (changed_key.rfind(keys_.prefix(), 0) != 0)
       continue;
     const std::string key{changed_key};
-    for (const auto kind : {folder::inbox, folder::reminders, folder::dead})
+    for (const auto kind : {folder::inbox, folder::dead})
       if (keys_.entity_of(kind, key))
         deliveries.on_record(kind, key, value.view());
     rows_.on_key(key, value.view());
@@ -80,13 +80,16 @@ void durable_checks::on_revision(const changed_keys& changes, revision written) 
       on_removed(*entity);
     } else if (entity && value.empty()) { // The handlers never delete a state.
       const auto row = database.states.rows.find(*entity);
-      require(row != database.states.rows.end() && row->second.state.view() == journals_[*entity],
+      require(row != database.states.rows.end()
+                && durable::state_in_row(row->second.state.view()) == journals_[*entity],
               "only an exported state is evicted", *entity);
+      evicted_[*entity] = durable::read_row_value(row->second.state).value();
       situations_.hit(situation::durable_state_evicted);
     } else if (entity) {
       on_state(*entity, value.view(), written);
     }
   }
+  on_reminders(changes);
   for (const auto index : pool_calls)
     on_pool_call(index, written);
   rows_.end_revision(journals_);
@@ -99,6 +102,27 @@ void durable_checks::on_revision(const changed_keys& changes, revision written) 
     is_paused_ = edit.is_paused;
   if (is_edit && is_paused_)
     situations_.hit(situation::durable_paused);
+}
+
+/// An evicted entity has the reminders of its row and of its key.
+void durable_checks::on_reminders(const changed_keys& changes) {
+  using durable::folder;
+  std::map<std::string, std::string_view> records; // By entity.
+  for (const auto& [key, value] : changes)
+    if (const auto entity = keys_.entity_of(folder::reminders, key))
+      records[*entity] = value.view();
+    else if (const auto written = keys_.entity_of(folder::state, key); written && !value.empty())
+      if (const auto row = evicted_.extract(*written);
+          row && row.mapped().record && !row.mapped().record->rows.has_rows)
+        records.emplace(*written, ""); // The deletion of an absent key has no event.
+  for (const auto& [entity, value] : records) {
+    auto record = durable::read_entity_record(value).value();
+    if (const auto row = evicted_.find(entity);
+        row != evicted_.end() && durable::add_evicted_reminders(row->second, record))
+      situations_.hit(situation::durable_reminders_evicted);
+    deliveries.on_record(folder::reminders, keys_.key(folder::reminders, entity),
+                         durable::write_entity_record(record.reminders, {}));
+  }
 }
 
 void durable_checks::on_removed(const std::string& entity) {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "runtime/durable/database/memory_tables.hpp"
+#include "runtime/durable/database/row_value.hpp"
 #include "runtime/durable/engine.hpp"
 #include "runtime/sharding/keys.hpp"
 #include "tests/sim/cluster/events.hpp"
@@ -83,6 +84,7 @@ private:
   using changed_keys = std::map<std::string_view, shared_bytes>;
 
   void on_revision(const changed_keys& changes, revision written);
+  void on_reminders(const changed_keys& changes);
   void on_removed(const std::string& entity);
   void on_pool_call(std::size_t index, revision written);
   void on_owner_key(std::string_view key, std::string_view value);
@@ -107,6 +109,7 @@ private:
   std::map<std::string, revision> last_erasures_; ///< By entity.
   std::map<std::size_t, revision> first_sent_at_; ///< By request.
   std::map<std::string, std::string> journals_;
+  std::map<std::string, durable::row_value> evicted_; ///< The rows of the evicted states.
   /// For each request in flight, its entity's number of removals and journal size at its start.
   std::map<std::size_t, std::pair<std::size_t, std::size_t>> committed_at_start_;
   std::map<std::string, std::vector<std::string>> removed_journals_;

@@ -30,7 +30,7 @@ bool durable_operator::has_final_work() const {
 void durable_operator::read() {
   using durable::folder;
   kv::txn_block all{{}, durable::set_editor::queries(workload_.engine.set), {}};
-  for (const auto kind : {folder::reminders, folder::dead, folder::inbox})
+  for (const auto kind : {folder::state, folder::reminders, folder::dead, folder::inbox})
     all.then.emplace_back(txns::key_value_query(durable::range_of(keys_, kind, {})));
   const auto on_reply = [this](const durable::store_response& reply) {
     const auto* found = reply ? std::get_if<kv::txn_read_reply>(&*reply) : nullptr;
@@ -126,12 +126,11 @@ durable::edit durable_operator::retry(const durable::set_editor& editor, const r
   const auto letters = select(records, durable::folder::dead, entity);
   durable::letter_index index;
   index.includes_answered = rng_.chance(50);
-  std::map<std::string, kv::record> lists;
+  std::map<std::string, durable::stored_reminders> lists;
   for (const auto& letter : letters) {
     index.add(letter);
     const auto owner = keys_.entity_of(durable::folder::dead, letter.key).value();
-    const auto list = select(records, durable::folder::reminders, owner);
-    lists[owner] = list.empty() ? kv::record{} : list.front();
+    lists[owner] = durable::reminders_among(records, keys_, owner);
   }
   auto retried = editor.retry(letters, lists, index);
   return {std::move(retried.transaction), std::move(retried.announcement), retried.legacy_token};
@@ -145,10 +144,10 @@ durable::edit durable_operator::remove_reminder(const durable::set_editor& edito
   for (const auto& letter : select(records, durable::folder::dead, entity))
     if (durable::reminder_of(letter) == name)
       letter_keys.push_back(letter.key);
-  const auto list = select(records, durable::folder::reminders, entity);
-  return editor
-    .remove_reminder(entity, name, list.empty() ? kv::record{} : list.front(), letter_keys)
-    .value();
+  const auto stored = durable::reminders_among(records, keys_, entity);
+  return editor.may_lack_reminders(stored)
+           ? durable::edit{}
+           : editor.remove_reminder(entity, name, stored, letter_keys).value();
 }
 
 /// Returns the records of one entity in a folder, or of all entities if `entity` is empty.

@@ -86,6 +86,7 @@ void add_durable_faults(base::random rng, bool has_memory_limit, durable_workloa
   database.load_timeout_ms = rng.between(200, 1'000);
   database.batch_keys_max = rng.between(1, 8);
   workload.database_failure_percent = rng.below(30);
+  database.poll_interval_ms = rng.between(100, 1'000);
 }
 
 } // namespace quorate::sim
