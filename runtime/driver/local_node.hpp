@@ -72,7 +72,7 @@ struct local_node {
 
   /// Returns the error for proposals while disk space is low, or `none`.
   error check_disk_space() const;
-  /// Returns whether an entry that frees space can commit although disks are low on space.
+  /// Returns whether an entry can still commit although disks are low on space.
   bool can_use_disk_reserve() const {
     return space.quorum_has_reserve(replica->core.active_config(), marker.id);
   }

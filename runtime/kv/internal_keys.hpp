@@ -17,6 +17,9 @@ inline constexpr std::string_view job_key_prefix = "_quorate/1/jobs/";
 /// The states, reminders, inboxes and replies of durable entities, which count as user data.
 inline constexpr std::string_view entity_keys = "_quorate/1/entities/";
 
+/// The value of an erased entity's state key in a set with a database, until the eviction.
+inline constexpr std::string_view entity_tombstone{"\0\0erased", 8};
+
 /// The last id in an entity's inbox: the notice that the entity's erasure still has waits to end.
 /// Release 0.6.0 takes it for the withdrawal of no question, and deletes it.
 inline constexpr std::string_view erasure_notice_id = "~zw";
@@ -66,11 +69,17 @@ constexpr bool is_entity_report_key(std::string_view key) noexcept {
          == entity_report_folder;
 }
 
+constexpr bool is_entity_tombstone(std::string_view key, std::string_view value) noexcept {
+  constexpr std::string_view state_folder = "state/";
+  return value == entity_tombstone
+         && key_within_set(entity_keys, key).substr(0, state_folder.size()) == state_folder;
+}
+
 constexpr bool is_process_key(std::string_view key) noexcept {
   return key.substr(0, process_key_prefix.size()) == process_key_prefix;
 }
 
-/// Returns true if the key may still be written after user data has reached the memory limit.
+/// Returns true if the key may still be written in a full store, and on a low disk.
 constexpr bool may_use_memory_reserve(std::string_view key) noexcept {
   return key.substr(0, internal_keys_prefix.size()) == internal_keys_prefix
          && key.substr(0, job_key_prefix.size()) != job_key_prefix

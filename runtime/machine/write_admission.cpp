@@ -60,14 +60,16 @@ std::optional<kv::txn> writes_as_transaction(kv::command&& command) {
   return txn != nullptr ? std::optional{std::move(*txn)} : std::nullopt;
 }
 
-/// Returns the change in memory use that a put causes; negative if it frees memory.
-std::int64_t memory_delta_of_put(const kv::store& store, const kv::put_step& step) {
+/// Returns the change in memory use that a put causes; negative if it frees memory. On a low disk,
+/// a put counts a byte more, because endless overwrites would fill the disk with their log entries.
+std::int64_t growth_of_put(const kv::store& store, const kv::put_step& step, bool is_disk_low) {
+  const std::int64_t log_cost = is_disk_low ? 1 : 0;
   if (step.keep_value) // The key exists with the same size, or the put fails.
-    return 0;
+    return log_cost;
   const auto found = store.get(step.key);
   const auto before = found.value ? estimate_memory(1, step.key.size() + found.value->size()) : 0;
   const auto after = estimate_memory(1, step.key.size() + step.value.size());
-  return static_cast<std::int64_t>(after) - static_cast<std::int64_t>(before);
+  return static_cast<std::int64_t>(after) - static_cast<std::int64_t>(before) + log_cost;
 }
 
 /// Returns true if deleting the ranges frees at least `enough` bytes. Counts each key once, even if
@@ -92,8 +94,9 @@ bool deletions_free_enough(const kv::store& store, std::vector<const kv::key_ran
   return false;
 }
 
-/// Returns true if executing the steps would increase the memory use.
-bool increases_memory(const kv::store& store, const std::vector<const kv::txn_step*>& steps) {
+/// Returns true if the steps would add more than they free.
+bool has_net_growth(const kv::store& store, const std::vector<const kv::txn_step*>& steps,
+                    bool is_disk_low) {
   std::vector<const kv::key_range*> erased;
   for (const auto* step : steps)
     if (const auto* erasure = std::get_if<kv::erase_step>(step))
@@ -101,7 +104,7 @@ bool increases_memory(const kv::store& store, const std::vector<const kv::txn_st
   std::int64_t added = 0;
   for (const auto* step : steps) {
     const auto* put = std::get_if<kv::put_step>(step);
-    const auto delta = put != nullptr ? memory_delta_of_put(store, *put) : 0;
+    const auto delta = put != nullptr ? growth_of_put(store, *put, is_disk_low) : 0;
     // A key that is also deleted gets its credit only once, for the deletion.
     const auto deletes_key = [put](const auto* keys) { return kv::in_range(*keys, put->key); };
     if (delta >= 0 || std::none_of(erased.begin(), erased.end(), deletes_key))
@@ -117,6 +120,41 @@ bool any_put_matches(const kv::txn& transaction, Predicate is) {
     const auto* put = std::get_if<kv::put_step>(&x);
     return put != nullptr && is(*put);
   });
+}
+
+/// What puts add to the store, by descending priority. Several puts have their lowest priority.
+/// `erasures` are the tombstones and the erasure notices of entities.
+enum class added_data : std::uint8_t { nothing, internal_keys, erasures, user_data };
+
+added_data data_added_by(const kv::store& store, const kv::put_step& put, bool is_disk_low) {
+  if (growth_of_put(store, put, is_disk_low) <= 0)
+    return added_data::nothing;
+  if (kv::may_use_memory_reserve(put.key))
+    return added_data::internal_keys;
+  const bool is_notice = is_inbox_key(put.key)
+                         && std::string_view{put.key}.substr(put.key.rfind('/') + 1)
+                              == kv::erasure_notice_id;
+  return is_notice || kv::is_entity_tombstone(put.key, put.value.view()) ? added_data::erasures
+                                                                         : added_data::user_data;
+}
+
+added_data data_added_by(const kv::store& store, const std::vector<const kv::txn_step*>& steps,
+                         bool is_disk_low) {
+  auto out = added_data::nothing;
+  for (const auto* step : steps)
+    if (const auto* put = std::get_if<kv::put_step>(step))
+      out = std::max(out, data_added_by(store, *put, is_disk_low));
+  return out;
+}
+
+/// Considers the puts of all branches.
+added_data data_added_by(const kv::store& store, const kv::txn& transaction, bool is_disk_low) {
+  auto out = added_data::nothing;
+  any_put_matches(transaction, [&](const kv::put_step& put) {
+    out = std::max(out, data_added_by(store, put, is_disk_low));
+    return out == added_data::user_data;
+  });
+  return out;
 }
 
 std::uint64_t count_puts(const kv::command& command) {
@@ -149,13 +187,9 @@ std::string describe_doubling_replica(const membership::nodes_config& nodes) {
   return "the data counts twice, because the node " + row->name + " has no data directory; ";
 }
 
-/// Processes need leases to join a full store, so leases may exceed the limit by a reserve.
-bool is_lease_beyond_reserve(const machine& state, const kv::command& command,
-                             std::uint64_t limit) {
+bool is_lease_grant(const kv::command& command) {
   const auto* change = std::get_if<kv::session_change>(&command.content);
-  const auto reserve = internal_keys_reserve_bytes(limit);
-  return change != nullptr && std::holds_alternative<kv::lease_grant>(change->content)
-         && leases_memory_bytes(state) >= reserve && memory_bytes(state) >= limit + reserve;
+  return change != nullptr && std::holds_alternative<kv::lease_grant>(change->content);
 }
 
 std::string describe_backlog(const backlog& found) {
@@ -211,43 +245,73 @@ std::optional<std::string> describe_retained_jobs(const kv::store& store,
 
 } // namespace
 
+struct write_admission::capacity {
+  std::uint64_t used_bytes = 0;
+  std::uint64_t limit = 0;
+  std::uint64_t reserve_bytes = 0; ///< The size of the reserve for internal keys.
+  bool is_disk_low = false;
+};
+
 result<memory_reserve> write_admission::check(const machine& state, const shared_bytes& command,
-                                              base::work_budget budget,
-                                              std::uint64_t padding_bytes) const {
+                                              base::work_budget budget, std::uint64_t padding_bytes,
+                                              const error& low_disk) const {
   const auto used_bytes = memory_bytes(state) + padding_bytes;
   const auto limit = effective_memory_limit(state, limit_);
+  if (low_disk.code != errc::none) {
+    // The reserves must fit into the disk's reserve, which doesn't grow with the memory limit.
+    auto reserve = check_growth(state, command, budget,
+                                {used_bytes, limit != 0 ? std::min(limit, used_bytes) : used_bytes,
+                                 limits::internal_keys_memory_bytes_min, true});
+    return reserve ? std::move(reserve) : low_disk;
+  }
   if (limit == 0 || !is_memory_scarce(used_bytes, limit))
     return memory_reserve::none;
+  return check_growth(state, command, budget,
+                      {used_bytes, limit, internal_keys_reserve_bytes(limit), false});
+}
+
+result<memory_reserve> write_admission::check_growth(const machine& state,
+                                                     const shared_bytes& command,
+                                                     base::work_budget& budget,
+                                                     const capacity& space) const {
   const auto& store = state.store();
+  const auto used_bytes = space.used_bytes;
+  const auto limit = space.limit;
   const bool is_full = used_bytes >= limit;
   const auto share_bytes = limit / backlog_memory_divisor;
   const bool is_nearly_full = used_bytes >= limit - share_bytes;
   const bool limits_replies = used_bytes >= job_results_memory_limit(limit);
   auto content = kv::read_command(command);
-  if (content && is_lease_beyond_reserve(state, *content, limit))
+  // Processes need leases to join a full store, so leases may exceed the limit by a reserve.
+  if (content && is_lease_grant(*content) && leases_memory_bytes(state) >= space.reserve_bytes
+      && (space.is_disk_low || memory_bytes(state) >= limit + space.reserve_bytes))
     return make_memory_full_error(
       used_bytes, limit, "there are " + std::to_string(store.leases().size()) + " leases; ");
   const auto writes = content ? writes_as_transaction(std::move(*content)) : std::nullopt;
   const auto needs_check = [&](const kv::put_step& x) {
     return (is_full || is_inbox_key(x.key) || (limits_replies && is_stored_reply_key(x.key))
             || (is_nearly_full && queue_of_waiting_job(x.key)))
-           && memory_delta_of_put(store, x) > 0;
+           && growth_of_put(store, x, space.is_disk_low) > 0;
   };
   if (!writes || !any_put_matches(*writes, needs_check))
     return memory_reserve::none;
-  const auto is_user_data = [](const kv::put_step& x) {
-    return !kv::may_use_memory_reserve(x.key);
-  };
-  if (!any_put_matches(*writes, is_user_data) && is_available(memory_reserve::internal_keys, state))
-    return memory_reserve::internal_keys;
 
   const auto steps = kv::txn_executor{store, *writes}.plan(store, *writes, budget);
+  auto added = data_added_by(store, *writes, space.is_disk_low);
+  if (added == added_data::user_data && steps)
+    added = data_added_by(store, *steps, space.is_disk_low);
+  // Only a host can evict tombstones, so they must leave a part of the reserve for its join.
+  const auto rank = added == added_data::erasures ? memory_reserve::deliveries
+                                                  : memory_reserve::internal_keys;
+  if (is_full && (added == added_data::internal_keys || added == added_data::erasures)
+      && is_available(memory_reserve::internal_keys, rank, state, space))
+    return memory_reserve::internal_keys;
   const auto inboxes = steps ? inbox_changes{store, *steps} : inbox_changes{};
   const auto reserve = inboxes.adds_bytes() ? memory_reserve::fan_out : memory_reserve::deliveries;
-  if (is_full && inboxes.is_delivery() && is_available(reserve, state))
+  if (is_full && inboxes.is_delivery() && is_available(reserve, reserve, state, space))
     return reserve;
   if (steps && used_bytes < limit + limits::memory_overshoot_bytes_max
-      && !increases_memory(store, *steps))
+      && !has_net_growth(store, *steps, space.is_disk_low))
     return memory_reserve::none;
   if (steps && limits_replies)
     if (const auto found = find_stored_replies(store, *steps, budget);
@@ -265,21 +329,24 @@ result<memory_reserve> write_admission::check(const machine& state, const shared
   return memory_reserve::none;
 }
 
-bool write_admission::is_available(memory_reserve reserve, const machine& state) const noexcept {
-  const auto index = static_cast<std::size_t>(reserve);
-  const auto limit = effective_memory_limit(state, limit_);
-  const auto size = internal_keys_reserve_bytes(limit)
-                    / (reserve == memory_reserve::internal_keys ? 1 : 2);
+/// Compares the charges of `reserve` with the size and the ceiling of the reserve `rank`.
+bool write_admission::is_available(memory_reserve reserve, memory_reserve rank,
+                                   const machine& state, const capacity& space) const noexcept {
+  const auto size = space.reserve_bytes / (rank == memory_reserve::internal_keys ? 1 : 2);
   // The pending writes and one more write add less than `uncommitted_bytes_max`, so writes of a
   // lower priority never reach a reserve's ceiling.
-  const auto ceiling = limit + limits::memory_overshoot_bytes_max
-                       + (charged_bytes_.size() - index) * limits::uncommitted_bytes_max;
-  return charged_bytes_[index] < size && store_memory_bytes(state) < ceiling;
+  const auto ceiling = space.limit + limits::memory_overshoot_bytes_max
+                       + (charged_bytes_.size() - static_cast<std::size_t>(rank))
+                           * limits::uncommitted_bytes_max;
+  return charged_bytes_[static_cast<std::size_t>(reserve)] < size
+         && store_memory_bytes(state) < ceiling;
 }
 
-void write_admission::on_applied(const machine& state, memory_reserve reserve) noexcept {
+void write_admission::on_applied(const machine& state, memory_reserve reserve,
+                                 bool is_disk_low) noexcept {
   const auto before = std::exchange(store_bytes_, store_memory_bytes(state));
-  if (memory_bytes(state) < effective_memory_limit(state, limit_)) {
+  const auto limit = effective_memory_limit(state, limit_);
+  if (!is_disk_low && (limit == 0 || memory_bytes(state) < limit)) {
     charged_bytes_ = {};
   } else if (store_bytes_ < before) {
     auto freed = before - store_bytes_;
@@ -308,23 +375,7 @@ std::uint64_t memory_growth_max(const shared_bytes& command, const kv::command* 
 bool may_add_user_data(const machine& state, const shared_bytes& command) {
   auto decoded = kv::read_command(command);
   const auto writes = decoded ? writes_as_transaction(std::move(*decoded)) : std::nullopt;
-  return writes && any_put_matches(*writes, [&state](const kv::put_step& x) {
-           return !kv::may_use_memory_reserve(x.key) && memory_delta_of_put(state.store(), x) > 0;
-         });
-}
-
-bool only_removes_data(const shared_bytes& command) {
-  const auto decoded = kv::read_command(command);
-  if (!decoded)
-    return false;
-  if (const auto* write = std::get_if<kv::session_write>(&decoded->content))
-    return std::holds_alternative<kv::erase>(write->content);
-  const auto* change = std::get_if<kv::session_change>(&decoded->content);
-  if (change == nullptr)
-    return std::holds_alternative<kv::open_session>(decoded->content);
-  if (const auto* transaction = std::get_if<kv::txn>(&change->content))
-    return !any_put_matches(*transaction, [](const kv::put_step&) { return true; });
-  return !std::holds_alternative<kv::lease_grant>(change->content);
+  return writes && data_added_by(state.store(), *writes, false) == added_data::user_data;
 }
 
 } // namespace quorate::machine

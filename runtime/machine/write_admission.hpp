@@ -1,5 +1,5 @@
-// Decides which writes the leader proposes when memory is scarce. Replicas must apply every log
-// entry, so only the leader checks the memory limit, against its applied state.
+// Decides which writes the leader proposes when memory or disk space is scarce. Replicas must apply
+// every log entry, so only the leader checks the limits, against its applied state.
 #pragma once
 
 #include "quorate/bytes.hpp"
@@ -17,7 +17,8 @@ class machine;
 /// The reserves from which writes may add data to a full store, by descending priority. A
 /// *delivery* is a transaction that deletes or overwrites exactly one existing inbox key.
 enum class memory_reserve : std::uint8_t {
-  internal_keys, ///< `internal_keys_reserve_bytes`, for puts of only internal keys.
+  internal_keys, ///< `internal_keys_reserve_bytes`, if only internal keys and tombstones grow.
+                 ///< Writes with a tombstone may use the first half.
   deliveries,    ///< Half as much, for deliveries that don't enlarge the inboxes.
   fan_out,       ///< Half as much, for deliveries that send more bytes than they consume.
   none,
@@ -53,19 +54,28 @@ public:
   ///   `limits::memory_overshoot_bytes_max` above the limit;
   /// - writes whose `memory_reserve` isn't used up.
   ///
+  /// `low_disk` is the error to return while the disks are low on space. The same rule then applies
+  /// as if the data had reached the limit, with the smallest reserves. A put that keeps the size of
+  /// its key then counts as growth, because it enlarges the log.
+  ///
   /// O(1) below three quarters of the limit, else O(size of the command + budget); deleted keys are
   /// scanned only until they offset the puts. A transaction whose comparisons exceed the budget
   /// counts as adding data, but no messages. `padding_bytes` count in addition to the state.
   result<memory_reserve> check(const machine& state, const shared_bytes& command,
-                               base::work_budget budget = {},
-                               std::uint64_t padding_bytes = 0) const;
+                               base::work_budget budget = {}, std::uint64_t padding_bytes = 0,
+                               const error& low_disk = {}) const;
 
   /// Must be called after each applied entry, with the reserve that `check` has returned for the
   /// entry, if any. Memory that any entry frees refills the reserves. O(1).
-  void on_applied(const machine& state, memory_reserve reserve) noexcept;
+  void on_applied(const machine& state, memory_reserve reserve, bool is_disk_low = false) noexcept;
 
 private:
-  bool is_available(memory_reserve reserve, const machine& state) const noexcept;
+  struct capacity;
+
+  result<memory_reserve> check_growth(const machine& state, const shared_bytes& command,
+                                      base::work_budget& budget, const capacity& space) const;
+  bool is_available(memory_reserve reserve, memory_reserve rank, const machine& state,
+                    const capacity& space) const noexcept;
 
   std::uint64_t limit_;
   std::uint64_t store_bytes_ = 0; ///< The store's `memory_bytes` after the previous entry.
@@ -77,9 +87,5 @@ std::uint64_t memory_growth_max(const shared_bytes& command, const kv::command* 
 
 /// Returns whether a put of `command` would create or enlarge a key that has no reserve. O(steps).
 bool may_add_user_data(const machine& state, const shared_bytes& command);
-
-/// Returns true if a client needs `command` to empty the store: a deletion, a compaction, the
-/// revocation of a lease, or a new session. O(size of the command).
-bool only_removes_data(const shared_bytes& command);
 
 } // namespace quorate::machine

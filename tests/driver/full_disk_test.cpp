@@ -1,6 +1,7 @@
 // Disks that are almost full: nothing is lost or promised in vain, and all goes on when there is
 // room.
 #include "runtime/kv/commands.hpp"
+#include "runtime/kv/internal_keys.hpp"
 #include "tests/driver/cluster.hpp"
 
 #include <gtest/gtest.h>
@@ -43,8 +44,8 @@ public:
     return c.world.at(node).options.name;
   }
   /// Returns the leader's error for a put, or `none`.
-  error refusal() {
-    const auto put = kv::make_write_request({session, ++sequence, 1, kv::put{"probe", "v", {}}});
+  error refusal(const std::string& key = "probe") {
+    const auto put = kv::make_write_request({session, ++sequence, 1, kv::put{key, "v", {}}});
     const auto said = c.ask<kv::reply>(c.leader(), kv::request{put});
     if (!said)
       return make_error(errc::deadline_exceeded);
@@ -91,6 +92,14 @@ TEST_F(a_crowded_disk, of_all_refuses_writes_and_nothing_else) {
   set_room_of_all(disk_room::enough);
   EXPECT_EQ(refusal().code, errc::none);
   EXPECT_EQ(c.put("after", "2").outcome, errc::none);
+}
+
+TEST_F(a_crowded_disk, of_all_accepts_internal_keys_while_the_reserve_lasts) {
+  const auto key = std::string{kv::commit_marker_keys} + "a/0";
+  set_room_of_all(disk_room::low);
+  EXPECT_EQ(refusal(key).code, errc::none);
+  set_room_of_all(disk_room::none);
+  EXPECT_EQ(refusal(key).code, errc::storage_full);
 }
 
 TEST_F(a_crowded_disk, of_a_majority_is_known_to_a_leader_with_room) {

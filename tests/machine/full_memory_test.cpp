@@ -1,10 +1,13 @@
 // Tests which writes the leader still proposes at the memory limit.
 #include "runtime/base/codec.hpp"
 #include "runtime/base/limits.hpp"
+#include "runtime/durable/edits.hpp"
 #include "runtime/durable/keys.hpp"
+#include "runtime/durable/records.hpp"
 #include "runtime/kv/commands.hpp"
 #include "runtime/kv/internal_keys.hpp"
 #include "runtime/kv/key_ranges.hpp"
+#include "runtime/kv/txn_builder.hpp"
 #include "runtime/machine/machine.hpp"
 #include "runtime/machine/memory.hpp"
 #include "runtime/machine/write_admission.hpp"
@@ -298,16 +301,20 @@ public:
   static constexpr std::size_t large = limits::internal_keys_memory_bytes_min / 8;
 
   bool write(std::vector<kv::txn_step> steps, base::work_budget budget = {}) {
-    const auto command = encode_command(make_txn(std::move(steps)));
-    admission.on_applied(state_machine, memory_reserve::none);
-    const auto reserve = admission.check(state_machine, command, budget);
+    return submit(make_txn(std::move(steps)), budget);
+  }
+  bool submit(kv::change request, base::work_budget budget = {}) {
+    const auto command = encode_command(std::move(request));
+    const bool is_disk_low = low_disk.code != errc::none;
+    admission.on_applied(state_machine, memory_reserve::none, is_disk_low);
+    const auto reserve = admission.check(state_machine, command, budget, 0, low_disk);
     if (!reserve) {
-      EXPECT_EQ(reserve.error().code, errc::memory_full);
+      EXPECT_EQ(reserve.error().code, is_disk_low ? errc::storage_full : errc::memory_full);
       refusal = reserve.error().message;
       return false;
     }
     apply(command);
-    admission.on_applied(state_machine, *reserve);
+    admission.on_applied(state_machine, *reserve, is_disk_low);
     return true;
   }
   bool send(const std::string& set, base::work_budget budget = {}) {
@@ -335,6 +342,7 @@ public:
   }
 
   write_admission admission{limit};
+  error low_disk;
   std::string refusal;
 
 private:
@@ -476,6 +484,122 @@ TEST_F(a_leader_with_little_memory, refuses_jobs_before_the_names_of_done_jobs_f
   EXPECT_TRUE(write({make_put_step(busy.waiting_key("early"), 20)})) << "a retry adds no job";
   EXPECT_TRUE(write({make_put_step(queues::queue_keys{"a"}.waiting_key("late"), 1)}));
   EXPECT_TRUE(write({make_put_step("unrelated", 1)}));
+}
+
+// -- emptying a full store ------------------------------------------------------------------------
+
+static_assert(kv::entity_tombstone == durable::tombstone);
+
+enum class shortage : std::uint8_t { memory, disk, disk_without_a_memory_limit };
+
+class a_full_store : public a_leader_with_little_memory,
+                     public testing::WithParamInterface<shortage> {
+public:
+  a_full_store() {
+    put_ignoring_limit(state_key(0), 100);
+    if (GetParam() == shortage::memory)
+      fill_to(limit);
+    else
+      low_disk = make_error(errc::storage_full);
+    if (GetParam() == shortage::disk_without_a_memory_limit)
+      admission = write_admission{0};
+  }
+
+  /// The commit of an expiry in a set with a database.
+  bool expire(const std::string& entity) {
+    return write(
+      {txns::put(keys.commit_marker(0), "c"),
+       txns::put(keys.key(durable::folder::state, entity), std::string{durable::tombstone}),
+       make_erase_step(keys.key(durable::folder::reminders, entity))});
+  }
+
+  const durable::set_keys keys{"a"};
+};
+
+INSTANTIATE_TEST_SUITE_P(lacking, a_full_store,
+                         testing::Values(shortage::memory, shortage::disk,
+                                         shortage::disk_without_a_memory_limit));
+
+TEST_P(a_full_store, accepts_a_commit_that_shrinks_or_erases_an_entity) {
+  const auto marker = [&](std::uint32_t shard) {
+    return txns::put(keys.commit_marker(shard), "c");
+  };
+  EXPECT_FALSE(write({marker(0), make_put_step(state_key(0), 101)}));
+  EXPECT_TRUE(write({marker(0), make_put_step(state_key(0), 99)}));
+  EXPECT_TRUE(write({marker(1), make_erase_step(state_key(0))}));
+}
+
+TEST_P(a_full_store, accepts_the_expiry_of_an_entity_without_any_key) {
+  EXPECT_TRUE(expire("evicted"));
+  EXPECT_TRUE(expire("0"));
+  EXPECT_FALSE(write({make_put_step(state_key(1), durable::tombstone.size())}));
+  EXPECT_FALSE(write({txns::put(keys.rows("e") + "state/", std::string{durable::tombstone})}));
+  EXPECT_FALSE(write(
+    {txns::put(state_key(1), std::string{durable::tombstone}), make_put_step(state_key(2), 1)}));
+}
+
+TEST_P(a_full_store, accepts_the_removal_of_an_evicted_entity) {
+  durable::control_record control;
+  control.database.phase = durable::attachment_phase::attached;
+  kv::record stored;
+  stored.key = keys.control();
+  stored.value = durable::write_record(control);
+  const auto editor = durable::set_editor::from("a", {stored}).value();
+  EXPECT_TRUE(submit(editor.remove_entity("evicted", false).transaction));
+  EXPECT_NE(state_machine.store().find_content(keys.key(durable::folder::state, "evicted")),
+            nullptr);
+}
+
+TEST_P(a_full_store, accepts_a_removal_whose_conditions_exceed_the_budget) {
+  add_backlog("a", 50);
+  auto removal = durable::set_editor::from("a", {}).value().remove_entity("e", false).transaction;
+  removal.blocks.front().conditions.push_back(
+    durable::has_no_new_key(keys.messages("e"), state_machine.store().current_revision()));
+  EXPECT_TRUE(submit(removal, base::work_budget{10}));
+  EXPECT_EQ(state_machine.store().find_content(inbox_key("a", 0)), nullptr);
+}
+
+TEST_P(a_full_store, leaves_half_of_the_reserve_to_joins_until_tombstones_are_evicted) {
+  const auto name = [](int number) { return std::string(4'000, 'e') + std::to_string(number); };
+  const auto before = store_memory_bytes(state_machine);
+  int count = 0;
+  while (count < 2'000 && expire(name(count)))
+    ++count;
+  EXPECT_NEAR(static_cast<double>(store_memory_bytes(state_machine) - before),
+              static_cast<double>(limits::internal_keys_memory_bytes_min) / 2, 10'000);
+  EXPECT_TRUE(join(0));
+  EXPECT_TRUE(join(1));
+  EXPECT_FALSE(join(2));
+  EXPECT_TRUE(write({kv::erase_step{kv::prefix_range(keys.prefix(durable::folder::state))},
+                     make_erase_step(internal_key(0))}));
+  EXPECT_TRUE(expire(name(count)));
+}
+
+TEST_P(a_full_store, grants_a_bounded_number_of_leases) {
+  kv::lease_grant next{lease_id{1}, 5'000};
+  while (next.lease.value < 100'000 && submit(next))
+    ++next.lease.value;
+  EXPECT_EQ(leases_memory_bytes(state_machine), limits::internal_keys_memory_bytes_min);
+}
+
+TEST_F(a_leader_with_little_memory, refuses_writes_that_only_enlarge_the_log_of_a_low_disk) {
+  put_ignoring_limit("a", 100);
+  low_disk = make_error(errc::storage_full);
+  EXPECT_FALSE(write({make_put_step("a", 100)}));
+  EXPECT_FALSE(write({make_erase_step("a"), make_put_step("b", 100)}));
+  EXPECT_TRUE(write({make_erase_step("a"), make_put_step("b", 99)}));
+}
+
+TEST_F(a_leader_with_little_memory, refills_the_reserves_when_the_disk_has_space_again) {
+  admission = write_admission{0};
+  for (int first : {0, 4}) {
+    low_disk = make_error(errc::storage_full);
+    for (int i = first; i < first + 4; ++i)
+      EXPECT_TRUE(join(i));
+    EXPECT_FALSE(join(8));
+    low_disk = {};
+    EXPECT_TRUE(write({make_put_step("a", 1)}));
+  }
 }
 
 TEST(internal_keys_reserve, scales_with_the_limit_from_4_mib) {

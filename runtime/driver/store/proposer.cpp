@@ -28,34 +28,31 @@ std::uint64_t proposer::doubled_memory_percent(bool with_pending_writes) const {
 
 /// Returns the reserve to charge for `command`, or why the node has no resources for it.
 result<machine::memory_reserve> proposer::check_resources(const shared_bytes& command) const {
-  auto refusal = node_.check_disk_space();
-  if (refusal.code == errc::storage_full && node_.can_use_disk_reserve()
-      && machine::only_removes_data(command))
-    refusal = {};
-  if (refusal.code != errc::none)
-    return refusal;
+  auto low_disk = node_.check_disk_space();
+  if (low_disk.code != errc::none
+      && (low_disk.code != errc::storage_full || !node_.can_use_disk_reserve()))
+    return low_disk;
   if (node_.local_replica().is_apply_backlog_full())
     return make_error(errc::overloaded, "The leader has too many entries to apply.");
   if (node_.local_replica().snapshots.is_behind())
     return make_error(errc::overloaded, "The writes are faster than the leader's snapshot.");
-  const auto limit = node_.memory_limit();
-  if (limit == 0)
-    return machine::memory_reserve::none;
-  // The limit is checked against the applied state, so the pending writes may overshoot it.
-  const auto overshoot_max = node_.settings().consensus.uncommitted_bytes_max / 4;
-  const auto pending_growth = pending_.memory_growth_max()
-                              + (node_.leads() ? 0 : inherited_memory_growth_);
-  const auto used = memory_.used_bytes();
-  const auto occupied = used + memory_.reclaimable_bytes();
-  if (std::min(occupied, limit) + pending_growth > limit + overshoot_max
-      && !mutated(mutant::memory_limit_ignores_pending_writes))
-    return make_error(errc::overloaded, "The pending writes may reach the memory limit.");
-  if (used < limit && occupied >= limit && machine::may_add_user_data(node_.state(), command))
-    return make_error(errc::overloaded, "The leader is reclaiming the memory of deleted data.");
+  if (const auto limit = node_.memory_limit(); limit != 0) {
+    // The limit is checked against the applied state, so the pending writes may overshoot it.
+    const auto overshoot_max = node_.settings().consensus.uncommitted_bytes_max / 4;
+    const auto pending_growth = pending_.memory_growth_max()
+                                + (node_.leads() ? 0 : inherited_memory_growth_);
+    const auto used = memory_.used_bytes();
+    const auto occupied = used + memory_.reclaimable_bytes();
+    if (std::min(occupied, limit) + pending_growth > limit + overshoot_max
+        && !mutated(mutant::memory_limit_ignores_pending_writes))
+      return make_error(errc::overloaded, "The pending writes may reach the memory limit.");
+    if (used < limit && occupied >= limit && machine::may_add_user_data(node_.state(), command))
+      return make_error(errc::overloaded, "The leader is reclaiming the memory of deleted data.");
+  }
   constexpr std::size_t checks_per_step = 8;
   const base::work_budget step{node_.settings().keys_per_loop_iteration};
   return admission_.check(node_.state(), command, step.slice(checks_per_step),
-                          memory_.excess_padding_bytes());
+                          memory_.excess_padding_bytes(), low_disk);
 }
 
 result<log_index> proposer::append(request_token token, const std::optional<kv::write_id>& id,
@@ -84,8 +81,9 @@ result<log_index> proposer::append(request_token token, const std::optional<kv::
 
 std::optional<pending_write> proposer::on_applied(log_index index) {
   const auto found = pending_.find(index);
-  admission_.on_applied(node_.state(), found != pending_.end() ? found->second.reserve
-                                                               : machine::memory_reserve::none);
+  admission_.on_applied(
+    node_.state(), found != pending_.end() ? found->second.reserve : machine::memory_reserve::none,
+    node_.is_any_disk_low());
   if (found == pending_.end())
     return std::nullopt;
   const auto write = found->second;

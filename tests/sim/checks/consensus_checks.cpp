@@ -19,15 +19,20 @@ bool is_known_to_old_members(const raft::entry& x) {
   return x.kind != raft::entry_kind::command || (in.value(format) && format == 1);
 }
 
-/// A leader that is low on space still proposes the entries that shrink its state.
+/// A leader that is low on space still proposes its housekeeping, and the writes that a full store
+/// accepts. Those writes can be checked only while the leader's state is unchanged.
 bool may_use_disk_reserve(const process& p, const raft::entry& entry) {
   if (std::min(p.seen.room, p.node->free_space()) == disk_room::none)
     return false;
   const auto command = kv::read_command(entry.payload).value();
-  return std::holds_alternative<kv::housekeeping>(command.content)
-         || std::holds_alternative<kv::lease_checkpoint>(command.content)
-         || std::holds_alternative<kv::session_trim>(command.content)
-         || machine::only_removes_data(entry.payload);
+  if (std::holds_alternative<kv::dispatch>(command.content)
+      || std::holds_alternative<kv::archiving>(command.content))
+    return false;
+  const auto& state = *p.node->state_machine();
+  return state.applied().index != p.seen.applied || state.has_partly_applied_entry()
+         || machine::write_admission{0}
+              .check(state, entry.payload, {}, 0, make_error(errc::storage_full))
+              .has_value();
 }
 
 } // namespace
@@ -117,8 +122,8 @@ void consensus_checks::votes(const storage_id& storage, quorate::term t,
 // -- the log --------------------------------------------------------------------------------------------------------
 
 /// An index and a term name one entry, and with it all that stands before it.
-/// Since it was seen last it knew that: a leader proposes nothing that clients write with less than
-/// enough, anybody else takes nothing with none.
+/// Since it was seen last it knew that: a leader proposes nothing that adds user data with less
+/// than enough, anybody else takes nothing with none.
 bool consensus_checks::lacks_room(const process& p, const raft::core& core) const {
   const auto most = std::min(p.seen.room, p.node->free_space());
   const auto now = core.current_status();
