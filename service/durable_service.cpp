@@ -25,7 +25,8 @@ namespace {
 bool may_join_later(errc code) {
   const auto kind = kind_of(code);
   return kind == error_kind::unreachable || kind == error_kind::outcome_unknown
-         || code == errc::deadline_exceeded || code == errc::overloaded;
+         || code == errc::deadline_exceeded || code == errc::overloaded
+         || code == errc::storage_full || code == errc::memory_full;
 }
 
 /// A process may leave a set at any time, for example because it can't reach the other hosts.
@@ -41,7 +42,8 @@ void report_readiness_until_shutdown(application& app, const std::deque<durable_
   }
 }
 
-/// Retries `start` while the cluster is unavailable. Returns false if shutdown is requested first.
+/// Retries `start` while the cluster is unavailable or full. Returns false if shutdown is requested
+/// first.
 template <class Start>
 result<bool> retry_start(application& app, const Start& start) {
   for (; !app.shutdown_requested(); std::this_thread::sleep_for(std::chrono::seconds{1})) {

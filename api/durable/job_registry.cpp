@@ -19,7 +19,8 @@ result<std::string> job_registry::add(std::string_view queue,
     return signature;
   }
   // The commit reports these refusals, because they apply to the job, too.
-  for (const auto code : {errc::memory_full, errc::permission_denied, errc::not_authorised})
+  for (const auto code :
+       {errc::memory_full, errc::storage_full, errc::permission_denied, errc::not_authorised})
     if (written.error().code == code)
       return signature;
   return make_error(errc::unreachable,

@@ -1,6 +1,7 @@
 #include "api/durable/recorded_defaults.hpp"
 
 #include "api/real_clock.hpp"
+#include "runtime/base/tables/error_table.hpp"
 #include "runtime/durable/keys.hpp"
 
 #include <utility>
@@ -48,7 +49,7 @@ result<void> recorded_defaults::record(const client& store, const std::string& s
     const auto local = type.defaults();
     auto merged = local.empty() ? result<void>{} : merge_into_record(store, key_of(type), local);
     // A host must be able to start in a full store. Without the record, older releases refuse more.
-    if (!merged && merged.error().code != errc::memory_full)
+    if (!merged && !base::has_trait(merged.error().code, base::out_of_space))
       return merged;
   }
   return {};

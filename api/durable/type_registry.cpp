@@ -1,5 +1,7 @@
 #include "api/durable/type_registry.hpp"
 
+#include "runtime/base/tables/error_table.hpp"
+
 #include <utility>
 
 namespace quorate::api {
@@ -108,7 +110,8 @@ result<bool> type_registry::write() {
     const auto written = store_.run(
       txn{{is_unchanged(key, changed.modified)}, {put_request{key, changed.value}}, {}});
     // A host must be able to start in a full store, because only its handlers can free the memory.
-    if (!written && (written.error().code != errc::memory_full || !changed.is_optional))
+    if (!written
+        && !(changed.is_optional && base::has_trait(written.error().code, base::out_of_space)))
       return written.error();
     if (written && !written->succeeded)
       return false;

@@ -62,7 +62,7 @@ public:
   result<void> await_join();
   /// A join that starts afterwards waits for the drain, instead of being refused.
   void begin_drain();
-  /// With `is_closing`, doesn't wait for a store that has stopped responding.
+  /// With `is_closing`, doesn't wait for a store that is unresponsive or full.
   void drain(bool is_closing = false);
   /// Hands off all shards, and waits for running callbacks. Idempotent. `on_drained` runs before
   /// the remaining calls fail.

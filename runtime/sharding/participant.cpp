@@ -122,7 +122,11 @@ void participant::on_reply(request_id id, store_response reply, std::uint64_t no
   else if (source.kind == component::assignment_cache || source.kind == component::coordinator_cache
            || source.kind == component::owner_cache)
     on_cache_read_reply(source.set, joined, source.kind, std::move(reply), now_ms);
-  if (source.kind == component::owner && joined.owner.has_diverged_from_store())
+  if (source.kind != component::owner)
+    return;
+  joined.is_drain_refused = joined.owner.is_draining()
+                            && base::has_trait(joined.owner.last_error().code, base::out_of_space);
+  if (joined.owner.has_diverged_from_store())
     (joined.host_entry ? *joined.host_entry : process_entry_).abandon_lease();
 }
 

@@ -48,7 +48,7 @@ struct shard_set_status {
   bool is_drained = false;
   bool has_other_layout = false; ///< True if `membership_error` is a layout mismatch.
   bool is_cut_off = false; ///< True if this host owns no shard, and can't reach the other hosts.
-  /// True if the drain waits only for the store, which has stopped responding.
+  /// True if the drain waits only for the store, which is unresponsive or full.
   bool is_drain_stalled = false;
 };
 
@@ -117,7 +117,7 @@ public:
   std::uint64_t lease_valid_until_ms(shard_set_id id) const;
   /// Returns whether all leases are revoked.
   bool has_left() const;
-  /// Returns whether a shutdown waits only for the store, which has stopped responding.
+  /// Returns whether a shutdown waits only for the store, which is unresponsive or full.
   bool is_shutdown_stalled() const;
   /// Returns the set's `shard_owner`, or null if there is no such set.
   const shard_owner* find_shard_owner(shard_set_id id) const;
@@ -207,7 +207,8 @@ private:
     retry_backoff read_backoff;
     registration registration_state = registration::pending;
     bool is_closed = false;
-    bool is_in_shutdown = false; ///< True if `hand_off_result` waits for this set.
+    bool is_in_shutdown = false;   ///< True if `hand_off_result` waits for this set.
+    bool is_drain_refused = false; ///< True if a full store has refused the drain's last request.
     std::optional<shard_set_status> last_reported_status;
     std::map<std::string, std::string> unreachable_processes; ///< Maps addresses to process names.
     std::optional<failover_parts> failover;

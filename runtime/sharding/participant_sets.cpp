@@ -110,11 +110,13 @@ bool participant::has_left() const {
 }
 
 bool participant::is_drain_stalled(const shard_set& set) const {
-  return store_stalls_at_ms_ == 0 && set.owner.is_draining() && !set.owner.has_pending_callbacks();
+  return (store_stalls_at_ms_ == 0 || set.is_drain_refused) && set.owner.is_draining()
+         && !set.owner.has_pending_callbacks();
 }
 
 bool participant::is_shutdown_stalled() const {
-  return store_stalls_at_ms_ == 0 && !has_queue_workers_
+  // Without a set, only the revocation of the lease is left.
+  return (store_stalls_at_ms_ == 0 || !shard_sets_.empty()) && !has_queue_workers_
          && std::all_of(shard_sets_.begin(), shard_sets_.end(),
                         [this](const auto& x) { return is_drain_stalled(x.second); });
 }

@@ -1,13 +1,18 @@
 // `durable_service::start` with real threads, files and ports. tests/simulation has its timing.
 #include "quorate/application.hpp"
 #include "quorate/caf.hpp"
+#include "quorate/durable/inspection.hpp"
+#include "quorate/testing/memory_database.hpp"
 #include "tests/support/counters.hpp"
 #include "tests/support/temporary_directory.hpp"
+#include "tests/support/wait_until.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <csignal>
+#include <filesystem>
 #include <future>
 #include <optional>
 #include <stdexcept>
@@ -91,6 +96,76 @@ TEST_F(a_running_service, reports_a_locked_data_directory) {
   options.on_log = nullptr;
   const auto ready = description.start(options).value().wait_until_ready(1min);
   EXPECT_EQ(ready.error().code, errc::storage_locked) << ready.error().message;
+}
+
+struct erase_counter {
+  bool by_expiry = false;
+  QUORATE_SCHEMA("erase_counter", 1, by_expiry)
+};
+
+/// A reserve above the free space makes the disk low, and above twice that space, full.
+struct a_service_on_a_small_disk : a_running_service {
+  static constexpr quorate::entity_set<counter, add, erase_counter> erasable{"erasable"};
+
+  void SetUp() override {
+    free_bytes = std::filesystem::space(directory.path()).available;
+    if (free_bytes > std::uint64_t{1} << 38)
+      GTEST_SKIP() << "The reserve is limited to 1 TiB.";
+    options.node.data_dir = directory.path() + "/data";
+    quorate::durable_options evicting;
+    evicting.database = database.handle();
+    evicting.evict_after = 0ms;
+    description.host(erasable,
+                     counter_behavior().on<erase_counter>([](auto& self, const erase_counter& x) {
+                       x.by_expiry ? self.erase_after(1ms) : self.erase();
+                     }),
+                     evicting);
+    auto service = start_ready();
+    service.request(counters["a"], add{}).value();
+    for (const auto* key : {"erased", "expired", "removed"})
+      service.request(erasable[key], add{}).value();
+    quorate::pause_durable_set(service.client(), "erasable").value();
+    service.request(erasable["expired"], erase_counter{true}).value();
+    ASSERT_TRUE(quorate::wait_until([&] { return count_states(service) == 1; }));
+    service.stop(1min).value();
+  }
+
+  /// Counts the resident states and tombstones of both sets.
+  static std::uint64_t count_states(const running_service& service) {
+    const auto sets = quorate::list_durable_sets(service.client()).value();
+    return sets.at(0).entities + sets.at(1).entities;
+  }
+
+  const quorate::temporary_directory directory;
+  quorate::testing::memory_database database;
+  std::uint64_t free_bytes = 0;
+};
+
+TEST_F(a_service_on_a_small_disk, restarts_and_can_be_emptied_within_the_reserve) {
+  options.node.disk_reserve_bytes = free_bytes / 2 * 3;
+  auto service = description.start(options).value();
+  ASSERT_TRUE(service.wait_until_ready(1min));
+  EXPECT_EQ(service.request(counters["b"], add{}).error().code, errc::storage_full);
+  EXPECT_EQ(database.states("erasable").size(), 3U);
+  EXPECT_TRUE(service.request(erasable["erased"], erase_counter{}));
+  EXPECT_TRUE(quorate::resume_durable_set(service.client(), "erasable"));
+  EXPECT_TRUE(quorate::remove_durable_entity(service.client(), "erasable", "removed"));
+  EXPECT_TRUE(quorate::remove_durable_entity(service.client(), "counters", "a"));
+  EXPECT_TRUE(quorate::wait_until(
+    [&] { return database.states("erasable").empty() && count_states(service) == 0; }));
+  EXPECT_TRUE(service.stop(1min));
+}
+
+TEST_F(a_service_on_a_small_disk, retries_its_join_beyond_the_reserve) {
+  options.node.disk_reserve_bytes = free_bytes * 4;
+  std::atomic<bool> has_retried{false};
+  options.on_log = [&has_retried](log_level, std::string_view line) {
+    if (line.find("storage_full") != line.npos && line.find("Retrying") != line.npos)
+      has_retried = true;
+  };
+  auto service = description.start(options).value();
+  EXPECT_TRUE(quorate::wait_until([&] { return has_retried.load(); }));
+  EXPECT_FALSE(service.has_stopped());
 }
 
 TEST_F(a_running_service, refuses_an_undeclared_set_on_another_thread) {

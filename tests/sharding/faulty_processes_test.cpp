@@ -44,6 +44,17 @@ TEST_F(shard_set_fault_test, gives_a_failing_process_single_shards_until_it_reco
   EXPECT_TRUE(run_until_shard_count(broken, 8, 301'000));
 }
 
+TEST_F(shard_set_fault_test, doesnt_wait_for_a_full_store_in_a_shutdown) {
+  auto& only = add_process("only");
+  ASSERT_EQ(only.running_shards().size(), 16U);
+  world_.fill_disk();
+  only.drain();
+  EXPECT_FALSE(only.participant_state().is_shutdown_stalled());
+  EXPECT_TRUE(
+    world_.run_until([&] { return only.participant_state().is_shutdown_stalled(); }, 2'000));
+  EXPECT_TRUE(only.running_shards().empty());
+}
+
 TEST_F(shard_set_fault_test, keeps_trying_its_only_process) {
   auto& only = world_.start("only");
   only.set_callbacks_fail(true);

@@ -226,6 +226,8 @@ store_response world::execute_and_count_bytes(const request& sent) {
 
 store_response world::execute_on_store(const request& sent) {
   if (const auto* change = std::get_if<kv::change>(&sent.content)) {
+    if (is_disk_full_)
+      return make_error(errc::storage_full);
     const auto done = store_.execute(kv::change{*change});
     if (const auto* grant = std::get_if<kv::lease_grant>(change);
         grant && done.outcome == errc::none)

@@ -135,6 +135,10 @@ public:
     options_.lost_reply_percent = options_.callback_behavior
                                     .hang_percent = options_.callback_behavior.fail_percent = 0;
   }
+  /// Lets the store refuse all further writes with `storage_full`.
+  void fill_disk() noexcept {
+    is_disk_full_ = true;
+  }
   /// Dumps all keys and values, for failure messages.
   std::string dump_store() const;
 
@@ -193,6 +197,7 @@ private:
   /// The delivery time of each watcher's latest event. Later events are never scheduled before it.
   std::map<kv::watcher_id, std::uint64_t> last_delivery_us_;
   std::map<std::uint32_t, revision> newest_tokens_by_shard_;
+  bool is_disk_full_ = false;
   std::uint64_t now_us_ = 1'000'000;
   std::uint64_t last_watcher_id_ = 0;
   std::size_t shard_start_count_ = 0;
