@@ -4,7 +4,9 @@
 #include "api/backup/etcd_snapshot.hpp"
 #include "api/process/seed.hpp"
 #include "runtime/backup/restored.hpp"
+#include "runtime/backup/test_copy.hpp"
 #include "runtime/driver/snapshots/blocking_io.hpp"
+#include "runtime/kv/internal_keys.hpp"
 
 #ifdef QUORATE_ROCKSDB
 #include "storage/rocksdb/store.hpp"
@@ -16,6 +18,11 @@
 #include <utility>
 
 namespace quorate::backup {
+
+result<bool> is_copy(client store) {
+  const auto marker = store.get(std::string{kv::copy_marker_key});
+  return marker ? result<bool>{marker->has_value()} : marker.error();
+}
 
 #ifdef QUORATE_ROCKSDB
 
@@ -95,7 +102,13 @@ result<outcome> check_already_restored(const loaded_backup& from, const std::str
         + earlier->cluster_name + ", and not for " + options.name
         + (options.cluster_name.empty() ? "" : " of cluster " + options.cluster_name) + ". Start "
         + owner + " there, or use an empty directory.");
+  if (earlier->as_copy != options.as_copy)
+    return make_error(errc::storage_not_empty,
+                      directory + " already contains this backup, but restored "
+                        + (earlier->as_copy ? "as a copy" : "without the pauses of a copy")
+                        + ". Use an empty directory.");
   outcome out;
+  out.is_copy = has_copy_marker(stored.store());
   out.what = describe_header(from.header);
   out.cluster = disk.identity->cluster;
   out.cluster_name = earlier->cluster_name;
@@ -112,13 +125,14 @@ first_node_options make_first_node_options(const restore_options& options, const
   out.cluster_name = options.cluster_name;
   out.storage = disk.identity ? disk.identity->storage : storage_id{random_id(), random_id()};
   out.boot_count = disk.identity ? disk.identity->boots + 1 : 1;
-  out.cluster = new_cluster_fingerprint(from, random_id());
+  out.cluster = new_cluster_fingerprint(from, random_id(), options.as_copy);
   out.boot_nonce = random_id();
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   out.now_ms = static_cast<std::uint64_t>(
     std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
   out.no_writes_since_backup = options.nothing_followed;
   out.initial_node_count = options.initial_node_count;
+  out.as_copy = options.as_copy;
   return out;
 }
 
@@ -153,7 +167,11 @@ result<outcome> restore(const std::string& file, const std::string& directory,
     return check_already_restored(*from, directory, requested, *disk,
                                   load_stored_state(store, *disk));
   }
-  const auto first = make_first_node_options(requested, from->header, *disk);
+  auto copy = requested.as_copy ? plan_copy(from->state.store()) : copy_plan{};
+  if (!copy)
+    return copy.error();
+  auto first = make_first_node_options(requested, from->header, *disk);
+  first.copy_writes = std::move(copy->writes);
   auto batch = make_restore_batch(from->header, from->state, first, [&](raft::snapshot& out) {
     const auto written = driver::write_snapshot_file(from->state, store, omitted.last_file_number,
                                                      out);
@@ -169,7 +187,10 @@ result<outcome> restore(const std::string& file, const std::string& directory,
   out.cluster = first.cluster;
   out.cluster_name = requested.cluster_name.empty() ? from->header.source_metadata.cluster_name
                                                     : requested.cluster_name;
-  out.store = revision_after_restore(from->header, first);
+  out.store = from->state.store().current_revision();
+  out.is_copy = has_copy_marker(from->state.store());
+  out.paused_queues = std::move(copy->queues);
+  out.paused_sets = std::move(copy->sets);
   return out;
 }
 

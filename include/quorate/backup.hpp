@@ -19,6 +19,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace quorate::backup {
 
@@ -118,6 +119,10 @@ struct restore_options {
   /// The number of nodes in the new cluster's `node_options::initial_nodes`. If the backup's target
   /// member count is lower, it is raised to this number, as in a bootstrap.
   std::uint32_t initial_node_count = 0;
+
+  /// Marks the new cluster as a copy for tests. The backup's queues, with their schedules, and its
+  /// sets of durable entities start paused; `queue::resume` and `resume_durable_set` resume them.
+  bool as_copy = false;
 };
 
 /// The result of `restore`.
@@ -130,6 +135,11 @@ struct outcome {
   /// True if the directory already contained this backup and its node has been started since, so it
   /// may hold newer data than the backup.
   bool has_begun = false;
+  /// True with `as_copy`, and for the backup of a copy, which keeps its marker.
+  bool is_copy = false;
+  /// The queues and the sets of durable entities that `as_copy` has paused; empty unless `changed`.
+  std::vector<std::string> paused_queues{};
+  std::vector<std::string> paused_sets{};
 };
 
 /// Writes the data directory of the only member of a new cluster, with the keys, leases and policy
@@ -142,11 +152,15 @@ struct outcome {
 /// When called as root, a new directory gets the owner of its parent.
 ///
 /// Errors: those of `verify`; `storage_not_empty` if the directory holds another node, or the same
-/// backup under another name; `storage_locked`; `storage_unreadable`; `storage_failed`;
-/// `feature_level_too_low`; `invalid_argument` for invalid names, or in a build without disk
-/// storage; `memory_full`, `value_too_large` and similar if an etcd snapshot exceeds the store's
-/// limits.
+/// backup under another name or with another `as_copy`; `storage_locked`; `storage_unreadable`;
+/// `storage_failed`; `feature_level_too_low`; `invalid_argument` for invalid names, or in a build
+/// without disk storage; `memory_full`, `value_too_large` and similar if an etcd snapshot exceeds
+/// the store's limits; `malformed` if `as_copy` can't pause a set.
 QUORATE_EXPORT result<outcome> restore(const std::string& file, const std::string& directory,
                                        const restore_options& options);
+
+/// Returns whether the cluster is marked as a copy (`restore_options::as_copy`). Errors: those of
+/// the client.
+QUORATE_EXPORT result<bool> is_copy(client store);
 
 } // namespace quorate::backup

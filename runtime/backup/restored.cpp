@@ -31,13 +31,16 @@ std::uint64_t undated_revision_jump(std::uint64_t now_ms) noexcept {
   return fast_ms * writes_per_ms_max + slow_ms * (writes_per_ms_max / 10);
 }
 
-/// Returns a hash that identifies the backup.
-std::uint64_t hash_of(const file_header& header) {
+/// Returns a hash that identifies the backup. A copy has another hash, so that neither a copy nor a
+/// replacement joins the other.
+std::uint64_t hash_of(const file_header& header, bool as_copy) {
   base::hasher sum;
   for (const auto x : {header.source_metadata.cluster.high, header.source_metadata.cluster.low,
                        header.source_metadata.applied_index.value,
                        header.source_metadata.state_hash, header.created_ms})
     sum.add(x);
+  if (as_copy)
+    sum.add(std::uint64_t{1});
   return sum.value();
 }
 
@@ -68,12 +71,12 @@ result<membership::nodes_config> make_nodes_config(const file_header& header,
   table.log_time_ms = state.log_time_ms();
   auto& transition = table.history.back();
   transition.log_time_ms = table.log_time_ms;
-  transition.op = base::restore_op_id(hash_of(header));
+  transition.op = base::restore_op_id(hash_of(header, node.as_copy));
   const auto source = header.is_etcd_snapshot
                         ? "a snapshot of etcd"
                         : "a backup of cluster " + header.source_metadata.cluster_name + " ("
                             + to_string(header.source_metadata.cluster) + ')';
-  transition.why = "restored from " + source + " at revision "
+  transition.why = (node.as_copy ? "copied from " : "restored from ") + source + " at revision "
                    + std::to_string(header.source_metadata.store_revision.value);
   return membership::nodes_config::load(table);
 }
@@ -93,8 +96,9 @@ revision revision_after_restore(const file_header& header,
   return revision{header.source_metadata.store_revision.value + jump};
 }
 
-fingerprint new_cluster_fingerprint(const file_header& header, std::uint64_t random_bits) {
-  return base::restored_fingerprint(hash_of(header), random_bits);
+fingerprint new_cluster_fingerprint(const file_header& header, std::uint64_t random_bits,
+                                    bool as_copy) {
+  return base::restored_fingerprint(hash_of(header, as_copy), random_bits);
 }
 
 result<void> check_feature_level(const file_header& header) {
@@ -129,6 +133,8 @@ result<storage::write_batch> make_restore_batch(
   state.reset_for_new_cluster(std::move(*nodes), snapshot->last,
                               revision_after_restore(header, node).value
                                 - header.source_metadata.store_revision.value);
+  for (const auto& write : node.copy_writes)
+    state.put_initial_key(write);
   if (auto written = write_snapshot(*snapshot); !written)
     return written.error();
 
@@ -145,10 +151,12 @@ result<storage::write_batch> make_restore_batch(
 std::optional<earlier_restoration> find_earlier_restoration(const file_header& header,
                                                             const storage::recovered& disk,
                                                             const membership::nodes_config& nodes) {
-  if (nodes.find_transition_by_op(base::restore_op_id(hash_of(header))) == nullptr)
-    return std::nullopt;
-  return earlier_restoration{nodes.identity().name, !storage::has_only_initial_snapshot(
-                                                      disk.state, disk.image, disk.entries)};
+  for (const bool as_copy : {false, true})
+    if (nodes.find_transition_by_op(base::restore_op_id(hash_of(header, as_copy))) != nullptr)
+      return earlier_restoration{
+        nodes.identity().name,
+        !storage::has_only_initial_snapshot(disk.state, disk.image, disk.entries), as_copy};
+  return std::nullopt;
 }
 
 } // namespace quorate::backup

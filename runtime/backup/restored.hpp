@@ -15,6 +15,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace quorate::backup {
 
@@ -34,6 +35,9 @@ struct first_node_options {
   bool no_writes_since_backup = false;
   /// The number of initial nodes. The policy's `target_members` is raised to at least this number.
   std::uint32_t initial_node_count = 0;
+  /// If true, the cluster is a copy for tests, and `copy_writes` are those of its `copy_plan`.
+  bool as_copy = false;
+  std::vector<kv::put> copy_writes;
 };
 
 /// Returns how far the restored cluster's log index jumps ahead of the backup's log index. The
@@ -41,11 +45,12 @@ struct first_node_options {
 /// number of writes that the old cluster, or another cluster restored from the same file, can have
 /// made since the backup.
 std::uint64_t restore_revision_jump(const file_header& header, std::uint64_t now_ms) noexcept;
-/// Returns the store's revision when the new cluster starts.
+/// Returns the store's revision after the jump. The writes of a copy follow it.
 revision revision_after_restore(const file_header& header, const first_node_options& node) noexcept;
 
 /// Derives the restored cluster's fingerprint from the backup and a fresh random number.
-fingerprint new_cluster_fingerprint(const file_header& header, std::uint64_t random_bits);
+fingerprint new_cluster_fingerprint(const file_header& header, std::uint64_t random_bits,
+                                    bool as_copy = false);
 
 /// Fails with `feature_level_too_low` if this build is older than the source cluster.
 result<void> check_feature_level(const file_header& header);
@@ -67,6 +72,7 @@ struct earlier_restoration {
   std::string cluster_name;
   /// True if the restored cluster has been written to since the restore.
   bool has_writes_since_restore = false;
+  bool as_copy = false;
 };
 
 /// Returns nullopt unless the disk's node or its cluster was restored from this backup. `nodes`

@@ -42,6 +42,9 @@ inline constexpr std::string_view announcement_key_suffix = "/announced";
 /// `process_key_prefix` (runtime/auth/process_owners.hpp).
 inline constexpr std::string_view confined_role_marker_key = "_quorate/1/own-processes-only";
 
+/// This empty key exists in a cluster that was restored as a copy for tests.
+inline constexpr std::string_view copy_marker_key = "_quorate/1/copy";
+
 /// The key prefix of all shard sets.
 inline constexpr std::string_view shard_set_keys = "_quorate/1/shards/";
 

@@ -159,6 +159,10 @@ public:
   /// and restarts the history.
   void reset_for_new_cluster(membership::nodes_config nodes, raft::log_position position,
                              std::uint64_t revision_jump);
+  /// Writes a key without consensus. Only between `reset_for_new_cluster` and the first snapshot.
+  void put_initial_key(kv::put write) {
+    store_.apply(std::move(write));
+  }
 
   /// Entries per prefetch: few enough for their data to fit into the fastest CPU caches.
   static constexpr std::size_t prefetch_entries_max = 16;

@@ -30,6 +30,9 @@ namespace quorate::queues {
 
 inline constexpr std::uint32_t shards_per_queue = 64;
 
+/// If the key `paused` has this value, the leader doesn't fire the queue's schedules either.
+inline constexpr std::string_view pause_with_schedules = "schedules";
+
 class queue_keys {
 public:
   explicit queue_keys(std::string_view queue);

@@ -73,6 +73,7 @@ void queue_state::on_key_changed(const parsed_key& key, const kv::key_version& n
     return update_watched_attempt(name, leader);
   case key_kind::paused:
     is_paused_ = static_cast<bool>(now);
+    are_schedules_paused_ = now.value.view() == pause_with_schedules;
     return;
   case key_kind::concurrency_limit:
     concurrency_limit_ = parse_setting(now.value.view());
@@ -122,7 +123,11 @@ void queue_state::run_maintenance(const leader_state& leader, base::random& rng,
 
 bool queue_state::is_check_due(std::uint64_t wall_ms, bool has_worker) const noexcept {
   return replies_.is_check_due(wall_ms) || details_check_times_.has_due_entry(wall_ms)
-         || (has_worker && schedule_check_times_.has_due_entry(wall_ms));
+         || is_schedule_check_due(wall_ms, has_worker);
+}
+
+bool queue_state::is_schedule_check_due(std::uint64_t wall_ms, bool has_worker) const noexcept {
+  return has_worker && !are_schedules_paused_ && schedule_check_times_.has_due_entry(wall_ms);
 }
 
 void queue_state::run_checks(const leader_state& leader, base::random& rng, bool has_worker,
@@ -143,9 +148,9 @@ void queue_state::run_checks(const leader_state& leader, base::random& rng, bool
     clean_up_job_details(leader, entry, batch);
   }
   entry.add(std::exchange(batch, txn_builder{}));
-  for (std::size_t i = 0; i < schedule_checks_per_step_max && has_worker
-                          && schedule_check_times_.has_due_entry(leader.wall_ms)
-                          && entry.has_capacity(batch.estimated_bytes());
+  for (std::size_t i = 0;
+       i < schedule_checks_per_step_max && is_schedule_check_due(leader.wall_ms, has_worker)
+       && entry.has_capacity(batch.estimated_bytes());
        ++i) {
     entry.add_work(fire_schedule(leader, batch));
     if (entry.work() >= work_per_step_max)

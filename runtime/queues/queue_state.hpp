@@ -93,6 +93,7 @@ public:
   void summarize(kv::queue_summary& summary, std::uint64_t wall_ms) const;
 
 private:
+  bool is_schedule_check_due(std::uint64_t wall_ms, bool has_worker) const noexcept;
   /// Checks the schedule that is due first, and returns the work of the check.
   std::size_t fire_schedule(const leader_state& leader, txn_builder& batch);
   void clean_up_job_details(const leader_state& leader, dispatch_entry& entry, txn_builder& batch);
@@ -109,6 +110,7 @@ private:
   /// Maps each job whose crash is not yet recorded in the store to the worker that crashed.
   std::map<std::string, std::string> unrecorded_crashes_;
   bool is_paused_ = false;
+  bool are_schedules_paused_ = false;
   std::uint64_t concurrency_limit_ = 0;
   std::uint64_t result_retention_ms_ = 0;
 };

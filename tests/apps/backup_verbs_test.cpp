@@ -1,4 +1,5 @@
 // Tests the subcommands `backup save`, `verify`, `show` and `restore`.
+#include "quorate/queue.hpp"
 #include "tests/apps/command_cluster.hpp"
 #include "tests/support/temporary_directory.hpp"
 
@@ -40,6 +41,44 @@ TEST(backup_verbs, save_a_store_and_restore_it) {
   const auto other = quorate.run(
     {"backup", "restore", file, "--name", "n2", "--data-dir", directory / "n1"});
   EXPECT_EQ(other.code, exit_refused) << other;
+}
+
+TEST(backup_verbs, restore_a_copy_and_name_its_pauses) {
+  const temporary_directory directory;
+  const auto file = directory / "a.backup";
+  command_cluster quorate{1};
+  ASSERT_TRUE(queue(quorate.nodes().client(), "mails").pause());
+  ASSERT_EQ(quorate.run({"backup", "save", file}).code, exit_ok);
+  const auto restore = [&](const char* folder, const char* flag) {
+    return quorate.run({"backup", "restore", file, "--name", "n1", "--data-dir", directory / folder,
+                        flag, "--json"});
+  };
+  const auto made = restore("copy", "--copy").object();
+  EXPECT_EQ(made["copy"], true) << made;
+  EXPECT_EQ(made["paused_queues"], nlohmann::json::array({"mails"}));
+  EXPECT_EQ(restore("copy", "--copy").object()["changed"], false);
+  EXPECT_EQ(restore("plain", "--keep-revision").object()["copy"], false);
+  EXPECT_EQ(restore("plain", "--copy").code, exit_refused);
+  EXPECT_EQ(restore("copy", "--keep-revision").code, exit_refused);
+  EXPECT_THAT(
+    quorate.run({"backup", "restore", file, "--name=n1", "--data-dir", directory / "3", "--copy"})
+      .out,
+    HasSubstr("mails. Resume each with 'quorate queue resume QUEUE'"));
+}
+
+TEST(backup_verbs, keep_the_marker_of_a_copy_which_status_shows) {
+  const temporary_directory directory;
+  const auto file = directory / "a.backup";
+  command_cluster quorate{1};
+  EXPECT_EQ(quorate.run({"status", "--json"}).object()["copy"], false);
+  quorate.run({"kv", "put", "_quorate/1/copy", ""});
+  EXPECT_EQ(quorate.run({"status", "--json"}).object()["copy"], true);
+  EXPECT_THAT(quorate.run({"status"}).out, HasSubstr("COPY"));
+  ASSERT_EQ(quorate.run({"backup", "save", file}).code, exit_ok);
+  const auto made = quorate.run(
+    {"backup", "restore", file, "--name", "n1", "--data-dir", directory / "n1", "--json"});
+  EXPECT_EQ(made.object()["copy"], true) << made;
+  EXPECT_THAT(made.err, HasSubstr("quorate kv del _quorate/1/copy"));
 }
 
 TEST(backup_verbs, save_a_valid_backup_to_standard_output) {

@@ -32,6 +32,14 @@ TEST_F(a_schedule, waits_for_a_worker_and_then_catches_up_on_the_last_or_all_occ
   EXPECT_TRUE(leader.has_key(leader.keys.waiting_key(scheduled_job_name("last", third_ms))));
 }
 
+TEST_F(a_schedule, waits_in_a_copy_until_its_queue_is_resumed) {
+  leader.write({{}, {put(leader.keys.paused_key(), std::string{pause_with_schedules})}, {}});
+  put_schedule({10'000, "every 10s", false, false, 0, "x"});
+  EXPECT_EQ(run_and_count_jobs(35'000), 0U);
+  leader.write({{}, {erase(leader.keys.paused_key())}, {}});
+  EXPECT_EQ(run_and_count_jobs(1), 1U);
+}
+
 TEST_F(a_schedule, skips_occurrences_while_an_earlier_job_is_unfinished) {
   const auto first_ms = leader.wall_ms + 1'000;
   put_schedule({1'000, "every 1s", false, true, 0, "x"});

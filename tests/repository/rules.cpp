@@ -97,7 +97,7 @@ const std::map<std::string, names> runtime_modules_seen_by{
   {"wire", {"base", "tls"}},
   {"machine", {"base", "kv", "auth", "membership", "storage"}},
   {"recover", {"base", "kv", "membership", "storage", "machine"}},
-  {"backup", {"base", "kv", "auth", "membership", "storage", "machine"}},
+  {"backup", {"base", "kv", "auth", "membership", "storage", "machine", "queues", "durable"}},
   {"client", {"base", "kv", "queues"}},
   {"sharding", {"base", "kv", "client"}},
   {"schema", {"base"}},

@@ -203,6 +203,24 @@ std::string restore_summary(const backup::outcome& outcome, const std::string& d
               : "Start " + name + " there.\n");
 }
 
+std::string format_paused_names(const char* label, const std::vector<std::string>& names,
+                                const char* resume_command) {
+  std::string text = label;
+  for (const auto& name : names)
+    text += (&name == &names.front() ? " " : ", ") + printable(name);
+  return text
+         + (names.empty() ? " none.\n"
+                          : ". Resume each with '" + std::string{resume_command} + "'.\n");
+}
+
+std::string copy_summary(const backup::outcome& outcome) {
+  return "The cluster is a copy for tests. Never give it the original's database.\n"
+         + format_paused_names("Paused queues, with their schedules:", outcome.paused_queues,
+                               "quorate queue resume QUEUE")
+         + format_paused_names("Paused sets of durable entities:", outcome.paused_sets,
+                               "quorate entity resume SET");
+}
+
 int restore_backup(call& context) {
   const auto& given = context.given();
   const auto node = resolve_node_options(context);
@@ -213,6 +231,7 @@ int restore_backup(call& context) {
     return context.misuse("restore needs --data-dir, or --config with a file that sets data-dir.");
   auto options = make_restore_options(*node);
   options.nothing_followed = given.has("keep-revision");
+  options.as_copy = given.has("copy");
   options.without_checksum = given.has("without-checksum");
   options.progress = make_progress_printer(context.around().err, "restore", "read");
   options.warning = [&context](const std::string& message) {
@@ -224,7 +243,12 @@ int restore_backup(call& context) {
   if (done->cluster_name != node_options{}.cluster_name
       && !write_restored_cluster_name(directory, done->cluster_name))
     options.warning("The cluster's name can't be recorded; start the node with --cluster-name.");
+  if (done->is_copy && !options.as_copy)
+    options.warning("The backup is from a copy for tests, so the new cluster is a copy too, with "
+                    "the pauses that the backup has. To make it an ordinary cluster, run 'quorate "
+                    "kv del _quorate/1/copy' there.");
   json_object body{{"changed", done->changed},
+                   {"copy", done->is_copy},
                    {"data_dir", directory},
                    {"node", options.name},
                    {"cluster_name", done->cluster_name},
@@ -234,8 +258,13 @@ int restore_backup(call& context) {
     body["revision"] = done->store.value;
   else
     body["has_begun"] = done->has_begun;
-  return context.answer("cli-restored", std::move(body),
-                        restore_summary(*done, directory, options.name));
+  auto text = restore_summary(*done, directory, options.name);
+  if (done->changed && options.as_copy) {
+    body["paused_queues"] = done->paused_queues;
+    body["paused_sets"] = done->paused_sets;
+    text += copy_summary(*done);
+  }
+  return context.answer("cli-restored", std::move(body), text);
 }
 
 std::vector<option> restore_command_flags() {
@@ -249,6 +278,8 @@ std::vector<option> restore_command_flags() {
                "the node's advertised address, if it differs from --listen"),
     with_value("initial-nodes", "LIST",
                "the nodes of the new cluster, as for 'quorate serve'; all of them become voters"),
+    with_value("copy", "",
+               "make a copy for tests, whose queues, schedules and deliveries start paused"),
     with_value("keep-revision", "",
                "assert that nothing was written after the backup: revisions continue without a "
                "jump, and history is kept"),
@@ -311,6 +342,7 @@ void add_backup_subcommands(verb_table& table) {
      "cluster first.",
      {{"backup restore monday.backup --config /etc/quorate/node.conf", "then start that node"},
       {"backup restore monday.backup --name n1 --data-dir data/n1", "without a configuration file"},
+      {"backup restore monday.backup --copy --name copy --data-dir copy", "a copy for tests"},
       {"backup restore etcd.db --name n1 --data-dir data/n1 --keep-revision",
        "migrate from etcd, keeping the revisions"}},
      restore_command_flags(),

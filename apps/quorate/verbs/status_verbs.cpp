@@ -1,4 +1,5 @@
 // `status`, `node ls` and `node status`: show the health of the cluster and its nodes.
+#include "quorate/backup.hpp"
 #include "quorate/endpoint.hpp"
 #include "quorate/error_kind.hpp"
 #include "apps/quorate/command/call.hpp"
@@ -27,6 +28,7 @@ struct cluster_report {
   spare_counts spares;
   health_facts facts;
   health_findings findings;
+  result<bool> is_copy = false;
 };
 
 /// The maximum time for reading shards, queues and dead letters.
@@ -88,6 +90,7 @@ result<cluster_report> fetch_cluster_report(call& command, cluster_access& clust
      timeout = std::min(application_check_timeout, command.connection()->deadline)] {
       return read_application_facts(store, timeout);
     });
+  auto is_copy = std::async(std::launch::async, backup::is_copy, cluster.client());
   // Query the individual nodes last, because an unresponsive node uses up the whole timeout.
   const auto replies = ask_nodes(cluster, page->nodes);
   if (!replies)
@@ -99,6 +102,7 @@ result<cluster_report> fetch_cluster_report(call& command, cluster_access& clust
                   certificates_of_replicas(nodes, *replies),
                   static_cast<std::int64_t>(std::time(nullptr))};
   report.findings = assess_health(report.facts);
+  report.is_copy = is_copy.get();
   return report;
 }
 
@@ -187,6 +191,9 @@ std::string format_cluster_report(const cluster_report& report) {
     {"CONTROLLER", format_controller_state(report.plan)},
     {"VERSION", number(report.node_list.nodes.version.value) + ", feature level "
                   + number(health.feature_level)}};
+  if (report.is_copy.value_or(false))
+    rows.insert(rows.begin() + 1,
+                {"COPY", "for tests; 'quorate queue ls' and 'quorate entity ls' show the pauses"});
   if (health.critical_zones)
     rows.push_back({"ZONES", format_zone_failure_tolerance(*health.critical_zones)});
   if (auto expiry = format_next_expiry(report.facts); !expiry.empty())
@@ -203,6 +210,8 @@ json_object cluster_report_to_json(const cluster_report& report) {
   json_object body;
   body["cluster"] = report.node_list.nodes.cluster_name;
   body["fingerprint"] = to_string(report.node_list.nodes.cluster);
+  if (report.is_copy)
+    body["copy"] = *report.is_copy;
   body["leader"] = service::id_json(report.node_list.nodes.leader);
   body["term"] = health.term == 0 ? json_object{} : json_object(health.term);
   body["version"] = report.node_list.nodes.version.value;
