@@ -81,6 +81,7 @@ driver::options driver_options(const Options& from) {
     to.has_plaintext_port = !from.tls.wanted() && from.tls_secret_file.empty()
                             && !from.peer_tls.wanted();
     to.archive.retention_ms = in_ms(from.history_on_disk);
+    to.history_age_ms_max = in_ms(from.history_age_max);
   }
   return to;
 }

@@ -145,6 +145,10 @@ struct node_options {
   /// secure the node's own port.
   peer_tls_options peer_tls{};
 
+  /// While this node leads, it compacts history of this age, so that new backups lack deleted and
+  /// replaced values (docs/backup.md). Set it on all servers. 0 to 365 days; 0: no limit.
+  std::chrono::milliseconds history_age_max{0};
+
   /// Where it listens, and where others reach it, by all of these.
   QUORATE_EXPORT std::string listen_address() const;
   QUORATE_EXPORT std::string advertised_address() const;

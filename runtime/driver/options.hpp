@@ -93,6 +93,8 @@ struct options {
   std::size_t loaded_keys_per_step = 10'000;
   /// Deleted data may occupy this much memory before it counts against the limit.
   std::uint64_t tolerated_garbage_bytes = std::uint64_t{32} << 20;
+  /// The leader compacts history of this age. Zero means no limit.
+  std::uint64_t history_age_ms_max = 0;
 
   /// A page of the log fills at most one burst of appends.
   std::size_t log_page_entries_max() const noexcept {

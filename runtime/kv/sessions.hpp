@@ -105,6 +105,13 @@ public:
     return open_sessions_.count(id) != 0;
   }
 
+  /// Returns when the longest-idle session was last used, or nullopt without sessions. O(1).
+  std::optional<std::uint64_t> oldest_use_ms() const {
+    if (sessions_by_last_use_.empty())
+      return std::nullopt;
+    return sessions_by_last_use_.begin()->first;
+  }
+
   /// The number of sessions. O(1).
   std::size_t size() const noexcept {
     return open_sessions_.size();

@@ -94,6 +94,11 @@ node_option_specs data_option_specs() {
        "How long history that leaves memory is retained on disk, while a member serves etcd "
        "clients; limited to a tenth of the file system; 0s: none."},
       duration_range_rule(milliseconds{0}, hours{24})),
+    option<&node_options::history_age_max>(
+      {"history-age-max", "history_age_max",
+       "The leader compacts history of this age, so that new backups lack deleted and replaced "
+       "values; set it on all servers; 0s: no limit."},
+      duration_range_rule(milliseconds{0}, hours{365 * 24})),
     snapshot_entries_option<node_options>(),
     snapshot_log_ratio_option<node_options>(),
     option<&node_options::feature_level>(

@@ -1,4 +1,6 @@
 // Tests how much history the leader's compactions retain.
+#include "runtime/base/limits.hpp"
+#include "runtime/driver/store/history_expiry.hpp"
 #include "tests/driver/cluster.hpp"
 
 #include <gtest/gtest.h>
@@ -28,6 +30,10 @@ protected:
       longest = std::max(longest, leader_store().history_bytes());
     }
     return longest;
+  }
+  bool snapshot_contains(const std::string& text) {
+    const auto* state = cluster_.world.at(cluster_.leader()).node->state_machine();
+    return state->encode_snapshot().find(text) != std::string::npos;
   }
 
   cluster cluster_;
@@ -93,6 +99,66 @@ TEST_F(compaction, retains_more_after_a_watch_that_closed_immediately) {
   cluster_.world.watch(watcher, {kv::watch_begin{id, {}}, kv::watch_end{id}});
   cluster_.world.run_for(sim::seconds(1));
   EXPECT_GT(write_and_measure_history(true), 22 * mib);
+}
+
+TEST_F(compaction, drops_a_replaced_value_at_the_maximum_age_in_an_idle_watched_cluster) {
+  cluster_.defaults.history_age_ms_max = 16'000;
+  cluster_.found(3);
+  const auto watcher = cluster_.world.connect(
+    cluster_.follower(), base::random{1}, [](const auto&) {}, [] {});
+  cluster_.world.watch(watcher, {kv::watch_begin{kv::watch_id{1}, {}}});
+  cluster_.put("key", "personal");
+  cluster_.world.run_for(sim::seconds(5));
+  cluster_.put("key", "");
+  cluster_.world.run_for(sim::seconds(14));
+  EXPECT_TRUE(snapshot_contains("personal"));
+  cluster_.world.run_for(sim::seconds(4));
+  EXPECT_FALSE(snapshot_contains("personal"));
+  const auto* state = cluster_.world.at(cluster_.leader()).node->state_machine();
+  const auto applied = state->applied().index;
+  cluster_.world.run_for(sim::seconds(20));
+  EXPECT_EQ(state->applied().index, applied) << "nothing is left to compact";
+}
+
+TEST_F(compaction, does_not_extend_the_maximum_age_after_a_restart) {
+  cluster_.defaults.history_age_ms_max = 3'600'000;
+  cluster_.found(1);
+  cluster_.put("key", "personal");
+  cluster_.put("key", "");
+  cluster_.restart(0);
+  ASSERT_TRUE(cluster_.settles());
+  cluster_.world.run_for(sim::seconds(30));
+  EXPECT_TRUE(snapshot_contains("personal")) << "watchers may still reconnect";
+  cluster_.world.run_for(sim::seconds(32));
+  EXPECT_FALSE(snapshot_contains("personal"));
+}
+
+TEST_F(compaction, with_a_maximum_age_drops_the_cached_replies_of_an_idle_cluster) {
+  cluster_.defaults.history_age_ms_max = 1'000;
+  cluster_.found(1);
+  cluster_.put("key", "personal");
+  const auto opened = cluster_.ask<kv::reply>(0, kv::request{kv::open_session_request{}});
+  ASSERT_TRUE(opened);
+  const auto session = std::get<kv::session_opened>(*opened).session;
+  const kv::put conflicting{"key", "other", {kv::condition::absent, {}}};
+  ASSERT_TRUE(
+    cluster_.ask<kv::reply>(0, kv::request{kv::make_write_request({session, 1, 1, conflicting})}));
+  cluster_.put("key", "");
+  cluster_.world.run_for(sim::seconds(5));
+  EXPECT_TRUE(snapshot_contains("personal")) << "the failed condition has returned the value";
+  cluster_.world.run_for(sim::seconds(limits::session_idle_ms_max / 1'000));
+  EXPECT_FALSE(snapshot_contains("personal"));
+}
+
+TEST(history_expiry, is_never_late_and_at_most_a_sixteenth_early_under_steady_writes) {
+  constexpr std::uint64_t age_ms = 160'000;
+  history_expiry expiry;
+  // Revision N is written at N ms.
+  for (std::uint64_t now_ms = 1; now_ms < 3 * age_ms; ++now_ms) {
+    const auto expired = expiry.advance(revision{now_ms}, now_ms, age_ms).value;
+    ASSERT_GE(expired + age_ms, now_ms);
+    ASSERT_TRUE(expired <= 1 || expired + age_ms / 16 * 15 <= now_ms) << now_ms;
+  }
 }
 
 /// A follower learns of the compaction only with the leader's next message.

@@ -1,5 +1,6 @@
 #include "runtime/driver/store/housekeeper.hpp"
 
+#include "runtime/base/limits.hpp"
 #include "runtime/kv/commands.hpp"
 #include "runtime/machine/memory.hpp"
 
@@ -36,6 +37,7 @@ void housekeeper::on_elected() {
   last_session_trim_ = {};
   oversized_revision_ = {};
   last_watched_ms_.reset();
+  history_expiry_ = {};
   // An oversized history suggests that the previous leader had watchers, so keep the history for
   // them.
   if (has_large_surplus(false))
@@ -62,6 +64,8 @@ void housekeeper::propose() {
     leases_.propose_checkpoint();
   }
   trim_sessions();
+  if (refusal == errc::none)
+    expire_idle_sessions();
   entry.compact_to = take_compaction_target();
   if (!entry.compact_to && entry.expired_leases.empty())
     return;
@@ -81,10 +85,23 @@ void housekeeper::trim_sessions() {
     last_session_trim_ = position->index;
 }
 
+/// Cached replies may contain deleted values, and only a session's entry closes idle sessions. So
+/// an idle cluster with a maximum age opens an empty session.
+void housekeeper::expire_idle_sessions() {
+  const auto used_ms = node_.state().sessions().oldest_use_ms();
+  if (node_.settings().history_age_ms_max == 0 || !used_ms
+      || node_.log_time_ms() <= *used_ms + limits::session_idle_ms_max
+      || last_session_trim_ > node_.state().applied().index)
+    return;
+  if (const auto position = node_.propose(kv::make_open_session_entry()))
+    last_session_trim_ = position->index;
+}
+
 /// Returns the revision to compact to, or 0 if no compaction is due.
 revision housekeeper::take_compaction_target() {
   if (take_local_history_demand())
     record_watch_activity();
+  const auto by_age = target_by_age();
   const bool watched = is_watched();
   const auto interval_ms = has_large_surplus(watched) ? urgent_compaction_interval_ms
                                                       : compaction_interval_ms;
@@ -93,7 +110,25 @@ revision housekeeper::take_compaction_target() {
   last_compaction_ms_ = node_.now_ms();
   const auto retained_bytes = bytes_to_retain(watched);
   const auto target = node_.store().compaction_target(retained_bytes);
-  return target ? target : target_past_oversized_revision(retained_bytes);
+  return std::max(by_age, target ? target : target_past_oversized_revision(retained_bytes));
+}
+
+/// An event holds the value that it replaced, so the target is the revision after the expired one.
+revision housekeeper::target_by_age() {
+  const auto age_ms_max = node_.settings().history_age_ms_max;
+  if (age_ms_max == 0)
+    return {};
+  const auto& store = node_.store();
+  const auto expired = history_expiry_.advance(store.current_revision(), node_.now_ms(),
+                                               age_ms_max);
+  const auto target = std::min(revision{expired.value + 1}, newest_compaction_target());
+  return target > store.oldest_event_revision() ? target : revision{};
+}
+
+revision housekeeper::newest_compaction_target() const {
+  const bool may_drop_all = node_.state().nodes().feature_level()
+                            >= kv::full_compaction_feature_level;
+  return revision{node_.store().current_revision().value + (may_drop_all ? 1 : 0)};
 }
 
 /// The history starts with a whole revision, and one range deletion may hold all former data. When
@@ -107,10 +142,7 @@ revision housekeeper::target_past_oversized_revision(std::uint64_t retained_byte
     oversized_since_ms_ = node_.now_ms();
   const bool is_scarce = node_.is_any_disk_low()
                          || machine::is_history_memory_scarce(node_.state(), node_.memory_limit());
-  const bool is_supported = oldest < store.current_revision()
-                            || node_.state().nodes().feature_level()
-                                 >= kv::full_compaction_feature_level;
-  if (!is_scarce || !is_supported
+  if (!is_scarce || oldest >= newest_compaction_target()
       || node_.now_ms() - oversized_since_ms_ < oversized_revision_grace_ms)
     return {};
   return revision{oldest.value + 1};

@@ -8,6 +8,7 @@
 #pragma once
 
 #include "runtime/driver/store/archive_service.hpp"
+#include "runtime/driver/store/history_expiry.hpp"
 #include "runtime/driver/store/lease_service.hpp"
 #include "runtime/driver/store/store_context.hpp"
 #include "runtime/driver/store/watch_service.hpp"
@@ -50,7 +51,10 @@ private:
   bool has_large_surplus(bool watched) const;
   revision take_compaction_target();
   revision target_past_oversized_revision(std::uint64_t retained_bytes);
+  revision target_by_age();
+  revision newest_compaction_target() const;
   void trim_sessions();
+  void expire_idle_sessions();
 
   store_context node_;
   lease_service& leases_;
@@ -65,6 +69,7 @@ private:
   revision oversized_revision_{};
   std::uint64_t oversized_since_ms_ = 0;
   std::optional<std::uint64_t> last_watched_ms_;
+  history_expiry history_expiry_;
 };
 
 } // namespace quorate::driver
