@@ -23,6 +23,8 @@ constexpr std::size_t durable_page_keys_max = 1'000;
 constexpr std::size_t searched_keys_max = 10'000;
 /// Such a search reads no further value once it has this many bytes.
 constexpr std::size_t searched_bytes_target = std::size_t{1} << 20;
+/// The size of a folder with more keys is extrapolated.
+constexpr std::size_t measured_keys_max = 256;
 
 /// Reads one response, which the store limits to about 1 MiB.
 result<kv::range_reply> read_durable_page(const client& store, kv::key_range keys,
@@ -48,19 +50,38 @@ result<std::uint64_t> count_reminder_lists(const client& store, const durable::s
   return read ? result<std::uint64_t>{count} : read.error();
 }
 
+/// Returns the number of keys in a folder, and adds their size to `set`. Reads one short page.
+result<std::uint64_t> measure_folder(const client& store, durable::folder kind,
+                                     durable_set_info& set) {
+  auto query = txns::key_value_query(durable::range_of(durable::set_keys{set.name}, kind, {}));
+  query.limit = measured_keys_max;
+  query.with_count = true;
+  const auto page = api::request_and_wait<kv::range_reply>(
+    store, kv::store_request{kv::range_request{std::move(query)}});
+  if (!page)
+    return page.error();
+  const auto& found = page->range;
+  std::uint64_t bytes = 0;
+  for (const auto& record : found.records)
+    bytes += record.key.size() + record.value.size();
+  set.bytes += found.records.empty() ? 0 : bytes * found.count / found.records.size();
+  set.is_size_estimated = set.is_size_estimated || found.has_more;
+  return found.count;
+}
+
 result<durable_set_info> count_durable_keys(client& store, const std::string& set) {
   using durable::folder;
   durable_set_info out{set};
-  range_options options;
-  options.count_only = true;
+  std::uint64_t question_keys = 0;
   for (const auto& [kind, count] :
        {std::pair{folder::state, &out.entities}, std::pair{folder::reminders, &out.with_reminders},
         std::pair{folder::inbox, &out.messages}, std::pair{folder::dead, &out.dead_letters},
-        std::pair{folder::reply, &out.stored_replies}, std::pair{folder::rows, &out.rows}}) {
-    const auto found = store.range(prefix(durable::set_keys{set}.prefix(kind)), options);
+        std::pair{folder::reply, &out.stored_replies}, std::pair{folder::rows, &out.rows},
+        std::pair{folder::open, &question_keys}}) {
+    const auto found = measure_folder(store, kind, out);
     if (!found)
       return found.error();
-    *count = found->count;
+    *count = *found;
   }
   const auto with_reminders = out.rows != 0 ? count_reminder_lists(store, durable::set_keys{set})
                                             : out.with_reminders;

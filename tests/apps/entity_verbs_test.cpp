@@ -182,7 +182,7 @@ TEST(entity_verbs, list_all_items_with_a_limit_of_zero) {
   EXPECT_EQ(quorate.run({"entity", "ls", "labels", "--limit", "x"}).code, exit_usage);
 }
 
-TEST(entity_verbs, list_a_set_that_has_only_rows) {
+TEST(entity_verbs, list_the_rows_and_bytes_of_a_set) {
   static constexpr table<int, label_text> notes{"notes"};
   command_cluster quorate{1};
   const auto host = durable_entities::join(
@@ -190,7 +190,26 @@ TEST(entity_verbs, list_a_set_that_has_only_rows) {
     durable_behavior<label_text>{}.use(notes).on<label_text>(
       [](auto& self, const label_text& label) { self[notes].put(1, label); }));
   ASSERT_TRUE(host.value().request("ada", label_text{"x"}));
-  EXPECT_THAT(quorate.run({"entity", "ls"}).out, HasSubstr("s    0 + 1 row "));
+  const auto listed = [&] { return quorate.run({"entity", "ls", "--json"}).object()["sets"][0]; };
+  const auto stored_bytes = [&] {
+    std::size_t bytes = 0;
+    const auto found = quorate.nodes().client().range(prefix("_quorate/1/entities/s/")).value();
+    for (const auto& entry : found.entries)
+      bytes += entry.key.find("/layout/") == std::string::npos
+                 ? entry.key.size() + entry.value.size()
+                 : 0;
+    return bytes;
+  };
+  EXPECT_EQ(listed()["bytes"], stored_bytes());
+  EXPECT_EQ(listed()["is_size_estimated"], false);
+  EXPECT_THAT(quorate.run({"entity", "ls"}).out,
+              testing::ContainsRegex("LETTERS +ROWS +BYTES\ns +0 +0 +0 +0 +1 +"
+                                     + std::to_string(stored_bytes())));
+
+  for (int key = 100; key < 400; ++key) // Keys as long as the first one.
+    ASSERT_TRUE(host->request(std::to_string(key), label_text{"x"}));
+  EXPECT_EQ(listed()["rows"], 301);
+  EXPECT_THAT(quorate.run({"entity", "ls"}).out, HasSubstr("~" + std::to_string(stored_bytes())));
 }
 
 TEST(entity_verbs, pause_and_resume_a_set) {

@@ -192,6 +192,7 @@ int print_entity_sets(call& context) {
                                       [](const durable_set_info& x) { return x.paused; });
   if (has_paused)
     rows.back().emplace_back("STATE");
+  rows.back().insert(rows.back().end(), {"ROWS", "BYTES"});
   for (const auto& set : *sets) {
     auto& object = body["sets"].emplace_back();
     set_bytes_field(object, "name", set.name);
@@ -206,12 +207,14 @@ int print_entity_sets(call& context) {
     object["rows"] = set.rows;
     object["paused"] = set.paused;
     object["has_database"] = set.has_database;
+    object["bytes"] = set.bytes;
+    object["is_size_estimated"] = set.is_size_estimated;
     if (set.has_database)
       rows.back()[1] += " + database";
-    if (set.rows != 0) // Only states count as entities, and an entity may have only rows.
-      rows.back()[1] += " + " + std::to_string(set.rows) + (set.rows == 1 ? " row" : " rows");
     if (has_paused)
       rows.back().emplace_back(set.paused ? "paused" : "active");
+    rows.back().push_back(std::to_string(set.rows));
+    rows.back().push_back((set.is_size_estimated ? "~" : "") + std::to_string(set.bytes));
   }
   return context.answer("cli-entity-sets", std::move(body), table_text(rows));
 }
@@ -477,7 +480,8 @@ void add_entity_verbs(verb_table& table) {
      0,
      2,
      "list durable entities or their reminders",
-     "Without SET, prints the counts of each set of durable entities (docs/durable.md). With SET, "
+     "Without SET, prints the counts of each set of durable entities (docs/durable.md), and the "
+     "bytes of its keys and values; ~ marks a size that is extrapolated from the first keys. With SET, "
      "prints each entity's key and state, or the reminders, undelivered messages, dead letters, unanswered questions or rows. "
      "States that are evicted to a database are neither counted nor listed.",
      {{"entity ls", "all sets"},

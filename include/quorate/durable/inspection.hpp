@@ -28,6 +28,11 @@ struct durable_set_info {
   std::uint64_t stored_replies = 0; ///< Replies that are stored under idempotency keys.
   std::uint64_t rows = 0;
   std::vector<troubled_entity> troubled_entities{};
+  /// The size of the keys and values of all states, rows, reminders, messages, dead letters,
+  /// questions and stored replies. Excludes the store's overhead per key.
+  std::uint64_t bytes = 0;
+  /// `bytes` is extrapolated from the first keys of each kind, because the set is large.
+  bool is_size_estimated = false;
 };
 
 /// Returns all sets. The leader counts their keys, in O(keys).
