@@ -154,6 +154,7 @@ void durable_host::close() {
 // -- effects --------------------------------------------------------------------------------------
 
 void durable_host::perform_effects(std::unique_lock<std::mutex>& lock, std::uint64_t now_ms) {
+  memory_.update(engine_);
   auto effects = engine_.take_effects();
   update_watches(effects);
   set_timer(now_ms);
@@ -271,7 +272,7 @@ void durable_host::update_watches(durable::effects& effects) {
 void durable_host::set_timer(std::uint64_t now_ms) {
   // Timers can't be cancelled, so a distant timer would pile up with each earlier one that fires.
   constexpr std::uint64_t delay_ms_max = 10'000;
-  const auto due_ms = engine_.due_ms();
+  const auto due_ms = std::min(engine_.due_ms(), memory_.due_ms(engine_));
   if (due_ms >= timer_ms_)
     return;
   timer_ms_ = std::clamp(due_ms, now_ms, now_ms + delay_ms_max);

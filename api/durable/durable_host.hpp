@@ -8,6 +8,7 @@
 #include "api/durable/call_tracer.hpp"
 #include "api/durable/crash_reporter.hpp"
 #include "api/durable/handler_table.hpp"
+#include "api/durable/memory_account.hpp"
 #include "api/durable/turn_queue.hpp"
 #include "api/facade.hpp"
 #include "runtime/durable/engine.hpp"
@@ -124,6 +125,7 @@ private:
 
   std::mutex mutex_; ///< Guards the members below.
   durable::engine engine_;
+  memory_account memory_;
   std::unordered_map<durable::call_id, pending_call> calls_;
   std::unordered_map<std::string, std::deque<unsent_reply>> reply_backlogs_; ///< By entity.
   std::size_t backlog_bytes_ = 0;

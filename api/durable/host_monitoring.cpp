@@ -64,6 +64,9 @@ void durable_host::add_counters(std::vector<counter>& counters) {
   add(metric::durable_changes_total, counts.changes_total);
   add(metric::durable_commits_total, counts.commits_total);
   add(metric::durable_dead_letters_total, counts.dead_letters_total);
+  add(metric::durable_displaced_total, counts.displaced_total);
+  add(metric::durable_memory_budget_bytes, counts.memory_budget_bytes);
+  add(metric::durable_memory_bytes, counts.memory_bytes);
   add(metric::durable_overdue_ms, counts.overdue_ms);
   add(metric::durable_problems_total, counts.problems_total);
   add(metric::durable_refused_total, counts.refused_total);

@@ -28,6 +28,7 @@ quorate_runtime_sources(
   engine_handlers.cpp
   engine_overload.cpp
   engine_reminders.cpp
+  entity_cache.cpp
   entity_reader.cpp
   entity_reports.cpp
   entity_rows.cpp
@@ -36,6 +37,7 @@ quorate_runtime_sources(
   invariants.cpp
   keys.cpp
   mailboxes.cpp
+  memory_budget.cpp
   message_types.cpp
   parked_questions.cpp
   questions.cpp

@@ -168,10 +168,12 @@ struct activation {
   bool is_cautious = false;
   bool passivates = false;
 
-  // Set while the entity is idle:
-  std::optional<std::list<activation*>::iterator> idle_position;
+  // Maintained by `entity_cache`:
+  std::optional<std::list<activation*>::iterator> idle_position; ///< Set while the entity is idle.
   std::uint64_t idle_since_ms = 0;
   std::size_t cached_bytes = 0;
+  std::size_t reminder_bytes = 0;        ///< A part of that, as of the last time that it was idle.
+  std::optional<std::size_t> turns_left; ///< The tasks that it may run before it has to yield.
 
   /// Estimates the memory of `decoded` as that of a map of short strings.
   std::size_t decoded_bytes() const noexcept {

@@ -6,13 +6,17 @@
 #pragma once
 
 #include "runtime/durable/effects.hpp"
+#include "runtime/durable/packed_set.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
+#include <tuple>
 #include <utility>
 
 namespace quorate::durable {
@@ -56,16 +60,44 @@ public:
   wakeup oldest(instant now) const;
   /// Returns whether the entity will be woken for its inbox.
   bool has_inbox(const address& entity) const {
-    const auto found = entries_.find(entity);
-    return found != entries_.end() && found->second.steady_ms != never;
+    return inboxes_.count(entity) != 0;
   }
   std::size_t size() const noexcept {
-    return entries_.size();
+    return reminders_.size() + inboxes_.size() - inboxes_with_reminder_;
   }
+  /// Estimates the memory.
+  std::size_t bytes() const noexcept;
 
 private:
+  /// Every passivated entity may have a reminder, so this header and the key are one allocation.
+  struct reminder {
+    std::uint64_t wall_ms;
+    std::uint32_t shard;
+    std::uint32_t key_size;
+
+    std::string_view key() const noexcept {
+      return {reinterpret_cast<const char*>(this + 1), key_size};
+    }
+  };
+  struct reminder_deleter {
+    void operator()(reminder* x) const noexcept {
+      ::operator delete(x);
+    }
+  };
+  using owned_reminder = std::unique_ptr<reminder, reminder_deleter>;
+  using address_view = std::pair<std::uint32_t, std::string_view>;
+  struct address_of {
+    address_view operator()(const owned_reminder& x) const noexcept {
+      return {x->shard, x->key()};
+    }
+  };
+  struct time_of {
+    auto operator()(const reminder* x) const noexcept {
+      return std::tuple{x->wall_ms, x->shard, x->key()};
+    }
+  };
+
   struct times {
-    std::uint64_t wall_ms = never;
     std::uint64_t steady_ms = never;
     std::uint64_t waiting_since_ms = never;
   };
@@ -96,11 +128,18 @@ private:
     std::set<entry, earlier> entries;
   };
 
-  entry update(entry changed, times next);
-  wakeup remove(entry first, instant now);
+  reminder* find_reminder(const address& entity) const;
+  void move_reminder(const address& entity, reminder* known, std::uint64_t wall_ms);
+  std::uint64_t earliest_reminder_ms() const noexcept;
+  address earliest_reminder() const;
+  entry erase_inbox(entry erased);
+  wakeup remove(address entity, instant now);
 
-  std::map<address, times> entries_;
-  index<&times::wall_ms> by_wall_time_;
+  packed_set<owned_reminder, address_of> reminders_;
+  packed_set<const reminder*, time_of> by_wall_time_;
+  std::size_t reminder_bytes_ = 0;
+  std::map<address, times> inboxes_;
+  std::size_t inboxes_with_reminder_ = 0;
   index<&times::steady_ms> by_steady_time_;
   index<&times::waiting_since_ms> by_age_;
   bool has_popped_reminder_ = false;

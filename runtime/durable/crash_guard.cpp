@@ -1,6 +1,7 @@
 #include "runtime/durable/crash_guard.hpp"
 
 #include "runtime/base/mutants.hpp"
+#include "runtime/base/tables/error_table.hpp"
 #include "runtime/durable/activation.hpp"
 #include "runtime/kv/txn_builder.hpp"
 
@@ -229,11 +230,11 @@ void crash_guard::on_written(activation_id id, const error& failure, std::uint64
     return;
   auto& shard = shards_.at(written.mapped());
   // If even the reserve is used up, only deliveries can free memory, so they run unprotected.
-  if (failure.code == errc::none || failure.code == errc::memory_full)
+  if (failure.code == errc::none || base::has_trait(failure.code, base::out_of_space))
     shard.durable_version = shard.staged_version;
   else
     retry_ms_ = retry_ms;
-  if (failure.code == errc::memory_full) {
+  if (base::has_trait(failure.code, base::out_of_space)) {
     unwritten_shards_.insert(written.mapped());
     rewrite_ms_ = std::min(rewrite_ms_, retry_ms);
   }

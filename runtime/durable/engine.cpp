@@ -35,6 +35,7 @@ engine::engine(engine_options options, base::random rng)
     fence_(options_.set, effects_),
     guard_(keys_, options_.crashes_max),
     monitor_(options_.handler_timeout_ms, effects_),
+    cache_(options_.cache_bytes_max, options_.idle_timeout_ms, options_.memory_share_bytes),
     reader_(keys_, activations_, effects_, last_request_, reader_callbacks()),
     wakeups_(clock_, agenda_, guard_, reader_),
     mailboxes_(reader_, fence_, effects_),
@@ -185,7 +186,7 @@ activation& engine::activate(address location) {
     entity->written_by = writer_.last_revision();
     entity->location = std::move(location);
   }
-  leave_cache(*entity);
+  cache_.remove_idle(*entity);
   return *entity;
 }
 
@@ -202,43 +203,38 @@ void engine::advance(activation& entity) {
   const bool needs_state = !entity.mailbox.empty() || (entity.wakeup && entity.wakeup->awaits_load);
   if (needs_state && !entity.is_loaded && !entity.load)
     reader_.load(entity);
-  if (can_start && !std::exchange(entity.is_scheduled, true))
+  cache_.measure(entity);
+  if (can_start && !entity.is_scheduled && cache_.take_turn(entity)) {
+    entity.is_scheduled = true;
     runnable_.push_back(entity.id);
+  }
   if (needs_state || entity.wakeup || entity.load || entity.is_running || !entity.staged.empty()
       || entity.idle_position)
     return;
   forget_distant_reminders(entity);
   if ((entity.passivates && entity.late_revisions.empty()) || !entity.is_loaded)
     return passivate(entity);
-  entity.idle_position = idle_.insert(idle_.end(), &entity);
-  entity.idle_since_ms = now().steady_ms;
-  // Decoding an entity is cheaper than loading it, so decoded states must not displace many.
-  if (decoded_bytes_ + entity.decoded_bytes() > options_.cache_bytes_max / 4)
-    entity.decoded = nullptr;
-  decoded_bytes_ += entity.decoded_bytes();
-  constexpr std::size_t index_bytes = 200; // The activation's nodes in the maps and the list.
-  entity.cached_bytes = sizeof(activation) + index_bytes + 2 * entity.location.second.size()
-                        + entity.state.size() + entity.questions.bytes() + entity.parked.bytes()
-                        + entity.rows.bytes() + entity.decoded_bytes();
-  for (const auto& each : entity.reminders)
-    entity.cached_bytes += sizeof(delivery) + each.reminder.size() + each.message.size();
-  for (const auto& [name, letter] : entity.dead_reminders)
-    entity.cached_bytes += index_bytes + name.size() + letter.size();
-  cached_bytes_ += entity.cached_bytes;
-}
-
-void engine::leave_cache(activation& entity) {
-  if (const auto position = std::exchange(entity.idle_position, std::nullopt)) {
-    idle_.erase(*position);
-    cached_bytes_ -= entity.cached_bytes;
-    decoded_bytes_ -= entity.decoded_bytes();
-  }
+  cache_.add_idle(entity, now().steady_ms);
 }
 
 void engine::passivate(activation& entity) {
-  leave_cache(entity);
+  cache_.remove(entity);
   by_address_.erase(entity.location);
   activations_.erase(activations_.find(entity.id));
+}
+
+void engine::trim_cache() {
+  for (auto* entity : cache_.take_yielded()) {
+    if (entity->mailbox.empty() && !entity->wakeup)
+      continue;
+    // Nothing is staged, so the rollback only starts the load, and is no reason for caution.
+    const bool was_cautious = entity->is_cautious;
+    roll_back(*entity, false);
+    entity->is_cautious = was_cautious;
+    cache_.unload(*entity);
+  }
+  while (auto* entity = cache_.next_to_passivate(now().steady_ms))
+    passivate(*entity);
 }
 
 // -- loads and wake-ups -----------------------------------------------------------------------------
@@ -267,6 +263,7 @@ void engine::end_load(activation& entity, const result<void>& outcome) {
   entity.load = {};
   entity.is_loaded = static_cast<bool>(outcome);
   if (outcome) {
+    cache_.on_loaded(entity);
     // The inbox may have withdrawals that no wake-up has read.
     if (!entity.wakeup && entity.parked.first_due() != nullptr)
       agenda_.hint_deliveries(entity.location, now().steady_ms, now().steady_ms);
@@ -345,7 +342,7 @@ bool engine::wake_for_parked(activation& entity) {
   if (entity.wakeup || !entity.is_loaded || entity.parked.first_due() == nullptr)
     return false;
   if (may_run_parked(entity) && control_.modified) {
-    leave_cache(entity);
+    cache_.remove_idle(entity);
     wakeups_.start_for_parked(entity);
     return true;
   }
@@ -389,10 +386,7 @@ effects engine::take_effects() {
     start_wakeups();
   while (readmit());
   take_guard_effects();
-  while (!idle_.empty()
-         && (cached_bytes_ > options_.cache_bytes_max
-             || now().steady_ms >= idle_.front()->idle_since_ms + options_.idle_timeout_ms))
-    passivate(*idle_.front());
+  trim_cache();
   if (auto commit = writer_.next_request(now().steady_ms))
     effects_.requests.emplace_back(commit_request_ = request_id{++last_request_},
                                    std::move(*commit));
@@ -401,7 +395,7 @@ effects engine::take_effects() {
   if (auto confirmation = fence_.next_request())
     effects_.requests.emplace_back(fence_request_ = request_id{++last_request_},
                                    std::move(*confirmation));
-  reader_.send();
+  reader_.send(cache_.row_pages_max());
   counts_.problems_total += effects_.problems.size();
   check_invariants();
   return std::exchange(effects_, {});
@@ -409,11 +403,10 @@ effects engine::take_effects() {
 
 std::uint64_t engine::due_ms() const {
   auto out = std::min({writer_.due_ms(), scanner_.due_ms(), guard_.due_ms(),
-                       waiters_.sleeping().due_ms(), monitor_.due_ms(), sweep_ms_});
+                       waiters_.sleeping().due_ms(), monitor_.due_ms(), sweep_ms_,
+                       cache_.due_ms()});
   if (database_)
     out = std::min(out, database_due_ms());
-  if (!idle_.empty())
-    out = std::min(out, idle_.front()->idle_since_ms + options_.idle_timeout_ms);
   if (const auto delay_ms = agenda_.due_in_ms(now()); delay_ms != never && can_wake())
     out = std::min(out, now().steady_ms + std::min(delay_ms, clock_check_ms));
   return out;
@@ -427,6 +420,10 @@ engine_counts engine::counts() const {
   out.waiting_requests = waiters_.sleeping().size();
   out.refused_total += waiters_.refused_total();
   out.rows_loaded_total = reader_.rows_loaded_total();
+  out.memory_bytes = cache_.bytes() + agenda_.bytes();
+  if (cache_.share_bytes() != SIZE_MAX)
+    out.memory_budget_bytes = cache_.share_bytes() + agenda_.bytes();
+  out.displaced_total = cache_.displaced_total();
   out.overdue_ms = now().steady_ms - oldest_wakeup().waiting_since_ms;
   return out;
 }

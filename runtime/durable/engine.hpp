@@ -20,8 +20,10 @@
 #include "runtime/durable/database/loader.hpp"
 #include "runtime/durable/database/reminder_poller.hpp"
 #include "runtime/durable/delivery_clock.hpp"
+#include "runtime/durable/entity_cache.hpp"
 #include "runtime/durable/group_commit.hpp"
 #include "runtime/durable/handler_monitor.hpp"
+#include "runtime/durable/memory_budget.hpp"
 #include "runtime/durable/read_fence.hpp"
 #include "runtime/durable/shard_scanner.hpp"
 #include "runtime/durable/waiters.hpp"
@@ -31,7 +33,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <list>
 #include <map>
 #include <optional>
 #include <set>
@@ -62,6 +63,7 @@ struct engine_options {
   std::size_t erased_rows_max = batch_erased_rows_max; ///< Per transaction. Tests lower it.
   queues::time_zone_lookup time_zones{};
   std::size_t timers_max = 8; ///< An entity's further timeouts are deferred. Tests lower it.
+  std::size_t memory_share_bytes = SIZE_MAX; ///< Applies until `set_memory_share`.
 };
 
 struct engine_counts {
@@ -80,6 +82,9 @@ struct engine_counts {
   std::uint64_t waits_total = 0;
   std::uint64_t rows_loaded_total = 0;
   std::uint64_t unreceived_refusals_total = 0;
+  std::uint64_t memory_bytes = 0;        ///< The entities and the agenda.
+  std::uint64_t memory_budget_bytes = 0; ///< The limit of `memory_bytes`; zero if there is none.
+  std::uint64_t displaced_total = 0;     ///< See `entity_cache`.
 };
 
 /// Validates an entity's key and an optional idempotency key.
@@ -97,6 +102,14 @@ public:
   /// Declares the cluster's feature level. Until then, release 0.6.0 can read all writes.
   void set_feature_level(std::uint16_t level) noexcept {
     feature_level_ = level;
+  }
+
+  memory_use used_memory() const noexcept {
+    return {cache_.bytes(), agenda_.bytes()};
+  }
+  /// Limits the memory of the entities; see `memory_shares`.
+  void set_memory_share(std::size_t bytes) noexcept {
+    cache_.set_share(bytes);
   }
 
   void acquire(std::uint32_t shard, revision token);
@@ -183,8 +196,8 @@ private:
   activation* find(const address& location) const;
   activation& activate(address location);
   void advance(activation& entity);
-  void leave_cache(activation& entity);
   void passivate(activation& entity);
+  void trim_cache();
   void report(const activation& entity, const std::string& context, const error& reason,
               std::string traceparent = {});
   entity_reader::callbacks reader_callbacks();
@@ -280,9 +293,7 @@ private:
   std::deque<activation_id> runnable_;
   handler_monitor monitor_;
   std::uint64_t sweep_ms_ = never;
-  std::list<activation*> idle_; ///< The least recently used entity first.
-  std::size_t cached_bytes_ = 0;
-  std::size_t decoded_bytes_ = 0; ///< A part of `cached_bytes_`.
+  entity_cache cache_;
   std::uint16_t feature_level_ = 0;
 
   std::uint64_t last_request_ = 0;

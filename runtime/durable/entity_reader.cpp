@@ -5,6 +5,7 @@
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
 
+#include <algorithm>
 #include <array>
 
 namespace quorate::durable {
@@ -116,11 +117,26 @@ void entity_reader::send_reads() {
     auto next = queued_reads_.extract(queued_reads_.begin());
     send_read(next.key(), std::move(next.mapped()));
   }
-  while (!queued_row_pages_.empty() && sent_row_pages_.size() < row_pages_in_flight_max) {
+}
+
+/// The loads that have started come first, because they already hold memory.
+void entity_reader::send_row_pages(std::size_t in_flight_max) {
+  const auto has_capacity = [&] {
+    return sent_row_pages_.size() + sent_first_row_pages_.size()
+           < std::min(in_flight_max, reads_in_flight_max);
+  };
+  while (!queued_row_pages_.empty() && sent_row_pages_.size() < row_pages_in_flight_max
+         && has_capacity()) {
     auto [id, query] = std::move(queued_row_pages_.extract(queued_row_pages_.begin()).mapped());
     send_read(id, std::move(query));
     if (sent_reads_.count(id) != 0)
       sent_row_pages_.insert(id);
+  }
+  while (!queued_first_row_pages_.empty() && has_capacity()) {
+    auto next = queued_first_row_pages_.extract(queued_first_row_pages_.begin());
+    send_read(next.key(), std::move(next.mapped()));
+    if (sent_reads_.count(next.key()) != 0)
+      sent_first_row_pages_.insert(next.key());
   }
 }
 
@@ -131,6 +147,7 @@ void entity_reader::on_reply(request_id id, store_response reply) {
   if (!sent)
     return;
   sent_row_pages_.erase(id);
+  sent_first_row_pages_.erase(id);
   const auto& query = sent.mapped();
   if (query.kind == folder::layout) {
     if (const auto found = sharding::to_range_reply(std::move(reply));
@@ -245,6 +262,8 @@ void entity_reader::load_rest(activation& entity) {
     return host_.on_loaded(entity, {});
   const auto kind = entity.unread_folders.extract(entity.unread_folders.begin()).value();
   entity.load = read({entity.id, kind, range_to_load(kind, entity.location.second).from});
+  if (kind == folder::rows)
+    queued_first_row_pages_.insert(queued_reads_.extract(entity.load));
   if (kind == folder::open || kind == folder::rows)
     for (auto& waiting : entity.mailbox) // Another owner may write between the reads.
       waiting.is_fenced = false;

@@ -59,9 +59,10 @@ public:
   /// Reports, at most once a minute, a set that receives messages although it doesn't exist.
   void check_receiver(const std::string& set, std::uint64_t now_ms);
 
-  /// Adds the queued reads to the effects.
-  void send() {
+  /// Adds the queued reads to the effects. `row_pages_max` limits the pages of rows in flight.
+  void send(std::size_t row_pages_max) {
     send_reads();
+    send_row_pages(row_pages_max);
     send_probes();
   }
   void on_reply(request_id id, store_response reply);
@@ -83,6 +84,7 @@ private:
   kv::key_range range_to_load(folder kind, const std::string& key) const;
   void send_read(request_id id, pending_read query);
   void send_reads();
+  void send_row_pages(std::size_t in_flight_max);
   void send_probes();
   void on_probes(const store_response& reply);
   void on_inbox(activation& entity, revision revision_min, const result<kv::range_reply>& page);
@@ -101,6 +103,8 @@ private:
   /// first.
   std::map<activation_id, std::pair<request_id, pending_read>> queued_row_pages_;
   std::set<request_id> sent_row_pages_;
+  std::map<request_id, pending_read> queued_first_row_pages_;
+  std::set<request_id> sent_first_row_pages_;
   std::uint64_t rows_loaded_total_ = 0;
   request_id probe_request_{};
   std::deque<std::pair<request_id, pending_read>> queued_probes_;

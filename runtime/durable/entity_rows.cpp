@@ -30,8 +30,7 @@ const row_map& entity_rows::rows() const {
 }
 
 std::size_t entity_rows::bytes() const noexcept {
-  constexpr std::size_t overhead_per_row = 160;
-  return rows_ != nullptr ? rows_->bytes() + rows_->rows().size() * overhead_per_row : 0;
+  return rows_ != nullptr ? rows_->allocated_bytes() : 0;
 }
 
 // -- planning -------------------------------------------------------------------------------------
@@ -135,6 +134,7 @@ void entity_rows::apply(const std::string& prefix, plan writes, change_set& chan
   if (rows_ == nullptr && !writes.puts.empty())
     rows_ = std::make_shared<row_set>();
   for (auto& [key, value] : writes.puts) {
+    value = shared_bytes::copy_of(value.view()); // The encoder's buffer may be twice as large.
     changes.writes.push_back({prefix + key, value});
     const auto previous = rows().find(key);
     undo.replaced.emplace(key, previous != rows().end() ? previous->second : shared_bytes{});

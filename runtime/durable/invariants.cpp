@@ -93,8 +93,8 @@ void engine::check_invariants() const {
   }
   QUORATE_CHECK(request_bytes == mailboxes_.request_bytes(), request_bytes, "counted",
                 mailboxes_.request_bytes());
-  QUORATE_CHECK(cached_bytes == cached_bytes_, cached_bytes, "counted", cached_bytes_);
-  QUORATE_CHECK(idle == idle_.size(), idle, "of", idle_.size());
+  QUORATE_CHECK(cached_bytes == cache_.idle_bytes(), cached_bytes, "counted", cache_.idle_bytes());
+  QUORATE_CHECK(idle == cache_.idle_count(), idle, "of", cache_.idle_count());
   QUORATE_CHECK(waking == wakeups_.active().size(), waking, "of", wakeups_.active().size());
 }
 

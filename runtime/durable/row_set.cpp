@@ -1,5 +1,6 @@
 #include "runtime/durable/row_set.hpp"
 
+#include "runtime/kv/allocated_size.hpp"
 #include "runtime/kv/key_names.hpp"
 #include "runtime/kv/key_ranges.hpp"
 
@@ -16,6 +17,15 @@ const row_map::value_type* first_row_in(const row_map& rows, const kv::key_range
   if (first == end)
     return nullptr;
   return order == row_overlay::direction::ascending ? &*first : &*std::prev(end);
+}
+
+std::size_t allocated_row_bytes(const row_map::value_type& row) {
+  constexpr std::size_t node_bytes = 96;
+  constexpr std::size_t inline_key_bytes_max = 15;
+  constexpr std::size_t value_header_bytes = 32;
+  const auto key_bytes = row.first.size();
+  return node_bytes + (key_bytes > inline_key_bytes_max ? kv::size_class_of(key_bytes + 1) : 0)
+         + kv::size_class_of(value_header_bytes + row.second.size());
 }
 
 } // namespace
@@ -41,15 +51,19 @@ void row_set::put(std::string key, shared_bytes value) {
   if (rows_.size() != previous_count) {
     ++counts_[std::string{table_prefix_in(row->first)}];
     bytes_ += row->first.size();
+  } else {
+    allocated_bytes_ -= allocated_row_bytes(*row);
   }
   bytes_ = bytes_ + value.size() - row->second.size();
   row->second = std::move(value);
+  allocated_bytes_ += allocated_row_bytes(*row);
 }
 
 void row_set::erase(const kv::key_range& keys) {
   for (auto [row, end] = kv::find_range(rows_, keys); row != end; row = rows_.erase(row)) {
     --counts_.find(table_prefix_in(row->first))->second;
     bytes_ -= row->first.size() + row->second.size();
+    allocated_bytes_ -= allocated_row_bytes(*row);
   }
 }
 

@@ -35,6 +35,10 @@ public:
   std::size_t bytes() const noexcept {
     return bytes_;
   }
+  /// Estimates the memory, provided that the values are from `shared_bytes::copy_of`.
+  std::size_t allocated_bytes() const noexcept {
+    return allocated_bytes_;
+  }
   std::size_t count(std::string_view prefix) const;
 
   void put(std::string key, shared_bytes value);
@@ -44,6 +48,7 @@ private:
   row_map rows_;
   std::map<std::string, std::size_t, std::less<>> counts_; ///< By table prefix.
   std::size_t bytes_ = 0;
+  std::size_t allocated_bytes_ = 0;
 };
 
 /// The changes of one handler call. The erasures precede the puts.

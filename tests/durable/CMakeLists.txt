@@ -1,5 +1,6 @@
-quorate_test(NAME durable_tests SOURCES crash_test.cpp database_decisions_test.cpp delivery_test.cpp edits_test.cpp engine_test.cpp
-                                        evolution_test.cpp format_test.cpp ordering_test.cpp overload_test.cpp
+quorate_test(NAME durable_tests SOURCES crash_test.cpp database_decisions_test.cpp delivery_test.cpp edits_test.cpp
+                                        engine_test.cpp evolution_test.cpp format_test.cpp memory_test.cpp
+                                        ordering_test.cpp overload_test.cpp
                                         rewriter_test.cpp rows_test.cpp timeouts_test.cpp unknown_fields_test.cpp waiting_test.cpp)
 quorate_test(NAME durable_api_tests SOURCES backlog_test.cpp changed_types_test.cpp connect_test.cpp
                                             durable_api_test.cpp operations_test.cpp questions_test.cpp replies_test.cpp
@@ -63,6 +64,12 @@ quorate_add_sanitized_test(saga.survives_a_kill_a_pause_and_restarts ${saga_faul
 quorate_add_test(NAME saga.survives_twenty_minutes_of_faults FIXED_PORTS
                  COMMAND ${saga_faults} $<TARGET_FILE:quorate_saga> --seconds 1200)
 set_tests_properties(saga.survives_twenty_minutes_of_faults PROPERTIES TIMEOUT 1800 RUN_SERIAL TRUE LABELS long)
+foreach(processes 1 3)
+  set(name chat.fills_its_store_within_the_memory_of_${processes}_machines)
+  quorate_add_test(NAME ${name} FIXED_PORTS COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/memory_bound.py"
+                                                    $<TARGET_FILE:quorate_chat> ${processes})
+  set_tests_properties(${name} PROPERTIES TIMEOUT 1800 RUN_SERIAL TRUE LABELS long SKIP_RETURN_CODE 77)
+endforeach()
 foreach(name serves_unready_during_the_shutdown_delay answers_its_requests_when_it_stops_without_a_quorum
              fails_no_request_in_a_rolling_restart)
   quorate_add_sanitized_test(saga.${name} "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/shutdown_test.py"

@@ -91,7 +91,8 @@ protected:
     return out;
   }
   std::uint64_t count_scheduled() {
-    for (const auto& counter : cluster.node(0).counters())
+    const auto status = cluster.status(cluster.running().at(0)).value();
+    for (const auto& counter : status.counters)
       if (counter.name == "durable_scheduled")
         return counter.value;
     return UINT64_MAX;

@@ -488,8 +488,6 @@ TEST_F(a_leader_with_little_memory, refuses_jobs_before_the_names_of_done_jobs_f
 
 // -- emptying a full store ------------------------------------------------------------------------
 
-static_assert(kv::entity_tombstone == durable::tombstone);
-
 enum class shortage : std::uint8_t { memory, disk, disk_without_a_memory_limit };
 
 class a_full_store : public a_leader_with_little_memory,

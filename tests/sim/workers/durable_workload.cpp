@@ -47,6 +47,8 @@ durable_workload random_durable_workload(base::random rng, const std::string& se
   out.fail_percent = percent(30);
   out.late_percent = percent(20);
   out.refused_percent = percent(15);
+  if (auto memory = rng.fork(55); memory.chance(30))
+    out.engine.memory_share_bytes = memory.below(8'000);
   return out;
 }
 
