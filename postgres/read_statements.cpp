@@ -103,6 +103,8 @@ void read_row(const row_set& rows, int row, database_reply& out) {
   } else if (kind == "reminder") {
     out.reminders.push_back({number_at(2), std::string{bytes_at(1)}});
     out.cursor = bytes_at(3);
+  } else if (kind == "time") {
+    out.wall_ms = number_at(1);
   } else if (kind == "copy") {
     out.is_copy = true;
   } else if (kind == "index") {

@@ -310,7 +310,8 @@ std::vector<statement> export_steps::verify() const {
     return {};
   auto parameters = key_parameters(request.keys_to_verify);
   parameters.insert(parameters.begin(), text(set));
-  return {{verify_rows_sql, std::move(parameters)}};
+  return {{verify_rows_sql, std::move(parameters)},
+          {"SELECT 'time', (extract(epoch FROM now()) * 1000)::bigint"}};
 }
 
 std::vector<statement> statements_of(const std::string& set, const export_request& request) {

@@ -124,9 +124,9 @@ std::map<std::string, std::chrono::system_clock::time_point> durable_context::re
     out[name] = std::chrono::system_clock::time_point{
       std::chrono::milliseconds{due_ms != 0 ? due_ms : call_.input.wall_ms}};
   };
-  if (call_.input.reminders != nullptr && !call_.output.erases)
-    for (const auto& [name, due_ms] : *call_.input.reminders)
-      set(name, due_ms);
+  for (const auto& each : *call_.input.reminders)
+    if (!call_.output.erases && !each.is_expiry() && !each.is_timeout())
+      set(each.reminder, each.due_ms);
   for (const auto& change : call_.output.reminders)
     if (change.message.empty())
       out.erase(change.reminder);

@@ -52,7 +52,8 @@ public:
         announcement = std::move(edit->announcement);
         const auto written = api::write_and_wait(store_, std::move(edit->transaction));
         // Another operator may shrink the control record again after its announcement.
-        if (!written && (!base::has_trait(written.error().code, base::out_of_space) || ++refusals > 5))
+        if (!written
+            && (!base::has_trait(written.error().code, base::out_of_space) || ++refusals > 5))
           return written.error();
         if (written && written->blocks.at(0).succeeded)
           erased = take_results(*written);

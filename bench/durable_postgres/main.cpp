@@ -1,7 +1,8 @@
-// durable_postgres ENTITIES SECONDS [expiring]: measures durable entities of 200 bytes with the database of
-// $POSTGRES_URL. Three processes with synced disks and a memory limit of 256 MiB host the entities,
-// and one of them also sends the requests. tests/postgres/server.py starts a database for it.
-// With `expiring`, each entity has an expiry, and a sample of reminders fires across a SIGKILL.
+// durable_postgres ENTITIES SECONDS [expiring]: measures durable entities of 200 bytes with the
+// database of $POSTGRES_URL. Three processes with synced disks and a memory limit of 256 MiB host
+// the entities, and one of them also sends the requests. tests/postgres/server.py starts a database
+// for it. With `expiring`, each entity has an expiry, and a sample of reminders fires across a
+// SIGKILL.
 #include "bench/cluster_files.hpp"
 #include "bench/kv_load/histogram.hpp"
 #include "bench/own_process.hpp"
@@ -156,8 +157,9 @@ json visit_all(count_service& service, std::uint64_t entities, bool creates, boo
   std::atomic<std::uint64_t> retries{0};
   std::function<void(std::uint64_t, const std::function<void()>&)> send;
   send = [&](std::uint64_t number, const std::function<void()>& done) {
-    service.large->request("order-" + std::to_string(number), add_amount{creates ? number + 1 : 0, false, expires},
-                           {"", 1min}, [&, number, done](const result<std::uint64_t>& reply) {
+    service.large->request("order-" + std::to_string(number),
+                           add_amount{creates ? number + 1 : 0, false, expires}, {"", 1min},
+                           [&, number, done](const result<std::uint64_t>& reply) {
                              if (!reply && reply.error().code != errc::outcome_unknown)
                                return ++retries, send(number, done);
                              if (reply.value() != number + 1)
@@ -212,7 +214,8 @@ json fire_across_a_kill(count_service& service, std::uint64_t entities,
   constexpr std::uint32_t sample = 1'000;
   constexpr std::uint32_t first_ms = 45'000; // An owner forgets such a distant reminder.
   const auto request = [&](std::uint32_t index, const add_amount& message) {
-    return service.large->request("order-" + std::to_string(index * entities / sample), message, {"", 1min})
+    return service.large
+      ->request("order-" + std::to_string(index * entities / sample), message, {"", 1min})
       .value();
   };
   const auto start = steady_clock::now();
@@ -237,7 +240,8 @@ json fire_across_a_kill(count_service& service, std::uint64_t entities,
   return out;
 }
 
-void run_with_database(const std::string& url, std::uint64_t entities, double seconds, bool expires) {
+void run_with_database(const std::string& url, std::uint64_t entities, double seconds,
+                       bool expires) {
   const scratch_directory files;
   node_options options;
   options.memory_limit_bytes = std::uint64_t{256} << 20;

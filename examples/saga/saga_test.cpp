@@ -32,6 +32,20 @@ TEST(saga, forgets_a_confirmed_order_after_30_days) {
   EXPECT_FALSE(subject.state("o1"));
 }
 
+TEST(saga, never_refunds_the_payment_of_a_confirmed_order) {
+  // Like a restored store after an adoption, the order has an open charge beside a newer state.
+  const auto confirm = [](order_entity& self, const restock&) {
+    self->status = phase::confirmed;
+    return stock{};
+  };
+  quorate::testing::durable_set subject{orders, order_behavior().on<restock>(confirm)};
+  ASSERT_TRUE(subject.request("o1", place{{{"tea", 2}}, 100}));
+  subject.reply<reserve>("o1", {});
+  ASSERT_TRUE(subject.request("o1", restock{}));
+  subject.reply<charge>("o1", "receipt");
+  EXPECT_TRUE(subject.sent<refund>().empty());
+}
+
 TEST(saga, pays_a_reused_key_separately) {
   quorate::testing::durable_set subject{orders, order_behavior()};
   for (int round = 0; round < 2; ++round) {

@@ -135,10 +135,9 @@ struct activation {
 
   request_id load{}; ///< Set while the entity is being loaded.
   bool is_loaded = false;
-  shared_bytes state;                                     ///< Includes the staged changes.
-  reminder_list reminders;                                ///< Includes the staged changes.
-  std::shared_ptr<const reminder_times> listed_reminders; ///< Null if it is outdated.
-  std::shared_ptr<const decoded_state> decoded;           ///< May be null, or of an earlier state.
+  shared_bytes state;                               ///< Includes the staged changes.
+  shared_reminders reminders = share_reminders({}); ///< Includes the staged changes.
+  std::shared_ptr<const decoded_state> decoded;     ///< May be null, or of an earlier state.
   bool has_evicted_reminders = false; ///< The store lacks `reminders` that the entity's row holds.
   question_table questions;
   parked_questions parked;
@@ -187,7 +186,7 @@ struct activation {
     return std::next(mailbox.begin(), started_count());
   }
   bool exists() const noexcept {
-    return !state.empty() || !rows.empty() || !reminders.empty();
+    return !state.empty() || !rows.empty() || !reminders->empty();
   }
 };
 

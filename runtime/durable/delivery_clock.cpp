@@ -23,14 +23,24 @@ delivery_clock::step delivery_clock::set(instant measured) {
   return step::back;
 }
 
+std::optional<std::uint64_t> delivery_clock::delay_of(const delivery& next) const {
+  return next.attempts > 0 ? retry_backoff_.delay_after_failures(next.attempts) : next.delay_ms;
+}
+
+std::uint64_t delivery_clock::last_set_ms(const reminder_list& reminders) const {
+  std::uint64_t out = 0;
+  for (const auto& each : reminders)
+    out = std::max(out, each.due_ms - std::min(each.due_ms, delay_of(each).value_or(each.due_ms)));
+  return out;
+}
+
 std::uint64_t delivery_clock::due_ms(const delivery& next) const {
   if (next.due_ms == 0)
     return now_.wall_ms;
   if (next.due_ms <= now_.wall_ms + step_ms_min)
     return next.due_ms;
   const auto ahead_ms = next.due_ms - now_.wall_ms - step_ms_min;
-  const auto delay_ms = next.attempts > 0 ? retry_backoff_.delay_after_failures(next.attempts)
-                                          : next.delay_ms.value_or(ahead_ms);
+  const auto delay_ms = delay_of(next).value_or(ahead_ms);
   if (delay_ms >= ahead_ms)
     return next.due_ms;
   return now_.wall_ms - std::min(now_.wall_ms, now_.steady_ms - trusted_since_ms_) + delay_ms;

@@ -60,7 +60,7 @@ void engine::set_time(instant measured) {
     if (database_)
       database_->reminders.restart();
     for (const auto& [id, entity] : activations_) // The scan misses staged reminders.
-      agenda_.hint_reminder(entity.location, clock_.due_ms(entity.reminders));
+      agenda_.hint_reminder(entity.location, clock_.due_ms(*entity.reminders));
   }
 }
 
@@ -267,7 +267,7 @@ void engine::end_load(activation& entity, const result<void>& outcome) {
     // The inbox may have withdrawals that no wake-up has read.
     if (!entity.wakeup && entity.parked.first_due() != nullptr)
       agenda_.hint_deliveries(entity.location, now().steady_ms, now().steady_ms);
-    return agenda_.set_reminder(entity.location, clock_.due_ms(entity.reminders));
+    return agenda_.set_reminder(entity.location, clock_.due_ms(*entity.reminders));
   }
   if (!sharding::is_transient(outcome.error().code))
     report(entity, "The entity can't be loaded", outcome.error());
@@ -280,7 +280,7 @@ void engine::end_load(activation& entity, const result<void>& outcome) {
 /// The inbox must reflect the entity's own writes, operators' edits, and the messages that have
 /// woken it. A due reminder must follow all earlier messages, which only a quorum can list.
 std::optional<revision> engine::inbox_revision_min(const activation& entity) const {
-  if (!entity.is_loaded || clock_.due_ms(entity.reminders) <= now().wall_ms)
+  if (!entity.is_loaded || clock_.due_ms(*entity.reminders) <= now().wall_ms)
     return std::nullopt;
   return std::max({entity.written_by, control_.modified, scanner_.last_revision()});
 }

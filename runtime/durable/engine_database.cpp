@@ -49,9 +49,9 @@ void engine::on_evicted_state(const state_load& load, result<row_value> row) {
   if (load.store_revision < database_->context.attached_at) {
     reader_.load(*entity);
   } else if (row) {
-    entity_record record{std::move(entity->reminders), {entity->rows.status().has_rows}};
+    entity_record record{*entity->reminders, {entity->rows.status().has_rows}};
     entity->has_evicted_reminders = add_evicted_reminders(*row, record);
-    entity->reminders = std::move(record.reminders);
+    entity->reminders = share_reminders(std::move(record.reminders));
     entity->state = std::move(row->state);
     reader_.load_rest(*entity);
   } else {
@@ -76,7 +76,7 @@ void engine::on_reminders_evicted(const address& location, std::uint64_t due_ms)
 /// Leaves an idle entity's evicted reminders to the poller.
 void engine::forget_distant_reminders(const activation& entity) {
   if (entity.has_evicted_reminders && entity.is_loaded
-      && database_->reminders.is_distant(clock_.due_ms(entity.reminders)))
+      && database_->reminders.is_distant(clock_.due_ms(*entity.reminders)))
     agenda_.set_reminder(entity.location, never);
 }
 
@@ -89,8 +89,8 @@ void engine::pair_state_with_record(activation& entity, change_set& changes) con
       && !mutated(mutant::database_reminder_change_unexported))
     changes.writes.push_back({keys_.key(folder::state, entity.location.second), entity.state});
   const bool may_lack_record = std::exchange(entity.has_evicted_reminders, false)
-                               || (!entity.reminders.empty() && !entity.rows.status().has_rows
-                                   && fits_into_row(entity.reminders));
+                               || (!entity.reminders->empty() && !entity.rows.status().has_rows
+                                   && fits_into_row(*entity.reminders));
   if (!changes.has_record && may_lack_record && !mutated(mutant::database_reminders_not_restored))
     write_reminders(entity, changes);
 }

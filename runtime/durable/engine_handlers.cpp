@@ -29,18 +29,6 @@ result<void> check_outputs(const handler_result& outcome) {
   return {};
 }
 
-/// Returns the reminders as the entity's handlers see them, or null if there are none.
-std::shared_ptr<const reminder_times> list_reminders(activation& entity) {
-  if (entity.listed_reminders == nullptr && !entity.reminders.empty()) {
-    auto listed = std::make_shared<reminder_times>();
-    for (const auto& each : entity.reminders)
-      if (!each.is_expiry() && !each.is_timeout())
-        listed->emplace(each.reminder, each.due_ms);
-    entity.listed_reminders = std::move(listed);
-  }
-  return entity.listed_reminders;
-}
-
 } // namespace
 
 // -- starting handlers ----------------------------------------------------------------------------
@@ -121,7 +109,7 @@ std::optional<invocation> engine::next_invocation() {
                      next.origin == task::source::reminder,
                      entity->rows.view(),
                      std::move(entity->decoded),
-                     list_reminders(*entity)};
+                     entity->reminders};
       monitor_.on_started(out, next, now());
       return out;
     }

@@ -39,6 +39,11 @@ bool replace_reminder(reminder_list& reminders, const delivery& change, bool kee
   return true;
 }
 
+shared_reminders with_reminder(reminder_list reminders, const delivery& change) {
+  replace_reminder(reminders, change);
+  return share_reminders(std::move(reminders));
+}
+
 /// Returns a delivery with the cause of its failure.
 delivery with_cause(delivery failed, const error& reason, const reminder_list& reminders) {
   constexpr std::size_t cause_bytes_max = 512;
@@ -107,10 +112,10 @@ result<void> engine::change_record(activation& entity, const handler_result& out
   const auto& handled = entity.mailbox.front();
   const bool has_fired = handled.origin == task::source::reminder;
   bool has_changed = has_fired || rows.changes_status
-                     || (outcome.erases && !entity.reminders.empty());
+                     || (outcome.erases && !entity.reminders->empty());
   if (!has_changed && outcome.reminders.empty())
     return {};
-  auto reminders = outcome.erases ? reminder_list{} : entity.reminders;
+  auto reminders = outcome.erases ? reminder_list{} : *entity.reminders;
   if (has_fired)
     replace_reminder(reminders, reminder_cancellation(handled.content.reminder));
   for (const auto& change : outcome.reminders) {
@@ -130,9 +135,8 @@ result<void> engine::change_record(activation& entity, const handler_result& out
   changes.writes.push_back(
     {keys_.key(folder::reminders, entity.location.second), std::move(encoded)});
   changes.has_record = true;
-  entity.reminders = std::move(reminders);
-  entity.listed_reminders = nullptr;
-  agenda_.set_reminder(entity.location, clock_.due_ms(entity.reminders));
+  entity.reminders = share_reminders(std::move(reminders));
+  agenda_.set_reminder(entity.location, clock_.due_ms(*entity.reminders));
   return {};
 }
 
@@ -161,9 +165,8 @@ result<void> engine::cancel_dead_letters(const activation& entity, const handler
 
 void engine::write_reminders(activation& entity, change_set& changes) const {
   changes.writes.push_back({keys_.key(folder::reminders, entity.location.second),
-                            write_entity_record(entity.reminders, entity.rows.status())});
+                            write_entity_record(*entity.reminders, entity.rows.status())});
   changes.has_record = true;
-  entity.listed_reminders = nullptr;
 }
 
 /// Gives a deferred timeout its reminder, if that timeout has become the earliest.
@@ -171,12 +174,12 @@ void engine::set_next_timeout(activation& entity, change_set& changes) {
   if (!entity.questions.has_deferred_timeouts())
     return;
   const auto timeout = entity.questions.take_next_timeout(keys_.asker(entity.location.second),
-                                                          entity.reminders, changes);
+                                                          *entity.reminders, changes);
   if (!timeout)
     return;
-  replace_reminder(entity.reminders, *timeout);
+  entity.reminders = with_reminder(*entity.reminders, *timeout);
   write_reminders(entity, changes);
-  agenda_.set_reminder(entity.location, clock_.due_ms(entity.reminders));
+  agenda_.set_reminder(entity.location, clock_.due_ms(*entity.reminders));
   if (entity.wakeup)
     wakeups_.add_timeout(entity, *timeout);
 }
@@ -187,7 +190,7 @@ void engine::stage_failed_attempt(activation& entity, error reason, bool is_fina
   const bool is_reminder = failed.origin == task::source::reminder;
   const auto& key = entity.location.second;
   change_set changes;
-  auto retry = with_cause(failed.content, reason, entity.reminders);
+  auto retry = with_cause(failed.content, reason, *entity.reminders);
   failed.is_dead = ++retry.attempts >= options_.attempts_max || is_final;
   const auto delay_ms = options_.retry_backoff.delay_after_failures(retry.attempts);
   retry.due_ms = now().wall_ms + delay_ms;
@@ -210,7 +213,7 @@ void engine::stage_failed_attempt(activation& entity, error reason, bool is_fina
       entity.dead_reminders.emplace(retry.reminder, letter);
   }
   if (is_reminder) {
-    replace_reminder(entity.reminders, retry);
+    entity.reminders = with_reminder(*entity.reminders, retry);
     write_reminders(entity, changes);
   } else if (failed.is_dead) {
     remove_message(entity, failed.inbox_key, changes);

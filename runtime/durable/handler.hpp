@@ -38,8 +38,14 @@ struct incoming_request {
   bool is_json = false;
 };
 
-/// The due times of an entity's own reminders, by their names.
-using reminder_times = std::map<std::string, std::uint64_t>;
+/// An entity's reminders, which its running handler shares. Never null.
+using shared_reminders = std::shared_ptr<const reminder_list>;
+
+inline shared_reminders share_reminders(reminder_list list) {
+  static const reminder_list none;
+  return list.empty() ? shared_reminders{shared_reminders{}, &none}
+                      : std::make_shared<const reminder_list>(std::move(list));
+}
 
 /// The ids of an entity's open questions, by their names.
 using question_names = std::map<std::string, std::string>;
@@ -82,9 +88,9 @@ struct invocation {
   question_view questions{};
   std::string traceparent{};
   bool is_reminder = false;
-  std::shared_ptr<const row_set> rows{};             ///< May be null.
-  std::shared_ptr<const decoded_state> decoded{};    ///< Null, or decoded from `state`.
-  std::shared_ptr<const reminder_times> reminders{}; ///< May be null.
+  std::shared_ptr<const row_set> rows{};          ///< May be null.
+  std::shared_ptr<const decoded_state> decoded{}; ///< Null, or decoded from `state`.
+  shared_reminders reminders = share_reminders({});
 };
 
 struct outgoing_message {

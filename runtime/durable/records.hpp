@@ -122,7 +122,9 @@ struct asker_record {
 /// All reminders of one entity, the earliest first.
 using reminder_list = std::vector<delivery>;
 
-inline reminder_list::iterator find_reminder(reminder_list& reminders, std::string_view name) {
+/// `List` is a `reminder_list`, which may be constant.
+template <class List>
+auto find_reminder(List& reminders, std::string_view name) {
   return std::find_if(reminders.begin(), reminders.end(),
                       [name](const delivery& x) { return x.reminder == name; });
 }

@@ -145,7 +145,7 @@ void wakeup_scheduler::begin(activation& entity, std::uint64_t waiting_since_ms)
 bool wakeup_scheduler::is_expired(const activation& entity) const {
   if (!entity.is_loaded || mutated(mutant::durable_expired_state_served))
     return false;
-  for (const auto& reminder : entity.reminders)
+  for (const auto& reminder : *entity.reminders)
     if (reminder.is_expiry() || reminder.due_ms > now().wall_ms)
       return reminder.due_ms <= now().wall_ms;
   return false;
@@ -178,7 +178,7 @@ void wakeup_scheduler::collect_reminders(activation& entity) {
   for (auto next = wakeup.deliveries.begin(); next != end; ++next)
     messages.push_back(next);
   auto next_due_ms = never;
-  for (const auto& reminder : entity.reminders) {
+  for (const auto& reminder : *entity.reminders) {
     const auto due = due_ms(wakeup, reminder);
     if (due > wakeup.started_wall_ms) {
       wakeup.is_complete &= !is_inherited(entity, reminder);
@@ -240,7 +240,7 @@ bool wakeup_scheduler::end_if_done(activation& entity) {
   }
   wakeup.is_complete &= entity.parked.first_due() == nullptr;
   auto reminder_ms = never;
-  for (const auto& reminder : entity.reminders)
+  for (const auto& reminder : *entity.reminders)
     if (entity.is_loaded && wakeup.postponed_reminders.count(reminder.reminder) == 0)
       reminder_ms = std::min(reminder_ms, clock_.due_ms(reminder));
   // No time is in the past, so a busy entity queues after the entities that are already due.
@@ -311,8 +311,8 @@ void wakeup_scheduler::abort(activation& entity, std::uint64_t retry_ms) {
 bool wakeup_scheduler::may_run_reminder(activation& entity, task& next) {
   auto& wakeup = *entity.wakeup;
   // An earlier handler may have changed the reminder.
-  const auto current = find_reminder(entity.reminders, next.content.reminder);
-  if (current == entity.reminders.end())
+  const auto current = find_reminder(*entity.reminders, next.content.reminder);
+  if (current == entity.reminders->end())
     return false;
   if (current->due_ms != next.content.due_ms || clock_.due_ms(*current) > now().wall_ms) {
     wakeup.is_complete &= !is_inherited(entity, *current);
@@ -331,6 +331,10 @@ bool wakeup_scheduler::may_run_reminder(activation& entity, task& next) {
 bool wakeup_scheduler::may_run_message(activation& entity, const task& next) {
   if (next.refusal)
     return true;
+  // A pause has ended during this wake-up. The next wake-up starts with the parked questions.
+  if (entity.wakeup->holds_parked && !entity.wakeup->is_inbox_blocked
+      && !is_withdrawal(next.inbox_key))
+    block_inbox(entity, 0);
   if (const auto due = clock_.due_ms(next.content);
       due > now().wall_ms && !entity.wakeup->is_inbox_blocked) {
     const auto hinted_ms = entity.wakeup->partial_page ? never : entity.wakeup->next_inbox_ms;

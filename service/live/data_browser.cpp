@@ -157,7 +157,7 @@ result<json> list_data_items(const client& store, durable_item_kind kind, const 
   if (!page)
     return page.error();
   auto out = page_of(page->items, page->next, !query.key.empty());
-  out["omits_evicted"] = kind == durable_item_kind::state
+  out["omits_evicted"] = (kind == durable_item_kind::state || kind == durable_item_kind::reminder)
                          && has_durable_database(store, query.name).value_or(false);
   add_awaited_jobs(store, page->items, out["rows"]);
   return out;

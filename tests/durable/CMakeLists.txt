@@ -65,7 +65,7 @@ quorate_add_test(NAME saga.survives_twenty_minutes_of_faults FIXED_PORTS
                  COMMAND ${saga_faults} $<TARGET_FILE:quorate_saga> --seconds 1200)
 set_tests_properties(saga.survives_twenty_minutes_of_faults PROPERTIES TIMEOUT 1800 RUN_SERIAL TRUE LABELS long)
 foreach(processes 1 3)
-  set(name chat.fills_its_store_within_the_memory_of_${processes}_machines)
+  set(name chat.fills_its_store_within_its_memory.processes_${processes})
   quorate_add_test(NAME ${name} FIXED_PORTS COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/memory_bound.py"
                                                     $<TARGET_FILE:quorate_chat> ${processes})
   set_tests_properties(${name} PROPERTIES TIMEOUT 1800 RUN_SERIAL TRUE LABELS long SKIP_RETURN_CODE 77)

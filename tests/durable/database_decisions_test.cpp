@@ -78,7 +78,8 @@ protected:
     plan = plan_adoption(keys, stored, newer, counts);
     auto record = stored.record;
     for (const auto& step : plan.steps)
-      if (const auto* put = std::get_if<kv::put_step>(&step); put != nullptr && put->key == list_key)
+      if (const auto* put = std::get_if<kv::put_step>(&step);
+          put != nullptr && put->key == list_key)
         record = put->value;
       else if (const auto* erasure = std::get_if<kv::erase_step>(&step))
         record = erasure->keys.from == list_key ? shared_bytes{} : record;
@@ -87,9 +88,12 @@ protected:
 
   const set_keys keys{"set"};
   const std::string list_key = keys.key(folder::reminders, "ada");
-  stored_entity stored{"ada", "trial", write_entity_record(trial, {true}), true,
+  stored_entity stored{"ada",
+                       "trial",
+                       write_entity_record(trial, {true}),
+                       true,
                        {{folder::rows, 3}, {folder::inbox, 1}, {folder::open, 2}}};
-  adoption_outcome counts;
+  adoption_report counts;
   entity_adoption plan;
 };
 

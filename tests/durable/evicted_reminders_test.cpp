@@ -90,13 +90,6 @@ protected:
       out.push_back(item.reminder);
     return out;
   }
-  std::uint64_t count_scheduled() {
-    const auto status = cluster.status(cluster.running().at(0)).value();
-    for (const auto& counter : status.counters)
-      if (counter.name == "durable_scheduled")
-        return counter.value;
-    return UINT64_MAX;
-  }
 
   quorate::local_cluster cluster = quorate::start_single_node(16 << 20);
   quorate::testing::memory_database database;
@@ -104,19 +97,6 @@ protected:
   std::atomic<int> rings{0};
   std::atomic<bool> fails{false};
 };
-
-TEST_F(evicted_reminders, cost_neither_the_store_nor_the_host_anything_even_after_a_read) {
-  std::optional host = join();
-  for (const auto* key : {"a", "b", "c"})
-    host->request(key, set_alarm{"tomorrow"}).value();
-  ASSERT_TRUE(evicts_all());
-  EXPECT_TRUE(wait_until([&] { return count_scheduled() == 0; }));
-  host.reset();
-  host = join();
-  EXPECT_EQ(host->request("a", set_alarm{}).value(), 0);
-  EXPECT_EQ(count_scheduled(), 0U);
-  EXPECT_THAT(reminders_of("a"), ElementsAre("tomorrow"));
-}
 
 TEST_F(evicted_reminders, fire_once_at_the_next_owner) {
   std::optional host = join();
@@ -145,7 +125,7 @@ TEST_F(evicted_reminders, can_be_removed_and_retried_by_an_operator) {
             quorate::errc::key_absent);
   ASSERT_TRUE(evicts_all());
   fails = false;
-  EXPECT_EQ(quorate::retry_dead_letters(cluster.client(), "sessions").value(), 1U);
+  EXPECT_EQ(quorate::retry_dead_letters(cluster.client(), "sessions", "a").value(), 1U);
   ASSERT_TRUE(wait_until([&] { return host.request("a", set_alarm{}).value() == 1; }));
   ASSERT_TRUE(evicts_all());
   EXPECT_THAT(reminders_of("a"), ElementsAre("kept"));

@@ -1,6 +1,7 @@
-"""Fills the store of the chat with rows, and checks that no process outgrows its machine: memory_bound.py CHAT PROCESSES.
+"""Fills the chat's store, and checks that no process outgrows its machine: memory_bound.py CHAT PROCESSES.
 
-The processes have default options, and see a machine of 512 MiB. Of several processes, the last is killed when the store is full.
+The processes have default options, and see a machine of 512 MiB. Of several processes, the last is killed when the
+store is full.
 """
 
 import http.client
@@ -26,7 +27,8 @@ SKIPPED = 77
 
 
 def on_small_machine(meminfo: Path) -> list[str]:
-    return ["unshare", "--map-root-user", "--mount", "sh", "-c", 'mount --bind "$0" /proc/meminfo && exec "$@"', str(meminfo)]
+    script = 'mount --bind "$0" /proc/meminfo && exec "$@"'
+    return ["unshare", "--map-root-user", "--mount", "sh", "-c", script, str(meminfo)]
 
 
 def resident_kib(process: Process) -> int:
@@ -72,9 +74,10 @@ def main(chat: str, count: int) -> int:
             print("The system allows no private mounts.")
             return SKIPPED
         nodes = range(1, count + 1)
-        processes = [spawn([*on_small_machine(meminfo), chat, *member_arguments(node, nodes, NODE_PORT, directory, **PORTS)],
+        command = [*on_small_machine(meminfo), chat]
+        processes = [spawn([*command, *member_arguments(node, nodes, NODE_PORT, directory, **PORTS)],
                            directory / f"n{node}.log", cleanup) for node in nodes]
-        wait_until(lambda: all(fetch(MONITOR_PORT + node, "/readyz")[0] == 200 for node in nodes), "all processes are ready")
+        wait_until(lambda: all(fetch(MONITOR_PORT + node, "/readyz")[0] == 200 for node in nodes), "all are ready")
         fill(processes)
         if count > 1:
             processes.pop().kill()

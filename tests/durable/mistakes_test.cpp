@@ -159,7 +159,8 @@ TEST_F(mistakes_in_a_cluster, include_a_recorded_table_that_the_behavior_lacks) 
     *reported = *reported || reason.message.find("the table 'stock'") != std::string::npos;
   };
   const auto renamed = quorate::durable_entities::join(
-    store, "shops", quorate::durable_behavior<tally>{}.on<act>([](entity&, const act&) {}), options);
+    store, "shops", quorate::durable_behavior<tally>{}.on<act>([](entity&, const act&) {}),
+    options);
   EXPECT_TRUE(quorate::wait_until([&] { return reported->load(); }));
 }
 

@@ -37,7 +37,7 @@ protected:
     io.read = [this](const kv::range_request& x) { return read(x.query); };
     io.status = [this] {
       kv::store_state out;
-      out.memory_percent = now_ms < memory_freed_ms ? 70 : 69;
+      out.memory_percent = now_ms < memory_freed_ms && sent.find('c') != sent.npos ? 87 : 74;
       return out;
     };
     io.list_database = [this](const std::string& cursor) {
@@ -89,10 +89,11 @@ TEST_F(a_rewriter, fails_if_the_set_is_attached_meanwhile) {
 }
 
 TEST_F(a_rewriter, waits_for_memory_before_it_loads_evicted_states) {
-  memory_freed_ms = 90'000;
+  rows.insert("d");
+  memory_freed_ms = 90'000; // Until then, "c" takes half of the free memory.
   EXPECT_EQ(run().error().code, errc::memory_full);
-  EXPECT_EQ(sent, "ab");
-  EXPECT_EQ(run().value().rewritten, 3U);
+  EXPECT_EQ(sent, "abc");
+  EXPECT_EQ(run().value().rewritten, 4U);
 }
 
 TEST_F(a_rewriter, retries_transient_errors_until_its_timeout) {

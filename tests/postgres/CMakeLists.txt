@@ -38,3 +38,7 @@ quorate_add_test(NAME postgres.upgrades_and_rolls_back_a_loaded_saga FIXED_PORTS
                  COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/saga_upgrade.py" $<TARGET_FILE:quorate_app>
                          $<TARGET_FILE:quorate_saga> "${PROJECT_SOURCE_DIR}/build/released/0.5.0")
 set_tests_properties(postgres.upgrades_and_rolls_back_a_loaded_saga PROPERTIES TIMEOUT 1200 LABELS long-released)
+quorate_add_test(NAME postgres.evicts_reminders_after_an_upgrade FIXED_PORTS
+                 COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/reminders_upgrade.py" $<TARGET_FILE:quorate_app>
+                         $<TARGET_FILE:quorate_saga> "${PROJECT_SOURCE_DIR}/build/released/0.6.0")
+set_tests_properties(postgres.evicts_reminders_after_an_upgrade PROPERTIES TIMEOUT 600 LABELS long-released)

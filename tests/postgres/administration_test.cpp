@@ -70,7 +70,8 @@ TEST_F(real_postgres, builds_the_index_of_reminders_on_request_if_the_role_owns_
   const auto tenant = open(url + "%20-crole%3Dtenant").value();
   EXPECT_FALSE(tenant->execute("set", index_request{}).value().has_reminder_index);
   EXPECT_TRUE(execute(index_request{}).has_reminder_index);
-  sql("UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'quorate_reminders_by_time'::regclass");
+  sql(
+    "UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'quorate_reminders_by_time'::regclass");
   EXPECT_FALSE(tenant->execute("set", index_request{}).value().has_reminder_index);
   EXPECT_TRUE(execute(index_request{}).has_reminder_index);
 }

@@ -30,7 +30,9 @@ std::string describe(database_reply reply) {
     out << "audit " << partition << ':' << x.evicted.count << ',' << x.baseline.count << ','
         << x.baseline.checksum << ',' << x.audited_from.value() << ',' << x.pruned_revision << ' ';
   if (reply.states != 0)
-    out << reply.states << " states, " << reply.states_without_json << " without JSON, " << reply.states_with_header << " with a header, " << reply.states_with_rows << " with rows ";
+    out << reply.states << " states, " << reply.states_without_json << " without JSON, "
+        << reply.states_with_header << " with a header, " << reply.states_with_rows
+        << " with rows ";
   for (const auto& each : reply.reminders)
     out << "reminder " << each.key << '@' << each.due_ms << ' ';
   if (const auto& x = reply.binding)
@@ -101,9 +103,8 @@ public:
       out.retention_ms = rng_.chance(30) ? 0 : 3'600'000;
     for (const auto& key : keys_)
       if (const auto written = rng_.between(5, 100); rng_.chance(40))
-        out.rows.push_back({key, written % 7 == 0 ? "" : value_at(written),
-                            revision{written}, revision{written / 5 * 5}, "t/1",
-                            rng_.chance(70) ? "{}" : ""});
+        out.rows.push_back({key, written % 7 == 0 ? "" : value_at(written), revision{written},
+                            revision{written / 5 * 5}, "t/1", rng_.chance(70) ? "{}" : ""});
       else
         out.keys_to_verify.push_back(key);
     return out;
@@ -112,7 +113,8 @@ public:
 private:
   static shared_bytes value_at(std::uint64_t written) {
     const auto state = "s" + std::to_string(written);
-    const reminder_list reminders(written % 4 != 0 ? 1 : 0, reminder_after("r", 0, written / 10 * 40, "m"));
+    const reminder_list reminders(written % 4 != 0 ? 1 : 0,
+                                  reminder_after("r", 0, written / 10 * 40, "m"));
     return written % 3 == 0 ? state : write_row_value(state, {reminders, {written % 5 == 0}});
   }
   std::uint64_t session() {
@@ -153,7 +155,8 @@ TEST_F(real_postgres, lists_due_reminders_page_by_page_from_the_index) {
   std::multiset<std::string> due;
   for (std::uint64_t number = 0; number < 900; ++number) {
     const auto key = std::string(number % 2 * 600, 'k') + std::to_string(number);
-    rows.push_back({key, write_row_value("s", {{reminder_after("r", 0, number / 30, "m")}}), revision{2}});
+    rows.push_back(
+      {key, write_row_value("s", {{reminder_after("r", 0, number / 30, "m")}}), revision{2}});
     if (number / 30 <= 1)
       due.insert(key);
   }
@@ -171,8 +174,9 @@ TEST_F(real_postgres, lists_due_reminders_page_by_page_from_the_index) {
   auto plan = statements_of("set", reminder_query{request.partitions, 1, 7}).front();
   plan.sql = "EXPLAIN (FORMAT YAML) " + plan.sql;
   const auto explained = connection::open(url).value().run({plan}).value();
-  EXPECT_THAT(std::string{explained.front().bytes_at(0, 0)},
-              testing::AllOf(HasSubstr("quorate_reminders_by_time"), testing::Not(HasSubstr("Sort"))));
+  EXPECT_THAT(
+    std::string{explained.front().bytes_at(0, 0)},
+    testing::AllOf(HasSubstr("quorate_reminders_by_time"), testing::Not(HasSubstr("Sort"))));
 }
 
 TEST_F(real_postgres, stores_any_key_and_state) {

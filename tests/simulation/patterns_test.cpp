@@ -204,10 +204,13 @@ TEST(patterns, each_webhook_is_posted_in_order_or_is_set_aside) {
 TEST(patterns, an_archive_has_each_entry_once) {
   using namespace archive;
   expect_pass([](simulation& world) {
-    start_pattern(world, service::durable_service{}.host(logs, log_behavior()).host(pages, page_behavior()));
+    start_pattern(
+      world, service::durable_service{}.host(logs, log_behavior()).host(pages, page_behavior()));
     patient_caller writer{world, logs.name};
     std::size_t count = 0;
-    const auto append = [&] { ASSERT_TRUE(writer.request("room", entry{std::to_string(++count)})); };
+    const auto append = [&] {
+      ASSERT_TRUE(writer.request("room", entry{std::to_string(++count)}));
+    };
     while (count < page_entries_max - 5)
       append();
     repeat_under_faults(world, append);
@@ -215,12 +218,14 @@ TEST(patterns, an_archive_has_each_entry_once) {
       append();
     patient_caller reader{world, pages.name};
     page first;
-    world.eventually([&] { return (first = reader.request("room/1", read_page{}).value()).first == 1; },
-                     "The first page doesn't arrive.");
+    world.eventually(
+      [&] { return (first = reader.request("room/1", read_page{}).value()).first == 1; },
+      "The first page doesn't arrive.");
     ASSERT_EQ(first.entries.size(), page_entries_max);
     for (std::size_t index = 0; index < page_entries_max; ++index)
       EXPECT_EQ(first.entries[index].text, std::to_string(index + 1));
-    EXPECT_EQ(stored_items(world, logs.name, durable_item_kind::row).size(), count % page_entries_max);
+    EXPECT_EQ(stored_items(world, logs.name, durable_item_kind::row).size(),
+              count % page_entries_max);
   });
 }
 

@@ -228,5 +228,28 @@ TEST(saga, stays_right_with_a_database_that_fails) {
   });
 }
 
+TEST(saga, reports_a_lasting_outage_of_its_database) {
+  expect_pass([](simulation& world) {
+    for (const auto& name : three_names)
+      world.start(name, saga_main_with_database, {"--api", "off"});
+    const auto is_reported = [&](health_check check) {
+      const auto found = assess_health({read_application_facts(world.client(), 3s)}).problems;
+      return std::any_of(found.begin(), found.end(),
+                         [&](const auto& x) { return x.check == check; });
+    };
+    saga_database().set_available(false);
+    sleep_for(70s);
+    EXPECT_TRUE(is_reported(health_check::lagging_exports));
+    saga_database().set_available(true);
+    world.eventually([&] { return !is_reported(health_check::lagging_exports); },
+                     "The report stays.");
+    sleep_for(2s);
+    EXPECT_FALSE(is_reported(health_check::overdue_deliveries));
+    saga_database().set_available(false); // The hosts can't list their evicted reminders.
+    sleep_for(80s);
+    EXPECT_TRUE(is_reported(health_check::overdue_deliveries));
+  });
+}
+
 } // namespace
 } // namespace simulation_test

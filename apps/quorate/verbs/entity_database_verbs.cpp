@@ -118,7 +118,7 @@ result<std::string> reconcile_set(const invocation& given, const client& store,
 
 result<std::string> adopt_set(const invocation& given, const client& store, const std::string& set,
                               const std::shared_ptr<entity_database>& database, json_object& body) {
-  const auto done = adopt_durable_set(store, set, *database, given.has("accept-loss"));
+  const auto done = adopt_durable_set_with_report(store, set, *database, given.has("accept-loss"));
   if (!done)
     return done.error();
   body["changed"] = done->changed;

@@ -70,6 +70,10 @@ struct adoption_outcome {
   std::uint64_t replaced_states = 0;  ///< The states in the store that a row has replaced.
   std::uint32_t lossy_partitions = 0; ///< The partitions in which the database is older than the
                                       ///< store.
+};
+
+/// The result of `adopt_durable_set_with_report`.
+struct adoption_report : adoption_outcome {
   /// The store's keys of entities that have changed or were erased since the backup.
   std::uint64_t deleted_rows = 0;
   std::uint64_t deleted_reminders = 0; ///< Omits the reminders that newer reminders replace.
@@ -95,6 +99,12 @@ QUORATE_EXPORT result<adoption_outcome> adopt_durable_set(const client& store,
                                                           const std::string& set,
                                                           entity_database& database,
                                                           bool accept_loss);
+
+/// Like `adopt_durable_set`, and also reports what happened to rows, reminders and messages.
+QUORATE_EXPORT result<adoption_report> adopt_durable_set_with_report(const client& store,
+                                                                     const std::string& set,
+                                                                     entity_database& database,
+                                                                     bool accept_loss);
 
 /// Copies the evicted states and reminders into the store, after which hosts need no database. The
 /// rows stay. Errors: `key_absent` as above; `memory_full` if the states don't fit, and the set

@@ -47,7 +47,7 @@ public:
   result<database_reply> read_page(const std::string& cursor) const;
   /// See `reconcile_durable_set`, `adopt_durable_set` and `detach_durable_set`.
   result<reconcile_outcome> reconcile(const reconcile_options& allowed) const;
-  result<adoption_outcome> adopt(bool accepts_loss) const;
+  result<adoption_report> adopt(bool accepts_loss) const;
   result<void> detach() const;
   /// Lets the hosts evict the reminders of the states that they write from now on.
   result<void> evict_reminders() const;
@@ -80,7 +80,7 @@ private:
     snapshot current;
     revision common{}; ///< Only a newer row changes an entity.
     bool writes = false;
-    adoption_outcome counts{};
+    adoption_report counts{};
     kv::txn_block batch{}; ///< The steps that haven't been written.
     std::size_t batch_bytes = 0;
   };
@@ -120,7 +120,8 @@ private:
   result<void> adopt_folder(folder kind, adoption_run& run) const;
   result<void> adopt_entity(folder kind, const state_row& row, adoption_run& run) const;
   result<void> write_adopted(adoption_run& run) const;
-  result<void> erase_in_batches(kv::key_range keys, adoption_run& run) const;
+  result<void> for_each_batch(kv::key_range keys,
+                              const std::function<result<void>(const kv::key_range&)>& visit) const;
   result<std::vector<std::string>> recorded_tables() const;
   result<void> take_over(const snapshot& current, const set_binding& former,
                          bool has_reminders) const;

@@ -18,7 +18,7 @@ namespace {
 constexpr std::array adopted_folders{folder::state, folder::open, folder::inbox,
                                      folder::dead,  folder::rows, folder::reminders};
 
-error unconfirmed_adoption_error(const adoption_outcome& planned) {
+error unconfirmed_adoption_error(const adoption_report& planned) {
   const auto behind = "The database also lacks evicted states of "
                       + std::to_string(planned.lossy_partitions) + " of the set's 64 partitions. ";
   return make_error(
@@ -31,12 +31,12 @@ error unconfirmed_adoption_error(const adoption_outcome& planned) {
 
 } // namespace
 
-result<adoption_outcome> database_administrator::adopt(bool accepts_loss) const {
+result<adoption_report> database_administrator::adopt(bool accepts_loss) const {
   auto compared = compare();
   if (!compared)
     return compared.error();
   if (compared->fit == database_fit::matching || compared->fit == database_fit::unused)
-    return adoption_outcome{};
+    return adoption_report{};
   if (compared->fit == database_fit::missing || compared->fit == database_fit::outdated)
     return make_error(errc::precondition_failed, fit_error(compared->fit, set_).message);
   if (const auto own = check_own_database(compared->found); !own)
@@ -67,7 +67,7 @@ result<adoption_outcome> database_administrator::adopt(bool accepts_loss) const 
   const auto common = is_repetition ? adopted_revision
                       : is_related  ? common_revision(current)
                                     : revision{};
-  adoption_run run{current, common, accepts_loss, {true, rows->states}};
+  adoption_run run{current, common, accepts_loss, {{true, rows->states}}};
   auto& out = run.counts;
   out.lossy_partitions = static_cast<std::uint32_t>(
     partitions_of(missing_marks(current.marks, rows->marks)).size());
@@ -158,9 +158,11 @@ result<stored_entity> database_administrator::read_stored_entity(const std::stri
   if (!records)
     return records.error();
   const auto stored = reminders_among(*records, keys_, key);
-  const auto& steps = std::get<kv::txn_read_reply>(*reply).results.blocks.at(0).steps;
+  const auto& found = std::get<kv::txn_read_reply>(*reply);
+  const auto& steps = found.results.blocks.at(0).steps;
   stored_entity out{key, stored.state.value, stored.list.value,
                     sharding::first_record_of(steps.at(first_count - 1)) != nullptr};
+  out.read_at = found.store_revision;
   for (std::size_t index = 0; index < adopted_folders.size(); ++index)
     if (const auto count = std::get<kv::range_result>(steps.at(first_count + index)).count)
       out.key_counts[adopted_folders.at(index)] = count;
@@ -189,17 +191,25 @@ result<void> database_administrator::adopt_entity(folder kind, const state_row& 
                              : entity_adoption{};
   if (!run.writes)
     return {};
+  const auto erase_messages = [&](const kv::key_range& keys) {
+    run.batch.then.emplace_back(kv::erase_step{keys});
+    return write_adopted(run);
+  };
   for (const auto& range : plan.erased_first)
-    if (auto erased = erase_in_batches(range, run); !erased)
+    if (auto erased = for_each_batch(range, erase_messages); !erased)
       return erased;
   run.batch.then.insert(run.batch.then.end(), plan.steps.begin(), plan.steps.end());
   run.batch_bytes += 8 * row.key.size() + row.state.size() + stored->record.size();
   if (!plan.erases_rows && run.batch.then.size() < batch_steps_target
       && run.batch_bytes < write_bytes_target)
     return {};
-  const auto written = write_adopted(run);
-  return written && plan.erases_rows ? erase_in_batches(range_of(keys_, folder::rows, row.key), run)
-                                     : written;
+  if (auto written = write_adopted(run); !written || !plan.erases_rows)
+    return written;
+  // A running host that writes new rows has purged the old rows.
+  return for_each_batch(range_of(keys_, folder::rows, row.key), [&](const kv::key_range& keys) {
+    return write_while_unchanged(
+      run.current, {{{has_no_new_key(keys, stored->read_at)}, {kv::erase_step{keys}}, {}}});
+  });
 }
 
 /// Writes the control record too, so that running hosts load the entities again.
@@ -216,7 +226,9 @@ result<void> database_administrator::write_adopted(adoption_run& run) const {
   return {};
 }
 
-result<void> database_administrator::erase_in_batches(kv::key_range keys, adoption_run& run) const {
+/// Divides a range into parts that one transaction can delete.
+result<void> database_administrator::for_each_batch(
+  kv::key_range keys, const std::function<result<void>(const kv::key_range&)>& visit) const {
   auto query = txns::keys_only_query(std::move(keys));
   query.limit = batch_erased_rows_max;
   for (;;) {
@@ -224,9 +236,8 @@ result<void> database_administrator::erase_in_batches(kv::key_range keys, adopti
     if (!page || page->range.records.empty())
       return page ? result<void>{} : page.error();
     const auto end = page->range.records.back().key + '\0';
-    run.batch.then.emplace_back(kv::erase_step{{std::exchange(query.keys.from, end), end}});
-    if (auto written = write_adopted(run); !written)
-      return written;
+    if (auto visited = visit({std::exchange(query.keys.from, end), end}); !visited)
+      return visited;
   }
 }
 

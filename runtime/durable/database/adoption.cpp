@@ -23,7 +23,7 @@ bool is_same_moment(const stored_entity& stored, const entity_record& record,
 
 /// Without reminders in its row, an entity keeps those that can't erase it or end its questions.
 reminder_list adopted_reminders(const reminder_list& restored, const row_value& newer,
-                                adoption_outcome& counts) {
+                                adoption_report& counts) {
   if (mutated(mutant::database_adoption_keeps_reminders))
     return restored;
   if (newer.record)
@@ -57,7 +57,7 @@ std::string list_quoted(const std::vector<std::string>& names) {
 } // namespace
 
 entity_adoption plan_adoption(const set_keys& keys, const stored_entity& stored,
-                              const row_value& newer, adoption_outcome& counts) {
+                              const row_value& newer, adoption_report& counts) {
   const auto& key = stored.key;
   const auto restored = read_entity_record(stored.record.view()).value_or(entity_record{});
   entity_adoption out;
@@ -104,8 +104,7 @@ entity_adoption plan_adoption(const set_keys& keys, const stored_entity& stored,
   return out;
 }
 
-std::string describe_losses(const adoption_outcome& counts,
-                            const std::vector<std::string>& tables) {
+std::string describe_losses(const adoption_report& counts, const std::vector<std::string>& tables) {
   std::string out =
     "Lost are all unexported changes, and all messages, jobs, questions and idempotency keys that the store lacks; so are the reminders that neither the store nor a state has. Jobs and messages in a restored store may repeat work. States may be from different moments.";
   if (!tables.empty())

@@ -24,6 +24,7 @@ struct stored_entity {
   shared_bytes record{};
   bool has_asker = false;
   std::map<folder, std::uint64_t> key_counts{}; ///< Only for the folders in which it has keys.
+  revision read_at{};
 
   std::uint64_t count(folder kind) const {
     const auto found = key_counts.find(kind);
@@ -41,9 +42,9 @@ struct entity_adoption {
 
 /// Adds the entity's losses to `counts`.
 entity_adoption plan_adoption(const set_keys& keys, const stored_entity& stored,
-                              const row_value& newer, adoption_outcome& counts);
+                              const row_value& newer, adoption_report& counts);
 
 /// Describes the losses in sentences. `tables` are those that the set has recorded.
-std::string describe_losses(const adoption_outcome& counts, const std::vector<std::string>& tables);
+std::string describe_losses(const adoption_report& counts, const std::vector<std::string>& tables);
 
 } // namespace quorate::durable

@@ -67,6 +67,9 @@ public:
     // nop
   }
 
+  const delivery_clock& clock() const noexcept {
+    return clock_;
+  }
   const instant& now() const noexcept {
     return clock_.now();
   }

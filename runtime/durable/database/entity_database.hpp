@@ -225,6 +225,7 @@ struct database_reply {
   std::map<std::string, row_version> versions{};
   /// By key. The empty key stands for a witness, or for the deletion of expired rows.
   std::map<std::string, row_refusal> refusals{};
+  std::uint64_t wall_ms = 0;     ///< The database's Unix time, if it has verified keys.
   bool has_expired_rows = false; ///< The export has deleted only some of the expired rows.
 
   std::optional<set_binding> binding{};

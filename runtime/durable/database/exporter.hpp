@@ -129,6 +129,7 @@ private:
   void take_idle_states();
   bool needs_mark_upgrade(std::uint32_t partition) const;
   void verify_rows(const database_reply& reply);
+  void keep_future_reminders(std::uint64_t database_ms);
   void evict();
   void send_eviction(std::uint32_t partition, const std::vector<const resident*>& entities,
                      export_stamp stamp);

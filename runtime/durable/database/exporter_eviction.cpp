@@ -20,6 +20,7 @@ constexpr std::size_t evicted_states_max = 60;
 constexpr std::size_t replaced_marks_max = 4;
 /// For this time after an early eviction, the host reports the smaller failover margin.
 constexpr std::uint64_t early_report_ms = 60'000;
+constexpr std::uint64_t reported_clock_lag_ms = 60'000;
 
 } // namespace
 
@@ -47,8 +48,9 @@ void exporter::check_memory() {
 
 /// The host's shards stand for the whole set.
 void exporter::on_memory_status(kv::store_state store) {
-  if (context_.now_ms() < full_until_ms_) { // The leader may have a lower limit than this replica.
-    store.memory_percent = std::max(store.memory_percent, 100U);
+  // The disk may be full, or the leader may have a lower limit than this replica.
+  if (context_.now_ms() < full_until_ms_ && store.memory_percent <= relaxed_percent_max) {
+    store.memory_percent = 100;
     store.key_value_bytes = std::max(store.key_value_bytes, residents_.bytes());
   }
   const auto shards = context_.layout.count;
@@ -151,6 +153,30 @@ void exporter::verify_rows(const database_reply& reply) {
                     entity.location->second);
     entity.since_ms = context_.now_ms();
     residents_.move_to_back(entity, resident_stage::changed);
+  }
+}
+
+/// Only the `delivery_clock` corrects a due time from a clock that ran ahead, and it sees only the
+/// store. The database's clock is a second opinion, because the wrong clock may be this host's.
+void exporter::keep_future_reminders(std::uint64_t database_ms) {
+  const auto latest_ms = std::min(database_ms, context_.now().wall_ms)
+                         + delivery_clock::step_ms_min;
+  if (round_->reads_reminders && database_ms > context_.now().wall_ms + reported_clock_lag_ms)
+    context_.report("Evicted reminders may fire late",
+                    make_error(errc::precondition_failed,
+                               "This host's clock is over a minute behind the database's clock."));
+  auto& candidates = residents_[resident_stage::evicting];
+  for (auto next = candidates.begin(); next != candidates.end();) {
+    auto& entity = *next++;
+    if (entity.reminder_set_ms <= latest_ms || entity.has_changed_again)
+      continue;
+    context_.report("An entity isn't evicted yet",
+                    make_error(errc::precondition_failed,
+                               "Its reminder was set at a time that is in the future. Check the "
+                               "clocks of the hosts and of the database."),
+                    entity.location->second);
+    entity.since_ms = context_.now_ms();
+    residents_.move_to_back(entity, resident_stage::exported);
   }
 }
 

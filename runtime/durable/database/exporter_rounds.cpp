@@ -132,6 +132,7 @@ shared_bytes exporter::read_resident(resident& entity, const kv::record& state,
   entity.stored = state.mod_revision;
   entity.is_tombstone = is_tombstone(state.value);
   entity.reminder_ms = never;
+  entity.reminder_set_ms = 0;
   auto bytes = stored_memory(1, state.key.size() + state.value.size());
   auto out = state_in(state.value);
   if (!entity.is_tombstone && state.mod_revision > reminders_since)
@@ -140,6 +141,7 @@ shared_bytes exporter::read_resident(resident& entity, const kv::record& state,
       out = write_row_value(out.view(), *record);
       if (reminders != nullptr && !record->rows.has_rows) {
         entity.reminder_ms = read_row_header(out.view())->due_ms;
+        entity.reminder_set_ms = context_.clock().last_set_ms(record->reminders);
         bytes += stored_memory(1, reminders->key.size() + reminders->value.size());
       }
     }
@@ -246,6 +248,7 @@ void exporter::on_exported(const result<database_reply>& reply) {
   if (reply->has_expired_rows || are_retries_succeeding)
     next_check_ms_ = 0;
   verify_rows(*reply);
+  keep_future_reminders(reply->wall_ms);
   evict();
 }
 

@@ -12,6 +12,9 @@
 
 namespace quorate::durable {
 
+/// Up to this share of the memory limit, no state is evicted early.
+inline constexpr std::uint32_t relaxed_percent_max = 59;
+
 /// Estimates the memory of keys in the store, whose keys and values have `bytes` together.
 constexpr std::uint64_t stored_memory(std::uint64_t keys, std::uint64_t bytes) noexcept {
   constexpr std::uint64_t bytes_per_key = 150;
@@ -23,7 +26,6 @@ constexpr std::uint64_t stored_memory(std::uint64_t keys, std::uint64_t bytes) n
 /// limit.
 inline std::uint64_t bytes_to_evict_early(const kv::store_state& store,
                                           std::uint64_t resident_bytes) noexcept {
-  constexpr std::uint64_t relaxed_percent_max = 59;
   const std::uint64_t percent = store.memory_percent;
   if (percent <= relaxed_percent_max)
     return 0;

@@ -170,6 +170,7 @@ database_reply memory_tables::run(const export_request& request) {
     else
       out.refusals[""] = {false, "A constraint refuses a witness."};
   }
+  out.wall_ms = request.keys_to_verify.empty() ? 0 : now_ms_;
   for (const auto& key : request.keys_to_verify)
     if (states.rows.count(key) != 0 && out.accepted.count(partition_of(key)) != 0)
       out.versions[key] = version_of(states.rows.at(key));

@@ -41,7 +41,7 @@ void reminder_poller::advance() {
   if (!pass_)
     pass_ = {residents_.owned_partitions(),
              context_.now().wall_ms + context_.options.poll_interval_ms,
-             context_.options.batch_keys_max, mutant_cursor_};
+             context_.options.batch_keys_max};
   is_in_flight_ = true;
   context_.send(*pass_, [this](result<database_reply> reply) { on_page(std::move(reply)); });
 }
@@ -56,12 +56,12 @@ void reminder_poller::on_page(result<database_reply> reply) {
   if (!pass_) // The poller has been restarted.
     return;
   needed_since_ms_ = never;
-  if (mutated(mutant::database_reminder_cursor_kept) && !reply->cursor.empty())
-    mutant_cursor_ = reply->cursor;
   pass_->cursor = std::move(reply->cursor);
   if (reply->reminders.size() < pass_->limit)
     next_pass_wall_ms_ = std::exchange(pass_, std::nullopt)->until_ms;
-  std::move(reply->reminders.begin(), reply->reminders.end(), std::back_inserter(listed_));
+  for (auto& each : reply->reminders)
+    if (!mutated(mutant::database_reminder_cursor_kept) || each.due_ms >= context_.now().wall_ms)
+      listed_.push_back(std::move(each));
 }
 
 // -- waking ---------------------------------------------------------------------------------------

@@ -61,7 +61,6 @@ private:
   std::uint64_t needed_since_ms_ = never; ///< The steady time since which a page is needed.
   bool is_in_flight_ = false;
   sharding::retry_backoff backoff_;
-  std::string mutant_cursor_;
 };
 
 } // namespace quorate::durable

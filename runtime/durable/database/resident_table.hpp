@@ -42,6 +42,7 @@ struct resident {
   export_stamp saved_by{};
   /// The earliest due time of the reminders that leave the store with the state, or `never`.
   std::uint64_t reminder_ms = never;
+  std::uint64_t reminder_set_ms = 0; ///< See `delivery_clock::last_set_ms`.
   std::uint32_t bytes = 0; ///< The `stored_memory` that the eviction frees. Set by `set_bytes`.
   bool is_tombstone = false;
   bool has_changed_again = false; ///< While `exporting` or `evicting`.

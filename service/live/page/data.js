@@ -433,7 +433,7 @@ class List {
     }
     updateChildren(this.#rows, [...this.#entries.values()].map(({ element }) => element));
     const more = !page.next ? "" : page.rows.length > 0 ? ", and more on the next page" : " so far; the next page continues the search";
-    const evicted = page.omits_evicted ? " Evicted states aren't shown; query the view quorate_entities in the set's database." : "";
+    const evicted = page.omits_evicted ? " Evicted entities aren't shown; query the view quorate_entities in the set's database." : "";
     this.#pageSummary = `${counted(page.rows.length, this.noun)}${more}.${evicted}`;
     this.#summary.classList.remove("failed");
     this.tools.hidden = this.actions.length === 0 || (page.rows.length === 0 && !page.next);
@@ -507,7 +507,7 @@ function summaryElement(summary, owner) {
   const troubles = (summary.troubles ?? []).map(
     (each) => `${capitalized(each.check.replace("_", " "))} at ${each.process}: key ${each.key}${each.message && `, message ${each.message}`}.`,
   );
-  const notes = [...troubles, summary.paused && "Paused.", summary.has_database && "Evicted states are in its database."].filter(Boolean).join(" ");
+  const notes = [...troubles, summary.paused && "Paused.", summary.has_database && "Evicted states and reminders are in its database."].filter(Boolean).join(" ");
   return make("tr", "", make("th", "", make("span", "", shown(name)), toggle, ...(notes ? [make("small", "", notes)] : [])), ...cells);
 }
 

@@ -155,6 +155,7 @@ void simulated_administrator::overwrite_resident_rows() {
       continue;
     stores_.log(" overwrites the row of ", entity);
     stores_.hit("row overwritten");
+    stores_.has_overwritten_rows = true;
     row->second.modified = stored.create_revision;
     row->second.state = "older";
     if (!state.state.empty() && rng_.chance(30)) {

@@ -1,8 +1,7 @@
 // All parts of an entity that a handler of `simulate_database` sees.
 #pragma once
 
-#include "runtime/durable/handler.hpp"
-
+#include <cstdint>
 #include <map>
 #include <string>
 #include <tuple>
@@ -12,8 +11,8 @@ namespace quorate::sim {
 struct entity_image {
   static constexpr const char* row_key = "table/row";
 
-  std::string state{}; ///< Empty: the entity has no state.
-  durable::reminder_times reminders{};
+  std::string state{};                              ///< Empty: the entity has no state.
+  std::map<std::string, std::uint64_t> reminders{}; ///< Due times, by name.
   std::string row{}; ///< The value of `row_key`; empty if it is absent.
 
   friend bool operator==(const entity_image& a, const entity_image& b) {

@@ -1,5 +1,7 @@
 #include "tests/sim/database/host.hpp"
 
+#include "runtime/kv/txn_builder.hpp"
+
 #include <algorithm>
 
 namespace quorate::sim {
@@ -80,8 +82,9 @@ void database_host::on_control(const kv::record& control) {
 }
 
 void database_host::run_handler(const durable::invocation& input) {
-  entity_image seen{std::string{input.state.view()},
-                    input.reminders != nullptr ? *input.reminders : durable::reminder_times{}};
+  entity_image seen{std::string{input.state.view()}};
+  for (const auto& each : *input.reminders)
+    seen.reminders.emplace(each.reminder, each.due_ms);
   if (input.rows != nullptr && !input.rows->rows().empty())
     seen.row = input.rows->rows().begin()->second.view();
   const sharding::shard_layout layout{options.shard_count, shard_hash::mixed};
@@ -106,8 +109,12 @@ void database_host::run_handler(const durable::invocation& input) {
                            : static_cast<action>(input.message.view().front()),
          input, next, out);
   if (!(next == seen)) {
-    out.messages.push_back(
-      {simulated_stores::journal_set, input.key, std::to_string(stores_.calls.size())});
+    const auto index = stores_.calls.size();
+    out.jobs.push_back(
+      {{},
+       {txns::put(std::string{simulated_stores::journal_prefix} + kv::fixed_hex(index, 8),
+                  std::to_string(index))},
+       {}});
     stores_.calls.push_back({input.key, std::move(seen), next});
     outputs_[input.key] = {input.activation, std::move(next)};
   }
@@ -141,6 +148,14 @@ void database_host::change(action kind, const durable::invocation& input, entity
 
 void database_host::perform(const durable::effects& effects) {
   for (const auto& [id, request] : effects.requests) {
+    if (const auto* query = std::get_if<kv::store_request>(&request.content);
+        !stores_.parts_rng && query != nullptr
+        && std::holds_alternative<kv::queue_list_request>(*query)) {
+      stores_.time.after(0, [this, sent = id] { // The level draws no delay.
+        update([&] { engine_.on_reply(sent, make_error(errc::feature_level_too_low)); });
+      });
+      continue;
+    }
     const auto reply = std::make_shared<durable::store_response>(make_error(errc::unreachable));
     stores_.submit(
       [this, reply, sent = request] {

@@ -36,6 +36,9 @@ public:
   /// Does nothing while the host has a request for the entity, or lacks its shard.
   void request(const std::string& entity, action kind);
   void on_control(const kv::record& control);
+  std::uint64_t scheduled_count() const {
+    return engine_.counts().scheduled;
+  }
 
   const std::string name;
   const durable::engine_options options;

@@ -38,10 +38,10 @@ durable::database_administrator simulated_operator::commands() {
 
 void simulated_operator::operate() {
   const auto roll = relies_on_database_ ? 100 : rng_.below(100);
-  if (roll < 25) {
-    edit_entity();
-  } else if (roll < 30) {
+  if (roll < 30 && stores_.parts_chance(20)) {
     evict_reminders();
+  } else if (roll < 30) {
+    edit_entity();
   } else if (roll < 42) {
     const auto detached = commands().detach();
     stores_.log(" detaches: ", detached ? "done" : detached.error().message);
@@ -64,9 +64,11 @@ void simulated_operator::edit_entity() {
   const auto editor = stores_.editor();
   const durable::stored_reminders stored{stores_.find(stores_.keys.key(folder::reminders, entity)),
                                          stores_.find(stores_.keys.key(folder::state, entity))};
-  const auto reminder = "r" + std::to_string(rng_.below(3));
-  auto edit = rng_.chance(50) && !editor.may_lack_reminders(stored)
-                ? editor.remove_reminder(entity, reminder, stored, {}).value()
+  auto edit = stores_.parts_chance(50) && !editor.may_lack_reminders(stored)
+                ? editor
+                    .remove_reminder(entity, "r" + std::to_string(stores_.parts_rng->below(3)),
+                                     stored, {})
+                    .value()
                 : editor.remove_entity(entity);
   stores_.run_for(ms(rng_.below(50)));
   if (!edit.transaction.blocks.empty())
@@ -93,7 +95,7 @@ void simulated_operator::replace_store(const simulated_stores::backup& source, r
   kill_all_hosts_();
   stores_.log(" replaces the store, kind ", static_cast<int>(kind));
   needs_adoption_ |= stores_.fit() == database_fit::newer && !stores_.is_being_administered
-                     && rng_.chance(25);
+                     && (rng_.chance(25) || stores_.parts_chance(25));
   relies_on_database_ |= needs_adoption_;
   if (after.uses_database() || needs_adoption_)
     stores_.run_for(ms(rng_.chance(80) ? durable::database_administrator::quiet_ms + 1'000 : 0));
@@ -186,7 +188,7 @@ void simulated_operator::adopt() {
   stores_.log(" adopts: ", outcome ? "done" : outcome.error().message);
   if (!outcome)
     return;
-  if (is_first_attempt && !stores_.may_have_lost)
+  if (is_first_attempt && !stores_.may_have_lost && !stores_.has_overwritten_rows)
     stores_.check_adoption(*outcome);
   stores_.accept_images();
   stores_.backups.clear();

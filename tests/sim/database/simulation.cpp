@@ -20,7 +20,7 @@ constexpr std::uint64_t long_retention_ms = 1'000'000;
 
 class database_run {
 public:
-  database_run(std::uint64_t seed, trace& lines, database_coverage& situations);
+  database_run(std::uint64_t seed, trace& lines, database_coverage& situations, entity_parts parts);
 
   void run_with_faults();
   void require_convergence();
@@ -48,7 +48,8 @@ private:
 
   // -- the final checks
   bool is_settled() const;
-  void require_reply(const std::string& entity);
+  void require_reply(const std::string& entity, host_action kind = host_action::read);
+  void require_free_idle_entities();
   void require_exact_audit();
   void require_purge();
 
@@ -66,7 +67,8 @@ private:
   std::optional<simulated_operator> operator_;
 };
 
-database_run::database_run(std::uint64_t seed, trace& lines, database_coverage& situations)
+database_run::database_run(std::uint64_t seed, trace& lines, database_coverage& situations,
+                           entity_parts parts)
   : rng_(seed),
     stores_(rng_.fork(1), lines, situations) {
   // With 3 or 6 shards, two hosts share each of the partitions 21 and 42.
@@ -83,12 +85,13 @@ database_run::database_run(std::uint64_t seed, trace& lines, database_coverage& 
   database_.check_interval_ms = rng_.between(100, database_.retention_ms < 200 ? 300 : 3'000);
   database_.load_timeout_ms = rng_.between(100, 1'000);
   database_.batch_keys_max = rng_.between(1, 8);
-  database_.poll_interval_ms = rng_.between(100, 2'000);
   options_.crashes_max = UINT32_MAX; // The hosts are killed regardless of their handlers.
-  if (rng_.chance(30))
+  if (parts == entity_parts::all)
+    database_.poll_interval_ms = stores_.parts_rng.emplace(rng_.fork(4)).between(100, 2'000);
+  if (stores_.parts_chance(30))
     --stores_.feature_level;
   for (const auto kind : {host_action::remind, host_action::remind, host_action::write_row})
-    if (rng_.chance(60))
+    if (stores_.parts_chance(70))
       actions_.push_back(kind);
   stores_.delay_ms_max = rng_.between(2, 20);
   rates_.store_percent = rng_.chance(60) ? rng_.below(15) : 0;
@@ -174,9 +177,10 @@ void database_run::maintain_hosts() {
 
 void database_run::make_request() {
   const auto& entity = stores_.random_entity();
-  const auto kind = rng_.chance(40)   ? host_action::read
-                    : rng_.chance(80) ? actions_[rng_.below(actions_.size())]
-                                      : host_action::erase;
+  const auto kind = rng_.chance(40) ? host_action::read
+                    : rng_.chance(80)
+                      ? actions_[stores_.parts_rng ? stores_.parts_rng->below(actions_.size()) : 0]
+                      : host_action::erase;
   for (auto* host : running_)
     if (host != nullptr && rates_.has_faults)
       host->request(entity, kind);
@@ -224,7 +228,7 @@ bool database_run::is_settled() const {
   return stores_.range(kv::prefix_range(stores_.keys.prefix(durable::folder::state))).empty();
 }
 
-void database_run::require_reply(const std::string& entity) {
+void database_run::require_reply(const std::string& entity, host_action kind) {
   const auto count_replies = [&] {
     std::uint64_t out = 0;
     for (const auto& host : hosts_)
@@ -236,8 +240,25 @@ void database_run::require_reply(const std::string& entity) {
     require_in_time(attempt < 100, "an evicted entity serves requests", entity);
     for (auto* host : running_)
       if (host != nullptr)
-        host->request(entity, host_action::read);
+        host->request(entity, kind);
   }
+}
+
+/// New hosts have no agenda entries from requests whose outcome was unknown.
+void database_run::require_free_idle_entities() {
+  kill_all_hosts();
+  require_reply(stores_.random_entity(), host_action::write);
+  for (int attempt = 0; !is_settled(); ++attempt, stores_.run_for(seconds(1)))
+    require_in_time(attempt < 30, "every idle state is evicted");
+  require_reply(stores_.random_entity());
+  stores_.run_for(seconds(2)); // The last replies arrive.
+  std::uint64_t scheduled = 0;
+  for (const auto* host : running_)
+    scheduled += host != nullptr ? host->scheduled_count() : 0;
+  require(
+    scheduled
+      <= stores_.range(kv::prefix_range(stores_.keys.prefix(durable::folder::reminders))).size(),
+    "an evicted reminder costs its host no memory", scheduled);
 }
 
 void database_run::require_purge() {
@@ -269,6 +290,10 @@ void database_run::require_exact_audit() {
 
 void database_run::require_convergence() {
   rates_.has_faults = false;
+  if (stores_.parts_chance(30)) { // No request loads the entities whose reminders become overdue.
+    rates_.database_percent = 100;
+    stores_.run_for(seconds(5));
+  }
   rates_.store_percent = rates_.database_percent = 0;
   for (std::size_t slot = 0; slot < running_.size(); ++slot)
     if (const auto* host = running_[slot];
@@ -288,7 +313,7 @@ void database_run::require_convergence() {
       "the set can be repaired, every due reminder fires, and every idle state is evicted");
     if (needs_repair || !is_attached())
       needs_repair = !operator_->repair();
-    if (stores_.may_have_lost) // The accepted rows may hold reminders.
+    if (stores_.may_have_lost && stores_.parts_rng) // The accepted rows may hold reminders.
       operator_->evict_reminders();
   }
   for (const auto& [entity, image] : stores_.states) {
@@ -299,12 +324,13 @@ void database_run::require_convergence() {
             "an evicted entity without rows has no key in the store", entity);
     require_reply(entity);
   }
+  require_free_idle_entities();
   require_purge();
   require_exact_audit();
   require(operator_->commands().detach().has_value(), "a set without faults can be detached");
   for (const auto& [entity, image] : stores_.states)
-    require(stores_.load(entity, simulated_stores::sources::store) == image, "the store of a detached set has the committed entity",
-            entity);
+    require(stores_.load(entity, simulated_stores::sources::store) == image,
+            "the store of a detached set has the committed entity", entity);
   kill_host(0);
   start_host(0, false);
   require(running_[0] != nullptr, "a host without the database joins a detached set");
@@ -312,8 +338,9 @@ void database_run::require_convergence() {
 
 } // namespace
 
-void simulate_database(std::uint64_t seed, trace& lines, database_coverage& situations) {
-  database_run run{seed, lines, situations};
+void simulate_database(std::uint64_t seed, trace& lines, database_coverage& situations,
+                       entity_parts parts) {
+  database_run run{seed, lines, situations, parts};
   run.run_with_faults();
   run.require_convergence();
 }

@@ -12,7 +12,11 @@
 
 namespace quorate::sim {
 
+/// With `state`, the seeds of known faults draw the same events as when they found those faults.
+enum class entity_parts : std::uint8_t { state, all };
+
 /// Runs one seed. Throws `violation`.
-void simulate_database(std::uint64_t seed, trace& lines, database_coverage& situations);
+void simulate_database(std::uint64_t seed, trace& lines, database_coverage& situations,
+                       entity_parts parts = entity_parts::all);
 
 } // namespace quorate::sim

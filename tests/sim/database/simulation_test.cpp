@@ -16,9 +16,10 @@ namespace quorate::sim {
 namespace {
 
 std::optional<std::string> run_database_seed(std::uint64_t seed, trace& lines,
-                                             database_coverage& situations) {
+                                             database_coverage& situations,
+                                             entity_parts parts = entity_parts::all) {
   try {
-    simulate_database(seed, lines, situations);
+    simulate_database(seed, lines, situations, parts);
   } catch (const violation& broken) {
     return broken.what();
   }
@@ -93,7 +94,7 @@ TEST(database_seeds, replay_identically) {
 std::uint64_t count_in_passing_seed(std::uint64_t seed, const char* situation) {
   trace silent{trace::mode::off};
   database_coverage situations;
-  EXPECT_EQ(run_database_seed(seed, silent, situations), std::nullopt);
+  EXPECT_EQ(run_database_seed(seed, silent, situations, entity_parts::state), std::nullopt);
   return situations[situation];
 }
 

@@ -139,14 +139,13 @@ void simulated_stores::replace(const std::string& entity, entity_image next) {
 
 /// The model follows what the handlers have asked for, and not what the host has written.
 void simulated_stores::apply_commit(const kv::txn& applied, revision written) {
-  const durable::set_keys journal{journal_set};
   for (const auto& block : applied.blocks)
     for (const auto& step : block.then) {
       const auto* put = std::get_if<kv::put_step>(&step);
-      if (put == nullptr || !journal.entity_of(folder::inbox, put->key))
+      if (put == nullptr || put->key.rfind(journal_prefix, 0) != 0)
         continue;
-      const auto& [entity, before, after] = calls.at(
-        sharding::parse_decimal(durable::read_delivery(put->value).message.view()).value());
+      const auto& [entity, before,
+                   after] = calls.at(sharding::parse_decimal(put->value.view()).value());
       log(" revision ", written.value, " commits ", entity, " = ", after.text());
       require(before == states.at(entity), "a commit builds on the committed entity", entity, "has",
               states.at(entity).text(), "but the handler saw", before.text());
@@ -174,6 +173,8 @@ void simulated_stores::apply_to_model(const kv::txn& applied, const std::set<std
       if (!is_resident && !is_adopting && attachment().uses_database()) // The state is evicted.
         next.state = image.state;
       replaced_states_.emplace(entity, image);
+      // A load reads the rows last. The control record keeps such a handler from committing.
+      replaced_states_.emplace(entity, entity_image{image.state, image.reminders, next.row});
       replace(entity, std::move(next));
     } else if (is_resident) {
       require(load(entity) == image, "a detachment copies the committed entity", entity);
@@ -201,18 +202,21 @@ void simulated_stores::check_read(const std::string& entity, const entity_image&
 }
 
 /// A row may be lost, and so may reminders that the database doesn't have.
-void simulated_stores::check_adoption(const adoption_outcome& reported) const {
+void simulated_stores::check_adoption(const adoption_report& reported) const {
   const auto& mixed = reported.mixed_keys;
   for (const auto& entry : states) {
     const auto& now = entry.second;
-    const bool has_reminders = durable::read_row_header(row_of(entry.first)).has_value();
+    const auto header = durable::read_row_header(row_of(entry.first));
+    const bool has_reminders = header.has_value();
+    const bool may_be_mixed = std::count(mixed.begin(), mixed.end(), entry.first) != 0
+                              && (now.row.empty() || !header || header->has_rows);
     const auto is_same_moment = [&](const entity_image& x) {
       return x.state == now.state && (x.row == now.row || now.row.empty())
              && (x.reminders == now.reminders || (!has_reminders && now.reminders.empty()));
     };
     const auto committed = committed_.find(entry.first);
     require(
-      now == entity_image{} || std::count(mixed.begin(), mixed.end(), entry.first) != 0
+      now == entity_image{} || may_be_mixed
         || (committed != committed_.end()
             && std::any_of(committed->second.begin(), committed->second.end(), is_same_moment)),
       "an adoption joins no parts from two moments silently", entry.first, now.text());

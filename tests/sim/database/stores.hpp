@@ -17,6 +17,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -30,8 +31,8 @@ class simulated_stores {
 public:
   static constexpr const char* set = "set";
 
-  /// A handler call with changes. It sends its index in `calls` to this set, which has no host.
-  static constexpr const char* journal_set = "journal";
+  /// A handler call with changes also writes this key, followed by its index in `calls`.
+  static constexpr std::string_view journal_prefix = "journal/";
   struct handler_call {
     std::string entity;
     entity_image before;
@@ -67,7 +68,7 @@ public:
   /// Checks what an entity's owner has passed to a handler.
   void check_read(const std::string& entity, const entity_image& seen) const;
   /// Checks that an adoption has reported each entity whose parts were never committed together.
-  void check_adoption(const adoption_outcome& reported) const;
+  void check_adoption(const adoption_report& reported) const;
   /// Declares that the operator has accepted all entities as they are.
   void accept_images() {
     for (const auto& [entity, image] : states)
@@ -91,6 +92,10 @@ public:
     return std::next(states.begin(), static_cast<std::ptrdiff_t>(rng_.below(states.size())))->first;
   }
 
+  bool parts_chance(std::uint64_t percent) {
+    return parts_rng && parts_rng->chance(percent);
+  }
+
   template <class... Parts>
   void log(const Parts&... parts) {
     lines_.line(time.now(), trace::nobody, "database", parts...);
@@ -107,6 +112,8 @@ public:
   std::vector<handler_call> calls;
   std::uint64_t delay_ms_max = 5;
   std::uint16_t feature_level = durable::evicted_reminders_feature_level;
+  /// Draws the choices that only reminders and rows need. Unset if the entities have only states.
+  std::optional<base::random> parts_rng;
   std::function<void(const kv::record&)> on_control;
   std::vector<backup> backups;
   std::vector<durable::memory_tables> dumps;
@@ -117,6 +124,7 @@ public:
   bool refuses_exports = false;
   bool is_being_administered = false; ///< Bindings fail meanwhile.
   bool may_have_lost = false;         ///< Only then may the operator have to accept a loss.
+  bool has_overwritten_rows = false;
   bool is_adopting = false;
   bool accepts_loss = false; ///< The operator's current command does.
   /// The rows that a host has verified, and may evict at any moment.

@@ -56,6 +56,8 @@ void worker_durable::quiesce() noexcept {
   is_quiescing_ = true;
   workload_.late_percent = workload_.refused_percent = workload_.slow_handler_percent = 0;
   workload_.database_failure_percent = 0;
+  if (workload_.engine.database && clock_error_hours_ < 0) // It would delay evicted reminders.
+    set_clock_error(0);
   handler_.quiesce();
   operator_.quiesce();
 }
@@ -306,7 +308,9 @@ void worker_durable::submit_to_database(durable::request_id id,
   const auto request_ms = delay_ms();
   world_.time().after(ms(request_ms), [this, id, request, fails, reply_ms = delay_ms()] {
     checks_.check_log(); // Evictions are checked against the rows of their time.
-    const auto reply = checks_.database.execute(request, world_.now() / 1'000);
+    const auto reply = checks_.database.execute(
+      request, first_wall_ms + static_cast<std::uint64_t>(clock_error_hours_max * wall_hour_ms)
+                 + world_.now() / 1'000);
     if (!reply.rows.empty())
       world_.situations().hit(situation::durable_state_loaded);
     if (!fails)
