@@ -42,7 +42,7 @@ rewriter::rewriter(const std::string& set, endpoints io, std::uint64_t retry_tim
 }
 
 template <class Step>
-auto rewriter::retry(std::uint64_t timeout_ms, Step step) const {
+auto rewriter::retry(std::uint64_t timeout_ms, const Step& step) const {
   return client_side::retry_for(
     io_.clock, timeout_ms, sharding::request_backoff, step,
     [](const auto& x) { return !x && is_transient_in_rewrite(x.error().code); });

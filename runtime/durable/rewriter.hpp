@@ -60,7 +60,7 @@ private:
   enum class source : std::uint8_t { states, database, reminders };
 
   template <class Step>
-  auto retry(std::uint64_t timeout_ms, Step step) const;
+  auto retry(std::uint64_t timeout_ms, const Step& step) const;
   result<attachment> read_attachment() const;
   result<void> require_key(const std::string& prefix, error otherwise) const;
   result<void> check_preconditions(bool has_database) const;
