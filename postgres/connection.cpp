@@ -1,5 +1,7 @@
 #include "postgres/connection.hpp"
 
+#include "runtime/base/big_endian.hpp"
+
 #include <poll.h>
 
 #include <algorithm>
@@ -28,11 +30,6 @@ constexpr const char* keepalive_sql = R"(
 SELECT set_config('tcp_keepalives_idle', '10', false), set_config('tcp_keepalives_interval', '2', false),
        set_config('tcp_keepalives_count', '5', false), set_config('tcp_user_timeout', '20000', false))";
 
-void append_big_endian(std::string& out, std::uint64_t value, int size) {
-  while (size-- > 0)
-    out += static_cast<char>(value >> (8 * size));
-}
-
 const char* default_unless_set(const char* variable, const char* value) {
   return std::getenv(variable) == nullptr ? value : nullptr;
 }
@@ -50,7 +47,7 @@ error unavailable(std::string message) {
 
 parameter number(std::uint64_t value) {
   parameter out{sql_bigint.element, {}};
-  append_big_endian(out.bytes, value, 8);
+  base::append_big_endian(out.bytes, value, 8);
   return out;
 }
 
@@ -68,7 +65,7 @@ void array_builder::add(std::uint64_t value) {
 
 void array_builder::add(std::string_view value) {
   ++size_;
-  append_big_endian(elements_, value.empty() ? UINT32_MAX : value.size(), 4);
+  base::append_big_endian(elements_, value.empty() ? UINT32_MAX : value.size(), 4);
   elements_ += value;
 }
 
@@ -76,7 +73,7 @@ parameter array_builder::build() const {
   parameter out{type_.array, {}};
   // The number of dimensions, whether NULL may occur, the element type, the size, the first index.
   for (const std::uint32_t field : {1U, 1U, type_.element, size_, 1U})
-    append_big_endian(out.bytes, field, 4);
+    base::append_big_endian(out.bytes, field, 4);
   out.bytes += elements_;
   return out;
 }

@@ -132,7 +132,6 @@ first_node_options make_first_node_options(const restore_options& options, const
     std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
   out.no_writes_since_backup = options.nothing_followed;
   out.initial_node_count = options.initial_node_count;
-  out.as_copy = options.as_copy;
   return out;
 }
 

@@ -31,7 +31,7 @@ public:
   }
 
   /// Returns the account's share, or nothing if the measurement has failed.
-  std::optional<std::uint64_t> report(const memory_account* account, durable::memory_use used) {
+  std::optional<std::uint64_t> report(const memory_account* account, std::uint64_t used) {
     const auto resident_bytes = platform::resident_memory_bytes();
     const std::lock_guard guard{mutex_};
     const auto index = index_of(account);
@@ -62,7 +62,7 @@ private:
   const std::optional<std::uint64_t> limit_bytes_ = platform::process_memory_limit_bytes();
   std::mutex mutex_; ///< Guards the members below, which have the same order.
   std::vector<const memory_account*> accounts_;
-  std::vector<durable::memory_use> uses_;
+  std::vector<std::uint64_t> uses_;
 };
 
 } // namespace
@@ -81,15 +81,15 @@ void memory_account::update(durable::engine& engine) {
   if (!is_enabled_ || engine.now().steady_ms < next_update_ms_)
     return;
   next_update_ms_ = engine.now().steady_ms + budget_interval_ms;
-  const auto used = engine.used_memory();
-  has_reported_entities_ = used.entity_bytes != 0;
+  const auto used = engine.entity_bytes();
+  has_reported_entities_ = used != 0;
   if (const auto share = memory_ledger::instance().report(this, used))
     engine.set_memory_share(static_cast<std::size_t>(std::min<std::uint64_t>(*share, SIZE_MAX)));
 }
 
 /// An idle set must shrink when the store or another set grows.
 std::uint64_t memory_account::due_ms(const durable::engine& engine) const noexcept {
-  return is_enabled_ && (has_reported_entities_ || engine.used_memory().entity_bytes != 0)
+  return is_enabled_ && (has_reported_entities_ || engine.entity_bytes() != 0)
            ? next_update_ms_ + idle_budget_interval_ms
            : durable::never;
 }

@@ -71,12 +71,12 @@ result<membership::nodes_config> make_nodes_config(const file_header& header,
   table.log_time_ms = state.log_time_ms();
   auto& transition = table.history.back();
   transition.log_time_ms = table.log_time_ms;
-  transition.op = base::restore_op_id(hash_of(header, node.as_copy));
+  transition.op = base::restore_op_id(hash_of(header, node.is_copy()));
   const auto source = header.is_etcd_snapshot
                         ? "a snapshot of etcd"
                         : "a backup of cluster " + header.source_metadata.cluster_name + " ("
                             + to_string(header.source_metadata.cluster) + ')';
-  transition.why = (node.as_copy ? "copied from " : "restored from ") + source + " at revision "
+  transition.why = (node.is_copy() ? "copied from " : "restored from ") + source + " at revision "
                    + std::to_string(header.source_metadata.store_revision.value);
   return membership::nodes_config::load(table);
 }

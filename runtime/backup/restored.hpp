@@ -35,9 +35,12 @@ struct first_node_options {
   bool no_writes_since_backup = false;
   /// The number of initial nodes. The policy's `target_members` is raised to at least this number.
   std::uint32_t initial_node_count = 0;
-  /// If true, the cluster is a copy for tests, and `copy_writes` are those of its `copy_plan`.
-  bool as_copy = false;
+  /// The writes of a `copy_plan`, if the cluster is a copy for tests.
   std::vector<kv::put> copy_writes;
+
+  bool is_copy() const noexcept {
+    return !copy_writes.empty();
+  }
 };
 
 /// Returns how far the restored cluster's log index jumps ahead of the backup's log index. The

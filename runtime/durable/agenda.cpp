@@ -7,15 +7,6 @@
 
 namespace quorate::durable {
 
-namespace {
-
-/// Returns the steady time at which the wall clock shows `wall_ms`, or zero if that is earlier.
-std::uint64_t to_steady_ms(std::uint64_t wall_ms, instant now) {
-  return wall_ms == never ? never : std::max(wall_ms + now.steady_ms, now.wall_ms) - now.wall_ms;
-}
-
-} // namespace
-
 agenda::reminder* agenda::find_reminder(const address& entity) const {
   const address_view wanted{entity};
   const auto* found = reminders_.lower_bound(wanted);
@@ -96,7 +87,7 @@ void agenda::remove_shard(std::uint32_t shard) {
 }
 
 std::uint64_t agenda::due_in_ms(instant now) const noexcept {
-  const auto due_ms = std::min(to_steady_ms(earliest_reminder_ms(), now),
+  const auto due_ms = std::min(now.steady_ms_at(earliest_reminder_ms()),
                                by_steady_time_.earliest_ms());
   return due_ms == never ? never : due_ms - std::min(due_ms, now.steady_ms);
 }
@@ -119,7 +110,7 @@ std::optional<agenda::wakeup> agenda::pop_inbox(const address& entity, instant n
 agenda::wakeup agenda::remove(address entity, instant now) {
   wakeup out{std::move(entity), false, never};
   if (auto* known = find_reminder(out.entity)) {
-    out.waiting_since_ms = to_steady_ms(known->wall_ms, now);
+    out.waiting_since_ms = now.steady_ms_at(known->wall_ms);
     move_reminder(out.entity, known, never);
   }
   if (const auto inbox = inboxes_.find(out.entity); inbox != inboxes_.end()) {
@@ -131,7 +122,7 @@ agenda::wakeup agenda::remove(address entity, instant now) {
 }
 
 agenda::wakeup agenda::oldest(instant now) const {
-  const auto reminder_ms = to_steady_ms(earliest_reminder_ms(), now);
+  const auto reminder_ms = now.steady_ms_at(earliest_reminder_ms());
   const auto since_ms = std::min(reminder_ms, by_age_.earliest_ms());
   if (since_ms >= now.steady_ms)
     return {{}, false, now.steady_ms};

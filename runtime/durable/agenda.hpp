@@ -21,8 +21,6 @@
 
 namespace quorate::durable {
 
-using sharding::never;
-
 /// An entity's shard and key.
 using address = std::pair<std::uint32_t, std::string>;
 

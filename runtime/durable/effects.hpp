@@ -6,6 +6,7 @@
 #include "runtime/durable/database/entity_database.hpp"
 #include "runtime/durable/handler.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -17,12 +18,18 @@ namespace quorate::durable {
 /// Identifies a request to the store or the database.
 using request_id = strong<struct durable_request_tag, std::uint64_t>;
 
+using sharding::never;
 using sharding::store_response;
 
 /// The current time on both clocks.
 struct instant {
   std::uint64_t steady_ms = 0;
   std::uint64_t wall_ms = 0; ///< Unix time.
+
+  /// Returns the steady time at which the wall clock shows `time_ms`, or zero if that is earlier.
+  std::uint64_t steady_ms_at(std::uint64_t time_ms) const noexcept {
+    return time_ms == never ? never : std::max(time_ms + steady_ms, wall_ms) - wall_ms;
+  }
 };
 
 /// A failure that an operator should see.

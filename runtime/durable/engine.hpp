@@ -23,7 +23,6 @@
 #include "runtime/durable/entity_cache.hpp"
 #include "runtime/durable/group_commit.hpp"
 #include "runtime/durable/handler_monitor.hpp"
-#include "runtime/durable/memory_budget.hpp"
 #include "runtime/durable/read_fence.hpp"
 #include "runtime/durable/shard_scanner.hpp"
 #include "runtime/durable/waiters.hpp"
@@ -104,8 +103,9 @@ public:
     feature_level_ = level;
   }
 
-  memory_use used_memory() const noexcept {
-    return {cache_.bytes(), agenda_.bytes()};
+  /// Returns the estimated memory of the idle, busy and loading entities, with their rows.
+  std::uint64_t entity_bytes() const noexcept {
+    return cache_.bytes();
   }
   /// Limits the memory of the entities; see `memory_shares`.
   void set_memory_share(std::size_t bytes) noexcept {

@@ -122,8 +122,8 @@ bool any_put_matches(const kv::txn& transaction, Predicate is) {
   });
 }
 
-/// What puts add to the store, by descending priority. Several puts have their lowest priority.
-/// `erasures` are the tombstones and the erasure notices of entities.
+/// The kinds of data that puts add, by descending priority. Several puts have their lowest
+/// priority. `erasures` are the tombstones and the erasure notices of entities.
 enum class added_data : std::uint8_t { nothing, internal_keys, erasures, user_data };
 
 added_data data_added_by(const kv::store& store, const kv::put_step& put, bool is_disk_low) {

@@ -32,7 +32,6 @@ protected:
     node.storage = storage_id{31, 32};
     node.cluster = restored_cluster_fingerprint;
     node.boot_nonce = 33;
-    node.as_copy = true;
     node.copy_writes = plan.writes;
     const auto batch = make_restore_batch(original.header(), original.snapshot_bytes(), node);
     return machine::machine::load(batch.value().image->image.view(), batch->image->last).value();

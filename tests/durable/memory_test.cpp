@@ -10,41 +10,37 @@ namespace {
 
 constexpr std::uint64_t mebibyte = std::uint64_t{1} << 20;
 
-std::uint64_t budget_of(std::uint64_t resident_mib, const std::vector<memory_use>& sets) {
+std::uint64_t budget_of(std::uint64_t resident_mib, const std::vector<std::uint64_t>& sets) {
   const auto shares = memory_shares({512 * mebibyte, resident_mib * mebibyte}, sets);
   return (std::accumulate(shares.begin(), shares.end(), std::uint64_t{0}) + sets.size()) / mebibyte;
 }
 
 TEST(memory_budget, is_what_the_rest_of_the_process_leaves) {
-  EXPECT_EQ(budget_of(100, {{}}), 348U);
-  EXPECT_EQ(budget_of(300, {{200 * mebibyte}}), 348U);
-  EXPECT_EQ(budget_of(500, {{120 * mebibyte}, {80 * mebibyte}, {}}), 148U);
-}
-
-TEST(memory_budget, shrinks_as_the_agendas_grow) {
-  EXPECT_EQ(budget_of(150, {{0, 50 * mebibyte}}), 298U);
+  EXPECT_EQ(budget_of(100, {0}), 348U);
+  EXPECT_EQ(budget_of(300, {200 * mebibyte}), 348U);
+  EXPECT_EQ(budget_of(500, {120 * mebibyte, 80 * mebibyte, 0}), 148U);
 }
 
 TEST(memory_budget, has_a_floor_in_a_service_that_uses_all_memory) {
-  EXPECT_EQ(budget_of(600, {{mebibyte}, {}}), 32U);
+  EXPECT_EQ(budget_of(600, {mebibyte, 0}), 32U);
 }
 
 TEST(memory_budget, goes_to_the_sets_that_need_it) {
   const auto shares = memory_shares({512 * mebibyte, 448 * mebibyte},
-                                    {{196 * mebibyte}, {4 * mebibyte}, {}});
+                                    {196 * mebibyte, 4 * mebibyte, 0});
   EXPECT_GT(shares[0], 180 * mebibyte);
   EXPECT_GT(shares[1], 5 * mebibyte);
   EXPECT_GT(shares[2], mebibyte);
 }
 
 TEST(memory_budget, is_divided_equally_among_sets_that_all_want_more) {
-  std::vector<memory_use> sets{{200 * mebibyte}, {}};
+  std::vector<std::uint64_t> sets{200 * mebibyte, 0};
   for (int round = 0; round < 10; ++round) {
     const auto shares = memory_shares({512 * mebibyte, 448 * mebibyte}, sets);
-    sets = {{shares[0]}, {shares[1]}};
+    sets = shares;
   }
-  EXPECT_EQ(sets[0].entity_bytes / mebibyte, 100U);
-  EXPECT_EQ(sets[1].entity_bytes / mebibyte, 100U);
+  EXPECT_EQ(sets[0] / mebibyte, 100U);
+  EXPECT_EQ(sets[1] / mebibyte, 100U);
 }
 
 // -- the agenda -----------------------------------------------------------------------------------
@@ -119,7 +115,7 @@ protected:
   }
 
   std::uint64_t used_bytes() const {
-    return subject->used_memory().entity_bytes;
+    return subject->entity_bytes();
   }
 
   const std::vector<std::string> entities{"0", "1", "2", "3", "4", "5", "6", "7", "8", "9"};

@@ -1,6 +1,7 @@
 #include "runtime/backup/etcd/records.hpp"
 
 #include "runtime/backup/etcd/protobuf.hpp"
+#include "runtime/base/big_endian.hpp"
 #include "runtime/kv/key_ranges.hpp"
 
 #include <utility>
@@ -52,16 +53,13 @@ std::optional<Record> optional_if_parsed(bool parsed, Record& x) {
 // -- record keys ----------------------------------------------------------------------------------
 
 std::string encode_big_endian(std::uint64_t x) {
-  std::string out(uint64_bytes, '\0');
-  for (auto next = out.rbegin(); next != out.rend(); ++next, x >>= 8)
-    *next = static_cast<char>(x);
+  std::string out;
+  base::append_big_endian(out, x, uint64_bytes);
   return out;
 }
 
 std::optional<std::uint64_t> decode_big_endian(std::string_view bytes) {
-  std::uint64_t out = 0;
-  for (const auto each : bytes)
-    out = out << 8 | static_cast<unsigned char>(each);
+  auto out = base::read_big_endian(bytes);
   return optional_if_parsed(bytes.size() == uint64_bytes, out);
 }
 

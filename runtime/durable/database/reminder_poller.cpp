@@ -12,11 +12,6 @@ void reminder_poller::restart() {
   next_pass_wall_ms_ = 0;
 }
 
-std::uint64_t reminder_poller::to_steady_ms(std::uint64_t wall_ms) const noexcept {
-  const auto& now = context_.now();
-  return std::max(wall_ms + now.steady_ms, now.wall_ms) - now.wall_ms;
-}
-
 // -- listing --------------------------------------------------------------------------------------
 
 std::uint64_t reminder_poller::page_due_ms() const noexcept {
@@ -24,7 +19,7 @@ std::uint64_t reminder_poller::page_due_ms() const noexcept {
     return never;
   if (pass_)
     return listed_.size() < pass_->limit ? 0 : never;
-  return listed_.empty() ? to_steady_ms(next_pass_wall_ms_) : never;
+  return listed_.empty() ? context_.now().steady_ms_at(next_pass_wall_ms_) : never;
 }
 
 std::uint64_t reminder_poller::due_ms() const noexcept {
@@ -67,7 +62,7 @@ void reminder_poller::on_page(result<database_reply> reply) {
 // -- waking ---------------------------------------------------------------------------------------
 
 std::uint64_t reminder_poller::next_wakeup_ms() const noexcept {
-  return listed_.empty() ? never : to_steady_ms(listed_.front().due_ms);
+  return listed_.empty() ? never : context_.now().steady_ms_at(listed_.front().due_ms);
 }
 
 std::optional<agenda::wakeup> reminder_poller::pop() {

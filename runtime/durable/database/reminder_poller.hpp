@@ -50,7 +50,6 @@ private:
     return context_.attached.evicts_reminders() && residents_.has_shards();
   }
   std::uint64_t page_due_ms() const noexcept;
-  std::uint64_t to_steady_ms(std::uint64_t wall_ms) const noexcept;
   void on_page(result<database_reply> reply);
 
   database_context& context_;

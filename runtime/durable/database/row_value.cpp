@@ -1,5 +1,6 @@
 #include "runtime/durable/database/row_value.hpp"
 
+#include "runtime/base/big_endian.hpp"
 #include "runtime/durable/effects.hpp"
 
 #include <algorithm>
@@ -14,17 +15,9 @@ constexpr std::size_t row_flag_offset = 10;
 constexpr std::size_t row_size_offset = 11;
 constexpr std::size_t row_header_bytes = 15;
 
-void append_big_endian(std::string& out, std::uint64_t number, std::size_t bytes) {
-  while (bytes-- > 0)
-    out += static_cast<char>(number >> (8 * bytes));
-}
-
 std::uint64_t big_endian_between(std::string_view bytes, std::size_t from,
                                  std::size_t to) noexcept {
-  std::uint64_t out = 0;
-  for (; from < to; ++from)
-    out = out << 8 | static_cast<unsigned char>(bytes[from]);
-  return out;
+  return base::read_big_endian(bytes.substr(from, to - from));
 }
 
 /// Requires a header.
@@ -52,9 +45,9 @@ shared_bytes write_row_value(std::string_view state, const entity_record& record
   const auto reminders = write_entity_record(record.reminders, {});
   std::string out{row_value_tag};
   out.reserve(row_header_bytes + reminders.size() + state.size());
-  append_big_endian(out, due_ms, row_flag_offset - row_due_offset);
+  base::append_big_endian(out, due_ms, row_flag_offset - row_due_offset);
   out += record.rows.has_rows ? '\1' : '\0';
-  append_big_endian(out, reminders.size(), row_header_bytes - row_size_offset);
+  base::append_big_endian(out, reminders.size(), row_header_bytes - row_size_offset);
   out.append(reminders).append(state);
   return out;
 }

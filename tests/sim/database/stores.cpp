@@ -149,8 +149,8 @@ void simulated_stores::apply_commit(const kv::txn& applied, revision written) {
       log(" revision ", written.value, " commits ", entity, " = ", after.text());
       require(before == states.at(entity), "a commit builds on the committed entity", entity, "has",
               states.at(entity).text(), "but the handler saw", before.text());
-      replace(entity, after);
-      committed_[entity].insert(after);
+      states.at(entity) = after;
+      committed_[entity].insert(after); // Also during an adoption, unlike `replace`.
     }
 }
 
