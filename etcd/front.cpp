@@ -183,7 +183,8 @@ private:
       service_ready_.wait();
       handle(exchange);
     };
-    out.make_error_response = [](int status, const std::string& message) -> web::response {
+    out.make_error_response = [](int status, const std::string& message,
+                                 const web::request&) -> web::response {
       const auto refused = status == 503 ? status_code::unavailable : status_code::invalid_argument;
       return {status, "application/json", json_of(outcome{refused, message}), {}};
     };

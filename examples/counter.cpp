@@ -14,5 +14,6 @@ constexpr quorate::entity_set<counter, add> counters{"counters"};
 int main(int argc, char** argv) {
   quorate::durable_behavior<counter> behavior;
   behavior.on<add>([](auto& self, const add& x) { return self->value += x.amount; }).expose<add>();
-  return quorate::service::durable_service{}.host(counters, behavior).run(argc, argv);
+  quorate::service::durable_service service;
+  return service.host(counters, behavior).serve_sets(counters).run(argc, argv);
 }

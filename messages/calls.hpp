@@ -46,10 +46,12 @@ struct request {
   /// The receiver passes the call on to the shard's owner. Sent only to fenced hosts, which exist
   /// since release 0.6.0.
   bool needs_relay = false;
-  std::string traceparent{}; ///< Releases before 0.6.0 ignore it.
+  /// With the `tracestate` (runtime/base/trace_context.hpp). Releases before 0.6.0 ignore it.
+  std::string traceparent{};
   /// Makes this message a notice that the caller of an earlier call to `key` has left. A notice has
   /// no fencing token, so every release answers it with a refusal.
   std::uint64_t cancelled_call_id = 0;
+  std::string caller_info{}; ///< See runtime/durable/callers.hpp. Releases before 0.7.0 ignore it.
 };
 
 /// The shard owner's reply.
@@ -81,6 +83,7 @@ void late_fields(Visitor& f, request& x) {
   f(4, x.needs_relay);
   f(5, x.traceparent);
   f(6, x.cancelled_call_id);
+  f(7, x.caller_info);
 }
 
 template <class Inspector>

@@ -37,17 +37,23 @@ bool wait_until_joined(quorate::node& node, shutdown_request& shutdown) {
   }
 }
 
-/// Doesn't print the service's own options, because they may contain passwords.
 result<void> check_application_config(const application_settings& settings,
+                                      const std::vector<application_option>& custom_options,
                                       const application_hooks& hooks) {
   process_config config{settings.node, settings.process};
   auto valid = hooks.check_config ? hooks.check_config(config, settings.custom_option_values)
                                   : result<void>{};
   if (valid)
     valid = check_process_config(config);
-  if (valid)
-    print_process_config(config, std::cout, std::cerr);
-  return valid;
+  if (!valid)
+    return valid;
+  print_process_config(config, std::cout, std::cerr);
+  for (const auto& option : custom_options)
+    if (const auto& value = settings.custom_option_values.at(option.name); value != option.preset)
+      std::cout << (option.is_secret ? "# " + option.name + " is set, but may be a secret."
+                                     : option.name + " = " + value)
+                << '\n';
+  return {};
 }
 
 } // namespace
@@ -199,7 +205,7 @@ int run_application(int argc, const char* const* argv,
     return EXIT_SUCCESS;
   }
   if (settings->check_requested) {
-    const auto valid = check_application_config(*settings, hooks);
+    const auto valid = check_application_config(*settings, custom_options, hooks);
     return valid ? EXIT_SUCCESS : fail(valid.error(), exit_invalid_options);
   }
   shutdown_request shutdown; // Must be created before other threads, which inherit its signal mask.

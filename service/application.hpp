@@ -35,9 +35,10 @@ namespace quorate::service {
 
 /// A service-specific option. Its environment variable is `QUORATE_` plus the upper-case name.
 struct application_option {
-  std::string name;   ///< Without the leading `--`, such as `web`.
-  std::string preset; ///< The default value; empty makes the option required.
-  std::string help;   ///< A one-sentence description for `--help`.
+  std::string name;      ///< Without the leading `--`, such as `web`.
+  std::string preset;    ///< The default value; empty makes the option required.
+  std::string help;      ///< A one-sentence description for `--help`.
+  bool is_secret = true; ///< `--check-config` doesn't print the value.
 };
 
 struct process_config;

@@ -127,15 +127,17 @@ std::map<std::string, std::string> extract_custom_options(
   std::string& text, const std::vector<application_option>& custom_options) {
   std::map<std::string, std::string> out;
   std::string rest;
-  for (std::size_t from = 0; from < text.size();) {
-    const auto end = std::min(text.find('\n', from), text.size());
+  const std::string_view byte_order_mark = "\xEF\xBB\xBF";
+  for (auto from = text.rfind(byte_order_mark, 0) == 0 ? byte_order_mark.size() : 0;
+       from < text.size();) {
+    const auto end = std::min(text.find_first_of("\r\n", from), text.size());
     const auto line = text.substr(from, end - from);
     const auto equals = line.find('=');
     const auto name = trimmed(std::string_view{line}.substr(0, equals));
     const bool is_custom = equals != std::string::npos && is_custom_option(name, custom_options);
     if (is_custom)
       out[name] = trimmed(std::string_view{line}.substr(equals + 1));
-    rest += (is_custom ? std::string{} : line) + '\n';
+    rest += (is_custom ? std::string{} : line) + text.substr(end, 1);
     from = end + 1;
   }
   text = std::move(rest);

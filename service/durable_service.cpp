@@ -71,14 +71,25 @@ result<bool> start_part(application& app, std::deque<Started>& parts, const Star
 }
 
 /// A setter may throw, as `std::stoi` does.
-template <class Setter>
-result<void> call_setter(const Setter& set, const std::string& value) {
+result<void> call_setter(const durable_service::option_handler& apply, const std::string& value,
+                         durable_service& service) {
   try {
-    return set(value);
+    return apply(value, service);
   } catch (const std::exception& thrown) {
     return make_error(errc::invalid_argument,
                       std::string{"The value isn't valid ("} + thrown.what() + ").");
   }
+}
+
+/// Without `named` sets, the port serves the `hosted` sets, and any other set if `may_serve_all`.
+port_reach reach_of(const std::deque<durable_entities>& hosted,
+                    std::optional<std::set<std::string>> named, bool may_serve_all) {
+  port_reach out;
+  for (const auto& set : hosted)
+    if (!named || named->erase(set.name()) != 0)
+      out.hosted.push_back(&set);
+  out.others = named || may_serve_all ? std::move(named) : std::set<std::string>{};
+  return out;
 }
 
 port_settings api_port_of(const std::map<std::string, std::string>& values) {
@@ -92,17 +103,19 @@ port_settings api_port_of(const std::map<std::string, std::string>& values) {
 
 int durable_service::run(int argc, const char* const* argv) const {
   std::vector<application_option> options{
-    {"api", "127.0.0.1:8080", "The address of the entities' HTTP API, or off."},
+    {"api", "127.0.0.1:8080", "The address of the entities' HTTP API, or off.", false},
     {"api-cert", "off",
-     "PEM file with the API's own certificate, from any CA, instead of the node's."},
+     "PEM file with the API's own certificate, from any CA, instead of the node's.", false},
     {"api-key", "off", "PEM file with the private key of api-cert."},
     {"api-ca", "off",
-     "PEM file with the CA certificates that verify the API's clients, whose common name is their user name; needs api-cert."}};
+     "PEM file with the CA certificates that verify the API's clients, whose common name is their user name; needs api-cert.",
+     false}};
   if (open_database_) {
     options.push_back({database_option_, "off", "The URL of the entities' database, or off."});
     options.push_back({"evict-after", "auto",
                        "The idle time after which a state is only in the database, or auto for "
-                       "each set's own time."});
+                       "each set's own time.",
+                       false});
   }
   for (const auto& [declared, set] : options_)
     options.push_back(declared);
@@ -125,12 +138,11 @@ int durable_service::run(int argc, const char* const* argv) const {
 }
 
 result<void> durable_service::apply_options(const std::map<std::string, std::string>& values) {
-  for (const auto& [declared, set] : options_)
-    if (const auto accepted = call_setter(set, values.at(declared.name)); !accepted)
+  for (const auto& [declared, apply] : std::exchange(options_, {}))
+    if (const auto accepted = call_setter(apply, values.at(declared.name), *this); !accepted)
       return make_error(errc::invalid_argument,
                         "--" + declared.name + ": " + accepted.error().message);
   auto applied = apply_database_options(values);
-  options_.clear();
   open_database_ = nullptr;
   return applied;
 }
@@ -169,7 +181,7 @@ result<void> durable_service::serve(application& app, const std::string& address
   if (!workers_.empty())
     unblocked.emplace(platform::termination_signals::handled_by_application());
   return serve_until_shutdown(
-    app, port, std::make_shared<service_client::state>(app.client(), called_sets_), true);
+    app, port, std::make_shared<service_client::state>(app.client(), called_sets_), false);
 }
 
 result<running_service> durable_service::start(const start_options& options) const {
@@ -196,28 +208,37 @@ result<running_service> durable_service::start(const start_options& options) con
   auto lifecycle = std::make_shared<running_service::lifecycle>();
   const auto started = lifecycle->start(
     options, called_sets_, [copy = std::move(copy), port](application& app, const auto& callers) {
-      return copy.serve_until_shutdown(app, port, callers, false);
+      return copy.serve_until_shutdown(app, port, callers, true);
     });
   if (!started)
     return started.error();
   return running_service{std::move(lifecycle)};
 }
 
+/// The hooks guard a set also in the processes that have no port.
+durable_options durable_service::options_of(const hosted_set& set) const {
+  auto out = set.options;
+  if (out.accepted_ports == other_ports::automatic && (authenticator_ || authorizer_))
+    out.accepted_ports = authenticator_ ? other_ports::none : other_ports::with_credentials;
+  return out;
+}
+
 result<void> durable_service::serve_until_shutdown(
   application& app, const port_settings& port,
-  const std::shared_ptr<service_client::state>& callers, bool may_exit) const {
+  const std::shared_ptr<service_client::state>& callers, bool is_embedded) const {
   if (const auto& node = app.settings();
-      !sets_.empty() && node.data_dir.empty() && node.initial_nodes.size() == 1 && !node.storage)
-    app.log().setting("--data-dir", "Without it, a restart of this only node loses all entities.");
+      !sets_.empty() && node.data_dir.empty() && node.role != "worker" && !node.storage)
+    app.log().setting(
+      "--data-dir",
+      "Without it, this node keeps its data in memory, and a restart of all members loses all entities.");
   std::deque<durable_entities> sets;
-  std::vector<const durable_entities*> served;
   auto patience = sets_.empty() ? shards_options{}.patience : std::chrono::milliseconds{};
   for (const auto& set : sets_) {
     patience = std::max(patience, set.options.shards.patience);
-    const auto joined = start_part(app, sets, [&] { return set.join(app.client(), set.options); });
+    const auto joined = start_part(app, sets,
+                                   [&] { return set.join(app.client(), options_of(set)); });
     if (!joined || !*joined)
       return joined ? result<void>{} : joined.error();
-    served.push_back(&sets.back());
   }
   if (const auto connected = retry_start(app, [&] { return callers->connect(); });
       !connected || !*connected)
@@ -232,7 +253,9 @@ result<void> durable_service::serve_until_shutdown(
   if (port.address != "off") {
     const auto options = make_port_options("entity_http", port, app.settings(), app.node(),
                                            app.services());
-    auto started = entity_server::start(options, app.client(), served, authorizer_, pages_);
+    auto started = entity_server::start(
+      options, app.client(), reach_of(sets, served_sets_, !is_embedded && !authenticator_),
+      {authenticator_, authorizer_}, pages_);
     if (!started)
       return started.error();
     server = std::move(*started);
@@ -241,7 +264,7 @@ result<void> durable_service::serve_until_shutdown(
   }
   report_readiness_until_shutdown(app, sets);
   callers->waits->close();
-  stop_service_parts(app, patience, may_exit,
+  stop_service_parts(app, patience, !is_embedded,
                      {std::move(sets), std::move(workers), std::move(server)});
   return {};
 }

@@ -4,6 +4,7 @@
 //     return quorate::service::durable_service{}
 //       .host(orders, order_behavior())
 //       .host(stocks, stock_behavior())
+//       .serve_sets(orders)
 //       .run(argc, argv);
 //   }
 //
@@ -20,8 +21,10 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -37,10 +40,11 @@ public:
   template <class State, class... Messages>
   durable_service& host(const entity_set<State, Messages...>& set, durable_behavior<State> behavior,
                         durable_options options = {}) {
-    sets_.push_back({std::move(options), [set, handlers = std::move(behavior)](
-                                           const client& store, const durable_options& settings) {
-                       return durable_entities::join(store, set, handlers, settings);
-                     }});
+    sets_.push_back(
+      {std::string{set.name}, std::move(options),
+       [set, handlers = std::move(behavior)](const client& store, const durable_options& settings) {
+         return durable_entities::join(store, set, handlers, settings);
+       }});
     return connect(set);
   }
 
@@ -48,6 +52,17 @@ public:
   template <class State, class... Messages>
   durable_service& connect(const entity_set<State, Messages...>& set) {
     called_sets_.emplace(set.name);
+    return *this;
+  }
+
+  /// Names the sets whose exposed messages the HTTP port serves, as `entity_set`s or as strings.
+  /// They may belong to other services. Without this call, the port serves the hosted sets after
+  /// `authenticate` or `start`, and **otherwise every set of the cluster**.
+  template <class... Sets>
+  durable_service& serve_sets(const Sets&... sets) {
+    if (!served_sets_)
+      served_sets_.emplace();
+    (served_sets_->emplace(name_of(sets)), ...);
     return *this;
   }
 
@@ -70,8 +85,10 @@ public:
   /// Gives `run` an option, which may also come from the environment or the configuration file.
   /// `set` is called before any handler or worker runs, and by `--check-config`.
   durable_service& option(application_option declared, option_setter set) {
-    options_.emplace_back(std::move(declared), std::move(set));
-    return *this;
+    return configure(std::move(declared),
+                     [setter = std::move(set)](const std::string& value, durable_service&) {
+                       return setter(value);
+                     });
   }
   /// Likewise, and stores the value in `target`, which must outlive `run`.
   durable_service& option(application_option declared, std::string& target) {
@@ -79,6 +96,13 @@ public:
       target = value;
       return result<void>{};
     });
+  }
+
+  using option_handler = std::function<result<void>(const std::string& value, durable_service&)>;
+  /// Like `option`, but `apply` may also add sets, hooks, workers and pages to the service.
+  durable_service& configure(application_option declared, option_handler apply) {
+    options_.emplace_back(std::move(declared), std::move(apply));
+    return *this;
   }
 
   /// Serves constant `content` for `GET path` at the entities' port, with the access rules of
@@ -100,8 +124,16 @@ public:
     return *this;
   }
 
-  /// Lets the service decide on each HTTP request to an entity of any set, for example by a token
-  /// in its headers. **This replaces the cluster's users and roles at that port.**
+  /// Lets the service verify each HTTP request, for example by a cookie or a signature. The
+  /// handler's `self.caller()` is the returned name. **This replaces the cluster's users and roles
+  /// at that port.** By default, the hosted sets then refuse the ports of other services.
+  durable_service& authenticate(entity_authenticator verify) {
+    authenticator_ = std::move(verify);
+    return *this;
+  }
+
+  /// Lets the service decide on each HTTP request to any served set, after `authenticate` if there
+  /// is that hook. **This also replaces the cluster's users and roles at that port.**
   durable_service& authorize(entity_authorizer decide) {
     authorizer_ = std::move(decide);
     return *this;
@@ -128,6 +160,7 @@ public:
 
 private:
   struct hosted_set {
+    std::string name;
     durable_options options;
     std::function<result<durable_entities>(const client&, const durable_options&)> join;
   };
@@ -146,11 +179,20 @@ private:
     }
   };
 
+  static std::string_view name_of(std::string_view set) noexcept {
+    return set;
+  }
+  template <class State, class... Messages>
+  static std::string_view name_of(const entity_set<State, Messages...>& set) noexcept {
+    return set.name;
+  }
+
   using worker_starter = std::function<result<queue_workers>(const service_client&)>;
 
   result<void> serve_until_shutdown(application& app, const port_settings& port,
                                     const std::shared_ptr<service_client::state>& callers,
-                                    bool may_exit) const;
+                                    bool is_embedded) const;
+  durable_options options_of(const hosted_set& set) const;
   result<void> apply_options(const std::map<std::string, std::string>& values);
   result<void> apply_database_options(const std::map<std::string, std::string>& values);
 
@@ -159,9 +201,11 @@ private:
   database_opener open_database_;
   entity_authorizer authorizer_;
   std::vector<worker_starter> workers_;
-  std::vector<std::pair<application_option, option_setter>> options_;
+  std::vector<std::pair<application_option, option_handler>> options_;
   std::map<std::string, web::response> pages_;
   std::set<std::string> called_sets_;
+  std::optional<std::set<std::string>> served_sets_;
+  entity_authenticator authenticator_;
 };
 
 } // namespace quorate::service

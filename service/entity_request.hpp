@@ -1,4 +1,4 @@
-// The argument of the hook by which a service authorizes HTTP requests to its entities.
+// The hooks by which a service authenticates and authorizes HTTP requests to its entities.
 #pragma once
 
 #include "web/http_types.hpp"
@@ -6,6 +6,7 @@
 #include <quorate/result.hpp>
 
 #include <functional>
+#include <string>
 #include <string_view>
 
 namespace quorate::service {
@@ -19,16 +20,26 @@ struct entity_request {
   const web::headers& headers;
   /// The name in the client's verified certificate, if it has shown one.
   std::string_view certificate_name;
-  /// The part of the URL after `?`, not decoded. An `EventSource` can't send a token in a header.
+  /// The part of the URL after `?`, not decoded.
   std::string_view query{};
+  std::string_view body{};   ///< The bytes as they were sent, for example to verify a signature.
+  std::string_view caller{}; ///< For an `entity_authorizer`, the authenticator's result.
 
   /// Returns the first header with this case-insensitive name, or an empty string.
   std::string_view header(std::string_view name) const noexcept;
+  /// Returns the first cookie with this name, not decoded, or an empty string.
+  std::string_view cookie(std::string_view name) const noexcept;
+  /// Returns the decoded value of the first query parameter with this name, or an empty string.
+  std::string parameter(std::string_view name) const;
 };
 
 /// Returns success to admit a request. `permission_denied` is status 403, `invalid_token` and the
 /// other errors of credentials are 401, and any other error is 503. An exception is 500. May block,
 /// and is called on several threads at a time.
 using entity_authorizer = std::function<result<void>(const entity_request&)>;
+
+/// Likewise, and returns the caller's verified name, of up to `caller_bytes_max`. An empty name
+/// admits an anonymous caller.
+using entity_authenticator = std::function<result<std::string>(const entity_request&)>;
 
 } // namespace quorate::service

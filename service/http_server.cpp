@@ -95,7 +95,9 @@ public:
     options.limits.write_timeout = limits.write_timeout;
     options.limits.idle_timeout = {};
     options.limits.linger = limits.linger;
-    options.make_error_response = error_response;
+    options.make_error_response = [](int status, const std::string& message, const web::request&) {
+      return error_response(status, message);
+    };
     if (!extra.unguarded_routes.empty())
       options.limits.body_bytes_max = std::size_t{64} << 10;
     options.on_request =

@@ -84,7 +84,7 @@ struct served_request {
   int status = 0;
   std::chrono::microseconds duration{};
   std::size_t response_bytes = 0;
-  std::string_view user;          ///< Empty unless auth has admitted a user.
+  std::string_view user;          ///< Empty unless the name is verified.
   std::string_view client;        ///< The address of the connection's peer.
   std::string_view forwarded_for; ///< The header `X-Forwarded-For`, which isn't verified.
   std::string_view traceparent;

@@ -57,10 +57,13 @@ public:
   }
 
   /// Returns a reader of a `durable_behavior::stream`, which starts after the cursor in `first`.
+  /// See `request_options::caller`.
   template <class Message, class... Listed>
-  event_reader<Message> follow(const entity_ref<Listed...>& source, Message first) const {
+  event_reader<Message> follow(const entity_ref<Listed...>& source, Message first,
+                               std::string caller = {}) const {
     detail::require_listed<Message, Listed...>();
-    return event_reader<Message>{*this, std::string{source.set}, source.key, std::move(first)};
+    return event_reader<Message>{*this, std::string{source.set}, source.key, std::move(first),
+                                 std::move(caller)};
   }
 
 private:
@@ -150,10 +153,12 @@ private:
     }
   };
 
-  event_reader(const service_client& service, std::string set, std::string key, Message first)
+  event_reader(const service_client& service, std::string set, std::string key, Message first,
+               std::string caller)
     : service_(service),
       set_(std::move(set)),
       key_(std::move(key)),
+      caller_(std::move(caller)),
       position_(std::make_shared<position>(position{service.open_wait(), std::move(first)})) {
     // nop
   }
@@ -162,12 +167,13 @@ private:
     return {set_, key_};
   }
   request_options options(std::chrono::milliseconds timeout) const {
-    return {{}, timeout, {}, true, position_->wait.on_wait};
+    return {{}, timeout, {}, true, position_->wait.on_wait, false, {}, caller_};
   }
 
   service_client service_;
   std::string set_;
   std::string key_;
+  std::string caller_;
   std::shared_ptr<position> position_;
 };
 

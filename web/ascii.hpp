@@ -1,4 +1,4 @@
-// Compares the parts of HTTP that are case-insensitive: header names, media types and auth schemes.
+// Compares and splits the text of HTTP headers and URLs.
 #pragma once
 
 #include <algorithm>
@@ -17,6 +17,19 @@ inline bool equals_ignoring_case(std::string_view a, std::string_view b) noexcep
 
 inline bool starts_with_ignoring_case(std::string_view text, std::string_view prefix) noexcept {
   return equals_ignoring_case(text.substr(0, prefix.size()), prefix);
+}
+
+/// Removes the text up to the first separator from `rest`, and returns it.
+inline std::string_view take_until(std::string_view& rest, char separator) noexcept {
+  const auto out = rest.substr(0, rest.find(separator));
+  rest.remove_prefix(std::min(rest.size(), out.size() + 1));
+  return out;
+}
+
+inline std::string_view without_blanks_and_quotes(std::string_view text) noexcept {
+  constexpr std::string_view ignored = " \t\"";
+  text.remove_prefix(std::min(text.size(), text.find_first_not_of(ignored)));
+  return text.substr(0, text.find_last_not_of(ignored) + 1);
 }
 
 } // namespace quorate::web

@@ -62,6 +62,8 @@ void connection::set_state(connection_state state, std::chrono::milliseconds tim
 void connection::on_timeout() {
   if (budget_wait_ != nullptr)
     return send_error_and_close(503, request_budget_message);
+  if (is_streaming_ && is_handling_request() && !channel_.has_output() && !heartbeat_.text.empty())
+    return send_chunk(request_number_, std::string{heartbeat_.text}, {});
   // An idle keep-alive connection that has had a response doesn't count as timed out.
   if (state() != connection_state::closing
       && (state() != connection_state::idle || request_number_ == 0))
@@ -95,8 +97,9 @@ bool connection::needs_drain() const {
 void connection::abort_request() {
   if (!is_handling_request())
     return;
+  const auto alive = exchange_.lock();
   report_disconnect(); // Makes the handler abandon the request.
-  respond(request_number_, context_.make_error_response(503, aborted_message));
+  refuse(request_number_, 503, aborted_message);
 }
 
 void connection::report_disconnect() {
@@ -249,18 +252,24 @@ void connection::discard_partial_request() {
   budget_wait_ = nullptr;
 }
 
+request connection::take_request() {
+  auto out = reader_ ? reader_->take_request() : request{};
+  if (client_host_.empty())
+    client_host_ = platform::peer_host(socket_.get());
+  out.client_host = client_host_;
+  out.is_http_1_0 = reader_ && !reader_->supports_chunks();
+  return out;
+}
+
 void connection::dispatch_request() {
   ++request_number_;
   keeps_alive_ = reader_->keeps_alive() && context_.options.limits.idle_timeout.count() > 0;
   framing_ = reader_->supports_chunks() ? body_framing::by_chunks
                                         : body_framing::by_connection_close;
   const auto bytes = reader_->budgeted_bytes(0); // The size of a chunked body is known only now.
-  auto request = reader_->take_request();
+  auto request = take_request();
   if (bytes != 0)
     request.body_reservation = context_.memory->requests().reserve(bytes);
-  if (client_host_.empty())
-    client_host_ = platform::peer_host(socket_.get());
-  request.client_host = client_host_;
   discard_partial_request();
   sends_response_body_ = request.method != "HEAD";
   is_streaming_ = false;
@@ -269,8 +278,10 @@ void connection::dispatch_request() {
     request.from = peer_from_certificate(secure->peer(), context_.options.external_ca);
   set_state(connection_state::handling, no_timeout);
   try {
-    context_.options.on_request(std::make_shared<exchange>(context_.tasks, context_.memory, self(),
-                                                           request_number_, std::move(request)));
+    const auto next = std::make_shared<exchange>(context_.tasks, context_.memory, self(),
+                                                 request_number_, std::move(request));
+    exchange_ = next;
+    context_.options.on_request(next);
   } catch (...) { // NOLINT(bugprone-empty-catch)
     // The exchange is destroyed without a response, so the client gets status 500.
   }
@@ -280,7 +291,7 @@ void connection::dispatch_request() {
 
 void connection::send_error_and_close(int status, const std::string& message) {
   // Build the response before resetting `reader_`, because `message` may refer into the reader.
-  auto response = context_.make_error_response(status, message);
+  auto response = context_.make_error_response(status, message, take_request());
   ++request_number_;
   is_http1_ = true;
   discard_partial_request();
@@ -289,6 +300,16 @@ void connection::send_error_and_close(int status, const std::string& message) {
   context_.connections.set_state(*this, connection_state::handling);
   is_streaming_ = false;
   respond(request_number_, std::move(response));
+}
+
+/// Responds in place of the handler.
+void connection::refuse(std::uint64_t number, int status, const std::string& message) {
+  if (is_closed_ || number != request_number_ || !is_handling_request() || is_streaming_)
+    return;
+  static const request unknown;
+  const auto current = exchange_.lock();
+  respond(number, context_.make_error_response(status, message,
+                                               current != nullptr ? current->request() : unknown));
 }
 
 /// Reserves a long-lived connection slot for the request. If none is free, returns false, and the
@@ -314,17 +335,19 @@ void connection::respond(std::uint64_t number, response whole, byte_reservation 
 }
 
 void connection::refuse_response(std::uint64_t number) {
-  respond(number, context_.make_error_response(503, response_budget_message));
+  refuse(number, 503, response_budget_message);
 }
 
-void connection::begin_stream(std::uint64_t number, response first) {
+void connection::begin_stream(std::uint64_t number, response first, heartbeat idle) {
   if (is_closed_ || number != request_number_ || !is_handling_request() || is_streaming_)
     return;
   if (context_.options.reserve_slots_for_streams && !try_reserve_long_lived_slot(number)) {
+    const auto alive = exchange_.lock();
     report_disconnect(); // Makes the handler abandon the request.
-    return respond(number, context_.make_error_response(503, connection_limit_message));
+    return refuse(number, 503, connection_limit_message);
   }
   is_streaming_ = true;
+  heartbeat_ = idle;
   input_.shrink_to_fit(); // A stream may be idle for long.
   sends_response_body_ = sends_response_body_ && status_allows_body(first.status);
   keeps_alive_ = keeps_alive_ && !context_.is_draining()
@@ -366,7 +389,7 @@ void connection::abandon_request(std::uint64_t number) {
   if (is_streaming_)
     close();
   else
-    respond(number, context_.make_error_response(500, "The response couldn't be created."));
+    refuse(number, 500, "The response couldn't be created.");
 }
 
 void connection::on_disconnect(std::uint64_t number, std::function<void()> callback) {
@@ -395,7 +418,8 @@ void connection::flush() {
   if (state() == connection_state::writing)
     on_response_sent();
   else if (is_handling_request() && had_output)
-    deadline_.clear();
+    is_streaming_ && !heartbeat_.text.empty() ? deadline_.set(heartbeat_.interval)
+                                              : deadline_.clear();
 }
 
 void connection::on_response_sent() {

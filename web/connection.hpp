@@ -5,6 +5,7 @@
 #include "platform/watched_socket.hpp"
 #include "web/channel.hpp"
 #include "web/deadline.hpp"
+#include "web/exchange.hpp"
 #include "web/http1.hpp"
 #include "web/server_context.hpp"
 
@@ -38,7 +39,7 @@ public:
   bool try_reserve_long_lived_slot(std::uint64_t number);
   void respond(std::uint64_t number, response whole, byte_reservation reserved = {});
   void refuse_response(std::uint64_t number);
-  void begin_stream(std::uint64_t number, response first);
+  void begin_stream(std::uint64_t number, response first, heartbeat idle);
   void send_chunk(std::uint64_t number, std::string chunk, channel::on_sent callback,
                   byte_reservation reserved = {});
   void end_stream(std::uint64_t number);
@@ -63,8 +64,10 @@ private:
   bool reserve_body();
   void on_body_reserved(byte_reservation reserved);
   void discard_partial_request();
+  request take_request();
   void dispatch_request();
   void send_error_and_close(int status, const std::string& message);
+  void refuse(std::uint64_t number, int status, const std::string& message);
   void flush();
   void on_response_sent();
   void begin_close();
@@ -92,6 +95,8 @@ private:
   bool is_streaming_ = false;    ///< A streaming response has started.
   bool is_disconnected_ = false; ///< The client disconnected before the response was complete.
   std::vector<std::function<void()>> on_disconnect_;
+  std::weak_ptr<exchange> exchange_;
+  heartbeat heartbeat_;
 };
 
 } // namespace quorate::web

@@ -1,5 +1,6 @@
 #include "web/exchange.hpp"
 
+#include "web/ascii.hpp"
 #include "web/connection.hpp"
 #include "web/port_memory.hpp"
 #include "web/task_queue.hpp"
@@ -7,6 +8,14 @@
 #include <utility>
 
 namespace quorate::web {
+
+std::string request::joined_field(std::string_view name) const {
+  std::string out;
+  for (const auto& [key, value] : fields)
+    if (equals_ignoring_case(key, name))
+      out.append(out.empty() ? "" : ",").append(value);
+  return out;
+}
 
 exchange::exchange(std::shared_ptr<task_queue> tasks, std::shared_ptr<port_memory> memory,
                    std::weak_ptr<web::connection> connection, std::uint64_t number,
@@ -42,9 +51,9 @@ void exchange::respond(response whole) {
   const bool is_large = whole.body.size() > unbudgeted_body_bytes_max;
   auto reserved = is_large ? memory_->try_reserve_response(whole.body.capacity()) : nullptr;
   if (is_large && reserved == nullptr)
-    return tasks_->post([to = connection_, number = request_number_] {
-      if (const auto open = to.lock())
-        open->refuse_response(number);
+    return tasks_->post([self = shared_from_this()] {
+      if (const auto open = self->connection_.lock())
+        open->refuse_response(self->request_number_);
     });
   tasks_->post([to = connection_, number = request_number_, whole = std::move(whole),
                 reserved = std::move(reserved)]() mutable {
@@ -53,11 +62,12 @@ void exchange::respond(response whole) {
   });
 }
 
-void exchange::begin_stream(response first) {
-  tasks_->post([to = connection_, number = request_number_, first = std::move(first)]() mutable {
-    if (const auto open = to.lock())
-      open->begin_stream(number, std::move(first));
-  });
+void exchange::begin_stream(response first, heartbeat idle) {
+  tasks_->post(
+    [to = connection_, number = request_number_, idle, first = std::move(first)]() mutable {
+      if (const auto open = to.lock())
+        open->begin_stream(number, std::move(first), idle);
+    });
 }
 
 void exchange::send_chunk(std::string chunk, std::function<void(bool sent)> on_sent) {

@@ -6,6 +6,7 @@
 #include "web/identity.hpp"
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -34,10 +35,19 @@ struct request {
   peer from;
   platform::byte_reservation body_reservation{}; ///< Its share of the request budget.
   std::string client_host{};                     ///< The IP address of the connection's peer.
+  bool is_http_1_0 = false;
 
   std::string_view field(std::string_view name) const noexcept {
     return find_header(fields, name);
   }
+  /// Returns the values of all headers with this name, separated by commas.
+  std::string joined_field(std::string_view name) const;
+};
+
+/// Text that the server sends whenever a stream has been idle for the interval.
+struct heartbeat {
+  std::string_view text{}; ///< Must have static storage. Empty: none.
+  std::chrono::milliseconds interval{};
 };
 
 /// A request and its response. Respond once: with `respond`, or with `begin_stream`, any number of
@@ -49,7 +59,7 @@ struct request {
 ///
 /// Thread safety: all methods may be called from any thread, and none of them blocks. Callbacks run
 /// on the server's thread; after `server::stop` they are dropped.
-class exchange {
+class exchange : public std::enable_shared_from_this<exchange> {
 public:
   exchange(std::shared_ptr<task_queue> tasks, std::shared_ptr<port_memory> memory,
            std::weak_ptr<web::connection> connection, std::uint64_t number, web::request request);
@@ -73,7 +83,7 @@ public:
   void respond(response whole);
 
   /// Starts a streaming response. A non-empty body is sent as the first chunk.
-  void begin_stream(response first);
+  void begin_stream(response first, heartbeat idle = {});
   /// Sends one HTTP chunk immediately. `on_sent` gets true when the kernel has accepted the chunk,
   /// or false if the client has disconnected. For backpressure, wait for that call before sending
   /// more.

@@ -26,6 +26,11 @@ std::string_view basic_authorization_of(const request& incoming) {
   return starts_with_ignoring_case(header, "Basic ") ? header : std::string_view{};
 }
 
+error auth_disabled_error(errc code) {
+  return make_error(code, "Auth is disabled, so this port can't check a password, and admits no "
+                          "client without a certificate. Enable auth, or see docs/http.md#access.");
+}
+
 /// Returns `USER:PASSWORD`.
 std::string decode_credentials(std::string_view authorization) {
   return platform::from_base64(authorization.substr(authorization.rfind(' ') + 1));
@@ -66,8 +71,11 @@ result<principal> http_authorizer::authorize(const request& incoming, clearance 
     return authorize_by_password(std::string{authorization}, identity.needs_rights, needed);
   if (identity.by == proof::trusted)
     return identity;
-  if (const auto admitted = admit(identity, needed); !admitted)
-    return admitted.error();
+  const auto admitted = admit(identity, needed);
+  if (!admitted) // With auth, such a client gets `no_user`.
+    return identity.needs_rights && admitted.error().code == errc::invalid_token
+             ? auth_disabled_error(errc::invalid_token)
+             : admitted.error();
   return identity;
 }
 
@@ -110,8 +118,10 @@ result<principal> http_authorizer::authorize_by_password(const std::string& auth
   const auto admitted = admit(identity, needed);
   if (admitted)
     return identity;
-  return admitted.error().code == errc::invalid_token ? make_error(errc::wrong_password)
-                                                      : admitted.error();
+  if (admitted.error().code != errc::invalid_token)
+    return admitted.error();
+  return auth->enabled ? make_error(errc::wrong_password)
+                       : auth_disabled_error(errc::wrong_password);
 }
 
 result<access_status> http_authorizer::admit(const principal& identity, clearance needed) {

@@ -74,8 +74,10 @@ struct server_options {
   /// Called for each request on the server's thread, so it must not block. It may respond later.
   std::function<void(const exchange_ptr&)> on_request;
   /// Builds the response for a request that the server refuses (400, 413, 417, 431, 503) or that
-  /// the handler abandons (500). By default, `message` is sent as plain text.
-  std::function<response(int status, const std::string& message)> make_error_response;
+  /// the handler abandons (500). By default, `message` is sent as plain text. `head` may be
+  /// incomplete or empty, and its body must not be read.
+  std::function<response(int status, const std::string& message, const request& head)>
+    make_error_response;
   /// Takes over an HTTP/2 connection, on the server's thread. The server adds the result to its
   /// connections, and calls its `read_available`. If empty, HTTP/2 is refused.
   std::function<std::shared_ptr<connection_base>(server_context&, http2_handoff&&)> accept_http2;

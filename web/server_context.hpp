@@ -37,9 +37,9 @@ struct server_context {
   }
 
   /// Builds the response to a request that the server itself refuses.
-  response make_error_response(int status, const std::string& message) const {
+  response make_error_response(int status, const std::string& message, const request& head) const {
     return options.make_error_response
-             ? options.make_error_response(status, message)
+             ? options.make_error_response(status, message, head)
              : response{status, "text/plain; charset=utf-8", message + '\n'};
   }
 };

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "quorate/handler_problem.hpp"
+#include "quorate/trace.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -20,14 +21,14 @@ class callback_queue;
 
 /// `key` is empty if no single entity is concerned.
 inline handler_problem problem_of_set(std::string set, std::string key, error reason,
-                                      std::string traceparent = {}) {
-  return {false, std::move(set), std::move(key), std::move(reason), 0, std::move(traceparent)};
+                                      std::string_view traceparent = {}) {
+  return {
+    false, std::move(set), std::move(key), std::move(reason), 0, parse_traceparent(traceparent)};
 }
 
 inline handler_problem problem_of_queue(std::string queue, std::string job_name, error reason,
-                                        std::string traceparent) {
-  auto out = problem_of_set(std::move(queue), std::move(job_name), std::move(reason),
-                            std::move(traceparent));
+                                        std::string_view traceparent) {
+  auto out = problem_of_set(std::move(queue), std::move(job_name), std::move(reason), traceparent);
   out.is_of_queue = true;
   return out;
 }

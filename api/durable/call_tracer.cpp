@@ -36,6 +36,8 @@ std::shared_ptr<committed_call> describe_call(const std::string& set,
   report->message = durable::message_name_of(input);
   report->trigger = trigger_of(input);
   report->traceparent = input.traceparent;
+  report->tracestate = input.tracestate;
+  report->caller = input.caller;
   return report;
 }
 

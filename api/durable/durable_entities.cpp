@@ -126,6 +126,8 @@ void start_request(const durable_entities::state& target, std::string key,
                                  : message.error();
       !valid)
     return api::run_completion<std::string>(std::move(done), valid.error());
+  if (const auto valid = durable::check_caller(options.caller); !valid)
+    return api::run_completion<std::string>(std::move(done), valid.error());
   api::report_request_in_handler(target.name);
   const auto& process = target.process->sharding();
   if (options.timeout.count() <= 0)

@@ -41,6 +41,7 @@ durable::engine_options engine_options_of(const std::string& set, const durable_
                        clamp_job_duration_ms(options.longest_backoff)};
   out.crashes_max = options.crashes_max;
   out.waiters_max = options.waiters_max;
+  out.accepted_ports = options.accepted_ports;
   out.time_zones = find_time_zone;
   out.handler_timeout_ms = clamp_job_duration_ms(options.shards.patience);
   return out;
@@ -53,6 +54,7 @@ durable_host::durable_host(std::shared_ptr<client::state> store, const std::stri
     handlers_(set, std::move(program)),
     handler_threads_max_(options.shards.handler_threads_max),
     backlog_bytes_max_(options.staged_bytes_max),
+    accepted_ports_(options.accepted_ports),
     on_problem_(options.on_problem),
     tracer_(options.on_committed_call ? std::make_shared<call_tracer>(options.on_committed_call)
                                       : nullptr),
@@ -306,7 +308,7 @@ void durable_host::report(durable::problem problem, std::uint64_t now_ms) {
   if (!on_problem_)
     return store_->sharding().problems().report(
       problem_of_set(handlers_.set(), std::move(problem.key), std::move(problem.reason),
-                     std::move(problem.traceparent)),
+                     problem.traceparent),
       *callbacks_, now_ms);
   if (queued_problems_ >= queued_max)
     return;
@@ -329,15 +331,21 @@ void durable_host::on_call(incoming_call call) {
     input = make_error(
       errc::malformed,
       "The call is not a request to a durable entity. All processes that join under this name must use quorate::durable_entities.");
+  const auto& content = incoming_call::state::details(call).content;
+  const auto from = durable::read_caller_info(content.caller_info);
+  if (const auto allowed = from ? durable::check_source(from->port.source, accepted_ports_)
+                                : from.error();
+      !allowed)
+    return call.answer(allowed.error());
   const bool only_reads = input && input->only_reads;
   durable::reply_form form;
-  auto request = input
-                   ? handlers_.accept(std::move(*input),
-                                      incoming_call::state::details(call).content.metadata.view(),
-                                      form)
-                   : input.error();
-  if (request)
+  auto request = input ? handlers_.accept(std::move(*input), content.metadata.view(), form,
+                                          from->port.query)
+                       : input.error();
+  if (request) {
+    request->caller = from->name();
     return start_request(std::move(call), std::move(*request), form);
+  }
   // Neither invalid JSON nor a caller's retry as a read is the service's problem.
   if (form.wanted != durable::reply_form::kind::json
       && !(only_reads && request.error().code == errc::invalid_argument))
@@ -353,7 +361,7 @@ void durable_host::on_call(incoming_call call) {
 void durable_host::start_request(incoming_call call, durable::incoming_request request,
                                  durable::reply_form form) {
   const auto& details = incoming_call::state::details(call);
-  request.traceparent = parse_traceparent(details.content.traceparent);
+  request.traceparent = base::read_trace_context(details.content.traceparent);
   request.arrived_ms = details.arrived_ms;
   request.start_by_ms = details.start_by_ms;
   const bool may_wait = static_cast<bool>(request.waiter);

@@ -114,6 +114,7 @@ private:
   handler_table handlers_;
   const std::size_t handler_threads_max_;
   const std::size_t backlog_bytes_max_;
+  const other_ports accepted_ports_;
   const std::function<void(const std::string&, const error&)> on_problem_;
   const std::shared_ptr<call_tracer> tracer_; ///< Null without `on_committed_call`.
   const std::shared_ptr<callback_queue> callbacks_;

@@ -29,6 +29,14 @@ const std::string& durable_context::traceparent() const noexcept {
   return call_.input.traceparent;
 }
 
+const std::string& durable_context::tracestate() const noexcept {
+  return call_.input.tracestate;
+}
+
+const std::string& durable_context::caller() const noexcept {
+  return call_.input.caller;
+}
+
 std::chrono::system_clock::time_point durable_context::now() const noexcept {
   return std::chrono::system_clock::time_point{std::chrono::milliseconds{call_.input.wall_ms}};
 }
@@ -165,8 +173,10 @@ void durable_context::add_message(std::optional<std::string> set, std::string re
 void durable_context::enqueue(const std::string& queue_name, const std::string& job_name,
                               const std::string& value, const job_options& options) {
   auto traced = options;
-  if (traced.traceparent.text().empty())
+  if (traced.traceparent.text().empty()) {
     traced.traceparent = traceparent();
+    traced.tracestate = tracestate();
+  }
   if (auto block = api::make_enqueue_block(queue_name, job_name, value, traced,
                                            call_.output.jobs.size());
       call_.accept(block))

@@ -49,7 +49,7 @@ void durable_context::add_question(std::string_view queue_name, const std::strin
                        job_name,
                        record.is_strict,
                        false,
-                       traceparent()});
+                       output.traceparent});
     call_.asked_outputs.emplace(job_name, output.jobs.size() - 1);
   } else {
     const auto [host, call_number] = call_.input.unique_id;

@@ -245,7 +245,7 @@ result<std::vector<error>> handler_table::register_types(const client& store) {
 
 result<std::vector<error>> handler_table::finish_types() {
   for (const auto& each : program_.exposed)
-    if (const auto exposed = json_.expose(each, messages_, program_.message_kinds); !exposed)
+    if (const auto exposed = json_.expose(each, messages_, program_); !exposed)
       return exposed.error();
   for (const auto& each : program_.answers)
     answers_.emplace_back(*each.description);
@@ -329,15 +329,15 @@ result<std::string> handler_table::register_job(std::string_view queue,
 
 // -- requests -------------------------------------------------------------------------------------
 
-result<durable::incoming_request> handler_table::accept(durable::extended_request request,
-                                                        std::string_view metadata,
-                                                        durable::reply_form& form) const {
+result<durable::incoming_request> handler_table::accept(
+  durable::extended_request request, std::string_view metadata, durable::reply_form& form,
+  const detail::query_parameters& query) const {
   auto& content = request.request;
   const auto wrapped = kv::read_envelope(content.message.view());
   const bool is_json = wrapped && wrapped->kind == kv::envelope_kind::json_request;
   if (is_json) {
     form.wanted = durable::reply_form::kind::json;
-    auto converted = json_.read(*wrapped);
+    auto converted = json_.read(*wrapped, query);
     if (!converted)
       return converted.error();
     content.message = std::move(converted->first);
@@ -373,7 +373,7 @@ result<std::string> handler_table::convert_state(const shared_bytes& stored) con
 durable::handler_result handler_table::run(const durable::invocation& input) const {
   const auto kind = input.envelope.kind;
   durable_context::call current{*this, input};
-  current.output.traceparent = input.traceparent;
+  current.output.traceparent = base::pack_trace_context(input.traceparent, input.tracestate);
   if (kind == kv::envelope_kind::expiry) {
     current.output.erases = true;
     current.output.state.emplace();

@@ -93,8 +93,8 @@ public:
 
   /// Checks a request, and sets `form`.
   result<durable::incoming_request> accept(durable::extended_request request,
-                                           std::string_view metadata,
-                                           durable::reply_form& form) const;
+                                           std::string_view metadata, durable::reply_form& form,
+                                           const detail::query_parameters& query = {}) const;
   reported_problems& reported() const noexcept {
     return reported_;
   }

@@ -38,6 +38,7 @@ public:
   /// Without a `type`, a missing field is omitted from the result.
   json_encoder(const detail::type_description* type, json_source source)
     : type_(type),
+      source_(source),
       is_job_(source == json_source::job),
       out_(type != nullptr ? type->tag : "") {
     // nop
@@ -174,8 +175,7 @@ private:
                                                         : fail("has a number that is too large");
     if (!is_protobuf(type))
       return is_blob(type) ? encode_bytes(value) : encode_string(value);
-    const auto bytes = protobuf_from_json(
-      type, value, is_job_ ? json_source::job : json_source::request, problem_);
+    const auto bytes = protobuf_from_json(type, value, source_, problem_);
     return bytes && write(*bytes);
   }
 
@@ -256,7 +256,7 @@ private:
       const auto value = parts.next();
       const auto index = find_member(type, name, expected);
       expected = index.value_or(expected) + 1;
-      if (!index && !unknown && value != "null")
+      if (!index && !unknown && value != "null" && source_ != json_source::lenient_request)
         unknown = name;
       if (!index || (value == "null" && is_null_absent(type->members[*index])))
         continue;
@@ -332,6 +332,7 @@ private:
   }
 
   const detail::type_description* const type_;
+  const json_source source_;
   const bool is_job_;
   std::map<std::string, std::vector<std::string>> defaults_; ///< By `layout::detail`.
   std::string out_;

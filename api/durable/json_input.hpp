@@ -13,7 +13,8 @@
 namespace quorate::api {
 
 enum class json_source : std::uint8_t {
-  request, ///< Unknown fields and enumerators are refused.
+  request,         ///< Unknown fields and enumerators are refused.
+  lenient_request, ///< Unknown fields are ignored.
   /// A job's value or result. An enum takes any number, and an unknown field is ignored unless its
   /// object lacks a declared field. JSON that doesn't fit the type is `malformed`.
   job,

@@ -2,14 +2,16 @@
 
 #include "api/durable/json_input.hpp"
 #include "api/durable/json_schema.hpp"
+#include "api/durable/query_input.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace quorate::api {
 
 result<void> json_messages::expose(const detail::json_type& message,
                                    const durable::message_types& handled,
-                                   const std::vector<detail::message_handler_kind>& kinds) {
+                                   const detail::durable_program& program) {
   const auto& type = *message.description;
   const auto invalid = [&](const char* problem) {
     return make_error(errc::invalid_argument,
@@ -19,9 +21,12 @@ result<void> json_messages::expose(const detail::json_type& message,
   if (!index)
     return invalid(", but has no handler for that message.");
   const auto& reply = handled.reply(*index);
-  entry added{message, durable::stored_type{type}, &reply.description(),
+  entry added{message,
+              durable::stored_type{type},
+              &reply.description(),
               durable::describe_request(type, reply.description()),
-              kinds[*index] == detail::message_handler_kind::stream};
+              program.message_kinds[*index] == detail::message_handler_kind::stream,
+              std::count(program.lenient.begin(), program.lenient.end(), &type) != 0};
   const auto is_unknown = [](const durable::layout& x) {
     return x.kind == durable::layout_kind::unknown;
   };
@@ -34,7 +39,7 @@ result<void> json_messages::expose(const detail::json_type& message,
 }
 
 result<std::pair<std::string, std::string_view>> json_messages::read(
-  const kv::envelope& request) const {
+  const kv::envelope& request, const detail::query_parameters& query) const {
   const auto found = by_name_.find(request.subject);
   if (found == by_name_.end()) {
     std::string names;
@@ -43,9 +48,15 @@ result<std::pair<std::string, std::string_view>> json_messages::read(
     return make_error(errc::malformed, "The entity's owner doesn't expose that message; it exposes "
                                          + (names.empty() ? "none" : names) + '.');
   }
-  const auto& [message, local, reply, metadata, is_stream] = found->second;
-  auto tagged = from_json(message, local.local_layout(), request.content.view(),
-                          json_source::request);
+  const auto& [message, local, reply, metadata, is_stream, is_lenient] = found->second;
+  const auto merged = query.empty()
+                        ? std::string{}
+                        : add_query_fields(local.local_layout(), request.content.view(), query);
+  if (!merged)
+    return merged.error();
+  auto tagged = from_json(message, local.local_layout(),
+                          query.empty() ? request.content.view() : *merged,
+                          is_lenient ? json_source::lenient_request : json_source::request);
   if (!tagged)
     return tagged.error();
   return std::pair{local.canonical(std::move(*tagged)), std::string_view{metadata}};
@@ -55,7 +66,8 @@ std::vector<exposed_message> json_messages::describe() const {
   std::vector<exposed_message> out;
   out.reserve(by_name_.size());
   for (const auto& [name, each] : by_name_)
-    out.emplace_back(describe_message(name, *each.message.description, *each.reply))
+    out
+      .emplace_back(describe_message(name, *each.message.description, *each.reply, each.is_lenient))
       .is_stream = each.is_stream;
   return out;
 }

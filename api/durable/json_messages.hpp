@@ -27,13 +27,15 @@ inspected<Inspector, exposed_layout> inspect(Inspector& f, exposed_layout& x) {
 
 class json_messages {
 public:
-  /// `kinds` has an entry for each of the `handled` messages. Errors: `invalid_argument`.
+  /// `handled` has the messages of `program`. Errors: `invalid_argument`.
   result<void> expose(const detail::json_type& message, const durable::message_types& handled,
-                      const std::vector<detail::message_handler_kind>& kinds);
+                      const detail::durable_program& program);
 
   /// Converts a `json_request` to a tagged value, and returns it with the metadata that a caller
-  /// with the host's types would send. Errors: `malformed`, and those of `from_json`.
-  result<std::pair<std::string, std::string_view>> read(const kv::envelope& request) const;
+  /// with the host's types would send. `query` adds fields. Errors: `malformed`, and those of
+  /// `from_json`.
+  result<std::pair<std::string, std::string_view>> read(
+    const kv::envelope& request, const detail::query_parameters& query) const;
 
   std::vector<exposed_message> describe() const;
   /// Returns the record that a host publishes for `hosted_messages`.
@@ -46,6 +48,7 @@ private:
     const detail::type_description* reply = nullptr;
     std::string metadata;
     bool is_stream = false;
+    bool is_lenient = false;
   };
 
   std::map<std::string, entry> by_name_;

@@ -75,10 +75,11 @@ class schema_writer {
 public:
   /// Without `components`, structs are described in place, and a recursive struct as any object.
   schema_writer(const detail::type_description& root, bool is_reply,
-                std::map<std::string, std::string>* components)
+                std::map<std::string, std::string>* components, bool is_lenient = false)
     : root_(root),
       is_reply_(is_reply),
-      components_(components) {
+      components_(components),
+      is_lenient_(is_lenient) {
     // nop
   }
 
@@ -218,7 +219,7 @@ private:
         add_default(member, type->members[i], defaults[i]);
       out["properties"][name] = std::move(member);
     }
-    if (!is_reply_) // A later release may add fields to a reply.
+    if (is_closed())
       out["additionalProperties"] = false;
     return out;
   }
@@ -262,7 +263,7 @@ private:
       schema_object out{{"type", "object"}, {"properties", schema_object::object()}};
       for (const auto& field : type.members)
         out["properties"][proto::name_of(field)] = write_protobuf_field(schema, field);
-      if (!is_reply_)
+      if (is_closed())
         out["additionalProperties"] = false;
       return out;
     });
@@ -282,11 +283,17 @@ private:
     return out;
   }
 
+  /// A later release may add fields to a reply.
+  bool is_closed() const noexcept {
+    return !is_reply_ && !is_lenient_;
+  }
+
   static constexpr std::size_t inlined_structs_max = 1'000;
 
   const detail::type_description& root_;
   const bool is_reply_;
   std::map<std::string, std::string>* const components_;
+  const bool is_lenient_;
   /// By `layout::detail` or protobuf name: the names of the components, or else the enclosing
   /// structs.
   std::map<std::string, std::string> names_;
@@ -298,10 +305,11 @@ private:
 } // namespace
 
 exposed_message describe_message(std::string name, const detail::type_description& message,
-                                 const detail::type_description& reply) {
-  exposed_message out{std::move(name), schema_writer{message, false, nullptr}.write_root(),
+                                 const detail::type_description& reply, bool is_lenient) {
+  exposed_message out{std::move(name),
+                      schema_writer{message, false, nullptr, is_lenient}.write_root(),
                       schema_writer{reply, true, nullptr}.write_root()};
-  out.request_reference = schema_writer{message, false, &out.components}.write_root();
+  out.request_reference = schema_writer{message, false, &out.components, is_lenient}.write_root();
   out.reply_reference = schema_writer{reply, true, &out.components}.write_root();
   return out;
 }

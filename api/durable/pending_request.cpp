@@ -1,6 +1,7 @@
 #include "api/durable/pending_request.hpp"
 
 #include "api/sharding/calls/call_host.hpp"
+#include "runtime/durable/callers.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -23,8 +24,12 @@ pending_request::pending_request(destination to, shared_bytes message, shared_by
                                  const request_options& options, client::callback<std::string> done)
   : to_(std::move(to)),
     content_{options.only_reads ? std::string{} : options.idempotency_key, std::move(message)},
-    attributes_{std::move(metadata), parse_traceparent(options.traceparent),
-                durable::error_in_reply},
+    attributes_{std::move(metadata),
+                base::pack_trace_context(options.traceparent, options.tracestate),
+                durable::error_in_reply,
+                false,
+                nullptr,
+                durable::write_caller_info({options.caller, options.port})},
     started_ms_(actors::boottime_ms()),
     deadline_ms_(started_ms_ + static_cast<std::uint64_t>(clamp_timeout(options.timeout).count())),
     expects_wait_(options.expects_wait),

@@ -17,16 +17,6 @@ namespace {
 namespace proto = durable::protobuf;
 
 /// Returns the field or enumerator with that name in JSON or in the .proto file, or null.
-const durable::layout* find_protobuf_member(const durable::layout& type, const std::string& name) {
-  const auto escaped = detail::escape_member_name(name);
-  const durable::layout* out = nullptr;
-  for (const auto& member : type.members)
-    if (std::count(member.names.begin(), member.names.end(), escaped) != 0
-        && (out == nullptr || member.names.back() == escaped))
-      out = &member;
-  return out;
-}
-
 std::string protobuf_names_in(const durable::layout& type) {
   std::string out;
   for (const auto& member : type.members)
@@ -79,6 +69,7 @@ public:
       schema_(&schema),
       packed_(schema),
       is_job_(source == json_source::job),
+      is_lenient_(source == json_source::lenient_request),
       problem_(problem) {
     // nop
   }
@@ -155,7 +146,7 @@ private:
                       std::string& out) {
     if (is_job_ && name == proto::unknown_fields_name)
       return read_base64(value, out);
-    if (schema_ == &root_ ? is_job_ : name == "@type")
+    if (is_lenient_ || (schema_ == &root_ ? is_job_ : name == "@type"))
       return true;
     return problem_.set(type.members.empty()
                           ? "doesn't exist"
@@ -371,6 +362,7 @@ private:
   const layout* schema_; ///< Differs from `root_` within an `Any`.
   proto::packed_schemas packed_;
   const bool is_job_;
+  const bool is_lenient_;
   json_problem& problem_;
   std::size_t depth_ = 0;
 };
@@ -378,6 +370,16 @@ private:
 // NOLINTEND(misc-no-recursion)
 
 } // namespace
+
+const durable::layout* find_protobuf_member(const durable::layout& type, const std::string& name) {
+  const auto escaped = detail::escape_member_name(name);
+  const durable::layout* out = nullptr;
+  for (const auto& member : type.members)
+    if (std::count(member.names.begin(), member.names.end(), escaped) != 0
+        && (out == nullptr || member.names.back() == escaped))
+      out = &member;
+  return out;
+}
 
 std::optional<std::string> protobuf_from_json(const durable::layout& schema, json_text value,
                                               json_source source, json_problem& problem) {

@@ -11,6 +11,9 @@
 
 namespace quorate::api {
 
+/// Returns the field or enumerator of `type` with this JSON name or original name, or null.
+const durable::layout* find_protobuf_member(const durable::layout& type, const std::string& name);
+
 /// Returns the binary format, or else sets `problem`. A job's unknown fields are ignored, except in
 /// an `Any`, whose schema the job doesn't record.
 std::optional<std::string> protobuf_from_json(const durable::layout& schema, json_text value,

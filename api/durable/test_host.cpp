@@ -55,6 +55,8 @@ public:
       durable::describe_request(type.message, type.reply), pending.form);
     if (!accepted)
       return outcome_of(problems.emplace_back(accepted.error()));
+    accepted->caller = durable::caller_info{options.caller.empty() ? caller : options.caller}
+                         .name();
     requests_.emplace(call, pending);
     wait_ends_ms_.insert(now_.wall_ms + timeout_ms);
     engine_.request(call, key, std::move(*accepted),
@@ -126,6 +128,7 @@ public:
   api::test_peers peers;
   std::vector<error> problems;
   std::vector<std::string> log;
+  std::string caller;
 
 private:
   struct pending_call {
@@ -243,6 +246,10 @@ const std::vector<std::string>& durable_set_base::log() const noexcept {
 std::vector<std::pair<std::string, std::string>> durable_set_base::stored_rows(
   std::string_view table_name, const std::string& key) const {
   return host_->stored_rows(table_name, key);
+}
+
+void durable_set_base::set_caller(std::string name) {
+  host_->caller = std::move(name);
 }
 
 result<std::string> durable_set_base::run_request(const std::string& key, const message_type& type,

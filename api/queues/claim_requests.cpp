@@ -92,7 +92,7 @@ private:
       return started.error();
     std::vector<claimed_job> out;
     for (auto& each : *started) {
-      auto content = api::to_public(std::move(each.job), std::move(each.traceparent), keys_);
+      auto content = api::to_public(std::move(each.job), each.traceparent, keys_);
       claim_handle handle{content.name, content.token, lease_, worker_, 0};
       if (content.timeout.count() != 0)
         handle.deadline_ms = actors::unix_time_ms() + api::clamp_job_duration_ms(content.timeout);

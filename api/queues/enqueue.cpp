@@ -4,6 +4,7 @@
 #include "api/callbacks/completion.hpp"
 #include "api/procedures.hpp"
 #include "api/queues/queue_requests.hpp"
+#include "runtime/base/trace_context.hpp"
 #include "runtime/client/queues/job_batch.hpp"
 
 #include <algorithm>
@@ -30,10 +31,14 @@ queues::job_record to_record(const std::string& value, const job_options& option
   return {options.priority, 0, job_due_time_ms(options), value};
 }
 
+std::string trace_context_of(const job_options& options) {
+  return base::pack_trace_context(options.traceparent.text(), options.tracestate.text());
+}
+
 void add_to_batch(queues::job_batch& batch, const queues::queue_keys& keys, const std::string& name,
                   const std::string& value, const job_options& options) {
   batch.add(keys, name, to_record(value, options), api::clamp_job_duration_ms(options.timeout),
-            options.traceparent.text());
+            trace_context_of(options));
 }
 
 /// Returns whether a step of `transaction` already adds the job with this key.
@@ -57,7 +62,7 @@ result<kv::txn_block> api::make_enqueue_block(const std::string& queue, const st
   auto record = to_record(value, options);
   record.position = static_cast<std::uint8_t>(std::min<std::size_t>(position, UINT8_MAX));
   return queues::add_job(queues::queue_keys{queue}, name, record,
-                         clamp_job_duration_ms(options.timeout), options.traceparent.text());
+                         clamp_job_duration_ms(options.timeout), trace_context_of(options));
 }
 
 /// Sends the jobs of `queue::add`. Under load, it combines the jobs that arrive until the client's

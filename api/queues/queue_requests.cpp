@@ -1,6 +1,7 @@
 #include "api/queues/queue_requests.hpp"
 
 #include "runtime/base/limits.hpp"
+#include "runtime/base/trace_context.hpp"
 #include "runtime/client/store_request.hpp"
 
 #include <algorithm>
@@ -58,10 +59,12 @@ kv::retry_policy retry_policy_of(const work_options& options) {
           clamp_job_duration_ms(options.failed_retention)};
 }
 
-job to_public(kv::assigned_job assigned, std::string traceparent, const queues::queue_keys& keys) {
+job to_public(kv::assigned_job assigned, std::string_view traceparent,
+              const queues::queue_keys& keys) {
   job out;
   out.value = assigned.value.view();
-  out.traceparent = std::move(traceparent);
+  out.traceparent = parse_traceparent(traceparent);
+  out.tracestate = base::tracestate_in(traceparent);
   out.attempt = assigned.failed_attempts + 1;
   out.token = fencing_token{assigned.claim.claim_token.value};
   out.still_claimed = is_there_since(keys.claim_key(assigned.claim.name),

@@ -43,7 +43,8 @@ kv::key_range key_range_of(job_state state, const queues::queue_keys& keys);
 std::uint64_t clamp_job_duration_ms(std::chrono::milliseconds duration);
 kv::retry_policy retry_policy_of(const work_options& options);
 /// Converts an assigned job to the public type. Leaves `is_wanted` unset.
-job to_public(kv::assigned_job assigned, std::string traceparent, const queues::queue_keys& keys);
+job to_public(kv::assigned_job assigned, std::string_view traceparent,
+              const queues::queue_keys& keys);
 /// Returns how long the leader may delay its reply to a long poll: half of the client's request
 /// timeout `deadline`, up to a fixed limit.
 std::uint32_t long_poll_wait_ms(std::chrono::milliseconds deadline);

@@ -32,7 +32,7 @@ attempt_report to_report(queues::queue_worker::ended_attempt ended, std::uint32_
   auto& [claim, outcome, text] = ended.result;
   attempt_report out{std::move(claim.name), ended.attempt_number,
                      fencing_token{claim.claim_token.value}};
-  out.traceparent = std::move(ended.traceparent);
+  out.traceparent = parse_traceparent(ended.traceparent);
   if (!ended.is_recorded) {
     out.state = attempt_state::lost;
   } else if (outcome != kv::attempt_outcome::done) {
@@ -189,11 +189,10 @@ private:
     }
   }
 
-  void log_problem(std::string job_name, error reason, std::string traceparent = {}) {
-    client_->sharding().problems().report(api::problem_of_queue(queue_name_, std::move(job_name),
-                                                                std::move(reason),
-                                                                std::move(traceparent)),
-                                          *callback_queue_, actors::boottime_ms());
+  void log_problem(std::string job_name, error reason, std::string_view traceparent = {}) {
+    client_->sharding().problems().report(
+      api::problem_of_queue(queue_name_, std::move(job_name), std::move(reason), traceparent),
+      *callback_queue_, actors::boottime_ms());
   }
 
   void log_failed_attempts(std::vector<queues::queue_worker::ended_attempt> attempts) {
@@ -241,8 +240,7 @@ private:
     }
     std::function<void()> run = [self = shared_from_this(), started = std::move(started),
                                  validity = std::move(validity)]() mutable {
-      auto content = api::to_public(std::move(started.job), std::move(started.traceparent),
-                                    self->keys_);
+      auto content = api::to_public(std::move(started.job), started.traceparent, self->keys_);
       content.is_wanted = [validity] {
         return api::report_ownership_check("call of job::is_wanted", validity->is_wanted());
       };

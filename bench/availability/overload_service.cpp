@@ -88,11 +88,11 @@ auto pay(const Job&) {
 } // namespace
 
 int main(int argc, char** argv) {
-  const std::uint64_t history = 10'000;
+  const chat::room_settings settings{10'000};
   return quorate::service::durable_service{}
     .host(saga::orders, saga::order_behavior())
     .host(saga::stocks, saga::stock_behavior())
-    .host(chat::rooms, chat::room_behavior(history))
+    .host(chat::rooms, chat::room_behavior(settings))
     .host(busy, busy_behavior())
     .work(saga::payments, 1, [](const quorate::job&, const auto& job) { return pay(job); })
     .run(argc, argv);

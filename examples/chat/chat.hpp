@@ -59,11 +59,23 @@ inline quorate::result<follow::reply> on_follow(const room_entity& self, const f
   return page;
 }
 
-/// `history` must outlive the behavior.
-inline quorate::durable_behavior<room> room_behavior(const std::uint64_t& history) {
+struct room_settings {
+  std::uint64_t history = 0;
+  bool has_logins = false;
+};
+
+inline quorate::result<std::uint64_t> on_say(room_entity& self, const say& said,
+                                             const room_settings& settings) {
+  if (settings.has_logins && (self.caller().empty() || said.who != self.caller()))
+    return quorate::refuse("That name isn't yours.");
+  return add_line(self, said, settings.history);
+}
+
+/// `settings` must outlive the behavior.
+inline quorate::durable_behavior<room> room_behavior(const room_settings& settings) {
   return quorate::durable_behavior<room>{}
     .use(lines)
-    .on<say>([&history](room_entity& self, const say& x) { return add_line(self, x, history); })
+    .on<say>([&settings](room_entity& self, const say& x) { return on_say(self, x, settings); })
     .stream<follow>(on_follow)
     .expose<say>();
 }

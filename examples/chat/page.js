@@ -10,6 +10,7 @@ const room = decodeURIComponent(location.hash.slice(1)) || "lobby";
 const roomUrl = `rooms/${encodeURIComponent(room)}`;
 let cursor = "0";
 let lastSend = Promise.resolve();
+const unshown = document.createDocumentFragment();
 
 /** @param {string} tag @param {string} text */
 function element(tag, text) {
@@ -18,16 +19,22 @@ function element(tag, text) {
 
 /** @param {{who: string, text: string, time: string}} line */
 function show(line) {
-  const list = at("lines");
-  const isAtEnd = list.scrollHeight - list.scrollTop - list.clientHeight < 40;
+  if (!unshown.hasChildNodes()) requestAnimationFrame(appendLines);
   const item = element("li", "");
   item.append(element("time", new Date(line.time).toLocaleTimeString()), element("b", line.who), element("span", line.text));
-  list.append(item);
+  unshown.append(item);
+}
+
+// Runs once per frame, because reading the scroll position forces a layout.
+function appendLines() {
+  const list = at("lines");
+  const isAtEnd = list.scrollHeight - list.scrollTop - list.clientHeight < 40;
+  list.append(unshown);
   if (isAtEnd) list.scrollTop = list.scrollHeight;
 }
 
 // The browser reconnects by itself, with Last-Event-ID. It gives up only after an error status, such
-// as a proxy's 502, and then the cursor resumes the stream.
+// as a proxy's 502 or the 401 before a login, and then the cursor resumes the stream.
 function follow() {
   const source = new EventSource(`${roomUrl}/follow?cursor=${cursor}`);
   source.onopen = () => (at("status").textContent = "Connected");
@@ -39,8 +46,9 @@ function follow() {
     if (JSON.parse(event.data).error.code === "key_absent") location.reload(); // The room was removed.
   });
   source.onerror = () => {
-    at("status").textContent = "Reconnecting…";
-    if (source.readyState === EventSource.CLOSED) setTimeout(follow, RETRY_MS);
+    const isClosed = source.readyState === EventSource.CLOSED;
+    at("status").textContent = isClosed && !at("token").hidden ? "Not connected. Is your token right?" : "Reconnecting…";
+    if (isClosed) setTimeout(follow, RETRY_MS);
   };
 }
 
@@ -66,5 +74,7 @@ at("form").onsubmit = (event) => {
   at("text").value = "";
   lastSend = lastSend.then(() => say(who, text)); // One at a time, so the lines keep their order.
 };
+at("token").oninput = () => (document.cookie = `chat_token=${at("token").value}; SameSite=Strict`);
 addEventListener("hashchange", () => location.reload());
 follow();
+at("token").hidden = !(await (await fetch("has_logins.json")).json());

@@ -9,6 +9,7 @@
 int main(int argc, char** argv) {
   return quorate::service::durable_service{}
     .host(ledger::accounts, ledger::with_released_orders(ledger::account_behavior()))
+    .serve_sets(ledger::accounts)
     .database("postgres", quorate::postgres::open)
     .run(argc, argv);
 }

@@ -13,13 +13,15 @@ enum class verdict { open, approved, rejected, expired };
 struct expense {
   verdict status{};
   quorate::timestamp deadline{};
-  QUORATE_SCHEMA("expense", 1, status, deadline)
+  std::string approver{};
+  QUORATE_SCHEMA("expense", 1, status, deadline, approver)
 };
 
 struct submit {
   quorate::timestamp deadline{};
-  QUORATE_SCHEMA("submit", 1, deadline)
-  QUORATE_REQUIRED(deadline)
+  std::string approver{};
+  QUORATE_SCHEMA("submit", 1, deadline, approver)
+  QUORATE_REQUIRED(deadline, approver)
 };
 struct decide {
   verdict status{};
@@ -49,6 +51,9 @@ using entity = quorate::durable_entity<expense>;
 inline quorate::result<void> on_submit(entity& self, const submit& request) {
   if (self.exists())
     return quorate::refuse("already_submitted");
+  if (self.caller().empty() || request.approver.empty() || request.approver == self.caller())
+    return quorate::refuse("needs_two_people");
+  self->approver = request.approver;
   self->deadline = request.deadline;
   self.enqueue(mails, notify{self.key()});
   self.set_cron_reminder("nudge", "0 9 * * MON-FRI", nudge{});
@@ -66,6 +71,8 @@ inline void close(entity& self, verdict outcome) {
 inline quorate::result<void> on_decide(entity& self, const decide& decision) {
   if (self->status != verdict::open || self.now() >= self->deadline)
     return quorate::refuse("not_open");
+  if (self.caller() != self->approver)
+    return quorate::refuse("not_the_approver");
   if (decision.status != verdict::approved && decision.status != verdict::rejected)
     return quorate::refuse("invalid_verdict");
   close(self, decision.status);

@@ -22,7 +22,9 @@ const quorate::timestamp first_day{1'893'456'000s};
 
 TEST(approval_pattern, a_decision_answers_the_waiting_workflow) {
   quorate::testing::durable_set subject{expenses, behavior()};
-  ASSERT_TRUE(subject.request("e1", submit{first_day + 240h}));
+  subject.set_caller("ada");
+  ASSERT_TRUE(subject.request("e1", submit{first_day + 240h, "bob"}));
+  subject.set_caller("bob");
   const auto waiter = subject.start_question("e1", await_verdict{}, "trip");
   subject.advance(7 * 24h);
   EXPECT_TRUE(waiter.is_waiting());
@@ -35,13 +37,30 @@ TEST(approval_pattern, a_decision_answers_the_waiting_workflow) {
 
 TEST(approval_pattern, the_deadline_decides_if_the_approver_does_not) {
   quorate::testing::durable_set subject{expenses, behavior()};
-  ASSERT_TRUE(subject.request("e1", submit{first_day + 2h}));
+  subject.set_caller("ada");
+  ASSERT_TRUE(subject.request("e1", submit{first_day + 2h, "bob"}));
+  subject.set_caller("bob");
   const auto waiter = subject.start_request("e1", await_verdict{}, {{}, 3h});
   subject.advance(2h - 1ms);
   EXPECT_TRUE(waiter.is_waiting());
   subject.advance(1ms);
   EXPECT_EQ(waiter.get().value(), verdict::expired);
   EXPECT_EQ(subject.request("e1", decide{verdict::approved}).error().message, "not_open");
+}
+
+TEST(approval_pattern, only_the_approver_decides) {
+  quorate::testing::durable_set subject{expenses, behavior()};
+  const submit lunch{first_day + 2h, "bob"};
+  for (const auto* submitter : {"", "bob"}) {
+    subject.set_caller(submitter);
+    EXPECT_EQ(subject.request("e1", lunch).error().message, "needs_two_people");
+  }
+  subject.set_caller("ada");
+  ASSERT_TRUE(subject.request("e1", lunch));
+  for (const auto* other : {"", "ada"}) {
+    subject.set_caller(other);
+    EXPECT_EQ(subject.request("e1", decide{verdict::approved}).error().message, "not_the_approver");
+  }
 }
 
 } // namespace

@@ -12,6 +12,7 @@
 #include <quorate/client.hpp>
 #include <quorate/durable/behavior.hpp>
 #include <quorate/durable/names.hpp>
+#include <quorate/durable/ports.hpp>
 #include <quorate/export.hpp>
 #include <quorate/result.hpp>
 #include <quorate/shards.hpp>
@@ -82,6 +83,8 @@ struct durable_options {
   /// The number of requests, and that of questions, that may wait for one entity. More fail with
   /// `overloaded`, as do requests while all waiting requests occupy `staged_bytes_max`.
   std::size_t waiters_max = 16'384;
+  /// The HTTP ports of other services that may call the set. Other requests get the status 403.
+  other_ports accepted_ports = other_ports::automatic;
 };
 
 /// Options of `durable_entities::request`.
@@ -104,6 +107,14 @@ struct request_options {
   /// has left, and may be called at any time, from any thread. A request that is held up in a queue
   /// then fails with `overloaded`; any other request continues.
   std::function<void(std::function<void()> cancel)> on_start{};
+  /// The handler's `self.caller()`: a name that this process has verified. The request fails with
+  /// `invalid_argument` if another caller has used its idempotency key. Without a name, it gets
+  /// any caller's stored reply.
+  std::string caller{};
+  std::string tracestate{}; ///< Accompanies a valid `traceparent`.
+  /// @cond
+  detail::port_request port{};
+  /// @endcond
 };
 
 /// A handler's answer to `durable_entities::request_json`.

@@ -57,6 +57,7 @@ struct job {
   /// cancelled it or timed out. The attempt keeps its claim: its result is a late reply, and an
   /// error ends the job. So stop by returning an error.
   std::function<bool()> is_cancelled = [] { return false; };
+  std::string tracestate{};
 };
 
 /// Options of `queue::add`.
@@ -71,6 +72,7 @@ struct job_options {
   /// The W3C trace context that the job's workers get. Assign the header's text; an invalid value
   /// is ignored. By default, the jobs of a durable entity have the context of their handler call.
   stored_traceparent traceparent{};
+  stored_tracestate tracestate{}; ///< Accompanies a valid `traceparent`.
 };
 
 /// A job in `queue::add_batch`.

@@ -1,5 +1,6 @@
 // W3C trace context (https://www.w3.org/TR/trace-context/). Requests, messages, questions and jobs
-// carry a `traceparent`, such as `00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01`.
+// carry a `traceparent`, such as `00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01`, and
+// with it a `tracestate`, such as `vendor=7`.
 //
 // Thread safety: values, and functions without shared state.
 #pragma once
@@ -7,6 +8,7 @@
 #include <quorate/export.hpp>
 #include <quorate/result.hpp>
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <cstddef>
@@ -18,6 +20,7 @@
 namespace quorate {
 
 inline constexpr std::size_t traceparent_size = 55;
+inline constexpr std::size_t tracestate_size_max = 512;
 
 /// Returns a header's value in the form of version 00, or an empty string if the value is invalid.
 inline std::string parse_traceparent(std::string_view header) {
@@ -40,6 +43,23 @@ inline std::string parse_traceparent(std::string_view header) {
   return "00" + std::string{header.substr(2, pattern.size() - 2)};
 }
 
+/// Returns the valid entries of a header's value, as many as fit into `tracestate_size_max`.
+inline std::string parse_tracestate(std::string_view header) {
+  std::string out;
+  while (!header.empty()) {
+    auto entry = header.substr(0, header.find(','));
+    header.remove_prefix(std::min(header.size(), entry.size() + 1));
+    entry.remove_prefix(std::min(entry.size(), entry.find_first_not_of(" \t")));
+    entry = entry.substr(0, entry.find_last_not_of(" \t") + 1);
+    const auto equals = entry.find('=');
+    if (equals != 0 && equals != std::string_view::npos && equals + 1 != entry.size()
+        && std::all_of(entry.begin(), entry.end(), [](char x) { return x >= ' ' && x <= '~'; })
+        && out.size() + (out.empty() ? 0 : 1) + entry.size() <= tracestate_size_max)
+      out.append(out.empty() ? "" : ",").append(entry);
+  }
+  return out;
+}
+
 /// Returns the 32 hex digits of the trace id, or nothing if `traceparent` is empty.
 inline std::string_view trace_id_of(std::string_view traceparent) noexcept {
   return traceparent.size() == traceparent_size ? traceparent.substr(3, 32) : std::string_view{};
@@ -54,12 +74,13 @@ inline std::string_view span_id_of(std::string_view traceparent) noexcept {
 /// invalid, starts a new, sampled trace.
 QUORATE_EXPORT std::string make_traceparent(std::string_view parent = {});
 
-/// A valid `traceparent`, or none. Unlike a string, it may be part of a `constexpr` value.
-class stored_traceparent {
+/// A header's valid value, or none. Unlike a string, it may be part of a `constexpr` value.
+template <std::size_t SizeMax, std::string (&Parse)(std::string_view)>
+class stored_trace_header {
 public:
-  /// An invalid value clears the context.
-  stored_traceparent& operator=(std::string_view header) {
-    size_ = parse_traceparent(header).copy(text_.data(), text_.size());
+  /// An invalid value clears the header.
+  stored_trace_header& operator=(std::string_view header) {
+    size_ = Parse(header).copy(text_.data(), text_.size());
     return *this;
   }
 
@@ -68,9 +89,12 @@ public:
   }
 
 private:
-  std::array<char, traceparent_size> text_{};
+  std::array<char, SizeMax> text_{};
   std::size_t size_ = 0;
 };
+
+using stored_traceparent = stored_trace_header<traceparent_size, parse_traceparent>;
+using stored_tracestate = stored_trace_header<tracestate_size_max, parse_tracestate>;
 
 /// The cause of a durable entity's handler call.
 enum class call_trigger : std::uint8_t { request, message, reply, reminder };
@@ -89,6 +113,8 @@ struct committed_call {
   std::chrono::nanoseconds duration{}; ///< Until the commit was confirmed.
   error failure{};                     ///< A refusal, the handler's error, or `handler_failed`.
   std::vector<std::string> log{};      ///< The lines of `durable_context::log`.
+  std::string tracestate{};
+  std::string caller{}; ///< See `durable_context::caller`.
 };
 
 } // namespace quorate

@@ -186,6 +186,7 @@ enum class mutant : std::uint8_t {
   durable_reminder_lost,
   durable_edit_overwritten,
   durable_read_unfenced,
+  durable_reply_shared,
   durable_suspects_run_together,
   durable_dead_letter_outlives_cancel,
   durable_unknown_type_uses_attempts,

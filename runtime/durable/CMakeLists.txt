@@ -1,6 +1,7 @@
 # Durable entities: loading, handler scheduling, group commit, reminders and inboxes.
 quorate_runtime_sources(
   agenda.cpp
+  callers.cpp
   crash_guard.cpp
   database/administration.cpp
   database/administration_adopt.cpp

@@ -51,6 +51,7 @@ struct task {
   std::uint64_t request_hash = 0;
   std::optional<std::size_t> type_index; ///< See `incoming_request`.
   std::string traceparent; ///< That of a request. A message has its own in its envelope.
+  caller_name caller;
   std::string inbox_key;
   std::uint64_t sent_ms = 0; ///< The wall time at which a message was sent; zero if it is unknown.
   revision stored_at{};      ///< The revision at which a message was stored.
@@ -216,7 +217,8 @@ inline error shard_not_owned_error() {
 /// Estimates the memory of a request, without its reply.
 inline std::size_t request_size(const activation& entity, const task& request) {
   return sizeof(task) + entity.location.second.size() + request.idempotency_key.size()
-         + request.content.message.size();
+         + request.content.message.size() + request.traceparent.size()
+         + (request.caller ? request.caller->size() : 0);
 }
 
 } // namespace quorate::durable

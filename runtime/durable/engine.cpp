@@ -145,6 +145,7 @@ bool engine::request(call_id call, std::string key, incoming_request content,
   added.request_hash = content.hash;
   added.type_index = content.type_index;
   added.traceparent = std::move(content.traceparent);
+  added.caller = std::move(content.caller);
   added.is_json = content.is_json;
   added.wait.id = content.waiter;
   mailboxes_.admit(entity, added);

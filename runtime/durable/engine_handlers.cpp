@@ -90,7 +90,7 @@ std::optional<invocation> engine::next_invocation() {
       const auto& next = entity->mailbox.front();
       auto envelope = takes_delivery ? next.content.open() : kv::envelope{};
       auto message = takes_delivery ? envelope.content : next.content.message;
-      auto traceparent = takes_delivery ? envelope.traceparent : next.traceparent;
+      const auto trace = takes_delivery ? envelope.traceparent : next.traceparent;
       if (entity->decoded != nullptr && !entity->decoded->is_of(entity->state))
         entity->decoded = nullptr;
       invocation out{entity->id,
@@ -105,11 +105,13 @@ std::optional<invocation> engine::next_invocation() {
                      writer_.next_unique_id(),
                      next.call,
                      view_questions(*entity),
-                     std::move(traceparent),
+                     parse_traceparent(trace),
                      next.origin == task::source::reminder,
                      entity->rows.view(),
                      std::move(entity->decoded),
-                     entity->reminders};
+                     entity->reminders,
+                     std::string{base::tracestate_in(trace)},
+                     next.caller.value_or("")};
       monitor_.on_started(out, next, now());
       return out;
     }
@@ -139,7 +141,8 @@ bool engine::prepare_request(activation& entity) {
     return fail(earlier.error());
   if (earlier->empty())
     return !waiters_.settle_request(entity);
-  const auto record = read_record<reply_record>(earlier->view());
+  auto reply = reply_for(next.caller, *earlier);
+  const auto record = reply ? read_record<reply_record>(reply->view()) : reply.error();
   if (!record)
     return fail(record.error());
   if (record->request_hash != next.request_hash && record->request_hash != 0
@@ -147,7 +150,7 @@ bool engine::prepare_request(activation& entity) {
     return fail(
       make_error(errc::invalid_argument,
                  "The idempotency key was already used for a different request to this entity."));
-  mailboxes_.set_reply(next, *earlier);
+  mailboxes_.set_reply(next, std::move(*reply));
   stage(entity, {});
   return false;
 }
@@ -242,9 +245,11 @@ void engine::finish_request(activation& entity, const handler_result& outcome,
                                        changes ? outcome.reply : failure.message}));
   auto staged = std::move(changes).value_or(change_set{});
   if (const auto& key = handled.idempotency_key; !key.empty() && !is_mistake) {
-    staged.writes.push_back(
-      {keys_.key(folder::reply, entity.location.second, key), handled.reply, true});
-    entity.lookups.at(key).reply = handled.reply;
+    auto stored = handled.reply;
+    if (binds_reply(handled.caller, options_.accepted_ports, feature_level_))
+      stored = bind_reply(handled.caller, stored);
+    staged.writes.push_back({keys_.key(folder::reply, entity.location.second, key), stored, true});
+    entity.lookups.at(key).reply = std::move(stored);
   }
   stage(entity, std::move(staged));
 }

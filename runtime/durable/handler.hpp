@@ -5,6 +5,7 @@
 #include "quorate/result.hpp"
 #include "quorate/trace.hpp"
 #include "messages/txn.hpp"
+#include "runtime/durable/callers.hpp"
 #include "runtime/durable/records.hpp"
 #include "runtime/durable/row_set.hpp"
 
@@ -36,6 +37,7 @@ struct incoming_request {
   std::uint64_t start_by_ms = UINT64_MAX; ///< The request fails with `overloaded` at this time.
   /// The caller maps errors to HTTP statuses, so an invalid action must not look like its mistake.
   bool is_json = false;
+  caller_name caller{};
 };
 
 /// An entity's reminders, which its running handler shares. Never null.
@@ -91,6 +93,8 @@ struct invocation {
   std::shared_ptr<const row_set> rows{};          ///< May be null.
   std::shared_ptr<const decoded_state> decoded{}; ///< Null, or decoded from `state`.
   shared_reminders reminders = share_reminders({});
+  std::string tracestate{}; ///< Unlike the other `traceparent` members, that above has none.
+  std::string caller{};
 };
 
 struct outgoing_message {

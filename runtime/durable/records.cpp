@@ -71,7 +71,7 @@ kv::envelope delivery::open() const {
     out.question_id = std::move(attributes->at(question_id_attribute));
     out.was_dead_lettered = !attributes->at(dead_lettered_attribute).empty();
     if (out.traceparent.empty())
-      out.traceparent = parse_traceparent(attributes->at(traceparent_attribute));
+      out.traceparent = base::read_trace_context(attributes->at(traceparent_attribute));
   }
   return out;
 }

@@ -8,10 +8,10 @@
 #pragma once
 
 #include "quorate/bytes.hpp"
-#include "quorate/trace.hpp"
 #include "messages/enum_bounds.hpp"
 #include "messages/inspect.hpp"
 #include "runtime/base/codec.hpp"
+#include "runtime/base/trace_context.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -112,7 +112,7 @@ inline std::optional<envelope> read_envelope(std::string_view bytes) {
     out->question_id = out->sender;
   }
   if (out->kind == envelope_kind::job_reply)
-    out->traceparent = parse_traceparent(std::exchange(out->layout, {}));
+    out->traceparent = base::read_trace_context(std::exchange(out->layout, {}));
   return std::move(*out);
 }
 

@@ -1,6 +1,7 @@
 #include "runtime/queues/queue_dispatcher.hpp"
 
 #include "runtime/base/mutants.hpp"
+#include "runtime/base/trace_context.hpp"
 #include "runtime/queues/check_timing.hpp"
 #include "runtime/queues/outcome_marks.hpp"
 #include "runtime/queues/recorded_results.hpp"
@@ -345,8 +346,11 @@ void queue_dispatcher::add_new_claims_to_reply(const kv::poll_request& request,
   }
   state_.index().sort_by_start_order(reply.jobs);
   if (is_traced)
-    for (const auto& each : reply.jobs)
-      reply.traceparents.emplace_back(state_.find_job(store, each.claim.name)->details.traceparent);
+    for (const auto& each : reply.jobs) {
+      const auto details = state_.find_job(store, each.claim.name)->details;
+      reply.traceparents.push_back(
+        base::pack_trace_context(details.traceparent, details.tracestate));
+    }
 }
 
 // -- observers ------------------------------------------------------------------------------------

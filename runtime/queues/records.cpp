@@ -89,8 +89,9 @@ failed_job_record parse_failed_job_record(std::string_view text) {
 
 std::string to_text(const job_details& details) {
   std::string worker{details.worker};
-  if (!details.traceparent.empty())
-    worker.append(1, '\0').append(details.traceparent);
+  for (const auto header : {details.tracestate, details.traceparent})
+    if (!header.empty())
+      worker.append(1, '\0').append(header);
   auto out = join_numbers(details.timeout_ms, details.crashes, details.last_failure_ms,
                           details.expires_ms, worker.size());
   out.append(worker).append(details.failure_cause);
@@ -110,6 +111,11 @@ job_details parse_job_details(std::string_view text) {
       end != std::string_view::npos && out.worker.size() - end == 1 + traceparent_size) {
     out.traceparent = out.worker.substr(end + 1);
     out.worker = out.worker.substr(0, end);
+    if (const auto name_end = out.worker.rfind('\0');
+        name_end != std::string_view::npos && out.worker.find('=', name_end) != out.worker.npos) {
+      out.tracestate = out.worker.substr(name_end + 1);
+      out.worker = out.worker.substr(0, name_end);
+    }
   }
   return out;
 }

@@ -44,8 +44,8 @@ std::string to_text(const failed_job_record& failed);
 failed_job_record parse_failed_job_record(std::string_view text);
 
 /// A job's timeout and failure information, encoded as `TIMEOUT CRASHES FAILED EXPIRES WORKER_BYTES
-/// WORKER CAUSE`, without a space after WORKER. A `traceparent` and a zero byte before it are
-/// appended to WORKER, where earlier releases ignore them.
+/// WORKER CAUSE`, without a space after WORKER. A `tracestate` and a `traceparent` are appended
+/// to WORKER, each after a zero byte, where earlier releases ignore them.
 ///
 /// Clients of release 0.3.0 leave the details behind when they delete a job. Details older than the
 /// job's key are therefore ignored, and the leader deletes them.
@@ -57,6 +57,7 @@ struct job_details {
   std::string_view worker;           ///< The worker of the last failure or crash.
   std::string_view failure_cause;
   std::string_view traceparent;
+  std::string_view tracestate;
 };
 
 std::string to_text(const job_details& details);

@@ -3,6 +3,7 @@
 #include "runtime/base/backoff.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
+#include "runtime/base/trace_context.hpp"
 #include "runtime/kv/key_names.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/queues/outcome_marks.hpp"
@@ -222,7 +223,9 @@ kv::txn_block add_job(const queue_keys& keys, std::string_view name, const job_r
   if (timeout_ms != 0 || !traceparent.empty()) {
     job_details details;
     details.timeout_ms = timeout_ms;
-    details.traceparent = traceparent;
+    const auto parent = parse_traceparent(traceparent);
+    details.traceparent = parent;
+    details.tracestate = base::tracestate_in(traceparent);
     out.then.push_back(put(keys.details_key(name), to_text(details)));
   }
   return out;

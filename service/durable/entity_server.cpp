@@ -15,7 +15,7 @@ namespace {
 constexpr std::size_t entity_connections_max = 16'384;
 /// The server reserves an eighth of its connections for short requests.
 constexpr std::size_t open_waits_max = entity_connections_max / 8 * 7;
-/// Only the service's authorizer, unknown paths and refused requests need a thread.
+/// Only the service's hooks, unknown paths and refused requests need a thread.
 constexpr platform::task_pool::limits entity_thread_limits{64, 32, entity_connections_max,
                                                            entity_connections_max};
 
@@ -48,17 +48,16 @@ web::response explain_unreadable_request(const json_call& call, const durable_en
 
 } // namespace
 
-entity_server::entity_server(json_api api, const client& store,
-                             const std::vector<const durable_entities*>& sets,
-                             entity_authorizer authorizer)
+entity_server::entity_server(json_api api, const client& store, const port_reach& sets,
+                             const access_hooks& hooks)
   : waits_(std::make_shared<open_waits>(
     open_waits_max, api.serving != nullptr ? &api.serving->open_waits : nullptr)),
-    directory_(store, sets),
-    router_(std::move(api), store, entity_thread_limits, std::move(authorizer)) {
-  for (const auto* set : sets)
+    directory_(store, sets, api.log),
+    router_(std::move(api), store, entity_thread_limits, hooks) {
+  for (const auto* set : sets.hosted)
     for (const auto& each : set->exposed_messages())
-      router_.add(route_to(*set, each.name, each.is_stream));
-  router_.add(json_route::openapi(openapi_document(sets)));
+      router_.add(route_to({set, true}, each.name, each.is_stream));
+  router_.add(json_route::openapi(openapi_document(sets.hosted, static_cast<bool>(hooks))));
   json_route unknown;
   unknown.accepts = json_route::method::any;
   unknown.runs = json_route::execution::blocking;
@@ -67,11 +66,12 @@ entity_server::entity_server(json_api api, const client& store,
 }
 
 result<std::unique_ptr<entity_server>> entity_server::start(
-  json_port_options port, const client& store, const std::vector<const durable_entities*>& sets,
-  entity_authorizer authorizer, const std::map<std::string, web::response>& pages) {
+  json_port_options port, const client& store, const port_reach& sets, const access_hooks& hooks,
+  const std::map<std::string, web::response>& pages) {
   const platform::signal_blocker held;
-  auto out = std::make_unique<entity_server>(make_json_api("entities", repetition::needs_key, port),
-                                             store, sets, std::move(authorizer));
+  auto api = make_json_api("entities", repetition::needs_key, port);
+  api.has_streams = true;
+  auto out = std::make_unique<entity_server>(std::move(api), store, sets, hooks);
   for (const auto& [path, page] : pages)
     out->router_.add(json_route::document(path, page.content_type, page.body));
   if (const auto listening = out->port_.listen(std::move(port), out->router_,
@@ -81,12 +81,11 @@ result<std::unique_ptr<entity_server>> entity_server::start(
   return out;
 }
 
-json_route entity_server::route_to(const durable_entities& set, const std::string& message,
-                                   bool is_stream) {
-  auto out = json_route::of_entities(set.name(), message);
+json_route entity_server::route_to(served_set set, const std::string& message, bool is_stream) {
+  auto out = json_route::of_entities(set.entities->name(), message);
   if (is_stream)
     out.accepts = json_route::method::post_or_stream;
-  out.handle = [this, &set, message](const json_call_ptr& call) {
+  out.handle = [this, set, message](const json_call_ptr& call) {
     if (call->request().method == "GET")
       event_stream::start(router_, set, *waits_, call);
     else
@@ -95,18 +94,18 @@ json_route entity_server::route_to(const durable_entities& set, const std::strin
   return out;
 }
 
-void entity_server::send(const json_call_ptr& call, const durable_entities& set,
-                         const std::string& message) {
+void entity_server::send(const json_call_ptr& call, served_set set, const std::string& message) {
   const auto& request = call->request();
-  const auto preferred = preferred_wait(request.field("Prefer"));
+  const auto preferred = read_preferences(request.joined_field("Prefer"));
   const auto wait = std::make_shared<wait_state>();
-  request_options options{std::string{request.field("Idempotency-Key")},
-                          preferred.value_or(std::chrono::seconds{0}), call->traceparent()};
+  auto options = set.options_for(*call);
+  options.idempotency_key = request.field("Idempotency-Key");
+  options.timeout = preferred.timeout.value_or(std::chrono::seconds{0});
   options.on_start = [&call](std::function<void()> cancel) {
     call->exchange()->on_disconnect(std::move(cancel));
   };
   options.on_wait = [waits = waits_, call, wait, preferred](std::function<void()> stop_waiting) {
-    if (preferred && preferred->count() == 0)
+    if (preferred.timeout == std::chrono::seconds{0})
       return stop_waiting();
     wait->slot = waits->open(*call->exchange());
     wait->is_refused = wait->slot == nullptr;
@@ -115,17 +114,21 @@ void entity_server::send(const json_call_ptr& call, const durable_entities& set,
     call->exchange()->discard_request_body();
     wait->slot->on_wait(std::move(stop_waiting));
   };
-  set.request_json(call->key, message, request.body, options,
-                   [this, gate = router_.gate(), call, &set, wait](result<json_reply> reply) {
-                     if (reply && reply->failure.code != errc::none)
-                       return call->respond(handler_error_response(reply->failure));
-                     if (reply)
-                       return call->respond_with(std::move(reply->json) + '\n');
-                     const auto failure = wait->is_refused ? too_many_waits_error() : reply.error();
-                     if (failure.code != errc::malformed && failure.code != errc::invalid_argument)
-                       return call->respond_with(failure);
-                     gate->pass([&] { explain_failure(call, set, failure); });
-                   });
+  auto on_reply = [this, gate = router_.gate(), call, set, wait,
+                   preferred](result<json_reply> reply) {
+    if (reply && reply->failure.code != errc::none)
+      return call->respond(handler_error_response(reply->failure));
+    if (reply)
+      return call->respond_with(std::move(reply->json) + '\n');
+    const auto failure = wait->is_refused ? too_many_waits_error() : reply.error();
+    if (failure.code == errc::malformed || failure.code == errc::invalid_argument)
+      return gate->pass([&] { explain_failure(call, *set.entities, failure); });
+    auto response = failure_response(failure, repetition::needs_key);
+    if (failure.code == errc::not_ready)
+      response.status = preferred.timeout_status;
+    call->respond(std::move(response));
+  };
+  set.entities->request_json(call->key, message, request.body, options, std::move(on_reply));
 }
 
 void entity_server::explain_failure(const json_call_ptr& call, const durable_entities& set,
@@ -144,16 +147,16 @@ void entity_server::discover_route(const json_call_ptr& call) {
       || std::count(path.begin(), path.end(), '/') < 3)
     return call->respond(unknown_route_response());
   const auto set = directory_.find(std::string_view{path}.substr(0, key_end - 1));
-  if (set && *set == nullptr)
+  if (set && set->entities == nullptr)
     return call->respond(unknown_route_response());
   const auto message = path.substr(key_end + 1);
-  const auto exposure = set ? (*set)->find_exposure(message) : set.error();
+  const auto exposure = set ? set->entities->find_exposure(message) : set.error();
   if (!exposure)
     return call->respond(unavailable_response(exposure.error()));
   const bool is_stream = *exposure == message_exposure::stream;
   if (*exposure == message_exposure::none || (is_get && !is_stream))
     return call->respond(unknown_route_response());
-  auto route = route_to(**set, message, is_stream);
+  auto route = route_to(*set, message, is_stream);
   if (*exposure != message_exposure::unknown)
     router_.add(route);
   else

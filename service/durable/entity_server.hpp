@@ -21,15 +21,14 @@ namespace quorate::service {
 /// Thread safety: `address` may be called from any thread.
 class entity_server {
 public:
-  /// Serves the exposed messages of all sets. `sets` are this process's hosts, which must outlive
-  /// the server. Also serves `pages` at their paths. `store` must be a client obtained from a node.
-  /// Errors: `invalid_argument`, `address_unusable`, `tls_unusable`.
+  /// Serves the exposed messages of the sets, and `pages` at their paths. `store` must be a client
+  /// obtained from a node. Errors: `invalid_argument`, `address_unusable`, `tls_unusable`.
   static result<std::unique_ptr<entity_server>> start(
-    json_port_options port, const client& store, const std::vector<const durable_entities*>& sets,
-    entity_authorizer authorizer = {}, const std::map<std::string, web::response>& pages = {});
+    json_port_options port, const client& store, const port_reach& sets,
+    const access_hooks& hooks = {}, const std::map<std::string, web::response>& pages = {});
 
-  entity_server(json_api api, const client& store, const std::vector<const durable_entities*>& sets,
-                entity_authorizer authorizer);
+  entity_server(json_api api, const client& store, const port_reach& sets,
+                const access_hooks& hooks);
   entity_server(const entity_server&) = delete;
   entity_server& operator=(const entity_server&) = delete;
   /// Ends all waits, stops listening, and waits for the responses to the requests in progress.
@@ -46,8 +45,8 @@ public:
   }
 
 private:
-  json_route route_to(const durable_entities& set, const std::string& message, bool is_stream);
-  void send(const json_call_ptr& call, const durable_entities& set, const std::string& message);
+  json_route route_to(served_set set, const std::string& message, bool is_stream);
+  void send(const json_call_ptr& call, served_set set, const std::string& message);
   void explain_failure(const json_call_ptr& call, const durable_entities& set,
                        const error& failure);
   void discover_route(const json_call_ptr& call);

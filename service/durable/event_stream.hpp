@@ -7,13 +7,11 @@
 // Thread safety: the steps of a stream run on different threads, but one at a time.
 #pragma once
 
+#include "service/durable/event_text.hpp"
 #include "service/durable/open_waits.hpp"
+#include "service/durable/served_set.hpp"
 #include "service/json_api/json_router.hpp"
 
-#include <quorate/durable.hpp>
-
-#include <cstdint>
-#include <functional>
 #include <memory>
 #include <string>
 
@@ -22,26 +20,25 @@ namespace quorate::service {
 class event_stream : public std::enable_shared_from_this<event_stream> {
 public:
   /// Serves an authorized GET. `router` and `set` must live until the router's gate has closed.
-  static void start(json_router& router, const durable_entities& set, open_waits& waits,
+  static void start(json_router& router, served_set set, open_waits& waits,
                     const json_call_ptr& call);
 
-  event_stream(json_router& router, const durable_entities& set, json_call_ptr call,
-               std::shared_ptr<open_waits::slot> slot, std::uint64_t cursor);
+  event_stream(json_router& router, served_set set, json_call_ptr call,
+               std::shared_ptr<open_waits::slot> slot, stream_start start);
 
 private:
   void read();
   void on_reply(const result<json_reply>& reply);
   void begin();
-  void send(std::string text, std::function<void()> then);
-  void send_last(const std::string& event, const std::string& data);
+  void send(std::string text);
   void fail(web::response failure);
 
   json_router& router_;
   const std::shared_ptr<callback_gate> gate_;
-  const durable_entities& set_;
+  const served_set set_;
   const json_call_ptr call_;
   const std::shared_ptr<open_waits::slot> slot_;
-  std::uint64_t cursor_;
+  stream_start position_;
 };
 
 } // namespace quorate::service

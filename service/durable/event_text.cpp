@@ -11,21 +11,11 @@ namespace quorate::service {
 
 namespace {
 
+using web::take_until;
+using web::without_blanks_and_quotes;
+
 /// Below the read timeouts of common proxies.
 constexpr std::uint64_t preferred_wait_seconds_max = 60;
-
-/// Removes the text up to the first separator from `rest`, and returns it.
-std::string_view take_until(std::string_view& rest, char separator) {
-  const auto out = rest.substr(0, rest.find(separator));
-  rest.remove_prefix(std::min(rest.size(), out.size() + 1));
-  return out;
-}
-
-std::string_view without_blanks_and_quotes(std::string_view text) {
-  constexpr std::string_view ignored = " \t\"";
-  text.remove_prefix(std::min(text.size(), text.find_first_not_of(ignored)));
-  return text.substr(0, text.find_last_not_of(ignored) + 1);
-}
 
 std::optional<std::uint64_t> whole_number_in(std::string_view text) {
   text = without_blanks_and_quotes(text);
@@ -37,27 +27,38 @@ std::optional<std::uint64_t> whole_number_in(std::string_view text) {
 
 } // namespace
 
-std::optional<std::chrono::seconds> preferred_wait(std::string_view header) {
+wait_preferences read_preferences(std::string_view header) {
+  wait_preferences out;
   while (!header.empty()) {
     auto preference = take_until(header, ',');
     preference = take_until(preference, ';');
     const auto name = without_blanks_and_quotes(take_until(preference, '='));
-    if (const auto seconds = whole_number_in(preference);
-        seconds && web::equals_ignoring_case(name, "wait"))
-      return std::chrono::seconds{std::min(*seconds, preferred_wait_seconds_max)};
+    const auto number = whole_number_in(preference);
+    if (number && !out.timeout && web::equals_ignoring_case(name, "wait"))
+      out.timeout = std::chrono::seconds{std::min(*number, preferred_wait_seconds_max)};
+    else if (number == 412U && web::equals_ignoring_case(name, "timeout-status"))
+      out.timeout_status = 412;
   }
-  return std::nullopt;
+  return out;
 }
 
-result<std::uint64_t> first_cursor(std::string_view last_event_id, std::string_view query) {
-  auto text = last_event_id;
-  while (text.empty() && !query.empty())
-    if (auto parameter = take_until(query, '&'); take_until(parameter, '=') == "cursor")
-      text = parameter;
-  if (const auto cursor = text.empty() ? 0 : whole_number_in(text))
-    return *cursor;
-  return make_error(errc::invalid_argument,
-                    "Last-Event-ID, or the parameter 'cursor', must be the id of an event.");
+result<stream_start> read_stream_start(std::string_view last_event_id, std::string_view query) {
+  stream_start out;
+  std::string resumed{last_event_id};
+  std::string first;
+  for (auto& [name, value] : web::parse_query(query))
+    if (name != "cursor" && name != "lastEventId")
+      out.fields.emplace_back(std::move(name), std::move(value));
+    else if (auto& text = name == "cursor" ? first : resumed; text.empty())
+      text = std::move(value);
+  const auto& text = resumed.empty() ? first : resumed;
+  const auto cursor = text.empty() ? 0 : whole_number_in(text);
+  if (!cursor)
+    return make_error(
+      errc::invalid_argument,
+      "Last-Event-ID, or the parameter 'lastEventId' or 'cursor', must be the id of an event.");
+  out.cursor = *cursor;
+  return out;
 }
 
 result<event_batch> to_events(std::string_view json, std::uint64_t cursor) {

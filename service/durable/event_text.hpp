@@ -3,6 +3,8 @@
 // Thread safety: functions without shared state.
 #pragma once
 
+#include "web/query.hpp"
+
 #include <quorate/result.hpp>
 
 #include <chrono>
@@ -13,13 +15,23 @@
 
 namespace quorate::service {
 
-/// Returns the preference `wait` of a header `Prefer` (RFC 7240), up to a minute. An invalid
-/// preference is ignored.
-std::optional<std::chrono::seconds> preferred_wait(std::string_view header);
+struct wait_preferences {
+  std::optional<std::chrono::seconds> timeout; ///< From `wait`, up to a minute.
+  /// From `timeout-status=412`. Browsers repeat a request that gets 408.
+  int timeout_status = 408;
+};
 
-/// Returns where a stream starts: at the header `Last-Event-ID`, or else at the parameter `cursor`
-/// of the query, or else at zero. Errors: `invalid_argument`.
-result<std::uint64_t> first_cursor(std::string_view last_event_id, std::string_view query);
+/// Reads a header `Prefer` (RFC 7240). An invalid preference is ignored.
+wait_preferences read_preferences(std::string_view header);
+
+struct stream_start {
+  std::uint64_t cursor = 0;
+  web::query_parameters fields; ///< The query without the cursor.
+};
+
+/// A stream starts at the header `Last-Event-ID`, or else at the parameter `lastEventId`, which
+/// polyfills send, or else at the parameter `cursor`, or else at zero. Errors: `invalid_argument`.
+result<stream_start> read_stream_start(std::string_view last_event_id, std::string_view query);
 
 struct event_batch {
   std::string text; ///< Empty if there is no event.

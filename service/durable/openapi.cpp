@@ -22,8 +22,8 @@ constexpr const char* entity_parameters = R"({
     "description": "Requests to one entity with this key take effect once."
   },
   "prefer": {
-    "name": "Prefer", "in": "header", "schema": {"type": "string", "example": "wait=30"},
-    "description": "How many seconds the request may wait for a change of the entity, up to 60. It then gets status 408."
+    "name": "Prefer", "in": "header", "schema": {"type": "string", "example": "wait=30, timeout-status=412"},
+    "description": "How many seconds the request may wait for a change of the entity, up to 60. It then gets the status 408, which browsers repeat, or with timeout-status=412 that status."
   }
 })";
 
@@ -70,13 +70,28 @@ void add_schemas(json& schemas, const std::string& id, const exposed_message& me
   schemas[id + "_reply"] = parse_schema(message.reply_reference, prefix);
 }
 
+/// A list repeats its parameter, and an object is JSON text.
+json make_query_parameter(const std::string& name, const json& schema) {
+  json out{{"name", name}, {"in", "query"}};
+  if (schema.value("type", "object") == "object")
+    out["content"]["application/json"]["schema"] = schema;
+  else
+    out["schema"] = schema;
+  return out;
+}
+
 /// Returns the GET of a stream, whose POST is the operation `id`.
-json make_stream_operation(const std::string& id) {
+json make_stream_operation(const std::string& id, const exposed_message& message) {
   auto out = make_openapi_operation(id, "Server-sent events. Each pair of " + id
                                           + "_reply is an event's id and its data.");
   out["operationId"] = id + ".stream"; // No other id has a dot.
   out.erase("requestBody");
   out["parameters"] = json::parse(stream_parameters);
+  const auto schema = json::parse(message.request_schema);
+  const auto fields = schema.value("properties", json::object());
+  for (const auto& field : fields.items())
+    if (field.key() != "cursor")
+      out["parameters"].push_back(make_query_parameter(field.key(), field.value()));
   out["responses"]["200"]["content"] = {{"text/event-stream", {{"schema", {{"type", "string"}}}}}};
   out["responses"]["204"] = {{"description", "The stream has ended."}};
   return out;
@@ -84,8 +99,12 @@ json make_stream_operation(const std::string& id) {
 
 } // namespace
 
-std::string openapi_document(const std::vector<const durable_entities*>& sets) {
+std::string openapi_document(const std::vector<const durable_entities*>& sets, bool has_hooks) {
   auto out = make_openapi_frame("Durable entities");
+  if (has_hooks) { // The scheme is unknown, but the port's status 401 names this scheme.
+    out["security"] = json::parse(R"([{}, {"token": []}])");
+    out["components"]["securitySchemes"] = {{"token", {{"type", "http"}, {"scheme", "bearer"}}}};
+  }
   out["components"]["parameters"] = json::parse(entity_parameters);
   std::map<std::string, exposed_message> by_id;
   for (const auto* set : sets)
@@ -99,7 +118,7 @@ std::string openapi_document(const std::vector<const durable_entities*>& sets) {
                                 + to_path_segment(message.name)];
       path["post"] = std::move(operation);
       if (message.is_stream)
-        path["get"] = make_stream_operation(id);
+        path["get"] = make_stream_operation(id, message);
       for (const auto* reserved : {"_request", "_reply"})
         out["components"]["schemas"][id + reserved] = nullptr;
     }

@@ -6,31 +6,51 @@
 
 namespace quorate::service {
 
-set_directory::set_directory(client store, const std::vector<const durable_entities*>& local)
-  : store_(std::move(store)) {
-  for (const auto* set : local)
-    sets_.emplace(set->name(), set);
+set_directory::set_directory(client store, port_reach reach, service_log* log)
+  : store_(std::move(store)),
+    serves_all_(!reach.others),
+    log_(log) {
+  for (const auto* set : reach.hosted)
+    sets_.emplace(set->name(), served_set{set, true});
+  for (const auto& name : std::move(reach.others).value_or(std::set<std::string>{}))
+    sets_.emplace(name, served_set{});
 }
 
-result<const durable_entities*> set_directory::find(std::string_view path) {
+result<served_set> set_directory::find(std::string_view path) {
   const auto asked_at = std::chrono::steady_clock::now();
   const std::lock_guard guard{mutex_};
   auto found = find_name(path);
+  const bool needs_listing = found == sets_.end() ? serves_all_
+                                                  : found->second.entities == nullptr
+                                                      && existing_.count(found->first) == 0;
   // Concurrent requests share a listing that has started after them.
-  if (found == sets_.end() && names_read_at_ < asked_at) {
+  if (needs_listing && names_read_at_ < asked_at) {
     if (const auto refreshed = refresh_names(); !refreshed)
       return refreshed.error();
     found = find_name(path);
   }
   if (found == sets_.end())
-    return static_cast<const durable_entities*>(nullptr);
-  if (found->second == nullptr) {
-    auto connected = durable_entities::connect(store_, found->first);
-    if (!connected)
+    return served_set{};
+  if (found->second.entities == nullptr)
+    if (const auto connected = connect(found->first, found->second); !connected)
       return connected.error();
-    found->second = &connected_.emplace_back(std::move(*connected));
-  }
   return found->second;
+}
+
+/// Connecting to a set that has never had a host would create that set.
+result<void> set_directory::connect(const std::string& name, served_set& set) {
+  if (existing_.count(name) == 0)
+    return make_error(errc::unreachable, "No process has hosted the set '" + name + "' yet.");
+  auto connected = durable_entities::connect(store_, name);
+  if (!connected)
+    return connected.error();
+  set.entities = &connected_.emplace_back(std::move(*connected));
+  if (serves_all_ && log_ != nullptr)
+    log_->setting(
+      "serve_sets",
+      "The entities' port serves the set '" + name
+        + "' of another service. Name the sets that it may serve with durable_service::serve_sets.");
+  return {};
 }
 
 set_directory::set_map::iterator set_directory::find_name(std::string_view path) {
@@ -47,8 +67,10 @@ result<void> set_directory::refresh_names() {
   const auto names = list_durable_set_names(store_);
   if (!names)
     return names.error();
-  for (const auto& name : *names)
-    sets_.emplace(name, nullptr);
+  existing_.insert(names->begin(), names->end());
+  if (serves_all_)
+    for (const auto& name : *names)
+      sets_.emplace(name, served_set{});
   names_read_at_ = started_at;
   return {};
 }

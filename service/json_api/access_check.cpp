@@ -37,7 +37,7 @@ void access_check::authorize(const web::exchange_ptr& exchange, const std::strin
                              decision_callback done) {
   auto user = authorizer_.presumed_identity(exchange->request());
   if (set.empty() ? user.by == proof::trusted : auth_.has_admitted_calls(user, set))
-    return done(std::move(user));
+    return done(std::move(user), {});
   if (!set.empty() || user.by == proof::invalid) // The audit log would record a false denial.
     return log_in(exchange, set, done);
   auth_.admit(user, clearance::any_user, read_level::local,
@@ -45,7 +45,7 @@ void access_check::authorize(const web::exchange_ptr& exchange, const std::strin
                done = std::move(done)](const result<access_status>& admitted) {
                 resume_request(*exchange, gate,
                                [this, exchange, user, done, is_admitted = admitted.has_value()] {
-                                 is_admitted ? done(user) : log_in(exchange, {}, done);
+                                 is_admitted ? done(user, {}) : log_in(exchange, {}, done);
                                });
               });
 }
@@ -57,21 +57,22 @@ void access_check::log_in(const web::exchange_ptr& exchange, const std::string& 
                      deadline = std::chrono::steady_clock::now() + login_wait_max] {
     if (auto presumed = authorizer_.presumed_identity(exchange->request());
         auth_.has_admitted_calls(presumed, set))
-      return done(std::move(presumed));
+      return done(std::move(presumed), {});
     auto user = std::chrono::steady_clock::now() > deadline
                   ? login_overload_error()
                   : authorizer_.authorize(exchange->request(), clearance::any_user);
-    if (!user || set.empty())
-      return done(std::move(user));
+    if (!user)
+      return done({proof::invalid}, user.error());
+    if (set.empty())
+      return done(std::move(*user), {});
     auth_.admit_calls(
       *user, set, [gate = gate_, exchange, user, done](const result<void>& permitted) {
-        resume_request(*exchange, gate,
-                       [done, permitted, user] { done(permitted ? user : permitted.error()); });
+        resume_request(*exchange, gate, [done, permitted, user] { done(*user, permitted); });
       });
   };
   const auto lane = web::claimed_user(request) + '/' + request.from.name;
   if (!logins_.run(lane, [gate = gate_, task] { gate->pass(task); }))
-    done(login_overload_error());
+    done({proof::invalid}, login_overload_error());
 }
 
 } // namespace quorate::service

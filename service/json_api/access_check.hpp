@@ -18,13 +18,13 @@ namespace quorate::service {
 /// Thread safety: `authorize` may be called from any thread, and doesn't block.
 class access_check {
 public:
-  using decision_callback = std::function<void(result<principal>)>;
+  using decision_callback = std::function<void(principal, const result<void>& permitted)>;
 
   /// `store` must be a client obtained from a node. `gate` must be closed before the destructor.
   access_check(const client& store, std::shared_ptr<callback_gate> gate);
 
-  /// Calls `done` with the user or the denial, unless the gate has closed. With an empty `set`, any
-  /// user is admitted, and the store authorizes each operation.
+  /// Calls `done` with the user, if that is verified, and the decision, unless the gate has closed.
+  /// With an empty `set`, any user is admitted, and the store authorizes each operation.
   void authorize(const web::exchange_ptr& exchange, const std::string& set, decision_callback done);
 
 private:

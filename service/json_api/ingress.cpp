@@ -15,10 +15,16 @@ bool is_listed_name(const std::vector<std::string>& names, std::string_view name
                      [name](const std::string& x) { return web::equals_ignoring_case(x, name); });
 }
 
+/// A browser omits the default port.
+bool is_listed_origin(const ingress_rules& rules, std::string_view origin) {
+  const auto* default_port = web::starts_with_ignoring_case(origin, "https:") ? ":443" : ":80";
+  return is_listed_name(rules.allowed_origins, origin)
+         || is_listed_name(rules.allowed_origins, std::string{origin} + default_port);
+}
+
 bool is_allowed_origin(const ingress_rules& rules, std::string_view origin) {
   return !origin.empty()
-         && (is_listed_name(rules.allowed_origins, origin)
-             || is_listed_name(rules.allowed_origins, "*"));
+         && (is_listed_origin(rules, origin) || is_listed_name(rules.allowed_origins, "*"));
 }
 
 bool is_same_origin(const web::request& request) {
@@ -37,6 +43,15 @@ bool is_trusted_host(const ingress_rules& rules, const web::request& request) {
   return host.substr(0, 1) == "[" || name == "localhost"
          || is_listed_name(rules.allowed_hosts, name)
          || (!name.empty() && name.find_first_not_of("0123456789.") == name.npos);
+}
+
+std::optional<web::response> check_host_header(const web::request& request) {
+  const auto count = std::count_if(request.fields.begin(), request.fields.end(), [](const auto& x) {
+    return web::equals_ignoring_case(x.first, "Host");
+  });
+  if (count == 1 || (count == 0 && request.is_http_1_0))
+    return std::nullopt;
+  return protocol_error_response(400, "A request needs exactly one Host header.");
 }
 
 std::optional<web::response> check_ingress(const ingress_rules& rules,
@@ -70,7 +85,7 @@ void add_cors_headers(const ingress_rules& rules, const web::request& request,
   if (!is_allowed_origin(rules, origin))
     return;
   // A page that only `*` allows must not use the browser's stored credentials.
-  const bool is_named = is_listed_name(rules.allowed_origins, origin);
+  const bool is_named = is_listed_origin(rules, origin);
   fields.emplace_back("Access-Control-Allow-Origin", is_named ? origin : "*");
   if (is_named)
     fields.emplace_back("Access-Control-Allow-Credentials", "true");

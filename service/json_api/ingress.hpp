@@ -22,6 +22,9 @@ struct ingress_rules {
 /// rebinding).
 bool is_trusted_host(const ingress_rules& rules, const web::request& request);
 
+/// Returns the refusal of a request whose `Host` is missing or repeated (RFC 9112).
+std::optional<web::response> check_host_header(const web::request& request);
+
 /// Returns the refusal of a request that the lists exclude, or the response to a CORS preflight.
 std::optional<web::response> check_ingress(const ingress_rules& rules, const web::request& request);
 

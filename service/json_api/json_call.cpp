@@ -29,17 +29,47 @@ json_route json_route::openapi(std::string text) {
   return document("/openapi.json", "application/json", std::move(text));
 }
 
+bool json_api::is_event_source(const web::request& request) const {
+  return has_streams && request.method == "GET"
+         && request.field("Accept").find(event_stream_type) != std::string_view::npos;
+}
+
+void json_api::add_headers(const web::request& request, web::response& response) const {
+  if (is_same_origin_only)
+    response.fields.emplace_back("Cache-Control", "no-store");
+  else if (serving != nullptr)
+    gate->pass([&] { add_cors_headers(serving->ingress, request, response); });
+}
+
+void json_api::record(const served_request& served, const json_route* route) const {
+  gate->pass([&] {
+    if (serving == nullptr)
+      return;
+    static const json_route none;
+    const auto& labels = route != nullptr ? *route : none;
+    serving->requests.add(name, labels.set, labels.message, served.status, served.duration);
+    if (serving->has_access_log && log != nullptr)
+      log->served(served);
+  });
+}
+
 json_call::json_call(std::shared_ptr<const json_api> api, web::exchange_ptr exchange)
   : api_(std::move(api)),
     exchange_(std::move(exchange)),
     traceparent_(parse_traceparent(request().field("traceparent"))) {
-  if (traceparent_.empty() && api_->serving != nullptr && api_->serving->has_access_log)
+  if (!traceparent_.empty())
+    tracestate_ = parse_tracestate(request().joined_field("tracestate"));
+  else if (api_->serving != nullptr && api_->serving->has_access_log)
     traceparent_ = make_traceparent();
 }
 
 json_call::~json_call() {
-  if (!has_responded_)
-    respond(protocol_error_response(500, "The request was abandoned.", api_->retry_rule));
+  if (has_responded_)
+    return;
+  if (is_streaming_) // The client has left, or the port stops.
+    end_stream({});
+  else
+    respond_as_event(protocol_error_response(500, "The request was abandoned.", api_->retry_rule));
 }
 
 void json_call::respond_with(result<std::string> body) {
@@ -48,41 +78,56 @@ void json_call::respond_with(result<std::string> body) {
 }
 
 void json_call::respond(web::response response) {
-  has_responded_ = true;
+  if (response.status >= 503)
+    return respond_as_event(std::move(response));
+  record(response);
+  is_streaming_ ? end_stream({}) : send_whole(std::move(response));
+}
+
+void json_call::respond_as_event(web::response failure) {
+  record(failure);
   if (is_streaming_)
-    return exchange_->end_stream();
+    return end_stream(failure_event(failure));
+  send_whole(api_->is_event_source(request()) ? event_stream_head(failure_event(failure))
+                                              : std::move(failure));
+}
+
+void json_call::send_whole(web::response response) {
+  has_responded_ = true;
   complete_head(response);
   exchange_->respond(std::move(response));
 }
 
-void json_call::begin_stream(web::response head) {
+void json_call::begin_stream() {
+  // A comment keeps proxies and polyfills from closing an idle stream.
+  constexpr web::heartbeat comment{":\n\n", std::chrono::seconds{15}};
+  auto head = event_stream_head();
+  record(head);
   is_streaming_ = true;
   complete_head(head);
-  exchange_->begin_stream(std::move(head));
+  exchange_->begin_stream(std::move(head), comment);
 }
 
-/// Adds the common headers, counts the response, and writes the access log.
-void json_call::complete_head(web::response& response) {
+void json_call::end_stream(std::string last) {
+  has_responded_ = true;
+  exchange_->send_chunk(std::move(last), {});
+  exchange_->end_stream();
+}
+
+void json_call::complete_head(web::response& response) const {
   if (!traceparent_.empty())
     response.fields.emplace_back("traceresponse", traceparent_);
-  if (api_->is_same_origin_only)
-    response.fields.emplace_back("Cache-Control", "no-store");
-  api_->gate->pass([&] {
-    auto* serving = api_->serving;
-    if (serving == nullptr)
-      return;
-    const auto& http = request();
-    if (!api_->is_same_origin_only)
-      add_cors_headers(serving->ingress, http, response);
-    static const json_route none;
-    const auto& labels = route != nullptr ? *route : none;
-    const auto took = std::chrono::duration_cast<std::chrono::microseconds>(age());
-    serving->requests.add(api_->name, labels.set, labels.message, response.status, took);
-    if (serving->has_access_log && api_->log != nullptr)
-      api_->log->served({api_->name, http.method, http.path, response.status, took,
-                         response.body.size(), user.user, http.client_host,
-                         http.field("X-Forwarded-For"), traceparent_});
-  });
+  api_->add_headers(request(), response);
+}
+
+/// The age of a stream isn't a latency, so its failure has no duration.
+void json_call::record(const web::response& response) const {
+  const auto& http = request();
+  const auto took = is_streaming_ ? std::chrono::microseconds{}
+                                  : std::chrono::duration_cast<std::chrono::microseconds>(age());
+  api_->record({api_->name, http.method, http.path, response.status, took, response.body.size(),
+                caller, http.client_host, http.field("X-Forwarded-For"), traceparent_},
+               route.get());
 }
 
 } // namespace quorate::service

@@ -60,10 +60,17 @@ struct json_api {
   service_log* log = nullptr;
   /// Closes when the router stops.
   std::shared_ptr<callback_gate> gate = std::make_shared<callback_gate>();
+  bool has_streams = false;
+
+  bool is_event_source(const web::request& request) const;
+  /// Adds the headers for browsers.
+  void add_headers(const web::request& request, web::response& response) const;
+  /// Counts a response, and writes the access log. `route` may be null.
+  void record(const served_request& served, const json_route* route) const;
 };
 
 /// Respond once. A call that is destroyed without a response gets status 500. After `begin_stream`,
-/// any response only ends the stream.
+/// a response ends the stream.
 ///
 /// Thread safety: one thread at a time may use a call, which may outlive its router.
 class json_call {
@@ -83,17 +90,26 @@ public:
   const std::string& traceparent() const noexcept {
     return traceparent_;
   }
+  const std::string& tracestate() const noexcept {
+    return tracestate_;
+  }
   std::chrono::steady_clock::duration age() const {
     return std::chrono::steady_clock::now() - start_;
   }
 
-  /// Sends the response, counts it, and writes the access log.
+  /// Sends the response, counts it, and writes the access log. A status from 503 on is temporary,
+  /// and is passed to `respond_as_event`.
   void respond(web::response response);
+  /// Like `respond`, but a stream or an `EventSource` gets the error as the event `failure`,
+  /// because an `EventSource` stops reconnecting after any status but 200.
+  void respond_as_event(web::response failure);
   /// Responds with JSON text and status 200, or with the error.
   void respond_with(result<std::string> body);
 
-  /// Like `respond`, for the head and the first chunk of a stream.
-  void begin_stream(web::response head);
+  /// Like `respond`, for the head of server-sent events.
+  void begin_stream();
+  /// Sends the last text of a stream that hasn't failed.
+  void end_stream(std::string last);
   bool is_streaming() const noexcept {
     return is_streaming_;
   }
@@ -102,16 +118,21 @@ public:
   std::shared_ptr<const json_route> route;
   std::string key; ///< The entity's key.
   principal user{proof::invalid};
-  /// When the service's authorizer has last admitted the call.
+  std::string caller; ///< The verified name, from the service's hook or of the `user`.
+  bool has_credentials = false;
+  /// When the service's hooks have last admitted the call.
   std::optional<std::chrono::steady_clock::time_point> authorized_at;
 
 private:
-  void complete_head(web::response& response);
+  void complete_head(web::response& response) const;
+  void record(const web::response& response) const;
+  void send_whole(web::response response);
 
   const std::shared_ptr<const json_api> api_;
   const web::exchange_ptr exchange_;
   const std::chrono::steady_clock::time_point start_ = std::chrono::steady_clock::now();
   std::string traceparent_;
+  std::string tracestate_;
   bool has_responded_ = false;
   bool is_streaming_ = false;
 };

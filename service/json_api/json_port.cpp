@@ -88,8 +88,9 @@ result<void> json_port::listen(json_port_options port, json_router& router,
   options.limits.body_bytes_max = std::size_t{7} << 20;  // 1 MiB, even if JSON escapes every byte.
   options.limits.request_timeout = std::chrono::seconds{30};
   options.on_request = [&router](const web::exchange_ptr& exchange) { router.accept(exchange); };
-  options.make_error_response = [&router](int status, const std::string& message) {
-    return router.refuse(status, message);
+  options.make_error_response = [&router](int status, const std::string& message,
+                                          const web::request& head) {
+    return router.refuse(status, message, head);
   };
   if (auto* services = port.services) {
     options.is_draining = [services] { return services->serving().is_stopping(); };

@@ -14,7 +14,7 @@ namespace {
 
 /// A request that has waited this long for a thread is refused.
 constexpr std::chrono::seconds thread_wait_max{10};
-/// How long a stream relies on a decision of the service's authorizer.
+/// How long a stream relies on a decision of the service's hooks.
 constexpr std::chrono::seconds authorization_age_max{30};
 
 bool matches_route(const json_route& route, std::string_view path) {
@@ -53,39 +53,13 @@ std::optional<web::response> check_method(const json_route& route, const web::re
   return std::nullopt;
 }
 
-/// For a path without a route, assumes that the names of the set and the message have no slash.
-entity_request to_entity_request(const json_call& call) {
-  const auto& request = call.request();
-  entity_request out{call.route->set,
-                     call.key,
-                     {},
-                     request.fields,
-                     request.from.has_valid_certificate ? std::string_view{request.from.name} : "",
-                     request.query};
-  const std::string_view path = request.path;
-  const auto set_end = path.find('/', 1);
-  const auto key_end = path.rfind('/');
-  if (!call.route->set.empty()) {
-    out.message = std::string_view{call.route->suffix}.substr(1);
-  } else if (set_end < key_end && key_end != path.npos) {
-    out.set = path.substr(1, set_end - 1);
-    out.key = path.substr(set_end + 1, key_end - set_end - 1);
-    out.message = path.substr(key_end + 1);
-  }
-  return out;
-}
-
 } // namespace
 
-std::string_view entity_request::header(std::string_view name) const noexcept {
-  return web::find_header(headers, name);
-}
-
 json_router::json_router(json_api api, const client& store, platform::task_pool::limits threads,
-                         entity_authorizer authorizer)
+                         access_hooks hooks)
   : api_(std::make_shared<const json_api>(std::move(api))),
     ingress_(api_->serving != nullptr ? api_->serving->ingress : ingress_rules{}),
-    authorizer_(std::move(authorizer)),
+    hooks_(std::move(hooks)),
     access_(store, api_->gate),
     threads_(threads) {
   // nop
@@ -123,6 +97,8 @@ void json_router::accept(const web::exchange_ptr& exchange) {
   api_->gate->pass([&] {
     const auto& request = exchange->request();
     const auto call = std::make_shared<json_call>(api_, exchange);
+    if (auto response = check_host_header(request))
+      return call->respond(std::move(*response));
     if (!api_->is_same_origin_only) {
       if (auto response = check_ingress(ingress_, request))
         return call->respond(std::move(*response));
@@ -137,6 +113,8 @@ void json_router::accept(const web::exchange_ptr& exchange) {
 }
 
 void json_router::redirect(const json_call_ptr& call, json_route route) {
+  if (route.set.find('/') != std::string::npos) // The hooks have seen another set and key.
+    call->authorized_at.reset();
   dispatch(call, std::make_shared<const json_route>(std::move(route)));
 }
 
@@ -157,14 +135,16 @@ void json_router::authorize(const json_call_ptr& call, std::function<void()> the
   if (call->authorized_at
       && std::chrono::steady_clock::now() < *call->authorized_at + authorization_age_max)
     return then();
-  if (authorizer_)
-    return run_blocking(call, [this, call, then = std::move(then)] { ask_authorizer(call, then); });
+  if (hooks_)
+    return run_blocking(call, [this, call, then = std::move(then)] { ask_hooks(call, then); });
   access_.authorize(
     call->exchange(), call->route->set,
-    [this, call, then = std::move(then)](result<principal> user) {
-      if (!user)
-        return call->respond(denial_response(user.error()));
-      call->user = std::move(*user);
+    [this, call, then = std::move(then)](principal user, const result<void>& permitted) {
+      call->has_credentials = user.by != proof::none && user.by != proof::invalid;
+      call->caller = user.user;
+      if (!permitted)
+        return call->respond(denial_response(permitted.error()));
+      call->user = std::move(user);
       if (api_->is_same_origin_only && call->user.by != proof::password
           && !is_trusted_host(ingress_, call->request()))
         return call->respond(protocol_error_response(
@@ -174,19 +154,22 @@ void json_router::authorize(const json_call_ptr& call, std::function<void()> the
     });
 }
 
-void json_router::ask_authorizer(const json_call_ptr& call, const std::function<void()>& then) {
-  const auto admitted = authorizer_(to_entity_request(*call));
-  if (admitted) {
-    call->authorized_at = std::chrono::steady_clock::now();
-    return then();
+void json_router::ask_hooks(const json_call_ptr& call, const std::function<void()>& then) {
+  try {
+    if (auto denial = hooks_.check(*call))
+      return call->respond(std::move(*denial));
+  } catch (const std::exception& thrown) {
+    log_exception(thrown);
+    return call->respond_as_event(
+      protocol_error_response(500, "The service's access check has failed."));
   }
-  const auto& reason = admitted.error();
-  auto denial = denial_response(
-    reason.code == errc::refused ? error{errc::permission_denied, reason.message} : reason);
-  // The service has its own scheme, so browsers must not ask for a password.
-  if (denial.status == 401)
-    denial.fields = {{"WWW-Authenticate", "Bearer"}};
-  call->respond(std::move(denial));
+  call->authorized_at = std::chrono::steady_clock::now();
+  then();
+}
+
+void json_router::log_exception(const std::exception& thrown) const {
+  if (api_->log != nullptr)
+    api_->log->failed(api_->name, make_error(errc::handler_failed, thrown.what()));
 }
 
 void json_router::run_handler(const json_call_ptr& call) {
@@ -209,18 +192,31 @@ void json_router::run_blocking(const json_call_ptr& call, std::function<void()> 
     try {
       api_->gate->pass([&] { std::chrono::steady_clock::now() > deadline ? refuse() : task(); });
     } catch (const std::exception& thrown) { // The abandoned call gets status 500.
-      if (api_->log != nullptr)
-        api_->log->failed(api_->name, make_error(errc::handler_failed, thrown.what()));
+      log_exception(thrown);
     }
   };
   if (!threads_.run(call->route->prefix + call->route->message, std::move(guarded)))
     refuse();
 }
 
-web::response json_router::refuse(int status, const std::string& message) const {
-  if (api_->serving != nullptr)
-    api_->serving->requests.add(api_->name, {}, {}, status, {});
-  return protocol_error_response(status, message, api_->retry_rule);
+web::response json_router::refuse(int status, const std::string& message,
+                                  const web::request& head) const {
+  auto out = protocol_error_response(status, message, api_->retry_rule);
+  api_->record({api_->name,
+                head.method,
+                head.path,
+                status,
+                {},
+                out.body.size(),
+                {},
+                head.client_host,
+                head.field("X-Forwarded-For"),
+                {}},
+               nullptr);
+  if (status >= 503 && api_->is_event_source(head))
+    out = event_stream_head(failure_event(out));
+  api_->add_headers(head, out);
+  return out;
 }
 
 } // namespace quorate::service

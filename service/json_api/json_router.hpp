@@ -3,12 +3,13 @@
 #pragma once
 
 #include "platform/task_pool.hpp"
-#include "service/entity_request.hpp"
 #include "service/json_api/access_check.hpp"
+#include "service/json_api/access_hooks.hpp"
 #include "service/json_api/json_call.hpp"
 
 #include <quorate/client.hpp>
 
+#include <exception>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -20,10 +21,10 @@ namespace quorate::service {
 /// Thread safety: all methods may be called from any thread, and only `stop` blocks.
 class json_router {
 public:
-  /// `store` must be a client obtained from a node. Each route is a lane of `threads`. `authorizer`
-  /// replaces the access check, unless it is empty.
+  /// `store` must be a client obtained from a node. Each route is a lane of `threads`. `hooks`
+  /// replace the access check, unless they are empty.
   json_router(json_api api, const client& store, platform::task_pool::limits threads,
-              entity_authorizer authorizer = {});
+              access_hooks hooks = {});
   json_router(const json_router&) = delete;
   json_router& operator=(const json_router&) = delete;
   ~json_router() {
@@ -36,12 +37,12 @@ public:
   /// Passes a call to another route, which needn't be in the table.
   void redirect(const json_call_ptr& call, json_route route);
   /// Calls `then` if the caller has access, and else responds with the denial. A stream calls this
-  /// before each chunk; the service's authorizer is then asked again only after a while.
+  /// before each chunk; the service's hooks are then asked again only after a while.
   void authorize(const json_call_ptr& call, std::function<void()> then);
   /// Runs `task` on a thread. If the router is overloaded, responds with status 503 instead.
   void run_blocking(const json_call_ptr& call, std::function<void()> task);
-  /// Builds and counts the response to a request that the server itself refuses.
-  web::response refuse(int status, const std::string& message) const;
+  /// Builds, counts and logs the response to a request that the server itself refuses.
+  web::response refuse(int status, const std::string& message, const web::request& head) const;
 
   /// A handler's callbacks must pass this gate before they use the router or its owner.
   const std::shared_ptr<callback_gate>& gate() const noexcept {
@@ -55,12 +56,13 @@ private:
 
   route_ptr find_route(std::string_view path) const;
   void dispatch(const json_call_ptr& call, route_ptr route);
-  void ask_authorizer(const json_call_ptr& call, const std::function<void()>& then);
+  void log_exception(const std::exception& thrown) const;
+  void ask_hooks(const json_call_ptr& call, const std::function<void()>& then);
   void run_handler(const json_call_ptr& call);
 
   const std::shared_ptr<const json_api> api_;
   const ingress_rules ingress_;
-  const entity_authorizer authorizer_;
+  const access_hooks hooks_;
   mutable std::mutex mutex_;      ///< Guards `routes_`.
   std::vector<route_ptr> routes_; ///< In the order of their precedence.
   access_check access_;

@@ -80,6 +80,17 @@ web::response protocol_error_response(int status, const std::string& message, re
                                                        : retry_with_key);
 }
 
+web::response event_stream_head(std::string first_event) {
+  return {200,
+          std::string{event_stream_type},
+          "retry: 500\n\n" + std::move(first_event),
+          {{"Cache-Control", "no-store"}, {"X-Accel-Buffering", "no"}}};
+}
+
+std::string failure_event(const web::response& failure) {
+  return "event: failure\ndata: " + failure.body + "\n\n";
+}
+
 web::response unavailable_response(const error& cause) {
   return make_json_error(503, cause);
 }

@@ -31,4 +31,11 @@ web::response protocol_error_response(int status, const std::string& message,
 /// Returns status 503 for a request that had no effect.
 web::response unavailable_response(const error& cause);
 
+inline constexpr std::string_view event_stream_type = "text/event-stream";
+
+/// Returns the head of server-sent events, with their first text as its body.
+web::response event_stream_head(std::string first_event = {});
+/// Returns the server-sent event that ends a stream with an error response's body.
+std::string failure_event(const web::response& failure);
+
 } // namespace quorate::service

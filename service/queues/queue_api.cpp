@@ -192,6 +192,8 @@ json claimed_job_object(const std::string& queue_name, const claimed_job& claime
   out["timeout_ms"] = claimed.content.timeout.count();
   if (!claimed.content.traceparent.empty())
     out["traceparent"] = claimed.content.traceparent;
+  if (!claimed.content.tracestate.empty())
+    out["tracestate"] = claimed.content.tracestate;
   out["claim"] = encode_claim({queue_name, claimed.handle});
   return out;
 }
@@ -246,7 +248,9 @@ queue_response handle_enqueue(queue_request& request) {
   auto target = queue_for_batch(request.store, request.fields.read_name("queue"));
   std::vector<new_job> jobs;
   const bool is_batch = read_one_or_batch(request.fields, [&](field_reader& fields) {
-    jobs.emplace_back(read_new_job(fields)).options.traceparent = request.call->traceparent();
+    auto& options = jobs.emplace_back(read_new_job(fields)).options;
+    options.traceparent = request.call->traceparent();
+    options.tracestate = request.call->tracestate();
   });
   if (const auto valid = request.fields.finish(); !valid)
     return valid.error();

@@ -37,6 +37,7 @@ constexpr const char* queue_field_schemas = R"({
   "attempt": {"type": "integer"},
   "token": {"type": "integer"},
   "traceparent": {"type": "string"},
+  "tracestate": {"type": "string"},
   "due_ms": {"type": "integer"},
   "failed_ms": {"type": "integer"},
   "cause": {"type": "string"},
@@ -125,7 +126,7 @@ std::string queue_openapi_document() {
   auto& schemas = out["components"]["schemas"];
   schemas["new_job"] = object_of({"name"}, job_options);
   schemas["claimed_job"] = object_of({"name", "value", "attempt", "token", "timeout_ms", "claim"},
-                                     {"traceparent"});
+                                     {"traceparent", "tracestate"});
   schemas["job_status"] = object_of({"name", "state"},
                                     {"value", "result", "priority", "attempts", "due_ms",
                                      "failed_ms", "cause", "why", "crashes", "process",

@@ -1,5 +1,6 @@
 // Compares the JSON of protobuf messages with that of protobuf's own converter.
 #include "api/durable/json_schema.hpp"
+#include "api/durable/query_input.hpp"
 #include "runtime/base/random.hpp"
 #include "tests/durable/bank.hpp"
 #include "tests/durable/legacy.pb.h"
@@ -53,6 +54,33 @@ Sample random_sample(base::random& rng) {
   while (rng.chance(30))
     (*out.mutable_children())[static_cast<std::int64_t>(rng.below(9)) - 4] = random_sample(rng);
   return out;
+}
+
+TEST(protobuf_json, takes_fields_from_a_query) {
+  const auto text = api::add_query_fields(durable::parse_layout(detail::description_of<Sample>()),
+                                          "{}",
+                                          {{"an_int32", "-1"},
+                                           {"anInt64", "2"},
+                                           {"flag", "true"},
+                                           {"colors", "RED"},
+                                           {"token", "x"},
+                                           {"colors", "DARK"},
+                                           {"delay", "1.5s"},
+                                           {"wrappedText", "7"},
+                                           {"next", R"({"flag":false})"}});
+  EXPECT_EQ(from_request<Sample>(text.value())->ShortDebugString(),
+            R"(an_int32: -1 an_int64: 2 flag: true colors: RED colors: DARK next { flag: false } )"
+            R"(delay { seconds: 1 nanos: 500000000 } wrapped_text { value: "7" })");
+}
+
+TEST(protobuf_json, ignores_unknown_fields_on_request) {
+  const auto read =
+    [layout = durable::parse_layout(detail::description_of<Sample>())](api::json_source source) {
+      return api::from_json(detail::json_type_of<Sample>(), layout, R"({"next": {"new": 1}})",
+                            source);
+    };
+  EXPECT_FALSE(read(api::json_source::request));
+  EXPECT_TRUE(read(api::json_source::lenient_request));
 }
 
 TEST(protobuf_json, equals_that_of_protobuf_and_matches_its_schema) {

@@ -86,13 +86,14 @@ def answers_its_requests_when_it_stops_without_a_quorum(service: Service) -> Non
 
 
 def fails_no_request_in_a_rolling_restart(service: Service) -> None:
-    """Uses default options, and the manual's haproxy.cfg for entities, without TLS. Callers never retry."""
+    """Uses the manual's shutdown delay and its haproxy.cfg for entities, without TLS. Callers never retry."""
     config = MANUAL.read_text().split("```haproxy\n")[1].split("listen queues")[0]
     config = re.sub(r"(\n  default-server)? ssl .*", "", config)
     for node in NODES:
         config = config.replace(f"app{node}:8080", f"127.0.0.1:{API_PORT + node}")
     (service.directory / "haproxy.cfg").write_text(config.replace("bind :443", f"bind 127.0.0.1:{API_PORT}"))
-    service.start_all()
+    delay = re.findall(r"--shutdown-delay \d+s", MANUAL.read_text())[0].split()
+    service.start_all(*delay)
     service.spawn(shutil.which("haproxy") or "/usr/sbin/haproxy", "-n", "200", "-f", "haproxy.cfg")
     wait_until(lambda: fetch(API_PORT, "/readyz")[0] == 200, "haproxy serves")
     done = threading.Event()
@@ -111,7 +112,7 @@ def fails_no_request_in_a_rolling_restart(service: Service) -> None:
         try:
             for node in NODES * 2:
                 assert service.stop(node) == 0
-                service.start(node)
+                service.start(node, *delay)
                 wait_until_ready(node)
         finally:
             done.set()

@@ -53,6 +53,7 @@ protected:
       .on<ship>([this](auto& self, const ship&) {
         const std::lock_guard guard{mutex};
         shipped_in = self.traceparent();
+        shipped_state = self.tracestate();
       });
     durable_options options;
     options.on_problem = [](const std::string&, const error&) {};
@@ -76,6 +77,7 @@ protected:
     const auto second = jobs.claim(waiting).value().value();
     EXPECT_EQ(second.content.traceparent, first.content.traceparent);
     EXPECT_TRUE(jobs.complete(second.handle, std::string{}).value());
+    job_state = second.content.tracestate;
     return second.content.traceparent;
   }
 
@@ -90,6 +92,8 @@ protected:
   std::mutex mutex;
   std::vector<committed_call> calls;
   std::optional<std::string> shipped_in;
+  std::string shipped_state;
+  std::string job_state;
   local_cluster cluster = start_single_node();
   client store = cluster.client();
 };
@@ -105,6 +109,30 @@ TEST_F(traced_saga, passes_the_callers_context_on_unchanged) {
       EXPECT_EQ(entry.value.find(caller), std::string::npos) << entry.key;
     }
   }
+}
+
+TEST_F(traced_saga, passes_the_tracestate_on_and_the_caller_not) {
+  const auto host = join(true);
+  request_options options{{}, {}, caller};
+  options.tracestate = "a=1, b@c=x y";
+  options.caller = "ann";
+  ASSERT_TRUE(host.request("order", start{}, options));
+  EXPECT_EQ(trace_id_of(run_job()), trace_id_of(caller));
+  EXPECT_EQ(job_state, "a=1,b@c=x y");
+  ASSERT_TRUE(becomes([this] { return calls.size() == 5; }));
+  EXPECT_EQ(shipped_state, job_state);
+  for (const auto& each : calls) {
+    EXPECT_EQ(each.tracestate, job_state);
+    EXPECT_EQ(each.traceparent.size(), traceparent_size);
+    EXPECT_EQ(each.caller, each.trigger == call_trigger::request ? "ann" : "");
+  }
+}
+
+TEST(tracestate, keeps_the_valid_entries_that_fit) {
+  EXPECT_EQ(parse_tracestate(" a=1 ,,\tb=2,c,=3,d=,e=\n,f=\xC3\xA9"), "a=1,b=2");
+  const auto longest = "a=" + std::string(tracestate_size_max - 2, 'x');
+  EXPECT_EQ(parse_tracestate(longest + ",b=1"), longest);
+  EXPECT_EQ(parse_tracestate(longest + "x,b=1"), "b=1");
 }
 
 TEST_F(traced_saga, ignores_an_invalid_context) {

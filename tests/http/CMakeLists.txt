@@ -4,8 +4,9 @@ if(NOT TARGET quorate_ledger OR NOT TARGET quorate_app OR NOT QUORATE_BUILD_ROCK
   return()
 endif()
 
+quorate_executable(NAME probe_service SOURCES probe_service.cpp LIBRARIES quorate::service OpenSSL::Crypto)
 add_custom_target(http_programs ALL)
-add_dependencies(http_programs quorate_app tested_chat tested_ledger tested_saga)
+add_dependencies(http_programs probe_service quorate_app tested_chat tested_ledger tested_saga)
 
 # Declares a test for each of the named functions of a script. The functions after UNSANITIZED are too slow with a sanitizer.
 function(quorate_http_tests python script)
@@ -21,7 +22,8 @@ function(quorate_http_tests python script)
                                  $<TARGET_FILE:tested_chat> ${name})
     endif()
     set_tests_properties(
-      http.${name} PROPERTIES ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/durable:${PROJECT_SOURCE_DIR}/tests/page")
+      http.${name} PROPERTIES ENVIRONMENT
+      "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/durable:${PROJECT_SOURCE_DIR}/tests/page;PROBE_SERVICE=$<TARGET_FILE:probe_service>")
   endforeach()
 endfunction()
 
@@ -39,9 +41,12 @@ quorate_http_tests("${Python3_EXECUTABLE}" access_test.py
                    a_flood_of_wrong_passwords_delays_no_other_user)
 quorate_http_tests("${Python3_EXECUTABLE}" trace_test.py
                    one_trace_spans_the_order_the_stock_and_the_worker
+                   a_job_s_worker_gets_the_tracestate
                    the_saga_logs_no_trace_by_default)
 quorate_http_tests("${Python3_EXECUTABLE}" ingress_test.py
                    only_allowed_hosts_are_served
+                   a_missing_or_repeated_host_is_refused
+                   the_server_s_own_refusals_reach_pages_and_the_log
                    headers_are_limited_to_64_kib
                    a_port_with_its_own_certificate_accepts_tls_1_2
                    bad_origins_and_hosts_are_refused_at_the_start)
@@ -51,7 +56,7 @@ quorate_http_tests("${Python3_EXECUTABLE}" idle_workers_test.py
                    polls_that_time_out_leave_no_lease
                    UNSANITIZED two_thousand_idle_workers_are_served_without_threads)
 quorate_http_tests("${Python3_EXECUTABLE}" routing_test.py
-                   any_process_accepts_any_set
+                   a_gateway_accepts_any_set_and_the_examples_only_their_own
                    a_mistyped_path_creates_no_set_and_no_label)
 quorate_http_tests("${Python3_EXECUTABLE}" waiting_test.py
                    a_request_waits_for_the_outcome_as_long_as_it_prefers
@@ -64,8 +69,20 @@ quorate_http_tests("${Python3_EXECUTABLE}" waiting_test.py
 quorate_http_tests("${Python3_EXECUTABLE}" disconnect_test.py
                    resets_and_erasures_leave_no_waiter
                    clients_connect_during_starts_and_shutdowns)
+quorate_http_tests("${Python3_EXECUTABLE}" callers_test.py
+                   each_port_reaches_only_the_sets_that_both_sides_allow
+                   a_hook_s_name_reaches_waits_streams_and_the_log
+                   a_cluster_s_user_is_the_caller
+                   a_signed_webhook_takes_effect_once)
+quorate_http_tests("${Python3_EXECUTABLE}" streams_test.py
+                   a_stream_s_message_takes_its_fields_from_the_query
+                   temporary_failures_are_events_and_are_counted
+                   an_idle_stream_gets_comments_without_handler_calls)
 # Selenium is a package of the system's Python, as in tests/page.
 quorate_http_tests(/usr/bin/python3 browser_test.py only_pages_of_allowed_origins_call_entities)
 quorate_http_tests(/usr/bin/python3 chat_test.py
                    two_windows_chat_through_a_rolling_restart_and_a_kill
+                   two_users_chat_through_a_lost_quorum_under_their_own_names
                    the_console_shows_each_row)
+quorate_http_tests(/usr/bin/python3 streams_test.py UNSANITIZED both_event_sources_survive_temporary_failures)
+set_tests_properties(http.both_event_sources_survive_temporary_failures PROPERTIES LABELS long SKIP_RETURN_CODE 77)

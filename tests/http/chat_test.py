@@ -4,6 +4,7 @@ import re
 import signal
 import threading
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 from typing import Any
 
 from fault_cluster import API_PORT, NODES, wait_until
@@ -67,6 +68,47 @@ def two_windows_chat_through_a_rolling_restart_and_a_kill(cluster: HttpCluster) 
         for window in (ada, bob):
             assert [text for who, text in ada.lines() if who == window.who] == window.said
         print(f"Both windows show {count} lines.")
+
+
+def two_users_chat_through_a_lost_quorum_under_their_own_names(cluster: HttpCluster) -> None:
+    def type_into(window: Window, field: str, text: str) -> None:
+        window.page.find_element(By.ID, field).clear()
+        window.page.find_element(By.ID, field).send_keys(text)
+
+    def await_status(window: Window, text: str) -> None:
+        wait_until(lambda: text in window.page.find_element(By.ID, "status").text, f"{window.who} sees '{text}'")
+
+    def await_lines(*lines: list[str]) -> None:
+        wait_until(lambda: min(len(ada.lines()), len(bob.lines())) >= len(lines), "both windows show the lines")
+        assert ada.lines() == bob.lines() and sorted(ada.lines()) == sorted(lines), (ada.lines(), bob.lines())
+
+    Path("logins").write_bytes(b"\xEF\xBB\xBFada token-of-ada\r\n\r\nbob token-of-bob\r\n")
+    cluster.program, cluster.arguments = cluster.chat, ["--logins=logins", "--request-timeout=3s"]
+    cluster.start(*NODES)
+    with browser() as first, browser() as second:
+        ada, bob = Window(first, "ada", 1), Window(second, "bob", 1)
+        for window in ada, bob:
+            await_status(window, "Is your token right?")
+            type_into(window, "token", f"token-of-{window.who}")
+            await_status(window, "Connected")
+        for window, other in (ada, "bob"), (bob, "ada"):
+            type_into(window, "who", other)
+            type_into(window, "text", "forged\n")
+            await_status(window, "status 409")
+            type_into(window, "who", window.who)
+            type_into(window, "text", "before\n")
+        await_lines(["ada", "before"], ["bob", "before"])
+        for node in 2, 3:
+            cluster.stop(node, signal.SIGKILL)
+        bob.page.refresh()
+        type_into(bob, "who", "bob")
+        for window in ada, bob:
+            type_into(window, "text", "during\n")
+        wait_until(lambda: re.search(r'message="say",status="50[34]"\} [1-9]', call(CONSOLE, "/metrics").text),
+                   "a line has failed")
+        cluster.start(2, 3)
+        await_lines(*([who, text] for who in ("ada", "bob") for text in ("before", "during")))
+    assert call(ENTITIES, "/rooms/lobby/say", {"who": "ada", "text": "anonymous"}).status == 401
 
 
 def the_console_shows_each_row(cluster: HttpCluster) -> None:

@@ -3,6 +3,7 @@
 import base64
 import http.client
 import json
+import os
 import resource
 import selectors
 import shlex
@@ -101,6 +102,36 @@ class OpenRequests:
             key.data.close()
 
 
+class Stream:
+    """Reads server-sent events like an `EventSource`."""
+
+    def __init__(self, path: str, headers: Optional[dict[str, str]] = None, tls: Any = None) -> None:
+        self.connection = connect(ENTITIES, tls)
+        send(self.connection, path, None, {"Accept": "text/event-stream", **(headers or {})})
+        self.response = self.connection.getresponse()
+        assert (self.response.status, self.response.headers["Content-Type"]) == (200, "text/event-stream")
+
+    def next_event(self) -> Optional[tuple[str, Any]]:
+        """Returns the id, or else the type, and the data. Returns None after the last event."""
+        fields = {}
+        for line in self.response:
+            name, _, value = line.decode().rstrip("\n").partition(": ")
+            fields[name] = value
+            if line == b"\n" and "data" in fields:
+                return fields.get("id") or fields["event"], json.loads(fields["data"])
+        return None
+
+    def next_data(self) -> Any:
+        event = self.next_event()
+        assert event and event[0] != "failure", event
+        return event[1]
+
+    def next_text(self) -> tuple[str, str]:
+        event = self.next_event()
+        assert event
+        return event[0], event[1]["text"] if "text" in event[1] else event[1]["error"]["code"]
+
+
 class HttpCluster(Cluster):
     """Its directory is the working directory. Long timeouts keep a busy machine from causing errors."""
 
@@ -115,8 +146,12 @@ class HttpCluster(Cluster):
 
     def launch(self, programs: list[str], *options: str) -> None:
         """Starts one process of each program, and waits until all are ready."""
-        for node, program in enumerate(programs, 1):
-            self.spawn_command(node, [*self.command_line(program, node, len(programs)), *options])
+        self.launch_each([[program, *options] for program in programs])
+
+    def launch_each(self, commands: list[list[str]]) -> None:
+        """Likewise, for programs with their own options."""
+        for node, (program, *options) in enumerate(commands, 1):
+            self.spawn_command(node, [*self.command_line(program, node, len(commands)), *options])
         wait_until(lambda: all(map(self.serves, self.processes)), "the processes are ready")
 
     def serves(self, node: int) -> bool:
@@ -175,6 +210,11 @@ class HttpCluster(Cluster):
 
     def leases(self) -> set[str]:
         return {lease["lease"] for lease in json.loads(self.run("kv lease ls --json"))["leases"]}
+
+
+def probe_service() -> str:
+    """Returns the program of probe_service.cpp."""
+    return os.environ["PROBE_SERVICE"]
 
 
 def log_events(log: str, event: str) -> list[dict[str, str]]:

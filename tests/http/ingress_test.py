@@ -1,13 +1,15 @@
 """Tests the settings that a port needs behind an ordinary ingress."""
 
+import socket
 import ssl
 import subprocess
 from contextlib import closing
 from pathlib import Path
 from typing import Any
 
-from fault_cluster import TIMEOUT_SECONDS
-from http_cluster import CONSOLE, ENTITIES, QUEUES, HttpCluster, call, connect, credentials, main, receive, send
+from fault_cluster import TIMEOUT_SECONDS, wait_until
+from http_cluster import (CONSOLE, ENTITIES, QUEUES, HttpCluster, call, connect, credentials, log_events, main, receive,
+                          send)
 
 DEPOSIT = (ENTITIES, "/accounts/ada/order", {"kind": "deposit", "amount": 1})
 REQUESTS: list[tuple[int, str, Any]] = [DEPOSIT, (QUEUES, "/v1/claim", {"queue": "mails"})]
@@ -31,6 +33,23 @@ def only_allowed_hosts_are_served(cluster: HttpCluster) -> None:
     assert call(ENTITIES, "/readyz", None, {"Host": "other.example"}).status == 200
 
 
+def a_missing_or_repeated_host_is_refused(cluster: HttpCluster) -> None:
+    cluster.launch([cluster.ledger])
+    for rest, status in (b"1.1", b"400"), (b"1.1\r\nHost: a\r\nHost: b", b"400"), (b"1.0", b"200"):
+        for port in ENTITIES, QUEUES:
+            with socket.create_connection(("127.0.0.1", port)) as link:
+                link.sendall(b"GET /openapi.json HTTP/" + rest + b"\r\n\r\n")
+                assert link.makefile("rb").readline().split()[1] == status, (port, rest)
+
+
+def the_server_s_own_refusals_reach_pages_and_the_log(cluster: HttpCluster) -> None:
+    cluster.launch([cluster.ledger], "--allowed-origins=https://shop.example", "--access-log")
+    response = call(*DEPOSIT, {"Origin": "https://shop.example", "Content-Length": str(8 << 20)})
+    assert (response.status, response.headers["Access-Control-Allow-Origin"]) == (413, "https://shop.example")
+    logged = wait_until(lambda: log_events("n1.log", "request"), "the refusal is logged")
+    assert [(x["path"], x["status"], x["client"]) for x in logged] == [(DEPOSIT[1], "413", "127.0.0.1")]
+
+
 def headers_are_limited_to_64_kib(cluster: HttpCluster) -> None:
     cluster.launch([cluster.ledger])
     for request in REQUESTS:
@@ -47,6 +66,9 @@ def a_port_with_its_own_certificate_accepts_tls_1_2(cluster: HttpCluster) -> Non
                    "-addext subjectAltName=IP:127.0.0.1".split(), check=True, capture_output=True)
     cluster.launch([cluster.ledger], "--api-cert=web.pem", "--api-key=web.key", "--queue-http-cert=web.pem",
                    "--queue-http-key=web.key")
+    for login in {}, credentials("root"):
+        refused = call(*DEPOSIT, login, ssl.create_default_context(cafile="web.pem"))
+        assert refused.status == 401 and "Auth is disabled" in refused.text, refused
     cluster.enable_auth()
     for version, name in (ssl.TLSVersion.TLSv1_2, "TLSv1.2"), (ssl.TLSVersion.TLSv1_3, "TLSv1.3"):
         tls = ssl.create_default_context(cafile="web.pem")

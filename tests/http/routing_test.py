@@ -1,38 +1,38 @@
-"""Tests a cluster of one ledger process and one saga process, which host different sets."""
+"""Tests a cluster of a ledger, a saga, and a gateway that names no sets."""
 
 import re
 
 from fault_cluster import API_PORT, MONITOR_PORT, wait_until
-from http_cluster import HttpCluster, call, main
+from http_cluster import HttpCluster, call, main, probe_service
 
-LEDGER, SAGA = API_PORT + 1, API_PORT + 2
+LEDGER, SAGA, GATEWAY = API_PORT + 1, API_PORT + 2, API_PORT + 3
 
 
-def any_process_accepts_any_set(cluster: HttpCluster) -> None:
-    cluster.launch([cluster.ledger, cluster.saga])
-    for port in SAGA, LEDGER, SAGA:  # The repetitions take no effect, whichever process receives them.
+def a_gateway_accepts_any_set_and_the_examples_only_their_own(cluster: HttpCluster) -> None:
+    cluster.launch([cluster.ledger, cluster.saga, probe_service()])
+    for port in GATEWAY, LEDGER, GATEWAY:  # The repetitions take no effect, whichever process receives them.
         account = call(port, "/accounts/a%2Fb/order", {"kind": "deposit", "amount": 5}, {"Idempotency-Key": "1"})
         assert account.json()["balance"] == "5", account
-    for port in LEDGER, SAGA, LEDGER:
+    for port in GATEWAY, SAGA, GATEWAY:
         assert call(port, "/stock/tea/restock", {"count": 3}, {"Idempotency-Key": "1"}).json()["available"] == 3
-    for port in LEDGER, SAGA:
+    for port in GATEWAY, SAGA:
         assert call(port, "/orders/17/show", {}).json()["status"] == "unknown"
         for path, body, status, text in (("/orders/17/place", {}, 409, "invalid_order"),
-                                         ("/stock/tea/restock", {"cuont": 1}, 400, "cuont"),
-                                         ("/accounts/ada/order", {"amount": "many"}, 400, "amount")):
+                                         ("/stock/tea/restock", {"cuont": 1}, 400, "cuont")):
             response = call(port, path, body)
             assert response.status == status and text in response.text, (port, path, response)
-    for node in 1, 2:
+    assert [call(SAGA, "/accounts/ada/order", {}).status, call(LEDGER, "/orders/17/show", {}).status] == [404, 404]
+    for node in 2, 3:
         wait_until(lambda: 'quorate_calls_total{code="refused"} 1\n' in call(MONITOR_PORT + node, "/metrics").text,
                    "the refused call is counted")
 
 
 def a_mistyped_path_creates_no_set_and_no_label(cluster: HttpCluster) -> None:
-    cluster.launch([cluster.ledger, cluster.saga])
+    cluster.launch([cluster.ledger, cluster.saga, probe_service()])
     paths = ["/typo/ada/order", "/accountstypo/ada/order", "/accounts/ada/typo", "/stock/tea/typo", "/typo/a/b/typo",
              "/stock/tea/settle", "/orders/17/expire",  # These messages exist, but aren't exposed.
              "/accounts/typo", "/stock/tea/", "//tea/restock", "/typo"]
-    for node in 1, 2:
+    for node in 1, 2, 3:
         for path in paths:
             response = call(API_PORT + node, path, {})
             assert response.status == 404 and '"retry":"never"' in response.text, (node, path, response)

@@ -61,6 +61,17 @@ def one_trace_spans_the_order_the_stock_and_the_worker(cluster: HttpCluster) -> 
     assert {x["path"] for x in traced("n1.log", "request")} == {"/v1/complete"}
 
 
+def a_job_s_worker_gets_the_tracestate(cluster: HttpCluster) -> None:
+    cluster.launch([cluster.saga])
+    context = {"traceparent": f"00-{TRACE_ID}-{CALLER_SPAN_ID}-01", "tracestate": "vendor=7"}
+    call(ENTITIES, "/stock/tea/restock", {"count": 5}).json()
+    call(ENTITIES, "/orders/17/place", {"wanted": {"tea": 2}, "cents": 450}, context).json()
+    call(QUEUES, "/v1/enqueue", {"queue": "mails", "name": "welcome"}, context).json()
+    for queue in "payments", "mails":
+        job = call(QUEUES, "/v1/claim", {"queue": queue, "wait_ms": 60_000}).json()["job"]
+        assert {name: job[name] for name in context} == context, job
+
+
 def the_saga_logs_no_trace_by_default(cluster: HttpCluster) -> None:
     os.environ.pop("SAGA_TRACE", None)
     cluster.launch([cluster.saga])

@@ -5,39 +5,14 @@ import os
 import signal
 import socket
 import subprocess
+from contextlib import closing
 from pathlib import Path
-from typing import Any, Optional
 
 from fault_cluster import NODE_PORT, fetch, wait_until
-from http_cluster import CONSOLE, ENTITIES, HttpCluster, OpenRequests, call, connect, credentials, main, send
+from http_cluster import CONSOLE, ENTITIES, HttpCluster, OpenRequests, Stream, call, connect, credentials, main, receive
 
 ORDER = {"wanted": {"tea": 1}, "cents": 5}
 EXTRA_THREADS_MAX = 8
-
-
-class Stream:
-    """Reads server-sent events like an `EventSource`."""
-
-    def __init__(self, path: str, headers: Optional[dict[str, str]] = None, tls: Any = None) -> None:
-        self.connection = connect(ENTITIES, tls)
-        send(self.connection, path, None, {"Accept": "text/event-stream", **(headers or {})})
-        self.response = self.connection.getresponse()
-        assert (self.response.status, self.response.headers["Content-Type"]) == (200, "text/event-stream")
-
-    def next_event(self) -> Optional[tuple[str, Any]]:
-        """Returns the id, or else the type, and the data. Returns None after the last event."""
-        fields = {}
-        for line in self.response:
-            name, _, value = line.decode().rstrip("\n").partition(": ")
-            fields[name] = value
-            if line == b"\n" and "data" in fields:
-                return fields.get("id") or fields["event"], json.loads(fields["data"])
-        return None
-
-    def next_text(self) -> tuple[str, str]:
-        event = self.next_event()
-        assert event
-        return event[0], event[1]["text"] if "text" in event[1] else event[1]["error"]["code"]
 
 
 def say(text: str, room: str = "lobby") -> None:
@@ -59,6 +34,13 @@ def a_request_waits_for_the_outcome_as_long_as_it_prefers(cluster: HttpCluster) 
         response = call(ENTITIES, "/orders/o1/outcome", {}, {"Prefer": f"wait={seconds}"})
         error = json.loads(response.text)["error"]
         assert (response.status, error["code"], error["retry"]) == (408, "not_ready", "safe"), response
+    with closing(connect(ENTITIES)) as connection:
+        connection.putrequest("POST", "/orders/o1/outcome")
+        for header in ("Content-Type", "application/json"), ("Prefer", "timeout-status=412"), ("Prefer", "wait=0"):
+            connection.putheader(*header)
+        connection.endheaders()
+        response = receive(connection)
+        assert response.status == 412 and '"retry":"safe"' in response.text, response
     waiters, impatient = OpenRequests(), OpenRequests()
     for requests in (waiters, waiters, impatient):
         requests.add(ENTITIES, "/orders/o1/outcome", {}, {"Prefer": "wait=60"})

@@ -107,6 +107,19 @@ TEST_F(application_options, prefer_arguments_to_variables_to_files) {
   EXPECT_EQ(read({"--web", "line"})->custom_option_values.at("web"), "line");
 }
 
+TEST_F(application_options, read_a_service_s_options_with_any_line_ends) {
+  for (const std::string end : {"\r", "\r\n"}) {
+    std::ofstream{file_} << "\xEF\xBB\xBFweb = a" + end + "name = n1" + end + "team-name = b" + end;
+    const auto settings = read({"--config", file_});
+    ASSERT_TRUE(settings) << to_string(settings.error());
+    EXPECT_EQ(settings->custom_option_values.at("web")
+                + settings->custom_option_values.at("team-name"),
+              "ab");
+    std::ofstream{file_, std::ios::app} << "typo = 1";
+    EXPECT_THAT(read({"--config", file_}).error().message, testing::HasSubstr(":4: "));
+  }
+}
+
 TEST_F(application_options, accept_single_dashes_and_values_that_look_like_options) {
   const auto settings = read({"-name", "n1", "--web", "--", "-team-name=a=b", "--insecure=false"});
   ASSERT_TRUE(settings) << to_string(settings.error());

@@ -103,7 +103,7 @@ protected:
   local_cluster cluster = start_cluster();
   durable_entities totals = join(behavior()).value();
   std::unique_ptr<entity_server>
-    server = entity_server::start({"127.0.0.1:0"}, cluster.client(), {&totals}).value();
+    server = entity_server::start({"127.0.0.1:0"}, cluster.client(), {{&totals}}).value();
   const std::string address = server->address();
   std::string login;
 };
@@ -227,7 +227,8 @@ TEST_F(entity_http, lets_the_service_authorize_a_request) {
                          + std::string{x.message};
     return token == subject ? result<void>{} : make_error(errc::permission_denied);
   };
-  const auto guarded = entity_server::start({"127.0.0.1:0"}, cluster.client(), {&totals}, decide)
+  const auto guarded = entity_server::start({"127.0.0.1:0"}, cluster.client(), {{&totals}},
+                                            {{}, decide})
                          .value();
   const auto status_with = [&](const std::string& token) {
     return web::http_client{guarded->address()}

@@ -8,19 +8,23 @@ namespace {
 
 TEST(event_text, reads_the_preferred_wait_among_other_preferences) {
   using std::chrono::seconds;
-  EXPECT_EQ(preferred_wait("wait=5"), seconds{5});
-  EXPECT_EQ(preferred_wait(R"(respond-async, Wait = "0"; x=1)"), seconds{0});
-  EXPECT_EQ(preferred_wait("wait=86400"), seconds{60});
+  EXPECT_EQ(read_preferences("wait=5").timeout, seconds{5});
+  EXPECT_EQ(read_preferences(R"(respond-async, Wait = "0"; x=1)").timeout, seconds{0});
+  EXPECT_EQ(read_preferences("wait=86400").timeout, seconds{60});
   for (const auto* ignored : {"", "wait", "wait=-1", "wait=5s", "await=5", "x; wait=5"})
-    EXPECT_FALSE(preferred_wait(ignored)) << ignored;
+    EXPECT_FALSE(read_preferences(ignored).timeout) << ignored;
+  EXPECT_EQ(read_preferences("wait=1,timeout-status=412,wait=2").timeout, seconds{1});
+  EXPECT_EQ(read_preferences("wait=1,timeout-status=412").timeout_status, 412);
+  EXPECT_EQ(read_preferences("timeout-status=200").timeout_status, 408);
 }
 
 TEST(event_text, prefers_the_last_event_id_to_the_query) {
-  EXPECT_EQ(first_cursor("7", "cursor=3").value(), 7U);
-  EXPECT_EQ(first_cursor("", "token=cursor&cursor=18446744073709551615").value(), UINT64_MAX);
-  EXPECT_EQ(first_cursor("", "cursor=").value(), 0U);
+  EXPECT_EQ(read_stream_start("7", "cursor=3").value().cursor, 7U);
+  EXPECT_EQ(read_stream_start("", "token=cursor&cursor=18446744073709551615").value().cursor,
+            UINT64_MAX);
+  EXPECT_EQ(read_stream_start("", "cursor=").value().cursor, 0U);
   for (const auto* invalid : {"-1", "x", "1.5", "18446744073709551616"})
-    EXPECT_FALSE(first_cursor(invalid, "cursor=3")) << invalid;
+    EXPECT_FALSE(read_stream_start(invalid, "cursor=3")) << invalid;
 }
 
 TEST(event_text, accepts_only_ascending_events) {

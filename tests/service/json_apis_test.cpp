@@ -48,7 +48,7 @@ protected:
                                                     .on<named>([](auto&, const named&) {})
                                                     .expose<named>())
                              .value();
-  std::unique_ptr<entity_server> entities = entity_server::start({"127.0.0.1:0"}, store, {&names})
+  std::unique_ptr<entity_server> entities = entity_server::start({"127.0.0.1:0"}, store, {{&names}})
                                               .value();
   queue_server queues = queue_server::start({"127.0.0.1:0"}, store).value();
   serving_state serving;

@@ -155,7 +155,7 @@ protected:
 
 TEST_F(openapi, of_entities_agrees_with_the_converter) {
   const auto trees = durable_entities::join(cluster.client(), "trees", behavior()).value();
-  const auto server = entity_server::start({"127.0.0.1:0"}, cluster.client(), {&trees}).value();
+  const auto server = entity_server::start({"127.0.0.1:0"}, cluster.client(), {{&trees}}).value();
   const openapi_document described{server->address()};
   for (std::uint64_t seed = 0; seed < 150; ++seed) {
     base::random rng{seed};

@@ -4,6 +4,7 @@
 #include "quorate/durable/inspection.hpp"
 #include "quorate/testing/memory_database.hpp"
 #include "tests/support/counters.hpp"
+#include "tests/support/http_client.hpp"
 #include "tests/support/temporary_directory.hpp"
 #include "tests/support/wait_until.hpp"
 
@@ -69,6 +70,26 @@ TEST_F(a_running_service, uses_the_program_s_actor_system_and_logger_and_leaves_
   EXPECT_TRUE(service.stop());
   EXPECT_THAT(lines[log_level::info], testing::StartsWith("event=start "));
   EXPECT_THAT(lines[log_level::info], testing::HasSubstr("event=stop\n"));
+}
+
+TEST_F(a_running_service, serves_only_its_own_sets_by_default) {
+  options.api = "127.0.0.1:0";
+  std::promise<std::string> address;
+  options.on_log = [&address](log_level, std::string_view line) {
+    if (line.find("event=entity_http") != line.npos)
+      address.set_value(std::string{line.substr(line.find("//") + 2)});
+  };
+  description = durable_service{}.host(counters, counter_behavior().expose<add>());
+  const auto service = start_ready();
+  const auto other = quorate::durable_entities::join(service.client(), "other",
+                                                     counter_behavior().expose<add>())
+                       .value();
+  quorate::web::http_client port{address.get_future().get()};
+  for (const auto& [set, status] : {std::pair{std::string{counters.name}, 200}, {"other", 404}})
+    EXPECT_EQ(
+      port.send_request("POST", '/' + set + "/a/add", "{}", {{"Content-Type", "application/json"}})
+        ->status,
+      status);
 }
 
 TEST_F(a_running_service, survives_a_logger_that_throws) {

@@ -20,9 +20,9 @@ namespace {
 std::vector<std::uint64_t> posted_numbers;
 
 int chat_main(int argc, char** argv) {
-  static constexpr std::uint64_t history = 10'000;
+  static constexpr chat::room_settings settings{10'000};
   return service::durable_service{}
-    .host(chat::rooms, chat::room_behavior(history))
+    .host(chat::rooms, chat::room_behavior(settings))
     .host(webhooks::endpoints, webhooks::behavior().expose<webhooks::event>())
     .work(webhooks::senders, 2,
           [](const job&, const webhooks::post& x) { posted_numbers.push_back(x.number); })

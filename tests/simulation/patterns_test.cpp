@@ -31,8 +31,10 @@ public:
   }
 
   template <class Message>
-  result<reply_to<Message>> request(const std::string& key, const Message& message) {
-    const request_options options{std::to_string(++request_count_), 2s};
+  result<reply_to<Message>> request(const std::string& key, const Message& message,
+                                    const std::string& name = {}) {
+    request_options options{std::to_string(++request_count_), 2s};
+    options.caller = name;
     result<reply_to<Message>> out = make_error(errc::unreachable);
     world_.eventually(
       [&] {
@@ -88,10 +90,11 @@ TEST(patterns, an_approval_succeeds_only_before_its_deadline_and_is_final) {
     repeat_under_faults(world, [&] {
       const auto key = std::to_string(expected.size());
       const auto deadline = now() + std::chrono::milliseconds{world.random(400)};
-      ASSERT_TRUE(caller.request(key, submit{deadline}));
+      ASSERT_TRUE(caller.request(key, submit{deadline, "bob"}, "ada"));
       sleep_for(std::chrono::milliseconds{world.random(400)});
+      EXPECT_FALSE(caller.request(key, decide{verdict::approved}, "ada"));
       const bool is_late = now() >= deadline;
-      const bool is_approved = caller.request(key, decide{verdict::approved}).has_value();
+      const bool is_approved = caller.request(key, decide{verdict::approved}, "bob").has_value();
       EXPECT_FALSE(is_late && is_approved) << key;
       expected[key] = is_approved ? verdict::approved : verdict::expired;
     });

@@ -136,6 +136,28 @@ TEST(web_server, streams_chunks_immediately) {
   EXPECT_EQ(body_of(client.read_response()), "and on");
 }
 
+TEST(web_server, sends_heartbeats_only_while_a_stream_is_open) {
+  request_inbox requests;
+  server_options options;
+  options.on_request = requests.handler();
+  const auto server = start_test_server(std::move(options));
+  http_client client{server.address()};
+  client.send("GET /events HTTP/1.1\r\n\r\n");
+  const auto stream = requests.take();
+  stream->begin_stream({200, "text/plain", {}}, {"~", std::chrono::milliseconds{1}});
+  std::string received;
+  while (std::count(received.begin(), received.end(), '~') < 3)
+    received += client.read_some();
+  stream->end_stream();
+  while (received.substr(received.size() - 5) != "0\r\n\r\n")
+    received += client.read_some();
+  client.send("GET / HTTP/1.1\r\n\r\n");
+  const auto next = requests.take();
+  std::this_thread::sleep_for(std::chrono::milliseconds{20});
+  next->respond({200, "text/plain", "and on"});
+  EXPECT_EQ(body_of(client.read_response()), "and on");
+}
+
 TEST(web_server, ends_a_stream_by_closing_for_http_1_0) {
   server_options options;
   options.on_request = [](const exchange_ptr& x) {
@@ -179,7 +201,7 @@ TEST(web_server, reports_client_disconnects) {
 
 TEST(web_server, responds_with_500_to_abandoned_requests) {
   server_options options;
-  options.make_error_response = [](int status, const std::string& why) {
+  options.make_error_response = [](int status, const std::string& why, const request&) {
     return response{status, "application/json", '"' + why + '"'};
   };
   options.on_request = [](const exchange_ptr& x) {

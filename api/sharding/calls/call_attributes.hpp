@@ -19,6 +19,7 @@ struct call_attributes {
   bool is_waiting = false; ///< The call may wait for long on purpose, so the metrics omit it.
   std::atomic<std::uint64_t>* assigned_id = nullptr; ///< Gets the call's id before the call is
                                                      ///< sent.
+  std::string caller_info{};
 };
 
 } // namespace quorate::api

@@ -240,7 +240,8 @@ void call_host::on_requests(calls::caller_id sender, std::vector<wire::call<call
     std::size_t bytes = 0;
     for (const auto& each : for_set)
       bytes += sizeof each + each.content.key.size() + each.content.input.size()
-               + each.content.metadata.size() + each.content.traceparent.size();
+               + each.content.metadata.size() + each.content.traceparent.size()
+               + each.content.caller_info.size();
     const auto set = for_set.front().content.shard_set_name;
     settings_.authorizer->authorize(
       settings_.has_tls ? principal{proof::certificate, peer.name} : principal{proof::none}, set,

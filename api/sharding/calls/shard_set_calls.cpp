@@ -210,6 +210,7 @@ void shard_set_calls::start_call(std::string key, std::string input,
     request.input = std::move(input);
     request.metadata = std::move(attributes.metadata);
     request.traceparent = std::move(attributes.traceparent);
+    request.caller_info = std::move(attributes.caller_info);
     request.deadline_ms = now
                           + static_cast<std::uint64_t>(std::max<std::int64_t>(timeout.count(), 0));
     const auto id = state.outbound().start(std::move(request), now);

@@ -21,6 +21,9 @@
 
 namespace quorate {
 
+/// How an exposed message treats the JSON fields that it doesn't declare, at any depth.
+enum class unknown_fields : std::uint8_t { refused, ignored };
+
 namespace detail {
 
 enum class reply_handler_kind { plain, with_question, late };
@@ -87,6 +90,8 @@ struct durable_program {
   std::vector<message_handler_kind> message_kinds; ///< One for each message.
   std::vector<table_type> tables;
   std::vector<row_upgrade> row_upgrades;
+  std::vector<const type_description*> lenient; ///< The exposed messages that ignore unknown
+                                                ///< fields.
 };
 
 template <class Reply>
@@ -177,6 +182,13 @@ public:
   durable_behavior& expose() {
     (program_.exposed.push_back(detail::json_type_of<Messages>()), ...);
     return *this;
+  }
+  /// Likewise. Ignore unknown fields if another party defines the JSON, as for a webhook.
+  template <class... Messages>
+  durable_behavior& expose(unknown_fields treatment) {
+    if (treatment == unknown_fields::ignored)
+      (program_.lenient.push_back(program::type_of<Messages>()), ...);
+    return expose<Messages...>();
   }
 
   /// Accepts state that was stored as `Stored`, another version of `State`. `convert(Stored)`

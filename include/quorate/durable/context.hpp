@@ -27,6 +27,9 @@ namespace quorate {
   return {errc::not_found, std::move(reason)};
 }
 
+/// The maximum size of `durable_context::caller`.
+inline constexpr std::size_t caller_bytes_max = 1'024;
+
 namespace detail {
 
 template <class Rep, class Period>
@@ -59,6 +62,12 @@ public:
   const std::string& sender_set() const noexcept;
   /// Returns the `traceparent` that this call's messages and jobs carry, or an empty string.
   const std::string& traceparent() const noexcept;
+  /// Returns the `tracestate` that accompanies the `traceparent`, or an empty string.
+  const std::string& tracestate() const noexcept;
+  /// Returns the name of the request's caller: the result of `durable_service::authenticate`, the
+  /// cluster's user at an HTTP port, or `request_options::caller`. **Empty for an anonymous
+  /// request**, and for every message, reply and reminder.
+  const std::string& caller() const noexcept;
   /// Returns the time at which the handler call started.
   std::chrono::system_clock::time_point now() const noexcept;
   /// Returns a random number. The numbers repeat with the seed of a test or a simulation, and **are

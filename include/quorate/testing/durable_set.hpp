@@ -68,6 +68,9 @@ public:
   /// Advances the clock, which starts at 2030-01-01 UTC. Each reminder and retry runs at its time.
   void advance(std::chrono::milliseconds duration);
 
+  /// Sets `self.caller()` for all later requests, unless their options name a caller.
+  void set_caller(std::string name);
+
   /// Returns the stored items of the entity `key`, or of all entities.
   std::vector<durable_item> items(durable_item_kind kind, const std::string& key = {}) const;
   /// Returns all jobs that handlers have added, in order, each with its value as the message.
@@ -172,8 +175,8 @@ public:
     return request(receiver.key, message, idempotency_key);
   }
 
-  /// Starts a request that may wait. Uses the idempotency key, `only_reads`, and the timeout, whose
-  /// default is 10 s. Time passes only in `advance`.
+  /// Starts a request that may wait. Uses the idempotency key, `only_reads`, the caller, and the
+  /// timeout, whose default is 10 s. Time passes only in `advance`.
   template <class Message>
   pending_reply<reply_to<Message>> start_request(const std::string& key, const Message& message,
                                                  const request_options& options = {}) {

@@ -1,9 +1,9 @@
 #include "runtime/client/queues/queue_worker.hpp"
 
-#include "quorate/trace.hpp"
 #include "runtime/base/check.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
+#include "runtime/base/trace_context.hpp"
 #include "runtime/queues/outcome_marks.hpp"
 
 #include <algorithm>
@@ -342,7 +342,8 @@ void queue_worker::on_reply(sent_poll& poll, kv::poll_reply reply, std::uint64_t
   for (std::size_t i = 0; i < reply.jobs.size(); ++i)
     // Otherwise another reply has delivered the job.
     if (reply.jobs[i].claim.claim_token > newest_claim_token_)
-      start_attempt(std::move(reply.jobs[i]), parse_traceparent(reply.traceparents[i]), now_ms);
+      start_attempt(std::move(reply.jobs[i]), base::read_trace_context(reply.traceparents[i]),
+                    now_ms);
   if (!reply.cancelled_claims.empty())
     report_cancellations(reply.cancelled_claims);
   newest_claim_token_ = std::max(newest_claim_token_, reply.last_received_token);

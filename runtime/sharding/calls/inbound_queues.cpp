@@ -17,7 +17,7 @@ constexpr std::uint64_t drain_stall_divisor = 10;
 
 std::size_t bytes_of(const request& content) {
   return content.key.size() + content.input.size() + content.metadata.size()
-         + content.traceparent.size();
+         + content.traceparent.size() + content.caller_info.size();
 }
 
 } // namespace

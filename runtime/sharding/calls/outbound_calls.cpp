@@ -18,7 +18,8 @@ constexpr base::backoff connect_backoff{20, 1'000};
 constexpr std::uint64_t unreachable_report_margin_ms = 5'000;
 
 std::size_t bytes_of(const call_to_shard& x) {
-  return x.key.size() + x.input.size() + x.metadata.size() + x.traceparent.size();
+  return x.key.size() + x.input.size() + x.metadata.size() + x.traceparent.size()
+         + x.caller_info.size();
 }
 
 error outcome_unknown_error(const std::string& reason) {

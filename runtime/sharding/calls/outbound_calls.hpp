@@ -84,6 +84,7 @@ struct call_to_shard {
   std::optional<calling_shard> origin_shard;
   shared_bytes metadata{}; ///< See `request::metadata`.
   std::string traceparent{};
+  std::string caller_info{};
   std::uint32_t depth = 0; ///< See `request::depth`.
   bool is_from_exit_handler = false;
   bool is_relayed = false; ///< This process relays the call, so it uses no further relay.

@@ -228,6 +228,7 @@ void outbound_calls::send_call(shard_queue& queue, wire::call_id id, std::uint64
   out.input = call.content.input;
   out.metadata = call.content.metadata;
   out.traceparent = call.content.traceparent;
+  out.caller_info = call.content.caller_info;
   out.depth = call.content.depth;
   out.needs_relay = queue.owner->is_relay;
   effects_.calls_to_send.push_back({call.sent_to_address, {id, std::move(out)}});

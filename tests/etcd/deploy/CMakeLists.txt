@@ -27,12 +27,13 @@ foreach(name IN ITEMS a_durable_service_serves prometheus_scrapes_a_durable_serv
 endforeach()
 
 foreach(proxy IN ITEMS haproxy nginx)
-  foreach(name IN ITEMS forwards_requests_unchanged waits_for_the_longest_poll fails_no_request_in_a_rolling_restart)
+  foreach(name IN ITEMS forwards_requests_unchanged waits_for_the_longest_poll fails_no_request_in_a_rolling_restart
+                        gives_no_job_to_a_worker_that_has_left carries_5000_streams carries_ten_streams_of_one_browser)
     quorate_add_test(NAME deploy.${proxy}_${name}
                      COMMAND /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/proxy_test.py" $<TARGET_FILE:quorate_app>
                              $<TARGET_FILE:quorate_saga> ${proxy} ${name})
     set_tests_properties(deploy.${proxy}_${name} PROPERTIES TIMEOUT 400 SKIP_RETURN_CODE 77)
   endforeach()
   set_tests_properties(deploy.${proxy}_waits_for_the_longest_poll deploy.${proxy}_fails_no_request_in_a_rolling_restart
-                       PROPERTIES LABELS long)
+                       deploy.${proxy}_carries_5000_streams PROPERTIES LABELS long)
 endforeach()

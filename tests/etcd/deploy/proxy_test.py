@@ -1,14 +1,17 @@
 """Runs the proxy configurations of docs/deployment.md in front of the saga: proxy_test.py QUORATE SAGA PROXY TEST."""
 import base64
+import functools
 import http.client
 import itertools
 import json
 import os
 import re
+import resource
 import ssl
 import subprocess
 import sys
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any, Optional
@@ -30,17 +33,29 @@ ENABLE_AUTH = f"""export QUORATE_TLS_SECRET=cluster.secret QUORATE_ADDRESS=app1:
     echo {LOGIN.split(":")[1]} | quorate user add web --password-stdin
     quorate role add web && quorate user grant web web
     quorate role grant web --shards stock && quorate role grant web --queue mails
+    quorate role grant web --shards orders
     quorate auth enable"""
 
 # In place of Debian's nginx.conf. The test's user namespace has no second user, which workers would need.
 NGINX_MAIN = """daemon off; master_process off; user root; pid nginx.pid; error_log stderr warn;
-events { worker_connections 768; }
+EVENTS
 http {
   access_log off;
   client_body_temp_path body; proxy_temp_path proxy; fastcgi_temp_path fastcgi; uwsgi_temp_path uwsgi;
   scgi_temp_path scgi;
   include site.conf;
 }
+"""
+TEN_STREAMS = """
+const post = (path, headers, body) =>
+  fetch(path, { method: "POST", headers: { "Content-Type": "application/json", ...headers }, body });
+const sources = Array.from({ length: 10 }, (_, i) => new EventSource(`/orders/1/progress?copy=${i}`));
+const all = (type) => Promise.all(sources.map((x) => new Promise((done) => x.addEventListener(type, done))));
+const events = all("message");
+all("open").then(async () => arguments[0]([
+  (await post("/orders/1/outcome", { Prefer: "wait=1, timeout-status=412" })).status,
+  (await post("/orders/1/place", {}, '{"wanted": {"tea": 1}, "cents": 5}')).status,
+  (await events).length]));
 """
 # The rule that the manual warns of.
 USUAL_PREFIX = "location /usual/ { proxy_pass https://entities/; }\n"
@@ -51,18 +66,25 @@ def blocks(language: str) -> list[str]:
     return re.findall(rf"```{language}\n(.*?)```", MANUAL.replace("/etc/quorate", os.getcwd()), re.S)
 
 
+@functools.cache
+def tls_for(host: str) -> ssl.SSLContext:
+    context = ssl.create_default_context(cafile="shop.pem" if host == PROXY else "ca.pem")
+    context.check_hostname = host == PROXY
+    return context
+
+
 class Caller:
     """A keep-alive connection that never retries."""
 
     def __init__(self, port: int, host: str = PROXY) -> None:
-        context = ssl.create_default_context(cafile="shop.pem" if host == PROXY else "ca.pem")
-        context.check_hostname = host == PROXY
-        self.connection = http.client.HTTPSConnection(host, port, timeout=TIMEOUT_SECONDS, context=context)
+        self.connection = http.client.HTTPSConnection(host, port, timeout=TIMEOUT_SECONDS, context=tls_for(host))
 
     def send(self, path: str, fields: Any, headers: Optional[dict[str, str]] = None) -> None:
+        """Sends a GET if `fields` is None."""
         login = "Basic " + base64.b64encode(LOGIN.encode()).decode()
         usual = {"Content-Type": "application/json", "Authorization": login}
-        self.connection.request("POST", path, json.dumps(fields).encode(), usual | (headers or {}))
+        method, body = ("GET", None) if fields is None else ("POST", json.dumps(fields).encode())
+        self.connection.request(method, path, body, usual | (headers or {}))
 
     def receive(self, status: int = 200) -> Any:
         response = self.connection.getresponse()
@@ -106,9 +128,9 @@ class Deployment:
             Path("haproxy.cfg").write_text(blocks("haproxy")[0])
             command = ["haproxy", "-db", "-f", "haproxy.cfg"]
         else:
-            site, prefix = blocks("nginx")
+            site, events, prefix = blocks("nginx")
             Path("site.conf").write_text(site.replace("  location / ", prefix + USUAL_PREFIX + "  location / ", 1))
-            Path("nginx.conf").write_text(NGINX_MAIN)
+            Path("nginx.conf").write_text(NGINX_MAIN.replace("EVENTS", events))
             command = ["nginx", "-p", os.getcwd(), "-c", "nginx.conf", "-e", "stderr"]
         self.network.start(PROXY, command, {}, {})
         for port in ENTITY_PORT, QUEUE_PORT:
@@ -164,6 +186,43 @@ def forwards_requests_unchanged(deployment: Deployment) -> None:
     check_long_poll()
 
 
+def gives_no_job_to_a_worker_that_has_left(_: Deployment) -> None:
+    stopped, alive = Caller(QUEUE_PORT), Caller(QUEUE_PORT)
+    stopped.send("/v1/claim", {"queue": "mails", "wait_ms": 60_000, "ttl_ms": 600_000})
+    time.sleep(2)  # Lets the poll arrive.
+    stopped.connection.close()
+    alive.post("/v1/enqueue", queue="mails", name="welcome", delay_ms=3_000)
+    assert alive.post("/v1/claim", queue="mails", wait_ms=60_000)["job"]["name"] == "welcome"
+
+
+def carries_5000_streams(_: Deployment) -> None:
+    def open_stream(number: int) -> tuple[Caller, http.client.HTTPResponse]:
+        caller = Caller(ENTITY_PORT)
+        caller.send(f"/orders/{number % 50}/progress", None, {"Accept": "text/event-stream"})
+        response = caller.connection.getresponse()
+        assert response.status == 200, (number, response.status)
+        return caller, response
+
+    with ThreadPoolExecutor(8) as pool:
+        streams = list(pool.map(open_stream, range(5_000)))
+    for number in range(50):
+        Caller(ENTITY_PORT).post(f"/orders/{number}/place", wanted={"tea": 1}, cents=5)
+    for _caller, response in streams:
+        assert b'data: "sold_out"' in (events := response.read()), events
+
+
+def carries_ten_streams_of_one_browser(_: Deployment) -> None:
+    sys.path.append(str(Path(__file__).resolve().parents[2] / "page"))
+    from look import browser  # Needs Selenium.
+
+    with browser() as page:
+        page.set_script_timeout(TIMEOUT_SECONDS)
+        page.execute_cdp_cmd("Security.setIgnoreCertificateErrors", {"ignore": True})
+        for login in f"{LOGIN}@", "":  # The browser remembers the password.
+            page.get(f"https://{login}{PROXY}/openapi.json")
+        assert page.execute_async_script(TEN_STREAMS) == [412, 200, 10]
+
+
 def waits_for_the_longest_poll(_: Deployment) -> None:
     assert Caller(QUEUE_PORT).post("/v1/claim", queue="mails", wait_ms=60_000)["job"] is None
 
@@ -210,4 +269,5 @@ def fails_no_request_in_a_rolling_restart(deployment: Deployment) -> None:
 
 
 if __name__ == "__main__":
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     run_test(lambda network: globals()[sys.argv[4]](Deployment(network, sys.argv[3])), sys.argv[1:3])

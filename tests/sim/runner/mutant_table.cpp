@@ -189,6 +189,7 @@ constexpr planted_bug mutant_table[] = {
   PLANTED(durable_reminder_lost, "A shard's new owner ignores the stored reminders."),
   PLANTED(durable_edit_overwritten, "A durable entity's commit ignores an operator's edit."),
   PLANTED(durable_read_unfenced, "A former owner answers a read from its cache."),
+  PLANTED(durable_reply_shared, "A caller gets the stored reply of another caller."),
   PLANTED(durable_suspects_run_together, "Deliveries that are suspected of a crash run together."),
   PLANTED(durable_dead_letter_outlives_cancel, "A cancelled reminder keeps its dead letter."),
   PLANTED(durable_unknown_type_uses_attempts, "A message of an unknown type uses up attempts."),

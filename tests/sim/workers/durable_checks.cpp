@@ -201,7 +201,8 @@ void durable_checks::on_request(std::size_t request) {
                                     journals_[command.entity].size()};
 }
 
-void durable_checks::on_reply(std::size_t request, const result<shared_bytes>& reply) {
+void durable_checks::on_reply(std::size_t request, const durable::caller_name& caller,
+                              const result<shared_bytes>& reply) {
   check_log();
   auto& command = history.commands[request];
   const auto at_start = committed_at_start_.extract(request);
@@ -229,9 +230,12 @@ void durable_checks::on_reply(std::size_t request, const result<shared_bytes>& r
   if (at_start && at_start.mapped().first == removed.size() && record.code == 0)
     require(record.content.size() >= at_start.mapped().second,
             "a reply includes every change that was committed before its request", request);
+  const auto is_stored = [&](const std::string& value) {
+    return stored_replies_.count({reply_key(request), value}) != 0;
+  };
   require(!command.is_idempotent
-            || stored_replies_.count({reply_key(request), std::string{reply->view()}}) != 0,
-          "an idempotent request gets its stored reply", request);
+            || is_stored(caller ? durable::bind_reply(caller, *reply) : std::string{reply->view()}),
+          "an idempotent request gets the stored reply of its own caller", request);
 }
 
 } // namespace quorate::sim

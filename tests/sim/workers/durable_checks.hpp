@@ -52,7 +52,8 @@ public:
   /// Records the committed state that the reply to a new request must include.
   void on_request(std::size_t request);
   /// Checks a reply. A handler replies with the journal that it leaves behind.
-  void on_reply(std::size_t request, const result<shared_bytes>& reply);
+  void on_reply(std::size_t request, const durable::caller_name& caller,
+                const result<shared_bytes>& reply);
   bool is_owner(std::uint32_t shard, revision token) const;
   bool has_stored_replies() const noexcept {
     return !reply_keys_.empty();

@@ -21,6 +21,14 @@ bool puts_key_with_prefix(const sharding::request& request, const std::string& p
          });
 }
 
+/// Half of the requests name a caller, and some of their attempts come from another caller.
+durable::caller_name caller_of(const durable_workload& workload, std::size_t request,
+                               durable::call_id call) {
+  if (workload.feature_level < durable::bound_reply_feature_level || request % 2 == 0)
+    return std::nullopt;
+  return call.value % 7 == 0 ? "bob" : "ann";
+}
+
 } // namespace
 
 worker_durable::worker_durable(world& cluster, base::random rng, const durable_workload& workload,
@@ -146,6 +154,7 @@ void worker_durable::make_request(const std::string& entity) {
   requests_.emplace(call, index);
   checks_.on_request(index);
   durable::incoming_request content{commands[index].is_idempotent ? text : "", text, index + 1};
+  content.caller = caller_of(workload_, index, call);
   auto deadline_ms = world_.now() / 1'000 + rng_.below(3'000);
   if (commands[index].awaited_calls != 0 && rng_.chance(90)) {
     // A caller's attempts share their id. Another caller with the same key has its own id.
@@ -179,7 +188,7 @@ void worker_durable::on_replies(const durable::effects& effects) {
   for (const auto& [call, reply] : effects.replies) {
     const auto request = requests_.extract(call);
     require(!request.empty(), "a request to an entity gets one reply", call.value);
-    checks_.on_reply(request.mapped(), reply);
+    checks_.on_reply(request.mapped(), caller_of(workload_, request.mapped(), call), reply);
     waits_.on_reply(call);
     waiting_calls_.erase(call);
     if (!reply && reply.error().code == errc::not_ready)

@@ -1,0 +1,44 @@
+// Which HTTP ports may call a set of durable entities (docs/http.md).
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace quorate {
+
+/// The ports that a set accepts, besides those of its own hosts. A port of release 0.6.0 or earlier
+/// is always accepted.
+enum class other_ports : std::uint8_t {
+  /// All ports. `durable_service::authorize` makes this `with_credentials`, and
+  /// `durable_service::authenticate` makes it `none`.
+  automatic,
+  with_credentials, ///< Ports that have checked the request's credentials.
+  none,
+};
+
+/// @cond
+namespace detail {
+
+/// The numbers are part of the wire protocol.
+enum class request_source : std::uint8_t {
+  native = 0,
+  own_port = 1,
+  other_port = 2,
+  other_port_without_credentials = 3,
+};
+
+/// The decoded names and values of a URL's query.
+using query_parameters = std::vector<std::pair<std::string, std::string>>;
+
+/// What an HTTP port tells an entity's owner about a request.
+struct port_request {
+  request_source source = request_source::native;
+  query_parameters query{}; ///< Has the fields of a stream's message.
+};
+
+} // namespace detail
+/// @endcond
+
+} // namespace quorate

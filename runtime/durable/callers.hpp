@@ -1,0 +1,54 @@
+// The caller of a request to an entity, and the rules that depend on that caller (ADR 57).
+//
+// Thread safety: values, and functions without shared state.
+#pragma once
+
+#include "quorate/bytes.hpp"
+#include "quorate/durable/ports.hpp"
+#include "quorate/result.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace quorate::durable {
+
+/// From this level on, every stored reply may record its caller.
+inline constexpr std::uint16_t bound_reply_feature_level = 8;
+
+/// A request's caller. Empty for an anonymous HTTP caller. Unset for a process that names no
+/// caller, which is trusted, because it could name any caller.
+using caller_name = std::optional<std::string>;
+
+/// Accompanies a shard call. Releases before 0.7.0 neither send nor read it.
+struct caller_info {
+  std::string caller{};
+  detail::port_request port{};
+
+  caller_name name() const {
+    return port.source == detail::request_source::native && caller.empty() ? caller_name{} : caller;
+  }
+};
+
+/// Returns an empty text for a process that names no caller.
+std::string write_caller_info(const caller_info& x);
+/// Accepts any input. Errors: `malformed`, and those of `check_caller`.
+result<caller_info> read_caller_info(std::string_view bytes);
+
+/// Errors: `invalid_argument`.
+result<void> check_caller(std::string_view name);
+/// Errors: `not_authorised`.
+result<void> check_source(detail::request_source source, other_ports accepted);
+
+/// Returns whether a stored reply records its caller. Release 0.6.0 can't read such a reply, so
+/// below level 8 only a service that has opted in writes it.
+bool binds_reply(const caller_name& caller, other_ports accepted, std::uint16_t feature_level);
+/// Returns the stored form of an encoded `reply_record` that only `caller` may get.
+std::string bind_reply(const caller_name& caller, const shared_bytes& reply);
+/// Returns the encoded `reply_record` in a stored reply. Errors: `invalid_argument` if the reply
+/// belongs to another caller; `malformed`.
+result<shared_bytes> reply_for(const caller_name& caller, const shared_bytes& stored);
+
+} // namespace quorate::durable

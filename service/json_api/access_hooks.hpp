@@ -1,0 +1,26 @@
+// A service's own access check, which replaces the cluster's users and roles at its port.
+//
+// Thread safety: immutable. The hooks are called on several threads at a time.
+#pragma once
+
+#include "service/entity_request.hpp"
+#include "service/json_api/json_call.hpp"
+
+#include <optional>
+
+namespace quorate::service {
+
+struct access_hooks {
+  entity_authenticator authenticate{};
+  entity_authorizer authorize{};
+
+  explicit operator bool() const noexcept {
+    return authenticate || authorize;
+  }
+
+  /// Sets the call's caller, and returns the denial, if any. Blocks, and passes on a hook's
+  /// exception.
+  std::optional<web::response> check(json_call& call) const;
+};
+
+} // namespace quorate::service

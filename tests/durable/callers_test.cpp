@@ -1,0 +1,78 @@
+// The callers of requests: their stored replies, and their encoding in a call.
+#include "runtime/durable/callers.hpp"
+
+#include "tests/durable/engine_fixture.hpp"
+
+namespace quorate::durable {
+
+namespace {
+
+class durable_callers : public durable_engine {
+protected:
+  void start(other_ports accepted, std::uint16_t feature_level) {
+    options.accepted_ports = accepted;
+    restart();
+    subject->set_feature_level(feature_level);
+  }
+
+  call_id send(const caller_name& caller, const std::string& id) {
+    incoming_request content{id, "a", 1};
+    content.caller = caller;
+    const call_id call{++last_call_};
+    subject->request(call, "k", std::move(content), never);
+    run();
+    return call;
+  }
+  std::string outcome_for(const caller_name& caller, const std::string& id) {
+    const auto call = send(caller, id);
+    settle();
+    return replies[call];
+  }
+  bool is_readable_by_0_6_0(const std::string& id) const {
+    const auto stored = store.get(keys.key(folder::reply, "k", id)).value;
+    return read_record<reply_record>(stored->view()).has_value();
+  }
+
+private:
+  std::uint64_t last_call_ = 1'000;
+};
+
+TEST_F(durable_callers, get_only_their_own_reply_before_and_after_its_commit) {
+  start(other_ports::automatic, bound_reply_feature_level);
+  send("ann", "1");
+  EXPECT_EQ(outcome_for("bob", "1"), "invalid_argument");
+  restart();
+  EXPECT_EQ(outcome_for("bob", "1"), "invalid_argument");
+  EXPECT_EQ(outcome_for("", "1"), "invalid_argument");
+  EXPECT_EQ(outcome_for("ann", "1"), "a");
+  EXPECT_EQ(outcome_for(std::nullopt, "1"), "a");
+  EXPECT_EQ(state_of("k"), "a");
+}
+
+TEST_F(durable_callers, leave_the_replies_of_level_7_readable_unless_the_service_has_opted_in) {
+  start(other_ports::automatic, 7);
+  outcome_for("ann", "1");
+  EXPECT_TRUE(is_readable_by_0_6_0("1"));
+  start(other_ports::with_credentials, 7);
+  outcome_for("", "2");
+  EXPECT_TRUE(is_readable_by_0_6_0("2"));
+  outcome_for("ann", "3");
+  EXPECT_EQ(outcome_for("bob", "3"), "invalid_argument");
+  start(other_ports::none, bound_reply_feature_level);
+  EXPECT_EQ(outcome_for("ann", "1"), "a");
+  EXPECT_EQ(state_of("k"), "aaa");
+}
+
+TEST(caller_info, has_a_stable_format_and_refuses_an_unknown_source) {
+  EXPECT_EQ(write_caller_info({}), "");
+  const auto bytes = write_caller_info({"ann", {detail::request_source::other_port, {{"a", "b"}}}});
+  EXPECT_EQ(bytes, "D\2\3ann\2\1a\1b");
+  EXPECT_EQ(write_caller_info(read_caller_info(bytes).value()), bytes);
+  for (const auto* invalid : {"D\4\3ann\2\1a\1b", "D\2\3ann\1\1a", "D\2\3an", "X"})
+    EXPECT_EQ(read_caller_info(invalid).error().code, errc::malformed) << invalid;
+  EXPECT_EQ(bind_reply("ann", "Dr"), "C\3ann\2Dr");
+}
+
+} // namespace
+
+} // namespace quorate::durable

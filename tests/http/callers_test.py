@@ -1,0 +1,146 @@
+"""Tests the reach of ports, the callers' names and incoming webhooks, with probe_service.cpp."""
+
+import base64
+import hmac
+import json
+import signal
+import time
+from contextlib import closing
+from typing import Optional
+
+from fault_cluster import API_PORT, wait_until
+from http_cluster import (ENTITIES, QUEUES, HttpCluster, OpenRequests, Stream, call, connect, credentials, log_events,
+                          main, probe_service, receive)
+
+SERVICES = {
+    "plain": [],  # This service and the next are written for release 0.6.0.
+    "authorized": ["--hook=authorize"],
+    "authenticated": ["--hook=authenticate"],
+    "closed": ["--accepts=none", "--serves=plain,authorized,authenticated,closed,gateway"],
+    "gateway": ["--accepts=with_credentials", "--hook=authenticate", "--serves=plain,authorized,closed,gateway"],
+}
+PORTS = {name: API_PORT + node for node, name in enumerate(SERVICES, 1)}
+
+
+def visit(port: int, headers: dict[str, str], path: str = "probes/k") -> object:
+    """Returns the caller that the handler has seen, or else the status."""
+    response = call(port, f"/{path}/visit", {}, headers)
+    return response.json().split("#")[0] if response.status == 200 else response.status
+
+
+def check_reach(headers: dict[str, str], expected: dict[str, list[object]]) -> None:
+    """Each row of `expected` is a port, and each column a set."""
+    for name, row in expected.items():
+        seen = [visit(PORTS[name], headers, f"{each}/k") for each in SERVICES]
+        assert seen == row, (name, headers, seen)
+        streams = [call(PORTS[name], f"/{each}/k/follow?cursor=0&limit=x", None, headers).status for each in SERVICES]
+        assert streams == [x if isinstance(x, int) else 400 for x in row], (name, headers, streams)
+
+
+def each_port_reaches_only_the_sets_that_both_sides_allow(cluster: HttpCluster) -> None:
+    cluster.launch_each([[probe_service(), f"--set={name}", *options] for name, options in SERVICES.items()])
+    with_hooks: dict[str, list[object]] = {"authorized": ["", "", 403, 403, ""],
+                                           "authenticated": [404, 404, "ann", 404, 404],
+                                           "gateway": ["ann", "ann", 404, 403, "ann"]}
+    login = {"X-Token": "ann", **credentials("bob")}  # Without auth, nobody checks the password.
+    check_reach(login, {"plain": ["", 403, 403, 403, 403], "closed": ["", 403, 403, "", 403], **with_hooks})
+    check_reach({"X-Token": "anonymous"}, {"gateway": ["", 403, 404, 403, ""]})
+    check_reach({}, {name: [401] * 5 for name in with_hooks})
+
+    cluster.add_user("bob", *(f"--shards {name}" for name in SERVICES))
+    cluster.add_user("eve", "--shards other")
+    cluster.enable_auth()
+    wait_until(lambda: all(visit(PORTS[x], {}, f"{x}/k") == 401 for x in SERVICES), "all nodes enforce auth")
+    check_reach(login, {"plain": ["bob", "bob", 403, 403, "bob"], "closed": ["bob", "bob", 403, "bob", "bob"],
+                        **with_hooks})
+    check_reach(credentials("eve"), {"plain": [403] * 5, "closed": [403] * 5})
+    check_reach({}, {name: [401] * 5 for name in SERVICES})
+
+    for node, name in enumerate(SERVICES, 1):
+        cluster.stop(node, signal.SIGKILL)
+        warned = [x["why"].split("'")[2] for x in log_events(f"n{node}.log", "setting") if x["name"] == "serve_sets"]
+        assert warned == [x for x in SERVICES if x != name and name in ("plain", "authorized")], (name, warned)
+
+
+def check_stored_replies(ann: dict[str, str], others: list[dict[str, str]]) -> None:
+    key = {"Idempotency-Key": "1"}
+    assert call(ENTITIES, "/probes/keyed/visit", {}, ann | key).json() == "ann#1"
+    for other in others:
+        response = call(ENTITIES, "/probes/keyed/visit", {}, other | key)
+        assert response.status == 400 and "Another caller" in response.text and "ann" not in response.text, response
+    assert call(ENTITIES, "/probes/keyed/visit", {}, ann | key).json() == "ann#1"
+
+
+def a_hook_s_name_reaches_waits_streams_and_the_log(cluster: HttpCluster) -> None:
+    cluster.launch([probe_service()] * 2, "--hook=authenticate", "--access-log")
+    cluster.run("shard evict probes n1")  # The name must travel to the owner.
+    wait_until(lambda: "n2" in cluster.attempt("shard locate probes k").stdout, "n2 owns the entity")
+    waiter = OpenRequests()
+    waiter.add(ENTITIES, "/probes/k/await_visit", {}, {"Cookie": "a=b; token=bob", "Prefer": "wait=60"})
+    stream = Stream("/probes/k/follow?token=zo%C3%AB+b")
+    wait_until(lambda: cluster.metric("durable_waiting_requests", 2) == 2, "both wait")
+    assert visit(ENTITIES, {"X-Token": "ann", "Caller": "root", **credentials("root")}) == "ann"
+    assert [x.json() for x in waiter.await_responses()] == ["bob"]
+    assert stream.next_data()["caller"] == "zoë b"
+    assert call(ENTITIES, "/probes/k/visit", {"caller": "root"}, {"X-Token": "ann"}).status == 400
+    assert [visit(ENTITIES, {"X-Token": x}) for x in ("banned", "x" * 1_024, "x" * 1_025)] == [403, "x" * 1_024, 500]
+
+    check_stored_replies({"X-Token": "ann"}, [{"X-Token": "bob"}, {"X-Token": "anonymous"}])
+    assert visit(ENTITIES, {"X-Token": "anonymous", "Idempotency-Key": "2"}) == ""
+    assert visit(ENTITIES, {"X-Token": "ann", "Idempotency-Key": "2"}) == 400
+    schemes = call(ENTITIES, "/openapi.json", None, {"X-Token": "ann"}).json()["components"]["securitySchemes"]
+    assert [x["scheme"] for x in schemes.values()] == ["bearer"]
+    cluster.stop(1, signal.SIGINT)
+    logged = {(x.get("user"), x["status"]) for x in log_events("n1.log", "request")}
+    assert {("ann", "200"), ("bob", "200"), ("banned", "403"), (None, "500")} <= logged, logged
+
+
+def a_cluster_s_user_is_the_caller(cluster: HttpCluster) -> None:
+    cluster.launch([probe_service()], "--access-log")
+    assert visit(ENTITIES, {"Idempotency-Key": "before"}) == ""
+    for name, grant in ("ann", "probes"), ("bob", "probes"), ("eve", "other"):
+        cluster.add_user(name, f"--shards {grant}")
+    cluster.enable_auth()
+    check_stored_replies(credentials("ann"), [credentials("bob")])
+    # An earlier release stores the same reply, which a retry must still get.
+    assert call(ENTITIES, "/probes/k/visit", {}, {"Idempotency-Key": "before", **credentials("ann")}).json() == "#1"
+    assert [visit(ENTITIES, x) for x in (credentials("eve"), credentials("ann", "wrong"))] == [403, 401]
+    cluster.stop(1, signal.SIGINT)
+    assert [(x.get("user"), x["status"]) for x in log_events("n1.log", "request")][-2:] == [("eve", "403"),
+                                                                                            (None, "401")]
+
+
+def deliver(body: bytes, age: int = 0, signed: Optional[bytes] = None, path: str = "/hooks/provider/event") -> int:
+    sent_at = str(int(time.time()) - age)
+    signature = base64.b64encode(hmac.digest(b"secret", f"msg_1.{sent_at}.".encode() + (signed or body), "sha256"))
+    with closing(connect(ENTITIES)) as connection:
+        connection.request("POST", path, body, {
+            "Content-Type": "application/json; charset=utf-8", "Webhook-Id": "msg_1", "Webhook-Timestamp": sent_at,
+            "Webhook-Signature": f"v1,retired v1,{signature.decode()}"})
+        return receive(connection).status
+
+
+def a_signed_webhook_takes_effect_once(cluster: HttpCluster) -> None:
+    def event(number: int, **further: object) -> bytes:
+        data = {"order": "é", "cents": 450, "card": {"brand": "visa"}}
+        return json.dumps({"id": f"evt_{number}", "type": "payment.succeeded", "data": data, "live": True, **further},
+                          indent=2).replace("\n", "\r\n").encode()
+
+    def count(prefix: str) -> int:
+        return len([x for x in cluster.keys("_quorate/1/") if prefix in x])
+
+    cluster.launch([probe_service()], "--hook=webhook")
+    assert [deliver(event(1)), deliver(event(1, attempt=2))] == [200, 200]
+    assert [deliver(event(9), signed=event(1)), deliver(event(9), age=400), deliver(event(9), age=-400),
+            deliver(event(9), path="/hooks/other/event"), deliver(event(9, data={"cents": "many"})),
+            call(ENTITIES, "/hooks/provider/event", json.loads(event(9))).status] == [401, 401, 401, 403, 400, 401]
+    cluster.stop(1, signal.SIGKILL)
+    cluster.launch([probe_service()], "--hook=webhook")
+    assert wait_until(lambda: deliver(event(1)) == 200, "the repetition is accepted") and deliver(event(2)) == 200
+    wait_until(lambda: count("/hooks/state/") == 2 and count("/hooks/inbox/") == 0, "the events are handled")
+    jobs = [call(QUEUES, "/v1/claim", {"queue": "shipments", "parse_json": True}).json()["job"] for _ in range(3)]
+    assert [x and x["value"] for x in jobs] == [{"order": "é", "cents": "450"}] * 2 + [None], jobs
+
+
+if __name__ == "__main__":
+    main(globals())
