@@ -40,11 +40,10 @@ public:
   template <class State, class... Messages>
   durable_service& host(const entity_set<State, Messages...>& set, durable_behavior<State> behavior,
                         durable_options options = {}) {
-    sets_.push_back(
-      {std::string{set.name}, std::move(options),
-       [set, handlers = std::move(behavior)](const client& store, const durable_options& settings) {
-         return durable_entities::join(store, set, handlers, settings);
-       }});
+    sets_.push_back({std::move(options), [set, handlers = std::move(behavior)](
+                                           const client& store, const durable_options& settings) {
+                       return durable_entities::join(store, set, handlers, settings);
+                     }});
     return connect(set);
   }
 
@@ -160,7 +159,6 @@ public:
 
 private:
   struct hosted_set {
-    std::string name;
     durable_options options;
     std::function<result<durable_entities>(const client&, const durable_options&)> join;
   };

@@ -4,15 +4,15 @@
 #include "web/ascii.hpp"
 #include "web/http1.hpp"
 
+#include <quorate/durable/ports.hpp>
+
 #include <algorithm>
 #include <string>
 #include <string_view>
-#include <utility>
-#include <vector>
 
 namespace quorate::web {
 
-using query_parameters = std::vector<std::pair<std::string, std::string>>;
+using detail::query_parameters;
 
 /// Returns the decoded names and values, in order. As in a form, `+` is a space.
 inline query_parameters parse_query(std::string_view query) {

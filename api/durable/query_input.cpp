@@ -79,8 +79,36 @@ std::optional<query_field> find_protobuf_field(const durable::layout& schema,
                      field->kind == proto::repeated_field};
 }
 
+/// Returns the letters in lower case, the digits, and the bytes beyond ASCII.
+std::string folded(std::string_view text) {
+  std::string out;
+  for (const char each : text)
+    if (each >= 'A' && each <= 'Z')
+      out += static_cast<char>(each - 'A' + 'a');
+    else if ((each >= 'a' && each <= 'z') || (each >= '0' && each <= '9') || (each & 0x80) != 0)
+      out += each;
+  return out;
+}
+
+/// Ignoring `isLive` next to a field `is_live` would give the caller wrong events silently.
+result<void> check_not_misspelled(const durable::layout& message, const std::string& parameter) {
+  const auto& type = is_protobuf(message) ? durable::protobuf::type_at(message, 0) : message;
+  const auto wanted = folded(parameter);
+  for (std::size_t index = 0; index < type.members.size(); ++index) {
+    const auto name = is_protobuf(message)
+                        ? durable::protobuf::name_of(type.members[index])
+                        : durable::json_name_of(durable::layout_cursor{type}, index);
+    if (folded(name) == wanted)
+      return make_error(errc::invalid_argument,
+                        "A parameter resembles the field '" + name + "'; spell it exactly so.");
+  }
+  return {};
+}
+
 /// Text that isn't JSON becomes a string, so that `from_json` says what the field needs.
 std::string to_json_value(query_spelling spelling, const std::string& text) {
+  if (spelling == query_spelling::json && (text == "True" || text == "False")) // From Python.
+    return folded(text);
   const bool may_be_json = spelling == query_spelling::json
                            || (spelling == query_spelling::time
                                && parse_integer<std::int64_t>(text));
@@ -106,8 +134,11 @@ result<std::string> add_query_fields(const durable::layout& message, std::string
   for (const auto& [name, text] : query) {
     const auto field = is_protobuf(message) ? find_protobuf_field(message, name)
                                             : find_struct_field(message, name);
-    if (!field)
+    if (!field) {
+      if (const auto ignorable = check_not_misspelled(message, name); !ignorable)
+        return ignorable.error();
       continue;
+    }
     if (!base::is_utf8(text))
       return make_error(errc::invalid_argument, std::string{platform::field_error_start}
                                                   + field->name

@@ -10,9 +10,10 @@ namespace {
 
 /// Returns the timeout of a read, after which the stream's access is checked, or its outage is
 /// noticed. The timeout varies, so that streams which have started together don't stay in step.
-std::chrono::milliseconds next_read_timeout() {
+/// Until the stream has started, no comments are sent, and a polyfill gives up after 45 s.
+std::chrono::milliseconds next_read_timeout(bool has_started) {
   static std::atomic<std::uint32_t> count{0};
-  return std::chrono::milliseconds{40'000 + ++count * 7'919U % 20'000};
+  return std::chrono::milliseconds{(has_started ? 45'000 : 25'000) + ++count * 7'919U % 15'000};
 }
 
 } // namespace
@@ -47,7 +48,7 @@ void event_stream::read() {
                                  : call_->respond(std::move(stopped));
   }
   auto options = set_.options_for(*call_);
-  options.timeout = next_read_timeout();
+  options.timeout = next_read_timeout(call_->is_streaming());
   options.only_reads = true;
   options.port.query = position_.fields;
   options.expects_wait = call_->is_streaming(); // The first read still decides on the status.

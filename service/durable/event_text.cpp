@@ -47,7 +47,7 @@ result<stream_start> read_stream_start(std::string_view last_event_id, std::stri
   std::string resumed{last_event_id};
   std::string first;
   for (auto& [name, value] : web::parse_query(query))
-    if (name != "cursor" && name != "lastEventId")
+    if (name != "cursor" && !web::equals_ignoring_case(name, "lastEventId"))
       out.fields.emplace_back(std::move(name), std::move(value));
     else if (auto& text = name == "cursor" ? first : resumed; text.empty())
       text = std::move(value);

@@ -204,10 +204,11 @@ private:
     if (has_nested_null(sent.sender.schema, sent.meaning))
       return;
     api::json_messages exposed;
-    ASSERT_TRUE(
-      exposed.expose(host.json_type(), host.hosted, {detail::message_handler_kind::write}));
+    detail::durable_program program;
+    program.message_kinds = {detail::message_handler_kind::write};
+    ASSERT_TRUE(exposed.expose(host.json_type(), host.hosted, program));
     const auto body = json_of(sent.sender.schema, sent.meaning, sent.sender.names).dump();
-    const auto read = exposed.read({kv::envelope_kind::json_request, {}, {}, {}, body, "t"});
+    const auto read = exposed.read({kv::envelope_kind::json_request, {}, {}, {}, body, "t"}, {});
     check("HTTP", sent, host, read ? result<std::string>{read->first} : read.error());
     check("job without a signature", sent, host, detail::from_job_text(host.json_type(), body));
   }

@@ -1,6 +1,7 @@
 // Fuzz targets for the decoders of entity messages.
 #include "quorate/entities/fields.hpp"
 #include "api/durable/json_input.hpp"
+#include "api/durable/query_input.hpp"
 #include "platform/json_text.hpp"
 #include "runtime/base/check.hpp"
 #include "runtime/schema/conversion.hpp"
@@ -72,10 +73,21 @@ void check_json_conversion(std::string_view bytes) {
     QUORATE_CHECK(read(*printed) == first, "printed", *printed);
 }
 
+/// No value of a query's parameter may set a further field.
+void check_query_value(std::string_view bytes) {
+  static const auto layout = durable::parse_layout(detail::description_of<json_tests::sample>());
+  for (std::size_t index = 0; index < layout.members.size(); ++index) {
+    const auto name = durable::json_name_of(durable::layout_cursor{layout}, index);
+    if (const auto text = api::add_query_fields(layout, "{}", {{name, std::string{bytes}}}))
+      QUORATE_CHECK(platform::json_parts{*text}.count() == 2, "text", *text);
+  }
+}
+
 } // namespace
 
 void run_json(std::string_view bytes) {
   check_json_reader(bytes);
+  check_query_value(bytes);
   check_json_conversion<json_tests::sample>(bytes);
   check_json_conversion<json_tests::upload>(bytes);
 }

@@ -26,6 +26,7 @@ def a_stream_s_message_takes_its_fields_from_the_query(cluster: HttpCluster) -> 
         "topic=100%": {"topic": "100%"}, "topic": {"topic": ""}, "%74opic=null": {"topic": "null"},
         "topic=007&topic=007": {"topic": "007"}, 'topic=","limit":"1': {"topic": '","limit":"1'},
         "limit=-5&is_live=true&ratio=1.5&first=newest": {"limit": -5, "is_live": True, "ratio": 1.5, "first": "newest"},
+        "is_live=True": {"is_live": True}, "lastEventID=1": {"cursor": "1"},
         "tags=a,b&limit=010&tags=1": {"tags": ["a,b", "1"]},
         "since=2027-06-01T14:00:00%2B02:00": {"since": "2027-06-01T12:00:00Z"},
         "since=1811851200000": {"since": "2027-06-01T12:00:00Z"},
@@ -39,6 +40,9 @@ def a_stream_s_message_takes_its_fields_from_the_query(cluster: HttpCluster) -> 
                   "since=1811851200", "since=01/06/2027", "within=3", "within=%7B%22wide%22:3%7D"):
         response = call(ENTITIES, f"/probes/k/follow?{query}", None, {"Accept": "text/event-stream"})
         assert response.status == 400 and f"'{query.split('=')[0]}" in response.text, (query, response)
+    for name in "Topic", "+topic", "isLive", "tags[]", "Cursor":
+        response = call(ENTITIES, f"/probes/k/follow?{name}=1")
+        assert response.status == 400 and "resembles the field" in response.text, (name, response)
     stream = Stream("/probes/k/follow?topic=sport&lastEventId=0", {"Last-Event-ID": "1"})
     assert [stream.next_data()["request"] for _ in "12"] == [DEFAULTS | {"topic": "sport", "cursor": x} for x in "12"]
     parameters = call(ENTITIES, "/openapi.json").json()["paths"]["/probes/{key}/follow"]["get"]["parameters"]
@@ -72,12 +76,12 @@ def temporary_failures_are_events_and_are_counted(cluster: HttpCluster) -> None:
 
 def an_idle_stream_gets_comments_without_handler_calls(cluster: HttpCluster) -> None:
     cluster.launch([probe_service()])
-    stream = Stream("/probes/k/follow")
+    started, stream = time.monotonic(), Stream("/probes/k/follow")
     wait_until(lambda: cluster.metric("durable_waiting_requests") == 1, "the stream waits")
-    waits, started = cluster.metric("durable_waits_total"), time.monotonic()
+    waits = cluster.metric("durable_waits_total")
     assert b":\n" in stream.response
-    # A read is renewed after 40 s at the earliest.
-    assert cluster.metric("durable_waits_total") == waits or time.monotonic() - started > 30
+    # A read is renewed after 25 s at the earliest.
+    assert cluster.metric("durable_waits_total") == waits or time.monotonic() - started > 24
 
 
 OPEN_SOURCES = """
