@@ -65,10 +65,10 @@ result<std::pair<std::string, std::string_view>> json_messages::read(
 std::vector<exposed_message> json_messages::describe() const {
   std::vector<exposed_message> out;
   out.reserve(by_name_.size());
-  for (const auto& [name, each] : by_name_)
-    out
-      .emplace_back(describe_message(name, *each.message.description, *each.reply, each.is_lenient))
-      .is_stream = each.is_stream;
+  for (const auto& [name, each] : by_name_) {
+    out.push_back(describe_message(name, *each.message.description, *each.reply, each.is_lenient));
+    out.back().is_stream = each.is_stream;
+  }
   return out;
 }
 

@@ -16,7 +16,6 @@ namespace {
 
 namespace proto = durable::protobuf;
 
-/// Returns the field or enumerator with that name in JSON or in the .proto file, or null.
 std::string protobuf_names_in(const durable::layout& type) {
   std::string out;
   for (const auto& member : type.members)

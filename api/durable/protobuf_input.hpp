@@ -11,7 +11,7 @@
 
 namespace quorate::api {
 
-/// Returns the field or enumerator of `type` with this JSON name or original name, or null.
+/// Returns the field or enumerator of `type` with that name in JSON or in the .proto file, or null.
 const durable::layout* find_protobuf_member(const durable::layout& type, const std::string& name);
 
 /// Returns the binary format, or else sets `problem`. A job's unknown fields are ignored, except in

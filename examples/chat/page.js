@@ -77,4 +77,4 @@ at("form").onsubmit = (event) => {
 at("token").oninput = () => (document.cookie = `chat_token=${at("token").value}; SameSite=Strict`);
 addEventListener("hashchange", () => location.reload());
 follow();
-at("token").hidden = !(await (await fetch("has_logins.json")).json());
+fetch("has_logins.json").then(async (response) => (at("token").hidden = !(await response.json())));

@@ -93,7 +93,7 @@ struct invocation {
   std::shared_ptr<const row_set> rows{};          ///< May be null.
   std::shared_ptr<const decoded_state> decoded{}; ///< Null, or decoded from `state`.
   shared_reminders reminders = share_reminders({});
-  std::string tracestate{}; ///< Unlike the other `traceparent` members, that above has none.
+  std::string tracestate{}; ///< Apart from `traceparent`, because handlers see both.
   std::string caller{};
 };
 

@@ -1,6 +1,7 @@
 // Tests the option parsing of a service that embeds a node.
 #include "service/application_options.hpp"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <unistd.h>
 

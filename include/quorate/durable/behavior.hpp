@@ -90,8 +90,7 @@ struct durable_program {
   std::vector<message_handler_kind> message_kinds; ///< One for each message.
   std::vector<table_type> tables;
   std::vector<row_upgrade> row_upgrades;
-  std::vector<const type_description*> lenient; ///< The exposed messages that ignore unknown
-                                                ///< fields.
+  std::vector<const type_description*> lenient; ///< The messages that ignore unknown fields.
 };
 
 template <class Reply>
