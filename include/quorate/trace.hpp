@@ -74,13 +74,12 @@ inline std::string_view span_id_of(std::string_view traceparent) noexcept {
 /// invalid, starts a new, sampled trace.
 QUORATE_EXPORT std::string make_traceparent(std::string_view parent = {});
 
-/// A header's valid value, or none. Unlike a string, it may be part of a `constexpr` value.
-template <std::size_t SizeMax, std::string (&Parse)(std::string_view)>
-class stored_trace_header {
+/// A valid `traceparent`, or none. Unlike a string, it may be part of a `constexpr` value.
+class stored_traceparent {
 public:
-  /// An invalid value clears the header.
-  stored_trace_header& operator=(std::string_view header) {
-    size_ = Parse(header).copy(text_.data(), text_.size());
+  /// An invalid value clears the context.
+  stored_traceparent& operator=(std::string_view header) {
+    size_ = parse_traceparent(header).copy(text_.data(), text_.size());
     return *this;
   }
 
@@ -89,12 +88,26 @@ public:
   }
 
 private:
-  std::array<char, SizeMax> text_{};
+  std::array<char, traceparent_size> text_{};
   std::size_t size_ = 0;
 };
 
-using stored_traceparent = stored_trace_header<traceparent_size, parse_traceparent>;
-using stored_tracestate = stored_trace_header<tracestate_size_max, parse_tracestate>;
+/// Likewise the valid entries of a `tracestate`.
+class stored_tracestate {
+public:
+  stored_tracestate& operator=(std::string_view header) {
+    text_.fill('\0');
+    parse_tracestate(header).copy(text_.data(), tracestate_size_max);
+    return *this;
+  }
+
+  constexpr std::string_view text() const noexcept {
+    return text_.data();
+  }
+
+private:
+  std::array<char, tracestate_size_max + 1> text_{}; ///< Valid entries have no zero byte.
+};
 
 /// The cause of a durable entity's handler call.
 enum class call_trigger : std::uint8_t { request, message, reply, reminder };
