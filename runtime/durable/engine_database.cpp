@@ -62,11 +62,14 @@ void engine::on_evicted_state(const state_load& load, result<row_value> row) {
 
 /// The agenda keeps a reminder that the poller's current pass may have missed.
 void engine::on_reminders_evicted(const address& location, std::uint64_t due_ms) {
+  const bool is_distant = database_->reminders.is_distant(due_ms);
+  if (is_distant)
+    scanner_.on_reminders_evicted(location.second);
   if (auto* entity = find(location)) {
     entity->has_evicted_reminders = entity->is_loaded && entity->staged.empty();
     if (entity->idle_position)
       forget_distant_reminders(*entity);
-  } else if (database_->reminders.is_distant(due_ms)) {
+  } else if (is_distant) {
     agenda_.set_reminder(location, never);
   } else {
     agenda_.hint_reminder(location, due_ms);
