@@ -3,6 +3,7 @@
 #include "api/queues/queue_requests.hpp"
 #include "runtime/durable/entity_reports.hpp"
 #include "runtime/durable/keys.hpp"
+#include "runtime/durable/records.hpp"
 #include "runtime/health/readings.hpp"
 #include "runtime/kv/internal_keys.hpp"
 #include "runtime/kv/key_names.hpp"
@@ -247,7 +248,13 @@ result<void> add_durable_set(fact_reader& reader, const std::string& name,
   if (!reports)
     return reports.error();
   durable_set_facts set{name, *count, durable::read_entity_reports(*reports)};
-  if (set.dead_letters != 0 || !set.troubled_entities.empty())
+  // A role may lack the permission for the control record.
+  if (const auto control = reader.read(only(durable::set_keys{name}.control())))
+    for (const auto& entry : control->entries)
+      set.paused = durable::read_record<durable::control_record>(entry.value)
+                     .value_or(durable::control_record{})
+                     .is_paused;
+  if (set.dead_letters != 0 || !set.troubled_entities.empty() || set.paused)
     out.push_back(std::move(set));
   return {};
 }

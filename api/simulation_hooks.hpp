@@ -39,6 +39,9 @@ struct simulation_hooks {
   /// Called when user code is about to act on ownership that it may lose at any moment. May block.
   std::function<void(const char* description)> after_ownership_check;
   std::function<void(incident kind, const std::string& description)> on_incident;
+  /// If set, receives the description of each recorded handler call of all durable entities.
+  std::function<void(const std::string& set, const std::string& key, const std::string& call)>
+    on_call;
 };
 
 /// Returns false in a process that was forked while a node or client was running.

@@ -16,6 +16,9 @@ inline constexpr std::uint16_t closing_handshake_feature_level = 6;
 /// Calls that are nested more deeply count as this deep.
 inline constexpr std::uint32_t depth_max = 16;
 
+/// A relay puts this byte in front of a `request::caller_info` that isn't empty.
+inline constexpr char relayed_caller_mark = 'R';
+
 /// Dedicates the connection to shard calls. Has no reply.
 struct open_channel {
   /// A random id of the calling process. A new connection with the same id closes the previous one,

@@ -105,6 +105,7 @@ struct poll_reply {
 /// Asks for one page of the queues that the caller may read, in the order of their names.
 struct queue_list_request {
   std::string start_name;
+  std::uint64_t oldest_claims_max = 0; ///< See `queue_list_reply::oldest_claims`.
 };
 
 struct queue_summary {
@@ -122,6 +123,12 @@ struct queue_summary {
   std::string schedule_problem;
 };
 
+struct claim_age {
+  std::string queue;
+  std::string job;
+  std::uint64_t age_ms = 0; ///< Since the claim, or since the leader's election.
+};
+
 struct queue_list_reply {
   std::vector<queue_summary> queues;
   /// The queue name at which the next page starts. Empty on the last page.
@@ -129,6 +136,8 @@ struct queue_list_reply {
   std::uint16_t feature_level = 0; ///< The cluster's feature level; zero from older leaders.
   /// For each queue, the jobs that have been postponed for over a minute. Missing counts are zero.
   std::vector<std::uint64_t> postponed_counts{};
+  /// The page's jobs that have run longest, the oldest first. Empty from leaders before 0.7.0.
+  std::vector<claim_age> oldest_claims{};
 };
 
 // -- fields ---------------------------------------------------------------------------------------
@@ -198,11 +207,24 @@ inspected<Inspector, queue_list_reply> inspect(Inspector& f, queue_list_reply& x
   return f.object(x).fields(f.field("queues", x.queues), f.field("next", x.next_start_name));
 }
 
+template <class Inspector>
+inspected<Inspector, claim_age> inspect(Inspector& f, claim_age& x) {
+  return f.object(x).fields(f.field("queue", x.queue), f.field("job", x.job),
+                            f.field("age_ms", x.age_ms));
+}
+
+/// Visits the fields that were added in release 0.7.0.
+template <class Visitor>
+void late_fields(Visitor& f, queue_list_request& x) {
+  f(2, x.oldest_claims_max);
+}
+
 /// Visits the fields that were added from feature level 6 on (runtime/wire/late_fields.hpp).
 template <class Visitor>
 void late_fields(Visitor& f, queue_list_reply& x) {
   f(1, x.feature_level);
   f(5, x.postponed_counts);
+  f(6, x.oldest_claims);
 }
 
 /// Visits the fields that were added from release 0.6.0 on.

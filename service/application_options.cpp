@@ -18,8 +18,9 @@ namespace quorate::service {
 namespace {
 
 constexpr std::size_t help_column = 30;
+constexpr std::uint64_t dev_history_bytes = std::uint64_t{32} << 20;
 constexpr const char* dev_help =
-  "Run a cluster of one node, for development, with --dashboard-data. --name defaults to dev, and --data-dir to dev-data.";
+  "Run a cluster of one node, for development, with --dashboard-data and --call-history 32MiB. --name defaults to dev, and --data-dir to dev-data.";
 
 std::string env_variable_name(const std::string& option) {
   std::string out = "QUORATE_";
@@ -56,10 +57,11 @@ bool is_custom_option(const std::string& name,
                      [&](const auto& x) { return x.name == name; });
 }
 
-/// Returns whether the service has its own option with the name of one that release 0.5.0 lacked.
+/// Returns whether the service has its own option with a name that an earlier release lacked.
 /// The service keeps that name, and `option` keeps its default.
 bool is_replaced(const option_info& option, const std::vector<application_option>& custom_options) {
-  return (option.name == "shutdown-delay" || option.name.rfind("queue-http-", 0) == 0)
+  return (option.name == "shutdown-delay" || option.name == "console"
+          || option.name.rfind("call-", 0) == 0 || option.name.rfind("queue-http-", 0) == 0)
          && is_custom_option(option.name, custom_options);
 }
 
@@ -223,6 +225,7 @@ result<application_settings> read_application_options(
     return node ? valid.error() : node.error();
   auto process_presets = presets_beside(*node);
   process_presets.dashboard_data = is_dev;
+  process_presets.call_history_bytes = is_dev ? dev_history_bytes : 0;
   out.is_dev = is_dev;
   auto process = resolve_option_values<process_options>(
     given, text, file, std::move(process_presets), lookup, custom_options);

@@ -55,9 +55,10 @@ result<void> check_secret_files_exist(const process_config& options) {
 
 std::vector<named_value> enabled_listen_addresses(const process_config& options) {
   std::vector<named_value> out;
-  for (auto each :
-       {named_value{"--listen", options.node.listen_address()},
-        named_value{"--http", options.process.http}, named_value{"--etcd", options.process.etcd}})
+  for (auto each : {named_value{"--listen", options.node.listen_address()},
+                    named_value{"--http", options.process.http},
+                    named_value{"--console", options.process.console},
+                    named_value{"--etcd", options.process.etcd}})
     if (parse_endpoint(each.value))
       out.push_back(std::move(each));
   for (const auto& port : json_ports_of(options))

@@ -6,6 +6,7 @@
 #include "service/durable/entity_server.hpp"
 #include "service/durable/lifecycle.hpp"
 #include "service/durable/shutdown.hpp"
+#include "service/serving_state.hpp"
 
 #include <quorate/error_kind.hpp>
 #include <quorate/option_list.hpp>
@@ -216,8 +217,12 @@ result<running_service> durable_service::start(const start_options& options) con
 }
 
 /// The hooks guard a set also in the processes that have no port.
-durable_options durable_service::options_of(const hosted_set& set) const {
+durable_options durable_service::options_of(const hosted_set& set,
+                                            const history_options& history_min) const {
   auto out = set.options;
+  out.history = {std::max(out.history.bytes_max, history_min.bytes_max),
+                 out.history.has_payloads || history_min.has_payloads,
+                 out.history.is_logged || history_min.is_logged};
   if (out.accepted_ports == other_ports::automatic && (authenticator_ || authorizer_))
     out.accepted_ports = authenticator_ ? other_ports::none : other_ports::with_credentials;
   return out;
@@ -235,8 +240,8 @@ result<void> durable_service::serve_until_shutdown(
   auto patience = sets_.empty() ? shards_options{}.patience : std::chrono::milliseconds{};
   for (const auto& set : sets_) {
     patience = std::max(patience, set.options.shards.patience);
-    const auto joined = start_part(app, sets,
-                                   [&] { return set.join(app.client(), options_of(set)); });
+    const auto options = options_of(set, app.services().serving().history);
+    const auto joined = start_part(app, sets, [&] { return set.join(app.client(), options); });
     if (!joined || !*joined)
       return joined ? result<void>{} : joined.error();
   }

@@ -190,7 +190,7 @@ private:
   result<void> serve_until_shutdown(application& app, const port_settings& port,
                                     const std::shared_ptr<service_client::state>& callers,
                                     bool is_embedded) const;
-  durable_options options_of(const hosted_set& set) const;
+  durable_options options_of(const hosted_set& set, const history_options& history_min) const;
   result<void> apply_options(const std::map<std::string, std::string>& values);
   result<void> apply_database_options(const std::map<std::string, std::string>& values);
 

@@ -114,6 +114,7 @@ json health_object(const health_findings& findings, const std::vector<node_certi
   return {{"problems", std::move(problems)},
           {"unlisted_problems", findings.unlisted_problems},
           {"unknown", std::move(unknown)},
+          {"paused_sets", findings.paused_sets},
           {"certificates", certificates_json(nodes, now_s)}};
 }
 

@@ -49,9 +49,9 @@ public:
     // nop
   }
 
-  void write(level level, const json& fields) {
+  void write(level level, const json& fields, bool is_dispensable = false) {
     if (level >= options_.level)
-      lines_.write(level, log_text(fields, options_.format));
+      lines_.write(level, log_text(fields, options_.format), is_dispensable);
   }
 
   void event(const membership_event& x) {
@@ -325,6 +325,10 @@ void service_log::serves_entities(const std::string& url) {
   state_->write(level::info, {{"event", "entity_http"}, {"url", url}});
 }
 
+void service_log::serves_console(const std::string& url) {
+  state_->write(level::info, {{"event", "console"}, {"url", url}});
+}
+
 void service_log::dashboard_changed(const dashboard_change& change,
                                     const result<std::uint64_t>& count) {
   json fields{{"event", "dashboard_change"}, {"operation", change.action}, {"by", change.user},
@@ -403,9 +407,10 @@ void service_log::signalled(const std::string& what) {
 void service_log::handler_failed(const handler_problem& problem) {
   const bool is_job = problem.is_of_queue;
   const bool is_line = problem.reason.code == errc::none;
-  json fields{{"event", is_line  ? "entity_log"
-                        : is_job ? "job_problem"
-                                 : "entity_problem"},
+  json fields{{"event", !is_line          ? (is_job ? "job_problem" : "entity_problem")
+                        : problem.is_call ? "entity_call"
+                        : problem.message == "_quorate/import" ? "entity_import"
+                                                               : "entity_log"},
               {is_job ? "queue" : "set", problem.name},
               {is_job ? "job" : "key", problem.key}};
   if (is_line)
@@ -417,7 +422,7 @@ void service_log::handler_failed(const handler_problem& problem) {
     fields["left_out"] = problem.left_out;
   if (!problem.traceparent.empty())
     fields["trace_id"] = trace_id_of(problem.traceparent);
-  state_->write(is_line ? level::info : level::warn, fields);
+  state_->write(is_line ? level::info : level::warn, fields, problem.is_call);
 }
 
 void service_log::failed(const std::string& what, const error& why) {

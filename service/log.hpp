@@ -111,6 +111,8 @@ public:
   void serves_queues(const std::string& url);
   /// `entity_http`: where the HTTP API of the durable entities listens.
   void serves_entities(const std::string& url);
+  /// `console`: the URL of the console at its own address.
+  void serves_console(const std::string& url);
   /// `dashboard_change`: the audit record of a change, with its number of items or its error.
   void dashboard_changed(const dashboard_change& change, const result<std::uint64_t>& count);
   /// `request`: a line of the access log.
@@ -143,7 +145,7 @@ public:
   /// A signal came that doesn't end the process.
   void signalled(const std::string& what);
 
-  /// `entity_problem`, `job_problem` or `entity_log`.
+  /// `entity_problem`, `job_problem`, `entity_log`, `entity_call` or `entity_import`.
   void handler_failed(const handler_problem& problem);
 
   /// Anything else that went wrong.

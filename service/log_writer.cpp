@@ -57,8 +57,12 @@ log_writer::~log_writer() {
   thread_.join();
 }
 
-void log_writer::write(log_level level, std::string text) {
+void log_writer::write(log_level level, std::string text, bool is_dispensable) {
   const std::lock_guard guard{mutex_};
+  if (is_dispensable && 2 * pending_.size() >= options_.waiting_max) {
+    ++dropped_count_;
+    return;
+  }
   if (pending_.size() >= options_.waiting_max) {
     pending_.pop_front();
     ++dropped_count_;

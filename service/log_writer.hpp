@@ -25,8 +25,9 @@ public:
   log_writer& operator=(const log_writer&) = delete;
   ~log_writer();
 
-  /// Queues a line with the time, the level and `text`. Doesn't block.
-  void write(log_level level, std::string text);
+  /// Queues a line with the time, the level and `text`. Doesn't block. A dispensable line is
+  /// dropped if the queue is half full, so that it displaces no other line.
+  void write(log_level level, std::string text, bool is_dispensable = false);
 
   /// Returns the number of lines dropped because the queue was full. The oldest are dropped first.
   std::uint64_t dropped_count() const noexcept {

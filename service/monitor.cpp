@@ -151,11 +151,12 @@ public:
         sampler_options{{}, options_.patience});
     if (sources_.members && sources_.store)
       health_checks_.emplace(sources_, options_.table_age_max, options_.patience);
-    if (sources_.rights && !options_.http.empty())
+    const bool has_pages = !options_.http.empty() || !options_.console.empty();
+    if (sources_.rights && has_pages)
       authorizer_.emplace(*sources_.rights);
-    if (options_.dashboard_data && authorizer_ && sources_.store)
+    if ((options_.dashboard_data || !options_.console.empty()) && authorizer_ && sources_.store)
       data_.emplace(*sources_.store, options_.serving.get(), log_);
-    if (!options_.http.empty())
+    if (has_pages)
       live_.emplace(sources_of_page());
     status_.emplace([this] { return sample_status(); },
                     sampler_options{status_period, options_.patience},
@@ -166,17 +167,7 @@ public:
     const std::lock_guard guard{mutex_};
     if (options_.http.empty() || http_ || stopped_)
       return {};
-    http_server_options extra;
-    extra.health_paths = {"/livez", "/readyz"};
-    if (log_ != nullptr)
-      extra.on_overload = [this](const error& cause) { log_->failed("http", cause); };
-    for (const auto* path : data_browser::paths)
-      if (data_)
-        extra.unguarded_routes[path] = [this](const auto& exchange) { data_->accept(exchange); };
-    auto made = http_server::start(
-      options_.http, routes(),
-      {{"/live", [this](const auto& exchange) { live_->open_event_stream(exchange); }}},
-      options_.limits, guard_of_pages(), std::move(extra));
+    auto made = start_server(options_.http, options_.dashboard_data && data_);
     if (!made) {
       if (!options_.waits_for_address || platform::is_local_address(options_.http))
         return made.error();
@@ -193,6 +184,19 @@ public:
     return {};
   }
 
+  /// Precedes any other use of the monitor.
+  result<void> open_console() {
+    if (options_.console.empty())
+      return {};
+    auto made = start_server(options_.console, data_.has_value());
+    if (!made)
+      return made.error();
+    console_.emplace(std::move(*made));
+    if (log_ != nullptr)
+      log_->serves_console("http://" + console_->address() + "/data");
+    return {};
+  }
+
   ~state() {
     stop();
     if (live_)
@@ -206,6 +210,8 @@ public:
       stopped_ = true;
       open = http_ ? &*http_ : nullptr;
     }
+    if (console_)
+      console_->stop();
     if (open == nullptr)
       return;
     if (sources_.answers_http)
@@ -264,6 +270,20 @@ public:
   }
 
 private:
+  result<http_server> start_server(const std::string& address, bool has_data_page) {
+    http_server_options extra;
+    extra.health_paths = {"/livez", "/readyz"};
+    if (log_ != nullptr)
+      extra.on_overload = [this](const error& cause) { log_->failed("http", cause); };
+    for (const auto* path : data_browser::paths)
+      if (has_data_page)
+        extra.unguarded_routes[path] = [this](const auto& exchange) { data_->accept(exchange); };
+    return http_server::start(
+      address, routes(has_data_page),
+      {{"/live", [this](const auto& exchange) { live_->open_event_stream(exchange); }}},
+      options_.limits, guard_of_pages(has_data_page), std::move(extra));
+  }
+
   /// Which members work. Their leader finds out by having them write. None if it can't be asked.
   std::optional<health_report> health() {
     if (!health_)
@@ -301,15 +321,16 @@ private:
   }
 
   /// Any user may read this node's status and metrics; only root may read the cluster's pages.
-  http_guard guard_of_pages() {
+  http_guard guard_of_pages(bool has_data_page) {
     if (!authorizer_)
       return {};
-    return [this](const web::request& x) -> std::optional<http_response> {
+    return [this, has_data_page](const web::request& x) -> std::optional<http_response> {
       if (options_.metrics_without_auth && x.path == "/metrics")
         return std::nullopt;
       const bool is_own = x.path == "/status" || x.path == "/metrics";
       // These files contain no data, and the store authorizes the page's requests.
-      const bool is_data_page = data_ && (x.path == "/data" || x.path.rfind("/page/", 0) == 0);
+      const bool is_data_page = has_data_page
+                                && (x.path == "/data" || x.path.rfind("/page/", 0) == 0);
       auto refusal = authorizer_->check_access(x, is_own || is_data_page ? clearance::any_user
                                                                          : clearance::root);
       if (refusal && refusal->status == 503 && x.path == "/metrics" && live().status != 200)
@@ -318,7 +339,7 @@ private:
     };
   }
 
-  std::map<std::string, http_handler> routes() {
+  std::map<std::string, http_handler> routes(bool has_data_page) {
     std::map<std::string, http_handler> out{{"/livez", [this] { return live(); }},
                                             {"/readyz", [this] { return ready(); }},
                                             {"/status", [this] { return status(); }},
@@ -327,7 +348,7 @@ private:
                                             {"/metrics", [this] {
                                                return http_response{200, metrics_type, metrics()};
                                              }}};
-    add_page(out, data_.has_value());
+    add_page(out, has_data_page);
     return out;
   }
 
@@ -459,6 +480,7 @@ private:
   error waits_for_;
   std::vector<member_contact> members_;
   std::optional<http_server> http_; ///< Stopped first: its threads use what follows.
+  std::optional<http_server> console_;
   std::optional<sampler<nodes_view>> nodes_;
   std::optional<sampler<health_report>> health_;
   std::optional<sampler<nodes_page>> first_page_;
@@ -478,6 +500,8 @@ result<monitor> monitor::start(const monitor_options& options, service_sources s
   auto made = std::make_unique<state>(options, std::move(sources), log);
   if (auto listens = made->listen(); !listens)
     return listens.error();
+  if (auto opened = made->open_console(); !opened)
+    return opened.error();
   return monitor{std::move(made)};
 }
 

@@ -58,6 +58,8 @@ struct monitor_options {
   bool dashboard_data = false;
   /// Internal: adds the check `serving` to `/readyz`.
   std::shared_ptr<serving_state> serving{};
+  /// A further address that serves the pages of `http`, and `/data`. Empty: none.
+  std::string console{};
 
   /// `invalid_argument`, naming the option and its range.
   result<void> validate() const;

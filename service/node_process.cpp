@@ -49,6 +49,10 @@ service_options make_service_options(const node_process& config, shutdown_reques
   out.monitor.serving->has_access_log = config.process.access_log;
   out.monitor.metrics_without_auth = config.process.metrics_without_auth;
   out.monitor.dashboard_data = config.process.dashboard_data;
+  if (config.process.console != "off")
+    out.monitor.console = config.process.console;
+  out.monitor.serving->history = {config.process.call_history_bytes, config.process.call_payloads,
+                                  config.process.call_log};
   if (config.process.exit_on_halt)
     out.monitor.on_halt = [&shutdown](const error& cause) { shutdown.notify_halted(cause); };
   out.log = log_options_of(config);

@@ -5,6 +5,8 @@
 #include "service/json_api/request_metrics.hpp"
 #include "service/readiness.hpp"
 
+#include <quorate/durable/history.hpp>
+
 #include <atomic>
 #include <chrono>
 #include <cstdint>
@@ -24,6 +26,7 @@ public:
   // The JSON APIs of a process share these. The settings must not change once a port listens.
   ingress_rules ingress;
   bool has_access_log = false;
+  history_options history; ///< The minimum for the process's durable sets.
   request_metrics requests;
   std::atomic<std::uint64_t> open_waits{0}; ///< The streams and the waiting requests to entities.
 

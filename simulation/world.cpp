@@ -69,6 +69,22 @@ void record_incident(simulation_hooks::incident kind, const std::string& descrip
                            + description);
 }
 
+/// Returns the hook that adds the calls of the selected entities to the timeline, if there are any.
+decltype(simulation_hooks::on_call) call_recorder(std::vector<std::string> selected) {
+  if (const auto* added = std::getenv("QUORATE_SIMULATION_HISTORY"))
+    selected.emplace_back(added);
+  if (selected.empty())
+    return nullptr;
+  return [entities = std::move(selected)](const std::string& set, const std::string& key,
+                                          const std::string& text) {
+    const system_call call;
+    const auto path = set + '/' + key;
+    if (std::any_of(entities.begin(), entities.end(),
+                    [&](const std::string& x) { return x == set || x == path; }))
+      os().record.add_unchecked_note(path + " at " + os().current_host().name + ": " + text);
+  };
+}
+
 } // namespace
 
 class simulation::state {
@@ -84,6 +100,7 @@ public:
     os().before_output = [this](const std::string& output) { faults.before_output(output); };
     hooks_.on_notice = record_notice;
     hooks_.on_incident = record_incident;
+    hooks_.on_call = call_recorder(request.options.history);
     hooks_.on_listen = [](int socket) {
       const system_call call;
       if (const auto listener = os().files.find<stream>(socket))

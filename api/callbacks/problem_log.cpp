@@ -22,8 +22,9 @@ void problem_log::write(const handler_problem& problem) {
     return invoke_user_callback(callback_kind::may_block, [&] { (*to)(problem); });
   auto line = (problem.is_of_queue ? "quorate: job " : "quorate: durable entity ")
               + escape_to_single_line(problem.name + '/' + problem.key) + ": "
-              + escape_to_single_line(problem.reason.code != errc::none
-                                        ? to_string(problem.reason)
+              + escape_to_single_line(problem.reason.code != errc::none ? to_string(problem.reason)
+                                      : problem.is_call
+                                        ? problem.reason.message
                                         : problem.message + ": " + problem.reason.message);
   if (!problem.traceparent.empty())
     line.append(" (trace ").append(trace_id_of(problem.traceparent)) += ')';
@@ -52,7 +53,7 @@ bool problem_log::admit(handler_problem& problem, std::uint64_t second) {
     recent.count = 0;
   const bool is_problem = problem.reason.code != errc::none;
   if (is_problem ? ++recent.count > per_second_max || queued_count_ >= queued_max
-                 : queued_count_ >= queued_lines_max) {
+                 : queued_count_ >= queued_lines_max / (problem.is_call ? 2 : 1)) {
     ++recent.left_out;
     return false;
   }

@@ -115,6 +115,13 @@ result<durable::database_reply> api::read_database_page(const client& store, con
   return administrator ? administrator->read_page(cursor) : administrator.error();
 }
 
+result<shared_bytes> api::read_database_state(const client& store, const std::string& set,
+                                              entity_database& database, const std::string& key) {
+  const auto administrator = administrator_of(store, set, database);
+  const auto entity = administrator ? administrator->read_entity(key) : administrator.error();
+  return entity ? result<shared_bytes>{entity->state} : entity.error();
+}
+
 result<bool> has_durable_database(const client& store, const std::string& set) {
   const auto control = api::read_control_record(store, set);
   return control ? result<bool>{control->database.uses_database()} : control.error();

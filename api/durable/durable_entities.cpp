@@ -107,6 +107,17 @@ result<durable::reply_record> to_reply_record(const result<std::string>& respons
   return record;
 }
 
+/// Returns the handler's reply, or any error.
+result<std::string> content_of(const result<std::string>& response) {
+  const auto record = to_reply_record(response);
+  if (!record)
+    return record.error();
+  std::string content{record->content.view()};
+  if (record->code != 0)
+    return error{static_cast<errc>(record->code), std::move(content)};
+  return content;
+}
+
 result<json_reply> to_json_reply(const result<std::string>& response) {
   const auto record = to_reply_record(response);
   if (!record)
@@ -147,18 +158,35 @@ result<void> check_may_wait_for(const std::string& set, const std::string& key) 
                     "A handler can't wait for a request to its own entity.");
 }
 
-result<durable_entities> join_as_caller(const client& store, const std::string& name,
-                                        const shards_options& layout) {
+result<std::shared_ptr<durable_entities::state>> join_as_caller(const client& store,
+                                                                const std::string& name,
+                                                                shards_options layout) {
+  layout.hash = shard_hash::mixed;
+  layout.weight = 0;
   for (const auto& allowed : {shards::state::check_options(name, layout), api::check_may_block()})
     if (!allowed)
       return allowed.error();
   auto handle = std::make_shared<durable_entities::state>(store, name);
   if (const auto joined = handle->shared->add_caller(layout); !joined)
     return joined.error();
-  return durable_entities{std::move(handle)};
+  return handle;
 }
 
 } // namespace
+
+result<std::shared_ptr<durable_entities::state>> api::connect_durable_caller(
+  const client& store, const std::string& set) {
+  return join_as_caller(store, set, {});
+}
+
+void api::send_raw_request(const durable_entities::state& target, std::string key,
+                           std::string message, const request_options& options,
+                           client::callback<std::string> done) {
+  start_request(target, std::move(key), std::move(message), {}, options,
+                [callback = std::move(done)](const result<std::string>& response) {
+                  callback(content_of(response));
+                });
+}
 
 result<void> api::check_durable_options(const durable_options& options) {
   const auto refuse = [](const char* rule) {
@@ -174,6 +202,8 @@ result<void> api::check_durable_options(const durable_options& options) {
     return refuse("idempotency_retention must be at least one second.");
   if (options.first_backoff.count() <= 0 || options.longest_backoff < options.first_backoff)
     return refuse("first_backoff must be greater than zero, and at most longest_backoff.");
+  if (options.history.bytes_max > history_options::bytes_limit)
+    return refuse("history.bytes_max is limited to 1 GiB.");
   if (options.evict_after.count() < 0 || options.database_retention.count() < 0)
     return refuse("evict_after and database_retention must not be negative.");
   return {};
@@ -189,14 +219,11 @@ result<void> api::check_request_set(std::string_view addressed, const std::strin
 
 result<std::string> api::to_local_reply(const durable::stored_type& type,
                                         const result<std::string>& response) {
-  const auto record = to_reply_record(response);
-  if (!record)
-    return record.error();
-  std::string content{record->content.view()};
-  if (record->code != 0)
-    return error{static_cast<errc>(record->code), std::move(content)};
-  auto local = type.read(content);
-  return local && !local->bytes.empty() ? std::move(local->bytes) : std::move(content);
+  auto content = content_of(response);
+  if (!content)
+    return content;
+  auto local = type.read(*content);
+  return local && !local->bytes.empty() ? std::move(local->bytes) : std::move(*content);
 }
 
 void detail::post_failure(const client& store, error failure, std::function<void(error)> done) {
@@ -212,10 +239,12 @@ result<durable_entities> durable_entities::join_program(const client& store,
                                                         const durable_options& options) {
   if (const auto valid = api::check_durable_options(options); !valid)
     return valid.error();
+  if (options.shards.weight == 0) {
+    auto caller = join_as_caller(store, name, options.shards);
+    return caller ? result<durable_entities>{durable_entities{std::move(*caller)}} : caller.error();
+  }
   auto layout = options.shards;
   layout.hash = shard_hash::mixed;
-  if (layout.weight == 0)
-    return join_as_caller(store, name, layout);
   const auto cluster = options.database != nullptr ? check_database_host(store, name)
                                                    : fingerprint{};
   if (!cluster)

@@ -20,6 +20,8 @@ namespace {
 durable::engine_options host_options_of(const std::string& set, const durable_options& options,
                                         const fingerprint& cluster) {
   auto out = engine_options_of(set, options);
+  if (active_simulation != nullptr && active_simulation->on_call)
+    out.history.is_logged = out.history.has_payloads = true;
   if (options.database != nullptr)
     out.database = {cluster, clamp_job_duration_ms(options.evict_after),
                     clamp_job_duration_ms(options.database_retention)};
@@ -42,6 +44,7 @@ durable::engine_options engine_options_of(const std::string& set, const durable_
   out.crashes_max = options.crashes_max;
   out.waiters_max = options.waiters_max;
   out.accepted_ports = options.accepted_ports;
+  out.history = options.history;
   out.time_zones = find_time_zone;
   out.handler_timeout_ms = clamp_job_duration_ms(options.shards.patience);
   return out;
@@ -55,6 +58,7 @@ durable_host::durable_host(std::shared_ptr<client::state> store, const std::stri
     handler_threads_max_(options.shards.handler_threads_max),
     backlog_bytes_max_(options.staged_bytes_max),
     accepted_ports_(options.accepted_ports),
+    logs_calls_(options.history.is_logged),
     on_problem_(options.on_problem),
     tracer_(options.on_committed_call ? std::make_shared<call_tracer>(options.on_committed_call)
                                       : nullptr),
@@ -189,6 +193,8 @@ void durable_host::perform_effects(std::unique_lock<std::mutex>& lock, std::uint
   for (const auto& key : new_backlogs)
     callbacks_->run_concurrently([self = shared_from_this(), key] { self->send_backlog(key); });
   publish(std::move(effects.committed_calls), now_ms);
+  if (!effects.logged_calls.empty())
+    log_calls(effects.logged_calls, now_ms);
   for (auto& problem : effects.problems)
     report(std::move(problem), now_ms);
 }
@@ -332,11 +338,13 @@ void durable_host::on_call(incoming_call call) {
       errc::malformed,
       "The call is not a request to a durable entity. All processes that join under this name must use quorate::durable_entities.");
   const auto& content = incoming_call::state::details(call).content;
-  const auto from = durable::read_caller_info(content.caller_info);
+  auto from = durable::read_caller_info(content.caller_info);
   if (const auto allowed = from ? durable::check_source(from->port.source, accepted_ports_)
                                 : from.error();
       !allowed)
     return call.answer(allowed.error());
+  if (input && serve_operator(call, input->request.message.view(), *from))
+    return;
   const bool only_reads = input && input->only_reads;
   durable::reply_form form;
   auto request = input ? handlers_.accept(std::move(*input), content.metadata.view(), form,

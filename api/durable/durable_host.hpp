@@ -9,6 +9,7 @@
 #include "api/durable/crash_reporter.hpp"
 #include "api/durable/handler_table.hpp"
 #include "api/durable/memory_account.hpp"
+#include "api/durable/operator_guard.hpp"
 #include "api/durable/turn_queue.hpp"
 #include "api/facade.hpp"
 #include "runtime/durable/engine.hpp"
@@ -95,6 +96,8 @@ private:
   void submit_to_database(durable::request_id id, durable::database_request request);
   void set_timer(std::uint64_t now_ms);
   void on_call(incoming_call call);
+  bool serve_operator(incoming_call& call, std::string_view message, durable::caller_info& from);
+  result<entity_history> find_history(const durable::history_request& request);
   void start_request(incoming_call call, durable::incoming_request request,
                      durable::reply_form form);
   std::optional<durable::invocation> take_invocation();
@@ -108,6 +111,7 @@ private:
   }
   void fail_crashed_request(const durable::invocation& input);
   void publish(std::vector<std::shared_ptr<committed_call>> calls, std::uint64_t now_ms);
+  void log_calls(const std::vector<durable::shared_call_record>& calls, std::uint64_t now_ms);
   void report(durable::problem problem, std::uint64_t now_ms);
 
   const std::shared_ptr<client::state> store_;
@@ -115,6 +119,7 @@ private:
   const std::size_t handler_threads_max_;
   const std::size_t backlog_bytes_max_;
   const other_ports accepted_ports_;
+  const bool logs_calls_;
   const std::function<void(const std::string&, const error&)> on_problem_;
   const std::shared_ptr<call_tracer> tracer_; ///< Null without `on_committed_call`.
   const std::shared_ptr<callback_queue> callbacks_;
@@ -123,6 +128,7 @@ private:
   const std::shared_ptr<entity_database> database_;
   const std::shared_ptr<thread_pool> database_threads_; ///< Apart from the handlers' threads.
   std::atomic<std::size_t> queued_problems_{0};
+  operator_guard operators_;
 
   std::mutex mutex_; ///< Guards the members below.
   durable::engine engine_;

@@ -8,7 +8,7 @@
 #include "api/simulation_hooks.hpp"
 #include "runtime/base/handler_scope.hpp"
 #include "runtime/base/limits.hpp"
-#include "runtime/durable/rewriter.hpp"
+#include "runtime/durable/operator/rewriter.hpp"
 
 #include <algorithm>
 #include <exception>
@@ -423,6 +423,8 @@ void handler_table::run_message_handler(durable_context::call& current) const {
   const auto index = input.type_index ? *input.type_index : messages_.find(input.message.view());
   if (!index && is_rewrite(input))
     return run_rewrite(current);
+  if (!index && input.call && durable::is_request_of<durable::import_request>(input.message.view()))
+    return run_import(current);
   if (!index)
     return fail_handler_call(output, index.error(), failure_kind::unknown_type);
   const auto& type = messages_.message(*index);
@@ -431,6 +433,8 @@ void handler_table::run_message_handler(durable_context::call& current) const {
   if (!stored)
     return fail_handler_call(output, stored.error(), failure_kind::permanent);
   const auto message = to_local(type, *index, *stored);
+  if (input.has_payloads && message)
+    output.received = {&type.local_layout(), message->bytes};
   if (program_.message_kinds[*index] != detail::message_handler_kind::write)
     output.decoded = input.decoded;
   const auto* decoded = output.decoded != nullptr ? output.decoded->value.get() : nullptr;
@@ -451,6 +455,8 @@ void handler_table::run_message_handler(durable_context::call& current) const {
     // The asker's set converts a reply, like any message from another set.
     const bool is_question = input.envelope.kind == kv::envelope_kind::question;
     auto& local = **returned.reply;
+    if (input.has_payloads)
+      output.replied = {&messages_.reply(*index).local_layout(), local};
     auto reply = is_question ? std::move(local) : messages_.reply(*index).write(std::move(local));
     if (current.accept(reply))
       output.reply = std::move(*reply);
@@ -539,6 +545,8 @@ void handler_table::run_reply_handler(durable_context::call& current) const {
                                           + "' has handled the message, but its reply is invalid: "
                                           + stored.error().message));
   }
+  if (current.input.has_payloads && answer)
+    output.received = {&answers_[*index].local_layout(), *answer};
   take_output(current, *state,
               program_.run_reply(current, {state->type_index, state->bytes.view()}, *index,
                                  {std::move(answer), question->bytes.view()}));

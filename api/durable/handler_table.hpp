@@ -9,6 +9,8 @@
 #include "api/durable/stored_versions.hpp"
 #include "runtime/durable/handler.hpp"
 #include "runtime/durable/message_types.hpp"
+#include "runtime/durable/operator/entity_digest.hpp"
+#include "runtime/durable/operator/requests.hpp"
 
 #include <atomic>
 #include <cstddef>
@@ -100,6 +102,7 @@ public:
   }
   /// Calls the handler, and turns a `std::exception` into a failure.
   durable::handler_result run(const durable::invocation& input) const;
+  durable::checked_parts check_import(const durable::check_import_request& request) const;
 
 private:
   result<void> check_tables() const;
@@ -109,6 +112,10 @@ private:
   result<std::vector<error>> finish_types();
   result<std::string> convert_state(const shared_bytes& stored) const;
   void run_rewrite(durable_context::call& current) const;
+  result<void> import_row(const durable::imported_value& value, durable::row_map& rows) const;
+  result<void> import_into(const durable::imported_value& value,
+                           durable::entity_content& out) const;
+  void run_import(durable_context::call& current) const;
   void run_message_handler(durable_context::call& current) const;
   std::optional<std::size_t> select_reply_handler(durable_context::call& current) const;
   void run_reply_handler(durable_context::call& current) const;

@@ -69,39 +69,6 @@ result<std::uint64_t> measure_folder(const client& store, durable::folder kind,
   return found.count;
 }
 
-result<durable_set_info> count_durable_keys(client& store, const std::string& set) {
-  using durable::folder;
-  durable_set_info out{set};
-  std::uint64_t question_keys = 0;
-  for (const auto& [kind, count] :
-       {std::pair{folder::state, &out.entities}, std::pair{folder::reminders, &out.with_reminders},
-        std::pair{folder::inbox, &out.messages}, std::pair{folder::dead, &out.dead_letters},
-        std::pair{folder::reply, &out.stored_replies}, std::pair{folder::rows, &out.rows},
-        std::pair{folder::open, &question_keys}}) {
-    const auto found = measure_folder(store, kind, out);
-    if (!found)
-      return found.error();
-    *count = *found;
-  }
-  const auto with_reminders = out.rows != 0 ? count_reminder_lists(store, durable::set_keys{set})
-                                            : out.with_reminders;
-  if (!with_reminders)
-    return with_reminders.error();
-  out.with_reminders = *with_reminders;
-  const auto reports = store.range(durable::entity_report_keys(set));
-  if (!reports)
-    return reports.error();
-  out.troubled_entities = durable::read_entity_reports(reports->entries);
-  // Neither a role that may read only the entities' keys, nor an unreadable record, hides the sets.
-  const auto control = api::read_control_record(store, set);
-  if (!control && control.error().code != errc::not_authorised
-      && control.error().code != errc::malformed)
-    return control.error();
-  out.paused = control && control->is_paused;
-  out.has_database = control && control->database.uses_database();
-  return out;
-}
-
 /// Returns the sets that have a folder below `parent`, with one request for each.
 result<std::vector<std::string>> list_set_folders(const client& store, std::string_view parent) {
   std::vector<std::string> out;
@@ -194,13 +161,51 @@ result<durable_page> to_durable_page(client store, const std::string& set, durab
 
 } // namespace
 
+result<durable_set_info> describe_durable_set(client store, const std::string& set) {
+  using durable::folder;
+  durable_set_info out{set};
+  std::uint64_t question_keys = 0;
+  for (const auto& [kind, count] :
+       {std::pair{folder::state, &out.entities}, std::pair{folder::reminders, &out.with_reminders},
+        std::pair{folder::inbox, &out.messages}, std::pair{folder::dead, &out.dead_letters},
+        std::pair{folder::reply, &out.stored_replies}, std::pair{folder::rows, &out.rows},
+        std::pair{folder::open, &question_keys}}) {
+    const auto found = measure_folder(store, kind, out);
+    if (!found)
+      return found.error();
+    *count = *found;
+  }
+  const auto with_reminders = out.rows != 0 ? count_reminder_lists(store, durable::set_keys{set})
+                                            : out.with_reminders;
+  if (!with_reminders)
+    return with_reminders.error();
+  out.with_reminders = *with_reminders;
+  const auto reports = store.range(durable::entity_report_keys(set));
+  if (!reports)
+    return reports.error();
+  out.troubled_entities = durable::read_entity_reports(reports->entries);
+  // Neither a role that may read only the entities' keys, nor an unreadable record, hides the sets.
+  const auto control = api::read_control_record(store, set);
+  if (!control && control.error().code != errc::not_authorised
+      && control.error().code != errc::malformed)
+    return control.error();
+  out.paused = control && control->is_paused;
+  out.has_database = control && control->database.uses_database();
+  return out;
+}
+
+result<std::vector<std::string>> list_stored_durable_sets(const client& store) {
+  return list_set_folders(store, kv::entity_keys);
+}
+
+// NOLINTNEXTLINE(performance-unnecessary-value-param): a released signature.
 result<std::vector<durable_set_info>> list_durable_sets(client store) {
-  const auto names = list_set_folders(store, kv::entity_keys);
+  const auto names = list_stored_durable_sets(store);
   if (!names)
     return names.error();
   std::vector<durable_set_info> out;
   for (const auto& name : *names) {
-    auto counted = count_durable_keys(store, name);
+    auto counted = describe_durable_set(store, name);
     if (!counted)
       return counted.error();
     out.push_back(std::move(*counted));

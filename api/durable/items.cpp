@@ -1,6 +1,6 @@
 #include "api/durable/items.hpp"
 
-#include "quorate/durable/row_key.hpp"
+#include "api/durable/row_key_json.hpp"
 #include "runtime/durable/listed_items.hpp"
 #include "runtime/durable/records.hpp"
 #include "runtime/durable/row_set.hpp"
@@ -48,40 +48,12 @@ std::string note_of(const kv::envelope& x) {
   }
 }
 
-/// Removes a `Part` from the start of `encoded`, and returns it as JSON.
-template <class Part>
-std::optional<std::string> take_key_part(std::string_view& encoded) {
-  Part part{};
-  if (!detail::read_row_key(encoded, part))
-    return std::nullopt;
-  return durable::value_as_json(
-    detail::description_of<Part>().layout, fields::write_tagged(part).value_or(""),
-    std::is_same_v<Part, timestamp> ? durable::json_form::api : durable::json_form::inspection);
-}
-
-/// Returns `null` for a key that this release can't read.
-std::string row_key_as_json(std::string_view encoded) {
-  std::string out;
-  std::size_t count = 0;
-  for (; !encoded.empty(); ++count) {
-    const char letter = encoded.front();
-    const auto part = letter == 'u'   ? take_key_part<std::uint64_t>(encoded)
-                      : letter == 'i' ? take_key_part<std::int64_t>(encoded)
-                      : letter == 't' ? take_key_part<timestamp>(encoded)
-                      : letter == 'd' ? take_key_part<double>(encoded)
-                                      : take_key_part<std::string>(encoded);
-    if (!part)
-      return "null";
-    out += (count == 0 ? "" : ",") + *part;
-  }
-  return count == 1 ? out : '[' + out + ']';
-}
-
 /// `row_key` lacks the entity's prefix.
 void locate_row(durable_item& item, std::string_view row_key) {
   const auto prefix = durable::table_prefix_in(row_key);
   item.table = kv::unescape_name(prefix.substr(0, prefix.size() - 1)).value_or("");
-  item.row_key = row_key_as_json(row_key.substr(prefix.size()));
+  item.row_key = row_key_to_json(row_key.substr(prefix.size()), durable::json_form::inspection)
+                   .value_or("null");
 }
 
 std::vector<durable_item> questions_in(const std::vector<kv::record>& records,
@@ -124,6 +96,7 @@ std::vector<durable_item> questions_in(const std::vector<kv::record>& records,
     out.back().receiver_set = x.receiver_set;
     out.back().receiver = x.receiver;
     out.back().awaits_job = x.is_job;
+    out.back().since_ms = x.asked_ms();
   }
   return out;
 }
@@ -172,6 +145,10 @@ std::vector<durable_item> items_in(const std::vector<kv::record>& records,
          json(durable::json_form::inspection), each.reminder, each.due_ms, each.attempts,
          each.cause, std::string{has_id ? durable::id_in(record.key) : ""}, note_of(opened),
          json(durable::json_form::api), json(durable::json_form::display), opened.is_answered()});
+      if (has_id && each.reminder.empty()) {
+        out.back().since_ms = opened.period_ms;
+        out.back().trace_id = trace_id_of(parse_traceparent(opened.traceparent));
+      }
       if (listed == durable::folder::inbox && durable::is_erasure_notice(record.key))
         out.back().note = "ends the waits of the erased entity";
       else if (listed == durable::folder::inbox && durable::is_parked(record.key))

@@ -4,6 +4,7 @@
 #include "api/durable/protobuf_input.hpp"
 #include "platform/base64.hpp"
 #include "platform/json_text.hpp"
+#include "runtime/base/utf8.hpp"
 #include "runtime/schema/conversion.hpp"
 #include "runtime/schema/json_output.hpp"
 #include "runtime/schema/layout_json.hpp"
@@ -40,6 +41,7 @@ public:
     : type_(type),
       source_(source),
       is_job_(source == json_source::job),
+      is_import_(source == json_source::import),
       out_(type != nullptr ? type->tag : "") {
     // nop
   }
@@ -51,7 +53,9 @@ public:
     if (encode(layout_cursor{fields}, *value) && out_.size() <= fields::durable_bytes_max)
       return std::move(out_);
     if (problem_.text.empty())
-      return make_error(errc::value_too_large, "A durable entity's message is limited to 1 MiB.");
+      return make_error(errc::value_too_large,
+                        is_import_ ? "A durable entity's state is limited to 1 MiB."
+                                   : "A durable entity's message is limited to 1 MiB.");
     return make_error(is_job_ ? errc::malformed : errc::invalid_argument,
                       (problem_.path.empty()
                          ? "The JSON value "
@@ -110,7 +114,7 @@ private:
     const Wide highest = std::numeric_limits<Wide>::max() >> unused_bits;
     const Wide lowest = std::is_signed_v<Wide> ? ~highest : 0;
     const auto unit = durable::unit_of(*type);
-    auto number = integer_in<Wide>(value, unit && unit->milliseconds() <= 1);
+    auto number = integer_in<Wide>(value, unit && unit->milliseconds() <= 1 && !is_import_);
     if (unit && unit->is_time && (!number || durable::is_timestamp(*type))) {
       const auto count = is_json_string(value) ? durable::parse_rfc3339(string_in(value), *unit)
                                                : std::nullopt;
@@ -120,7 +124,7 @@ private:
     } else if (unit && number && !check_count(static_cast<long double>(*number), *unit, value)) {
       return false;
     }
-    if (!type->members.empty() && !(is_job_ && number)) {
+    if (!type->members.empty() && !((is_job_ || is_import_) && number)) {
       const auto& all = type->members;
       const auto name = is_json_string(value) ? string_in(value) : "";
       const auto found = std::find_if(all.begin(), all.end(), [&](const durable::layout& x) {
@@ -147,9 +151,10 @@ private:
     return write(static_cast<std::int64_t>(std::llround(static_cast<long double>(*ms) * 1'000)));
   }
 
-  /// The jobs of C++ hosts have their counts as strings, which may have any value.
+  /// The jobs of C++ hosts, and exports, have their counts as strings, which may have any value.
   bool check_count(long double count, const durable::time_unit& unit, json_text value) {
-    return !resembles_milliseconds(count, unit) || (is_job_ && is_json_string(value))
+    return !resembles_milliseconds(count, unit)
+           || ((is_job_ || is_import_) && is_json_string(value))
            || fail("counts units of " + to_text(unit)
                    + " since 1970, but seems to be in another unit; send RFC 3339 text instead");
   }
@@ -180,6 +185,8 @@ private:
   }
 
   bool encode_string(json_text value) {
+    if (is_json_string(value) && is_import_ && !base::is_utf8(platform::decode_json_string(value)))
+      return fail("has half of a surrogate pair");
     if (is_json_string(value))
       return write(string_in(value));
     return value.find_first_not_of("-0123456789") == value.npos ? write(std::string{value})
@@ -256,7 +263,8 @@ private:
       const auto value = parts.next();
       const auto index = find_member(type, name, expected);
       expected = index.value_or(expected) + 1;
-      if (!index && !unknown && value != "null" && source_ != json_source::lenient_request)
+      if (!index && !unknown && (value != "null" || is_import_)
+          && source_ != json_source::lenient_request)
         unknown = name;
       if (!index || (value == "null" && is_null_absent(type->members[*index])))
         continue;
@@ -289,6 +297,8 @@ private:
 
   /// JavaScript and release 0.5.0 write `null` for an infinity, which isn't the field's default.
   bool is_null_absent(const durable::layout& type) const {
+    if (is_import_)
+      return false;
     if (is_protobuf(type))
       return !durable::protobuf::has_null(type.members.front());
     const auto kind = type.kind;
@@ -334,6 +344,7 @@ private:
   const detail::type_description* const type_;
   const json_source source_;
   const bool is_job_;
+  const bool is_import_;
   std::map<std::string, std::vector<std::string>> defaults_; ///< By `layout::detail`.
   std::string out_;
   json_problem problem_; ///< Empty after a failure: the value is too large.
@@ -345,9 +356,9 @@ private:
 
 result<std::string> from_json(const detail::json_type& type, const durable::layout& fields,
                               std::string_view text, json_source source) {
-  const auto encoded = json_encoder{type.description, source}.encode_all(fields, text);
-  if (!encoded)
-    return encoded.error();
+  auto encoded = json_encoder{type.description, source}.encode_all(fields, text);
+  if (!encoded || type.normalize == nullptr)
+    return encoded;
   auto normal = type.normalize(*encoded);
   if (!normal)
     return make_error(source == json_source::job ? errc::malformed : errc::invalid_argument,

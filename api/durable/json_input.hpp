@@ -18,10 +18,13 @@ enum class json_source : std::uint8_t {
   /// A job's value or result. An enum takes any number, and an unknown field is ignored unless its
   /// object lacks a declared field. JSON that doesn't fit the type is `malformed`.
   job,
+  /// An imported state or row. An enum takes any number, and nothing is ignored or rounded.
+  import,
 };
 
 /// Returns a tagged value of `type`, whose parsed layout is `fields`. A missing field gets its
-/// default, and an empty text counts as `{}`. Errors: `invalid_argument`, which names the field;
+/// default, and an empty text counts as `{}`. Without `type.normalize`, the caller has to decode
+/// the result to check it. Errors: `invalid_argument`, which names the field;
 /// `value_too_large`.
 result<std::string> from_json(const detail::json_type& type, const durable::layout& fields,
                               std::string_view text, json_source source);

@@ -68,6 +68,7 @@ public:
       schema_(&schema),
       packed_(schema),
       is_job_(source == json_source::job),
+      keeps_unknown_fields_(is_job_ || source == json_source::import),
       is_lenient_(source == json_source::lenient_request),
       problem_(problem) {
     // nop
@@ -143,7 +144,7 @@ private:
 
   bool encode_unknown(const layout& type, const std::string& name, json_text value,
                       std::string& out) {
-    if (is_job_ && name == proto::unknown_fields_name)
+    if (keeps_unknown_fields_ && name == proto::unknown_fields_name)
       return read_base64(value, out);
     if (is_lenient_ || (schema_ == &root_ ? is_job_ : name == "@type"))
       return true;
@@ -335,7 +336,7 @@ private:
     const auto* outer = std::exchange(schema_, &packed_.find(type_url));
     const auto& type = proto::type_at(*schema_, 0);
     // The sender of such a job lacks the packed type, or has an empty message.
-    const bool is_opaque = is_job_
+    const bool is_opaque = keeps_unknown_fields_
                            && field_count
                                 == (json_field_in(object, proto::unknown_fields_name).empty() ? 1U
                                                                                               : 2U);
@@ -361,6 +362,7 @@ private:
   const layout* schema_; ///< Differs from `root_` within an `Any`.
   proto::packed_schemas packed_;
   const bool is_job_;
+  const bool keeps_unknown_fields_;
   const bool is_lenient_;
   json_problem& problem_;
   std::size_t depth_ = 0;

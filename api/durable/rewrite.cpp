@@ -3,12 +3,11 @@
 
 #include "quorate/durable.hpp"
 #include "api/durable/database.hpp"
+#include "api/durable/operator_client.hpp"
 #include "api/queues/queue_requests.hpp"
-#include "api/real_clock.hpp"
 #include "runtime/durable/database/entity_database.hpp"
-#include "runtime/durable/rewriter.hpp"
+#include "runtime/durable/operator/rewriter.hpp"
 
-#include <atomic>
 #include <optional>
 
 namespace quorate {
@@ -16,22 +15,6 @@ namespace quorate {
 namespace {
 
 using durable::rewriter;
-
-/// `keys` must not be empty.
-result<rewriter::replies> send_rewrite_requests(const durable_entities& set,
-                                                const std::vector<std::string>& keys) {
-  return api::call_and_wait<rewriter::replies>([&](const auto& done) {
-    const auto replies = std::make_shared<rewriter::replies>(keys.size(), std::string{});
-    const auto outstanding = std::make_shared<std::atomic<std::size_t>>(keys.size());
-    for (std::size_t index = 0; index < keys.size(); ++index)
-      set.request(keys[index], durable::rewrite_request{}, {},
-                  [replies, outstanding, index, done](const result<std::string>& reply) {
-                    (*replies)[index] = reply;
-                    if (--*outstanding == 0)
-                      done(std::move(*replies));
-                  });
-  });
-}
 
 result<rewriter::page> to_rewrite_page(result<durable::database_reply> found) {
   if (!found)
@@ -47,14 +30,7 @@ result<rewriter::page> to_rewrite_page(result<durable::database_reply> found) {
 result<rewrite_outcome> run_rewriter(
   const client& store, const std::string& set, const durable_entities* joined,
   const rewrite_options& options, result<rewrite_outcome> (rewriter::*run)() && = &rewriter::run) {
-  rewriter::endpoints io;
-  io.read = [&](const kv::range_request& request) {
-    return api::request_and_wait<kv::range_reply>(store, kv::store_request{request});
-  };
-  io.status = [&] {
-    return api::request_and_wait<kv::store_state>(store,
-                                                  kv::store_request{kv::store_status_request{}});
-  };
+  rewriter::endpoints io{api::bulk_endpoints_of(store)};
   if (options.database != nullptr)
     io.list_database = [&](const std::string& cursor) {
       return to_rewrite_page(api::read_database_page(store, set, *options.database, cursor));
@@ -67,10 +43,11 @@ result<rewrite_outcome> run_rewriter(
         return rewriter::replies(keys.size(), connected.error());
       joined = &caller.emplace(std::move(*connected));
     }
-    auto replies = send_rewrite_requests(*joined, keys);
-    return replies ? std::move(*replies) : rewriter::replies(keys.size(), replies.error());
+    return api::send_concurrently<std::string>(
+      keys.size(), [&](std::size_t index, const auto& done) {
+        joined->request(keys[index], durable::rewrite_request{}, {}, done);
+      });
   };
-  io.clock = api::real_clock();
   io.progress = options.progress;
   return (rewriter{set, std::move(io), api::clamp_job_duration_ms(options.retry_timeout)}.*run)();
 }

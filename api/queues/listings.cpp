@@ -1,12 +1,12 @@
 // Lists jobs and queues.
 #include "quorate/queue.hpp"
 #include "api/queues/queue_requests.hpp"
-#include "runtime/kv/envelope.hpp"
 #include "runtime/kv/internal_keys.hpp"
 #include "runtime/kv/key_names.hpp"
 #include "runtime/queues/listed_jobs.hpp"
 #include "runtime/queues/outcome_marks.hpp"
 #include "runtime/queues/records.hpp"
+#include "runtime/queues/transitions.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -51,6 +51,13 @@ job_info parse_job_info(job_state state, std::string name, const key_value& entr
   return out;
 }
 
+std::optional<asking_entity> parse_asker(std::string_view path) {
+  const auto slash = path.find('/');
+  auto set = kv::unescape_name(path.substr(0, slash));
+  auto key = kv::unescape_name(path.substr(slash + 1));
+  return set && key ? std::optional{asking_entity{std::move(*set), std::move(*key)}} : std::nullopt;
+}
+
 /// Fills in the failure details of a job whose key has the create revision `created`. Older details
 /// belong to an earlier job of that name, and are ignored.
 void add_failure_details(job_info& info, revision created, const std::optional<key_value>& stored) {
@@ -60,6 +67,11 @@ void add_failure_details(job_info& info, revision created, const std::optional<k
   info.cause = details.failure_cause;
   info.failed_ms = details.last_failure_ms;
   info.crashes = details.crashes;
+  info.trace_id = trace_id_of(details.traceparent);
+  if (auto asker = parse_asker(details.asker)) {
+    info.answered_set = std::move(asker->set);
+    info.answered_key = std::move(asker->key);
+  }
   if (info.why.empty())
     info.why = info.cause.substr(0, info.cause.find('\n'));
 }
@@ -156,18 +168,6 @@ result<job_page> read_job_page(client& store, const queues::queue_keys& keys, jo
   return out;
 }
 
-/// Reads the value of a `queues::asked_key`, whose content starts with `POSITION/KEY/`.
-std::optional<asking_entity> parse_asker(std::string_view escaped_set, const std::string& record) {
-  const auto reply = kv::read_envelope(record);
-  if (!reply)
-    return std::nullopt;
-  auto path = reply->content.view();
-  path.remove_prefix(path.find('/') + 1);
-  auto set = kv::unescape_name(escaped_set);
-  auto key = kv::unescape_name(path.substr(0, path.find('/')));
-  return set && key ? std::optional{asking_entity{std::move(*set), std::move(*key)}} : std::nullopt;
-}
-
 } // namespace
 
 result<std::optional<job_info>> queue::find(const std::string& name) {
@@ -217,7 +217,7 @@ result<std::vector<std::optional<asking_entity>>> queue::find_askers(
       return found.error();
     for (std::size_t i = 0; i < out.size(); ++i)
       if ((*found)[i])
-        out[i] = parse_asker(set, (*found)[i]->value);
+        out[i] = parse_asker(queues::asker_path(asked_keys[i], (*found)[i]->value));
   }
   return out;
 }

@@ -119,6 +119,10 @@ result<serve_options> parse_serve_options(const po::variables_map& line, bool is
                               is_dev ? dev::default_process_options(*node) : presets_beside(*node));
   if (!process)
     return process.error();
+  if (process->call_history_bytes != 0 || process->call_payloads || process->call_log)
+    return make_error(errc::invalid_argument,
+                      "This command hosts no durable entities. Give --call-history, "
+                      "--call-payloads and --call-log to the service that hosts them.");
   serve_options out{std::move(*node), std::move(*process)};
   if (auto valid = check_etcd_security(out); !valid)
     return valid.error();

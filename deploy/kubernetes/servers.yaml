@@ -79,6 +79,7 @@ spec:
             - --data-dir=/var/lib/quorate/data
             - --http=:7401
             - --metrics-without-auth
+            - --console=127.0.0.1:7403 # For kubectl port-forward.
             - --etcd=:2379
             - --etcd-advertise=$(POD_NAME).$(DOMAIN):2379
             - --etcd-ca=/etc/quorate/etcd/ca.crt

@@ -11,6 +11,7 @@
 
 #include <quorate/client.hpp>
 #include <quorate/durable/behavior.hpp>
+#include <quorate/durable/history.hpp>
 #include <quorate/durable/names.hpp>
 #include <quorate/durable/ports.hpp>
 #include <quorate/export.hpp>
@@ -85,6 +86,7 @@ struct durable_options {
   std::size_t waiters_max = 16'384;
   /// The HTTP ports of other services that may call the set. Other requests get the status 403.
   other_ports accepted_ports = other_ports::automatic;
+  history_options history{}; ///< For `read_entity_history`, and for the log.
 };
 
 /// Options of `durable_entities::request`.

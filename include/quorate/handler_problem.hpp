@@ -19,6 +19,7 @@ struct handler_problem {
   std::uint64_t left_out = 0;
   std::string traceparent{}; ///< That of the failed call or job, if it has one.
   std::string message{};     ///< For a line of a handler, the name of the handled message.
+  bool is_call = false;      ///< The line describes a whole call; see `history_options::is_logged`.
 };
 
 } // namespace quorate

@@ -114,11 +114,12 @@ struct troubled_entity {
   std::string message{}; ///< The name of the message type; empty if it is unknown.
 };
 
-/// A set of durable entities that has a problem.
+/// A set of durable entities that has a problem, or is paused.
 struct durable_set_facts {
   std::string name{};
   std::uint64_t dead_letters = 0;
   std::vector<troubled_entity> troubled_entities{};
+  bool paused = false;
 };
 
 /// A listing that may have been cut short.
@@ -206,6 +207,8 @@ struct health_findings {
   std::array<std::uint64_t, all_health_checks.size()> problem_counts{};
   std::uint64_t unlisted_problems = 0;
   std::vector<health_gap> unknown{};
+  /// The sets of durable entities whose deliveries are paused. A pause is no problem.
+  std::vector<std::string> paused_sets{};
 
   /// Returns whether all checks were completed, and found nothing.
   bool is_healthy() const noexcept {

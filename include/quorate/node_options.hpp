@@ -214,6 +214,12 @@ struct process_options {
   std::vector<std::string> allowed_hosts{};
   /// Log each request to the JSON APIs.
   bool access_log = false;
+  /// A further address that serves the dashboard together with the console, or `off`.
+  std::string console = "off";
+  /// These three raise the `history_options` of each set that a `durable_service` hosts.
+  std::uint64_t call_history_bytes = 0;
+  bool call_payloads = false;
+  bool call_log = false;
 
   /// `invalid_argument`, naming the option and what is allowed.
   QUORATE_EXPORT result<void> validate() const;

@@ -163,6 +163,10 @@ struct job_info {
   bool is_refused = false;  ///< The job is done without a result; `cause` is its worker's reason.
   bool is_answered = false; ///< The entity that asked for the job was told that it has failed.
   revision modified{};      ///< When the job was last written or, if it runs, claimed.
+  /// The entity that was told of the job's failure. Empty if a leader of 0.6.0 has told it.
+  std::string answered_set{};
+  std::string answered_key{};
+  std::string trace_id{}; ///< Empty for a completed job, and in the list of running jobs.
 };
 
 /// The durable entity that waits for a job's outcome.

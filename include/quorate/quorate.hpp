@@ -13,6 +13,8 @@
 #include <quorate/counter_info.hpp>
 #include <quorate/durable.hpp>
 #include <quorate/durable/inspection.hpp>
+#include <quorate/durable/oldest_work.hpp>
+#include <quorate/durable/transfer.hpp>
 #include <quorate/election.hpp>
 #include <quorate/endpoint.hpp>
 #include <quorate/errc.hpp>

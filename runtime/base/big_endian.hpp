@@ -14,7 +14,7 @@ inline void append_big_endian(std::string& out, std::uint64_t number, std::size_
     out += static_cast<char>(number >> (8 * bytes));
 }
 
-/// Of more than 8 bytes, only the last 8 count.
+/// Ignores all bytes before the last 8.
 inline std::uint64_t read_big_endian(std::string_view bytes) noexcept {
   std::uint64_t out = 0;
   for (const auto each : bytes)

@@ -40,11 +40,18 @@ quorate_runtime_sources(
   mailboxes.cpp
   memory_budget.cpp
   message_types.cpp
+  operator/bulk_steps.cpp
+  operator/call_history.cpp
+  operator/call_record.cpp
+  operator/history_text.cpp
+  operator/importer.cpp
+  operator/rewriter.cpp
+  operator/set_reader.cpp
+  operator/work_finder.cpp
   parked_questions.cpp
   questions.cpp
   read_fence.cpp
   records.cpp
-  rewriter.cpp
   row_set.cpp
   shard_scanner.cpp
   waiters.cpp

@@ -75,6 +75,7 @@ struct task {
   bool is_dead = false;                   ///< That attempt was the last.
   bool is_refused = false;                ///< No asker gets the handler's refusal.
   std::shared_ptr<committed_call> report; ///< See `handler_result`.
+  std::shared_ptr<call_record> record;    ///< For the history. May be null.
 
   bool is_parked_question() const {
     return origin == source::inbox && is_parked(inbox_key);

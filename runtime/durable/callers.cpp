@@ -1,6 +1,7 @@
 #include "runtime/durable/callers.hpp"
 
 #include "quorate/durable/context.hpp"
+#include "messages/calls.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/durable/records.hpp"
 
@@ -52,13 +53,15 @@ std::string write_caller_info(const caller_info& x) {
 result<caller_info> read_caller_info(std::string_view bytes) {
   if (bytes.empty())
     return caller_info{};
-  auto record = read_record<caller_record>(bytes);
+  const bool is_relayed = bytes.front() == calls::relayed_caller_mark;
+  auto record = read_record<caller_record>(bytes.substr(is_relayed ? 1 : 0));
   if (!record || record->query.size() % 2 != 0
       || record->source > static_cast<int>(request_source::other_port_without_credentials))
     return make_error(errc::malformed, "The entity's owner can't read who the caller is.");
   if (const auto valid = check_caller(record->caller); !valid)
     return valid.error();
-  caller_info out{std::move(record->caller), {static_cast<request_source>(record->source)}};
+  caller_info out{
+    std::move(record->caller), {static_cast<request_source>(record->source)}, is_relayed};
   for (std::size_t index = 0; index < record->query.size(); index += 2)
     out.port.query.emplace_back(std::move(record->query[index]),
                                 std::move(record->query[index + 1]));

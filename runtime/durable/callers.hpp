@@ -26,6 +26,7 @@ using caller_name = std::optional<std::string>;
 struct caller_info {
   std::string caller{};
   detail::port_request port{};
+  bool is_relayed = false; ///< The connection's peer is a host that has passed the call on.
 
   caller_name name() const {
     return port.source == detail::request_source::native && caller.empty() ? caller_name{} : caller;

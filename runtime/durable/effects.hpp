@@ -5,6 +5,7 @@
 #include "runtime/client/store_request.hpp"
 #include "runtime/durable/database/entity_database.hpp"
 #include "runtime/durable/handler.hpp"
+#include "runtime/durable/operator/call_record.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -57,6 +58,7 @@ struct effects {
   std::vector<std::pair<call_id, result<shared_bytes>>> replies;
   std::vector<problem> problems;
   std::vector<std::shared_ptr<committed_call>> committed_calls;
+  std::vector<shared_call_record> logged_calls;
   /// The sets of a process take turns to run a delivery that is suspected of crashing it. The host
   /// handles `ends_turn` first, and answers `requests_turn` with `engine::grant_turn`.
   bool ends_turn = false;

@@ -34,11 +34,12 @@ engine::engine(engine_options options, base::random rng)
     writer_(options_.set, options_.reply_retention_ms, rng),
     fence_(options_.set, effects_),
     guard_(keys_, options_.crashes_max),
+    history_(options_.history, effects_),
     monitor_(options_.handler_timeout_ms, effects_),
     cache_(options_.cache_bytes_max, options_.idle_timeout_ms, options_.memory_share_bytes),
     reader_(keys_, activations_, effects_, last_request_, reader_callbacks()),
     wakeups_(clock_, agenda_, guard_, reader_),
-    mailboxes_(reader_, fence_, effects_),
+    mailboxes_(reader_, fence_, history_, effects_),
     outbox_(options_.set, clock_, writer_),
     waiters_({options_.set, options_.waiters_max, options_.staged_bytes_max}, clock_, mailboxes_,
              outbox_, effects_, waiter_callbacks()) {
@@ -72,7 +73,7 @@ std::uint32_t engine::shard_of(std::string_view key) const noexcept {
 
 void engine::acquire(std::uint32_t shard, revision token) {
   release(shard);
-  shards_.emplace(shard, owned_shard{token, now().steady_ms});
+  shards_.emplace(shard, owned_shard{token, now().steady_ms, now().wall_ms});
   clock_.on_shard_acquired();
   writer_.observe(token);
   guard_.add_shard(shard, token);
@@ -109,6 +110,8 @@ void engine::release(std::uint32_t shard) {
     passivate(entity);
   }
   release_guard({shard, owned.mapped().token});
+  if (shards_.empty()) // The control record isn't watched any more.
+    history_.clear(now().wall_ms);
 }
 
 void engine::release_all() {
@@ -358,7 +361,7 @@ void engine::on_reply(request_id id, store_response reply) {
   if (id == commit_request_)
     on_commit(writer_.on_reply(std::move(reply), now().steady_ms));
   else if (id == scan_request_)
-    on_records(scanner_.on_reply(reply));
+    on_scanned(scanner_.on_reply(reply));
   else if (id == fence_request_)
     fence_.on_reply(reply);
   else if (!database_ || !database_->context.on_reply(id, reply))
@@ -411,6 +414,13 @@ std::uint64_t engine::due_ms() const {
   if (const auto delay_ms = agenda_.due_in_ms(now()); delay_ms != never && can_wake())
     out = std::min(out, now().steady_ms + std::min(delay_ms, clock_check_ms));
   return out;
+}
+
+result<found_calls> engine::find_calls(std::string_view key, std::size_t limit) const {
+  const auto owned = shards_.find(shard_of(key));
+  if (owned == shards_.end())
+    return shard_not_owned_error();
+  return history_.find(key, owned->second.token, owned->second.acquired_wall_ms, limit);
 }
 
 engine_counts engine::counts() const {

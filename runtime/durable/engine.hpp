@@ -64,6 +64,7 @@ struct engine_options {
   std::size_t timers_max = 8; ///< An entity's further timeouts are deferred. Tests lower it.
   std::size_t memory_share_bytes = SIZE_MAX; ///< Applies until `set_memory_share`.
   other_ports accepted_ports = other_ports::automatic;
+  history_options history{};
 };
 
 struct engine_counts {
@@ -157,6 +158,8 @@ public:
   const handler_monitor::times_by_message& times_by_message() const noexcept {
     return monitor_.times();
   }
+  /// Returns an entity's latest calls. Errors: `unreachable` if the shard isn't owned.
+  result<found_calls> find_calls(std::string_view key, std::size_t limit) const;
   /// Returns at most one entity for each health check.
   std::vector<troubled_entity> troubled_entities() const;
 
@@ -164,6 +167,7 @@ private:
   struct owned_shard {
     revision token{};
     std::uint64_t acquired_ms = 0; ///< Steady time.
+    std::uint64_t acquired_wall_ms = 0;
     bool is_draining = false;
   };
   /// The latest `control_record`, and the edits that the activations don't reflect yet.
@@ -223,6 +227,7 @@ private:
                       result<change_set> changes);
   void finish_delivery(activation& entity, const handler_result& outcome,
                        result<change_set> changes);
+  void record(activation& entity, const handler_result& outcome, const error* failure) const;
   void park(activation& entity, const handler_result& outcome);
   result<change_set> write_outputs(const activation& entity, handler_result& outcome);
   result<change_set> apply(activation& entity, handler_result& outcome);
@@ -255,6 +260,7 @@ private:
   void stage_failed_attempt(activation& entity, error reason, bool is_final);
 
   // -- engine_control.cpp
+  void on_scanned(const shard_scanner::found_records& found);
   void on_records(const shard_scanner::found_records& found);
   void on_control(const kv::record& stored);
   void apply_control();
@@ -287,6 +293,7 @@ private:
   read_fence fence_;
   crash_guard guard_;
   control_state control_;
+  call_history history_;
 
   std::map<std::uint32_t, owned_shard> shards_;
   activation_map activations_;

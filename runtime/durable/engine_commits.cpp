@@ -139,6 +139,7 @@ void engine::roll_back(activation& entity, bool keeps_rows) {
     mailboxes_.set_reply(last, {});
     last.failure.reset();
     last.report = nullptr;
+    last.record = nullptr;
     last.is_dead = last.is_refused = last.erases = last.changes_rows = false;
     auto& queue = last.origin == task::source::request ? entity.mailbox : entity.wakeup->deliveries;
     queue.splice(queue.begin(), entity.staged, std::prev(entity.staged.end()));

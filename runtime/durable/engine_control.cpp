@@ -4,6 +4,13 @@
 
 namespace quorate::durable {
 
+/// The control record is read again only after its watch has failed, which may hide a removal.
+void engine::on_scanned(const shard_scanner::found_records& found) {
+  if (!found.control.empty() && control_.modified && found.control.front().version != 0)
+    history_.clear(now().wall_ms);
+  on_records(found);
+}
+
 void engine::on_records(const shard_scanner::found_records& found) {
   for (const auto& record : found.control)
     on_control(record);
@@ -84,8 +91,10 @@ void engine::apply_control() {
   }
   for (const auto& location : edited)
     waiters_.on_edited(location);
-  for (const auto& [key, removal] : std::exchange(control_.removals, {}))
+  for (const auto& [key, removal] : std::exchange(control_.removals, {})) {
+    history_.remove(key, now().wall_ms);
     waiters_.on_removed({shard_of(key), key}, removal);
+  }
   // A short pause may have stopped these wake-ups.
   for (const auto id : std::set<activation_id>{wakeups_.active()})
     advance(activations_.at(id));

@@ -111,7 +111,8 @@ std::optional<invocation> engine::next_invocation() {
                      std::move(entity->decoded),
                      entity->reminders,
                      std::string{base::tracestate_in(trace)},
-                     next.caller.value_or("")};
+                     next.caller.value_or(""),
+                     history_.has_payloads()};
       monitor_.on_started(out, next, now());
       return out;
     }
@@ -208,11 +209,19 @@ void engine::finished(activation_id id, handler_result outcome) {
     outcome.report->failure = changes ? error{} : changes.error();
     entity->mailbox.front().report = outcome.report;
   }
+  if (!changes || !changes->empty() || !entity->mailbox.front().idempotency_key.empty())
+    record(*entity, outcome, changes ? nullptr : &changes.error());
   if (is_delivery)
     finish_delivery(*entity, outcome, std::move(changes));
   else
     finish_request(*entity, outcome, std::move(changes));
   advance(*entity);
+}
+
+/// The record enters the history when the task completes without an error of the store.
+void engine::record(activation& entity, const handler_result& outcome, const error* failure) const {
+  if (history_.is_enabled())
+    entity.mailbox.front().record = record_call(entity, outcome, failure, now().wall_ms);
 }
 
 void engine::park(activation& entity, const handler_result& outcome) {
@@ -236,9 +245,12 @@ void engine::finish_request(activation& entity, const handler_result& outcome,
   if (outcome.kind != failure_kind::attempt || failure.code == errc::handler_failed)
     report(entity, "A request failed", failure, outcome.traceparent);
   const bool is_mistake = outcome.kind == failure_kind::invalid_action;
-  if (outcome.kind != failure_kind::attempt && !is_mistake)
-    return mailboxes_.complete(entity, entity.mailbox, failure);
   auto& handled = entity.mailbox.front();
+  if (outcome.kind != failure_kind::attempt && !is_mistake) {
+    if (handled.record != nullptr) // An unreadable state is what an operator looks for.
+      history_.add(entity.location.second, std::move(handled.record));
+    return mailboxes_.complete(entity, entity.mailbox, failure);
+  }
   const auto code = is_mistake && handled.is_json ? errc::handler_failed : failure.code;
   mailboxes_.set_reply(
     handled, write_record(reply_record{handled.request_hash, static_cast<std::uint16_t>(code),

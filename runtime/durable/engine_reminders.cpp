@@ -187,6 +187,8 @@ void engine::set_next_timeout(activation& entity, change_set& changes) {
 /// Schedules the next attempt of the first reminder or message, or dead-letters it.
 void engine::stage_failed_attempt(activation& entity, error reason, bool is_final) {
   auto& failed = entity.mailbox.front();
+  if (failed.record == nullptr) // No handler has failed.
+    record(entity, {}, &reason);
   const bool is_reminder = failed.origin == task::source::reminder;
   const auto& key = entity.location.second;
   change_set changes;

@@ -95,6 +95,15 @@ struct invocation {
   shared_reminders reminders = share_reminders({});
   std::string tracestate{}; ///< Apart from `traceparent`, because handlers see both.
   std::string caller{};
+  bool has_payloads = false; ///< The history needs the result's `call_payload`s.
+};
+
+struct layout;
+
+/// A value in the handler's own type, whose layout outlives the engine.
+struct call_payload {
+  const layout* type = nullptr;
+  shared_bytes tagged{};
 };
 
 struct outgoing_message {
@@ -152,6 +161,8 @@ struct handler_result {
   std::optional<std::uint64_t> wait_delay_ms{};
   std::shared_ptr<const decoded_state> decoded{}; ///< For the entity's next invocation.
   bool cancels_questions = false; ///< All open questions of earlier calls are cancelled.
+  call_payload received{};        ///< The message, or the reply to a question.
+  call_payload replied{};
 
   std::size_t output_count() const noexcept {
     return messages.size() + jobs.size() + cancelled_questions.size();

@@ -6,6 +6,7 @@
 
 #include "runtime/durable/activation.hpp"
 #include "runtime/durable/entity_reader.hpp"
+#include "runtime/durable/operator/call_history.hpp"
 #include "runtime/durable/read_fence.hpp"
 
 #include <cstddef>
@@ -16,9 +17,10 @@ namespace quorate::durable {
 class mailboxes {
 public:
   /// All references must outlive this object.
-  mailboxes(entity_reader& reader, read_fence& fence, effects& output)
+  mailboxes(entity_reader& reader, read_fence& fence, call_history& history, effects& output)
     : reader_(reader),
       fence_(fence),
+      history_(history),
       effects_(output) {
     // nop
   }
@@ -40,6 +42,7 @@ public:
 private:
   entity_reader& reader_;
   read_fence& fence_;
+  call_history& history_;
   effects& effects_;
   std::size_t request_bytes_ = 0;
 };

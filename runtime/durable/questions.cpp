@@ -110,6 +110,7 @@ result<void> question_table::prepare(const question_view& before, std::uint64_t 
   auto named_count = names_ != nullptr && !outcome.erases ? names_->size() : 0;
   auto timer_count = outcome.erases ? 0 : timer_count_;
   for (auto& each : outcome.questions) {
+    each.record.number = wall_ms;
     if (each.record.name.size() > limits::name_bytes_max)
       return make_error(errc::invalid_argument, "A question's name is limited to 255 bytes.");
     if (!each.record.name.empty()
@@ -156,7 +157,7 @@ void question_table::apply(const std::string& prefix, const question_view& befor
     erase_dead_lettered(prefix, limits::durable_outputs_max - outcome.output_count(), changes);
   }
   for (auto& each : outcome.questions) {
-    each.record.number = last_number_ + 1;
+    each.record.number = std::max(last_number_ + 1, each.record.number);
     if (!asker_ && !each.precedes_erasure)
       asker_ = asker_record{each.record.number};
     write(prefix, each.id, std::move(each.record), changes);

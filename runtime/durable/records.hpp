@@ -90,8 +90,9 @@ struct question_record {
   std::string name{};
   std::uint64_t timeout_ms = 0; ///< When the question times out; zero: never.
   std::string layout{};
-  shared_bytes message{};   ///< Empty for a large message that no handler needs.
-  std::uint64_t number = 0; ///< Orders the questions of a key.
+  shared_bytes message{}; ///< Empty for a large message that no handler needs.
+  /// Orders the questions of a key. Since release 0.7.0, it is at least the time of asking.
+  std::uint64_t number = 0;
   /// The question has timed out, was cancelled, or was withdrawn after its asker's erasure.
   bool is_closed = false;
   bool has_dead_letter = false; ///< Its reply was dead-lettered.
@@ -99,6 +100,12 @@ struct question_record {
   /// Set while the timeout has no reminder: its whole delay. Release 0.6.0 can't read such a
   /// record.
   std::optional<std::uint64_t> deferred_delay_ms{};
+
+  /// Returns about when the question was asked, or zero if an earlier release has only counted.
+  std::uint64_t asked_ms() const noexcept {
+    constexpr std::uint64_t counted_max = 1'000'000'000'000;
+    return number > counted_max ? number : 0;
+  }
 };
 
 /// From this level on, a timeout may be deferred.

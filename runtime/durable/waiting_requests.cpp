@@ -6,13 +6,14 @@ namespace quorate::durable {
 
 namespace {
 
-/// The shard call holds a second copy of the key and the message.
+/// The shard call holds a second copy of each text.
 std::size_t waiting_size(const address& entity, const task& request) {
   constexpr std::size_t call_bytes = 1'024;
   return sizeof(task) + call_bytes
          + 2
              * (entity.second.size() + request.idempotency_key.size()
-                + request.content.message.size());
+                + request.content.message.size() + request.traceparent.size()
+                + (request.caller ? request.caller->size() : 0));
 }
 
 } // namespace

@@ -334,6 +334,9 @@ health_findings assess_health(const health_facts& facts) {
   add_problems(out, find_failed_jobs(queues.items));
   add_problems(out, find_postponed_jobs(queues.items));
   add_problems(out, find_dead_letters(durable_sets.items));
+  for (const auto& set : durable_sets.items)
+    if (set.paused)
+      out.paused_sets.push_back(set.name);
   const auto zones = find_critical_zones(facts);
   if (zones)
     add_problems(out, *zones);

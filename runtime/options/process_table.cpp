@@ -1,4 +1,5 @@
 // The option table of a node's process.
+#include "quorate/durable/history.hpp"
 #include "quorate/endpoint.hpp"
 #include "runtime/options/table.hpp"
 
@@ -34,6 +35,11 @@ void add_monitoring_options(process_option_specs& out) {
          "Let the dashboard show and change jobs and durable entities, with the viewer's "
          "permissions."},
         boolean_rule()),
+      option<&process_options::console>(
+        {"console", "console",
+         "A further address that serves the dashboard with the console, such as 127.0.0.1:7403 for "
+         "port forwarding; off: disabled."},
+        address_rule(text_syntax::listen_address_or_off)),
       option<&process_options::exit_on_halt>(
         {"exit-on-halt", "exit_on_halt",
          "Exit when the node halts, so that a supervisor notices; by default the process stays "
@@ -134,10 +140,29 @@ void add_etcd_options(process_option_specs& out) {
     });
 }
 
+void add_history_options(process_option_specs& out) {
+  add_option_group(
+    out, "Hosts of durable entities",
+    {
+      option<&process_options::call_history_bytes>(
+        {"call-history", "call_history_bytes",
+         "The memory in which each hosted set keeps its recent handler calls (docs/repair.md)."},
+        value_rule{option_kind::size, 0, history_options::bytes_limit}),
+      option<&process_options::call_payloads>(
+        {"call-payloads", "call_payloads",
+         "Record the messages and replies of those calls, which may be personal data."},
+        boolean_rule()),
+      option<&process_options::call_log>(
+        {"call-log", "call_log", "Log each handler call that changes an entity, or fails."},
+        boolean_rule()),
+    });
+}
+
 process_option_specs all_process_options() {
   process_option_specs out;
   add_monitoring_options(out);
   add_http_api_options(out);
+  add_history_options(out);
   add_etcd_options(out);
   add_option_group(
     out, "Job queues",

@@ -252,6 +252,26 @@ result<kv::queue_list_reply> dispatcher::list_queues(
   return out;
 }
 
+void dispatcher::add_oldest_claims(kv::queue_list_reply& page, std::uint64_t count,
+                                   std::uint64_t wall_ms) const {
+  constexpr std::uint64_t count_max = 1'000;
+  count = std::min(count, count_max);
+  if (count == 0)
+    return;
+  std::multimap<revision, kv::claim_age> oldest;
+  for (const auto& queue : page.queues)
+    for (const auto& [job, claim] : queues_.at(queue.name).state().index().claims()) {
+      if (oldest.size() == count && claim.token >= oldest.rbegin()->first)
+        continue;
+      oldest.emplace(claim.token,
+                     kv::claim_age{queue.name, job, wall_ms - std::min(wall_ms, claim.since_ms)});
+      if (oldest.size() > count)
+        oldest.erase(std::prev(oldest.end()));
+    }
+  for (auto& [token, claim] : oldest)
+    page.oldest_claims.push_back(std::move(claim));
+}
+
 std::uint64_t dispatcher::index_memory_bytes() const noexcept {
   std::uint64_t out = 0;
   for (const auto& [name, each] : queues_)

@@ -59,6 +59,9 @@ public:
   result<kv::queue_list_reply> list_queues(
     const std::string& from, const leader_state& leader,
     const std::function<bool(const queue_keys&)>& may_read) const;
+  /// Lists up to `count` of the claims in the page's queues, in O(claims log count).
+  void add_oldest_claims(kv::queue_list_reply& page, std::uint64_t count,
+                         std::uint64_t wall_ms) const;
   std::uint64_t index_memory_bytes() const noexcept;
   /// How long the last complete build of the index took.
   std::uint64_t index_build_ms() const noexcept {

@@ -57,7 +57,7 @@ void queue_index::on_claim_changed(const std::string& name, const kv::key_versio
     claims_.erase(old);
   }
   if (now) {
-    const auto added = claims_.emplace(name, claim{now.lease, now.create_revision}).first;
+    const auto added = claims_.emplace(name, claim{now.lease, now.create_revision, wall_ms}).first;
     claims_by_lease_[now.lease].emplace(now.create_revision, added->first);
   }
   if (const auto found = jobs_.find(name); found != jobs_.end()) {

@@ -28,6 +28,7 @@ public:
   struct claim {
     lease_id lease{};
     revision token{};
+    std::uint64_t since_ms = 0; ///< The Unix time at which this leader has seen the claim.
   };
 
   queue_index() = default;
@@ -69,6 +70,9 @@ public:
   const claim_set& claims_of(lease_id lease) const;
   /// Returns the claim of a running job, or null.
   const claim* find_claim(const std::string& name) const;
+  const std::map<std::string, claim, std::less<>>& claims() const noexcept {
+    return claims_;
+  }
   std::size_t claim_count() const noexcept {
     return claims_.size();
   }

@@ -88,7 +88,10 @@ failed_job_record parse_failed_job_record(std::string_view text) {
 }
 
 std::string to_text(const job_details& details) {
-  std::string worker{details.worker};
+  std::string worker;
+  if (!details.asker.empty())
+    worker.append(1, '\0').append(join_numbers(details.asker.size())).append(details.asker);
+  worker += details.worker;
   for (const auto header : {details.tracestate, details.traceparent})
     if (!header.empty())
       worker.append(1, '\0').append(header);
@@ -107,6 +110,13 @@ job_details parse_job_details(std::string_view text) {
     return {};
   out.worker = text.substr(0, worker_bytes);
   out.failure_cause = text.substr(worker_bytes);
+  if (!out.worker.empty() && out.worker.front() == '\0') {
+    auto rest = out.worker.substr(1);
+    if (std::size_t size = 0; consume_number(rest, size) && size <= rest.size()) {
+      out.asker = rest.substr(0, size);
+      out.worker = rest.substr(size);
+    }
+  }
   if (const auto end = out.worker.rfind('\0');
       end != std::string_view::npos && out.worker.size() - end == 1 + traceparent_size) {
     out.traceparent = out.worker.substr(end + 1);

@@ -45,7 +45,8 @@ failed_job_record parse_failed_job_record(std::string_view text);
 
 /// A job's timeout and failure information, encoded as `TIMEOUT CRASHES FAILED EXPIRES WORKER_BYTES
 /// WORKER CAUSE`, without a space after WORKER. A `tracestate` and a `traceparent` are appended
-/// to WORKER, each after a zero byte, where earlier releases ignore them.
+/// to WORKER, each after a zero byte, where earlier releases ignore them. Likewise, WORKER may
+/// start with a zero byte and `ASKER_BYTES ASKER`.
 ///
 /// Clients of release 0.3.0 leave the details behind when they delete a job. Details older than the
 /// job's key are therefore ignored, and the leader deletes them.
@@ -58,6 +59,7 @@ struct job_details {
   std::string_view failure_cause;
   std::string_view traceparent;
   std::string_view tracestate;
+  std::string_view asker; ///< The `asker_path` of the entity that was told of the job's failure.
 };
 
 std::string to_text(const job_details& details);

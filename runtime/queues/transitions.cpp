@@ -4,6 +4,7 @@
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/base/trace_context.hpp"
+#include "runtime/kv/internal_keys.hpp"
 #include "runtime/kv/key_names.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/queues/outcome_marks.hpp"
@@ -19,6 +20,9 @@ namespace {
 /// Maximum size of the error summary, the first line of the error text, which is stored in a failed
 /// job's record.
 constexpr std::size_t error_summary_bytes_max = 1'100;
+
+/// Several times the largest record of a host, with an escaped entity key.
+constexpr std::size_t asker_record_bytes_max = 16 * limits::durable_key_bytes_max;
 
 constexpr std::uint64_t postponement_ms_min = 100;
 
@@ -68,6 +72,9 @@ void add_dead_letter_steps(kv::txn_block& block, const job_write_context& contex
     put(context.keys.failed_key(job.name), to_text(failed_job_record{summary, job.record})));
   if (policy.failed_retention_ms != 0)
     job.details.expires_ms = context.wall_ms + policy.failed_retention_ms;
+  const auto asker = job.asker ? asker_path(job.asker->key, job.asker->record) : std::string{};
+  if (!asker.empty())
+    job.details.asker = asker;
   put_job_details(block, context, job.name, job.details);
   if (job.asker)
     add_reply_steps(
@@ -238,6 +245,18 @@ void add_asker(kv::txn_block& job, std::string key, const kv::envelope& reply) {
   job.then.push_back(put(std::move(key), kv::write_envelope(reply)));
 }
 
+/// The content of the record's envelope is `POSITION/KEY/`.
+std::string asker_path(std::string_view asked_key, std::string_view record) {
+  const auto reply = record.size() <= asker_record_bytes_max ? kv::read_envelope(record)
+                                                             : std::nullopt;
+  if (!reply)
+    return {};
+  auto inbox = reply->content.view();
+  inbox.remove_prefix(inbox.find('/') + 1);
+  const auto set = asked_key.substr(kv::entity_keys.size());
+  return std::string{set.substr(0, set.find('/') + 1)}.append(inbox.substr(0, inbox.find('/')));
+}
+
 kv::txn_block withdraw_asked_job(const queue_keys& keys, std::string_view name,
                                  const std::string& key) {
   kv::put_step rewrite{key, {}, {}};
@@ -257,12 +276,10 @@ kv::txn_block remove_cancelled_job(const queue_keys& keys, std::string_view name
 
 void add_reply_steps(kv::txn_block& block, const job_write_context& context, const job_asker& asker,
                      const result<std::string_view>& outcome) {
-  // Several times the largest record of a host, with an escaped entity key.
-  constexpr std::size_t record_bytes_max = 16 * limits::durable_key_bytes_max;
   block.conditions.push_back(mod_revision_equals(asker.key, asker.mod_revision));
   block.then.push_back(erase(asker.key));
-  auto reply = asker.record.size() <= record_bytes_max ? kv::read_envelope(asker.record)
-                                                       : std::nullopt;
+  auto reply = asker.record.size() <= asker_record_bytes_max ? kv::read_envelope(asker.record)
+                                                             : std::nullopt;
   if (!reply)
     return;
   const auto writer = context.rng.next();

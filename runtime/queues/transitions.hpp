@@ -106,6 +106,10 @@ kv::txn_block dead_letter_poison_job(const job_write_context& context, const sto
 /// step erases the job's details.
 kv::txn_block cancel_job(const queue_keys& keys, std::string_view name);
 
+/// Returns the escaped set and key of the entity that has written an `asked_key`, as `SET/KEY`, or
+/// an empty string if the `record` is unreadable.
+std::string asker_path(std::string_view asked_key, std::string_view record);
+
 /// Adds a job, unless a job of that name is waiting, failed or recently done.
 kv::txn_block add_job(const queue_keys& keys, std::string_view name, const job_record& record,
                       std::uint64_t timeout_ms, std::string_view traceparent = {});

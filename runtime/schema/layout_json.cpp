@@ -208,6 +208,12 @@ private:
 
 // NOLINTEND(misc-no-recursion)
 
+result<std::string> print_exactly(const layout& type, std::string_view framed) {
+  json_printer printer{framed, json_form::job};
+  auto json = printer.print_all(type);
+  return json ? result<std::string>{std::move(*json)} : printer.failure();
+}
+
 } // namespace
 
 std::optional<std::string> value_as_json(std::string_view recorded_layout, std::string_view stored,
@@ -215,18 +221,22 @@ std::optional<std::string> value_as_json(std::string_view recorded_layout, std::
   return json_converter{recorded_layout}.convert(stored, form);
 }
 
-std::optional<std::string> json_converter::convert(std::string_view stored, json_form form) const {
+std::optional<std::string> json_converter::framed(std::string_view stored) const {
   const auto value = split_tag(stored);
-  const auto framed = value.is_framed ? std::string{value.fields}
-                                      : to_framed(original_, value.fields);
-  return framed ? json_printer{*framed, form}.print_all(type_) : std::nullopt;
+  return value.is_framed ? std::string{value.fields} : to_framed(original_, value.fields);
+}
+
+std::optional<std::string> json_converter::convert(std::string_view stored, json_form form) const {
+  const auto fields = framed(stored);
+  return fields ? json_printer{*fields, form}.print_all(type_) : std::nullopt;
+}
+
+result<std::string> json_converter::convert_exactly(std::string_view stored) const {
+  return print_exactly(type_, framed(stored).value_or(""));
 }
 
 result<std::string> to_job_json(const layout& type, std::string_view tagged) {
-  const auto framed = to_framed(type, split_tag(tagged).fields).value_or("");
-  json_printer printer{framed, json_form::job};
-  auto json = printer.print_all(type);
-  return json ? result<std::string>{std::move(*json)} : printer.failure();
+  return print_exactly(type, to_framed(type, split_tag(tagged).fields).value_or(""));
 }
 
 std::optional<std::string> to_api_json(const layout& type, std::string_view tagged) {

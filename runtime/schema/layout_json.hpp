@@ -37,8 +37,12 @@ public:
   }
 
   std::optional<std::string> convert(std::string_view stored, json_form form) const;
+  /// Converts to `json_form::job`. Errors: `invalid_argument`, which names the field.
+  result<std::string> convert_exactly(std::string_view stored) const;
 
 private:
+  std::optional<std::string> framed(std::string_view stored) const;
+
   layout type_;
   layout original_;
 };

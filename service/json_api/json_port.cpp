@@ -133,11 +133,15 @@ result<void> check_port_security(const port_settings& port, const node_options& 
 }
 
 result<void> check_dashboard_security(const process_options& process, const node_options& node) {
+  if (process.console != "off" && is_exposed_without_consent(process.console, node))
+    return make_error(errc::invalid_argument,
+                      "--console is '" + process.console
+                        + "', and that port has no TLS; listen on 127.0.0.1, or add --insecure.");
   if (!process.dashboard_data || !is_exposed_without_consent(process.http, node))
     return {};
   return make_error(errc::invalid_argument,
                     "--dashboard-data is on, and --http '" + process.http
-                      + "' has no TLS; listen on 127.0.0.1, or add --insecure.");
+                      + "' has no TLS; use --console 127.0.0.1:7403 instead, or add --insecure.");
 }
 
 } // namespace quorate::service

@@ -1,8 +1,9 @@
 #include "service/live/data_browser.hpp"
 
 #include "platform/base64.hpp"
-#include "service/json.hpp"
+#include "service/durable_json.hpp"
 #include "service/json_api/field_reader.hpp"
+#include "service/live/data_viewer.hpp"
 
 #include <quorate/durable/database.hpp>
 #include <quorate/durable/inspection.hpp>
@@ -69,12 +70,19 @@ json row_of(const durable_item& item, bool is_complete) {
   out["error"] = item.cause;
   out["stamp"] = std::to_string(item.stamp);
   out["is_answered"] = item.is_answered;
+  out["since_ms"] = item.since_ms;
+  out["trace_id"] = item.trace_id;
   if (!item.receiver_set.empty()) {
     set_bytes_field(out, "receiver_set", item.receiver_set);
     set_bytes_field(out, "receiver", item.receiver);
     out["awaits_job"] = item.awaits_job;
   }
   return out;
+}
+
+void set_asker(json& row, const asking_entity& asker) {
+  set_bytes_field(row, "asker_set", asker.set);
+  set_bytes_field(row, "asker", asker.key);
 }
 
 json row_of(const job_info& job, bool is_complete) {
@@ -92,6 +100,9 @@ json row_of(const job_info& job, bool is_complete) {
   out["error"] = job.cause;
   out["stamp"] = text_of(job_state_name(job.state)) + ':' + std::to_string(job.modified.value);
   out["is_answered"] = job.is_answered;
+  out["trace_id"] = job.trace_id;
+  if (!job.answered_set.empty())
+    set_asker(out, {job.answered_set, job.answered_key});
   return out;
 }
 
@@ -163,30 +174,60 @@ result<json> list_data_items(const client& store, durable_item_kind kind, const 
   return out;
 }
 
-result<json> find_data_job(const client& store, const data_query& query) {
-  queue jobs{store, query.name};
-  const auto job = jobs.find(query.key);
-  if (!job)
+result<json> list_data_jobs(const data_viewer& viewer, std::string_view kind,
+                            const data_query& query) {
+  const auto state = job_state_named(kind);
+  if (!state && query.key.empty())
+    return make_error(errc::invalid_argument, "The field 'kind' names no list.");
+  queue jobs{viewer.store(), query.name};
+  result<job_page> page = job_page{};
+  if (query.key.empty())
+    page = query.prefix ? jobs.list(*state, query.cursor, data_page_rows_max, *query.prefix)
+                        : jobs.list(*state, query.cursor, data_page_rows_max);
+  else if (auto job = jobs.find(query.key); !job)
     return job.error();
-  auto out = page_of(*job ? std::vector{**job} : std::vector<job_info>{}, {}, true);
-  if (!*job || !query.with_asker)
-    return out;
-  // A viewer who may not read all sets gets the job without its asker.
-  if (const auto askers = jobs.find_askers({query.key}); askers && askers->front()) {
-    set_bytes_field(out["rows"][0], "asker_set", askers->front()->set);
-    set_bytes_field(out["rows"][0], "asker", askers->front()->key);
-  }
+  else if (*job)
+    page->jobs.push_back(std::move(**job));
+  if (!page)
+    return page.error();
+  auto out = page_of(page->jobs, page->next, !query.key.empty());
+  std::vector<std::string> names;
+  for (std::size_t i = 0; query.with_asker && i < page->jobs.size(); ++i)
+    names.push_back(page->jobs[i].name);
+  const auto askers = viewer.find_askers(query.name, names);
+  for (std::size_t i = 0; i < askers.size(); ++i)
+    if (askers[i])
+      set_asker(out["rows"][i], *askers[i]);
   return out;
 }
 
-result<json> list_data(const client& store, field_reader& fields) {
+/// An empty `set` stands for all sets and queues that the viewer may read.
+result<json> list_oldest_work(const data_viewer& viewer, const std::string& set) {
+  const auto sets = set.empty() ? viewer.readable_sets() : std::vector{set};
+  oldest_work_options options;
+  options.includes_jobs = set.empty();
+  options.scan_time = data_request_time_budget / 2;
+  auto work = sets ? find_oldest_work(viewer.store(), *sets, options) : sets.error();
+  if (!work)
+    return work.error();
+  for (auto& job : work->running_jobs.oldest)
+    if (job.peer_name.empty())
+      if (auto asker = viewer.find_askers(job.name, {job.key}).front()) {
+        job.peer_name = std::move(asker->set);
+        job.peer_key = std::move(asker->key);
+      }
+  return oldest_work_json(*work);
+}
+
+result<json> list_data(const data_viewer& viewer, field_reader& fields) {
   const std::map<std::string, durable_item_kind> item_kinds{
     {"states", durable_item_kind::state},       {"reminders", durable_item_kind::reminder},
     {"messages", durable_item_kind::message},   {"dead", durable_item_kind::dead_letter},
     {"questions", durable_item_kind::question}, {"rows", durable_item_kind::row}};
   const auto kind = fields.read_text("kind");
   const data_query query{
-    fields.read_name("name"), fields.read_name("key", ""),
+    kind == "oldest" ? fields.read_name("name", "") : fields.read_name("name"),
+    fields.read_name("key", ""),
     fields.has("prefix") ? std::optional{fields.read_name("prefix")} : std::nullopt,
     platform::from_base64(fields.read_text("cursor", "")), fields.read_bool("with_asker")};
   if (query.prefix && !query.key.empty())
@@ -194,24 +235,19 @@ result<json> list_data(const client& store, field_reader& fields) {
   if (const auto valid = fields.finish(); !valid)
     return valid.error();
   if (const auto found = item_kinds.find(kind); found != item_kinds.end())
-    return list_data_items(store, found->second, query);
-  if (!query.key.empty())
-    return find_data_job(store, query);
-  const auto state = job_state_named(kind);
-  if (!state)
-    return make_error(errc::invalid_argument, "The field 'kind' names no list.");
-  queue jobs{store, query.name};
-  const auto page = query.prefix
-                      ? jobs.list(*state, query.cursor, data_page_rows_max, *query.prefix)
-                      : jobs.list(*state, query.cursor, data_page_rows_max);
-  return page ? result<json>{page_of(page->jobs, page->next, false)} : page.error();
+    return list_data_items(viewer.store(), found->second, query);
+  if (kind == "oldest")
+    return list_oldest_work(viewer, query.name);
+  if (kind != "history")
+    return list_data_jobs(viewer, kind, query);
+  const auto history = viewer.read_history(query.name, query.key);
+  return history ? result<json>{history_json(*history)} : history.error();
 }
 
-/// A viewer who may read only some sets can't list them, but can still enter a name.
-json list_data_names(const client& store) {
+json list_data_names(const data_viewer& viewer) {
   json out{{"sets", json::array()}, {"queues", json::array()}, {"errors", json::array()}};
-  const auto sets = list_durable_sets(store);
-  const auto queues = list_queues(store);
+  const auto sets = viewer.describe_sets();
+  const auto queues = list_queues(viewer.store());
   if (!sets)
     out["errors"].push_back("The sets can't be listed: " + to_string(sets.error()));
   if (!queues)
@@ -407,12 +443,12 @@ data_browser::data_browser(const client& store, serving_state* serving, service_
     auto route = json_route::at(std::string{path});
     route.runs = json_route::execution::blocking;
     route.handle = [store, log, path](const json_call_ptr& call) {
-      const auto as_viewer = store.on_behalf_of(call->user);
+      const data_viewer viewer{store, call->user};
       field_reader fields{call->request().body};
-      const auto body = path == "/data/names" ? result<json>{list_data_names(as_viewer)}
+      const auto body = path == "/data/names" ? result<json>{list_data_names(viewer)}
                         : path == "/data/list"
-                          ? list_data(as_viewer, fields)
-                          : change_data(as_viewer, call->user.user, fields, log);
+                          ? list_data(viewer, fields)
+                          : change_data(viewer.store(), call->user.user, fields, log);
       call->respond_with(body ? result<std::string>{written(*body)} : body.error());
     };
     router_.add(std::move(route));

@@ -49,6 +49,10 @@ void run_record::add_remark(std::string_view text) {
   add_line(events, text);
 }
 
+void run_record::add_unchecked_note(std::string_view text) {
+  add_line(notes, text);
+}
+
 void run_record::add_checked_line(timeline_ring& ring, std::string_view text) {
   for (const unsigned char byte : text)
     add_to_fingerprint(byte);

@@ -75,6 +75,8 @@ struct run_record {
   void add_note(std::string_view text);
   /// Adds an event that the replay check ignores, because its text may contain an address.
   void add_remark(std::string_view text);
+  /// Likewise a note, so that a seed has the same fingerprint with and without such notes.
+  void add_unchecked_note(std::string_view text);
   /// Returns events and notes in order, each with its time.
   std::vector<std::string> timeline() const;
 

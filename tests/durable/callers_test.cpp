@@ -68,6 +68,8 @@ TEST(caller_info, has_a_stable_format_and_refuses_an_unknown_source) {
   const auto bytes = write_caller_info({"ann", {detail::request_source::other_port, {{"a", "b"}}}});
   EXPECT_EQ(bytes, "D\2\3ann\2\1a\1b");
   EXPECT_EQ(write_caller_info(read_caller_info(bytes).value()), bytes);
+  EXPECT_FALSE(read_caller_info(bytes)->is_relayed);
+  EXPECT_TRUE(read_caller_info('R' + bytes)->is_relayed);
   for (const auto* invalid : {"D\4\3ann\2\1a\1b", "D\2\3ann\1\1a", "D\2\3an", "X"})
     EXPECT_EQ(read_caller_info(invalid).error().code, errc::malformed) << invalid;
   EXPECT_EQ(bind_reply("ann", "Dr"), "C\3ann\2Dr");

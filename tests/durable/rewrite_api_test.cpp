@@ -2,7 +2,7 @@
 #include "quorate/durable/rewrite.hpp"
 #include "quorate/quorate.hpp"
 #include "quorate/testing/memory_database.hpp"
-#include "runtime/durable/rewriter.hpp"
+#include "runtime/durable/operator/rewriter.hpp"
 #include "tests/support/wait_until.hpp"
 
 #include <gmock/gmock.h>

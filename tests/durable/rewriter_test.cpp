@@ -1,5 +1,5 @@
 // The decisions of a rewrite, against a scripted store, database and hosts, in virtual time.
-#include "runtime/durable/rewriter.hpp"
+#include "runtime/durable/operator/rewriter.hpp"
 
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/sharding/keys.hpp"

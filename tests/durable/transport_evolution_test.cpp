@@ -2,8 +2,10 @@
 // arrives as it was meant, or is refused. evolution_test.cpp covers handlers that change a state.
 #include "api/durable/job_text.hpp"
 #include "api/durable/json_messages.hpp"
+#include "api/durable/value_import.hpp"
 #include "runtime/durable/database/row_json.hpp"
 #include "runtime/schema/job_types.hpp"
+#include "runtime/schema/layout_json.hpp"
 #include "tests/durable/schema_model.hpp"
 
 #include <gtest/gtest.h>
@@ -176,6 +178,25 @@ private:
     EXPECT_EQ(parse_with_quoted_integers(exported.rows[0].json),
               json_of(sent.sender.schema, sent.meaning, latest_names_))
       << "the SQL view of " << recorded_;
+    transfer(sent, state, owner);
+  }
+
+  /// Exports a state, and imports it at `owner`. The writer's release exports the same text again.
+  void transfer(const sent_value& sent, const shared_bytes& state, const release& owner) {
+    const auto json = json_converter{recorded_}.convert_exactly(state.view());
+    ASSERT_EQ(!json, has_nested_null(sent.sender.schema, sent.meaning));
+    if (!json)
+      return;
+    api::stored_versions versions{"The state", {&owner.description}, nullptr};
+    versions.use_types({owner.hosted.message(0)});
+    const auto imported = api::import_value(versions, owner.json_type(), {1, {}, {}, "t", 1, *json},
+                                            "state");
+    if (!imported && sent.sender.names != latest_names_) // The export has the latest names.
+      return;
+    check("import", sent, owner,
+          imported ? load(owner.hosted.message(0), shared_bytes{*imported}) : imported.error());
+    if (imported && &owner == &sent.sender)
+      EXPECT_EQ(json_converter{recorded_}.convert_exactly(*imported).value(), *json);
   }
 
   void call(const sent_value& sent, const release& host) {
@@ -255,7 +276,7 @@ TEST(durable_evolution, keeps_the_meaning_of_a_value_in_every_way_that_it_travel
     for (int step = 0; step < 15 && !HasFailure(); ++step)
       service.step();
   }
-  EXPECT_EQ(counts.size(), 10U);
+  EXPECT_EQ(counts.size(), 11U);
   for (const auto& [way, each] : counts) {
     EXPECT_GT(each.read, 300) << way;
     EXPECT_GT(each.refused, 20) << way;

@@ -23,7 +23,7 @@ function(quorate_http_tests python script)
     endif()
     set_tests_properties(
       http.${name} PROPERTIES ENVIRONMENT
-      "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/durable:${PROJECT_SOURCE_DIR}/tests/page;PROBE_SERVICE=$<TARGET_FILE:probe_service>")
+      "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/durable:${PROJECT_SOURCE_DIR}/tests/page:${PROJECT_SOURCE_DIR}/tests/postgres;PROBE_SERVICE=$<TARGET_FILE:probe_service>")
   endforeach()
 endfunction()
 
@@ -86,3 +86,10 @@ quorate_http_tests(/usr/bin/python3 chat_test.py
                    the_console_shows_each_row)
 quorate_http_tests(/usr/bin/python3 streams_test.py UNSANITIZED both_event_sources_survive_temporary_failures)
 set_tests_properties(http.both_event_sources_survive_temporary_failures PROPERTIES LABELS long SKIP_RETURN_CODE 77)
+quorate_http_tests(/usr/bin/python3 repair_test.py
+                   a_viewer_sees_only_readable_sets_and_a_port_imports_nothing
+                   calls_and_imports_are_logged
+                   only_the_console_s_own_port_serves_data
+                   UNSANITIZED a_million_states_pass_in_constant_memory a_set_is_renamed an_sql_table_is_loaded
+                               the_console_finds_a_stuck_order_and_a_missing_article)
+set_tests_properties(http.a_million_states_pass_in_constant_memory PROPERTIES LABELS long TIMEOUT 1800)

@@ -3,6 +3,7 @@
 import itertools
 import json
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 from string import Template
 from typing import Any, Callable, NamedTuple
 
@@ -55,12 +56,15 @@ ROUTES = """
   . . . .  . .  . .  . W  . W W | claim      | {}          | queues /v1/complete claim=$claim result=sent
   . . . .  . .  . .  . W  . W W | claim      | {}          | queues /v1/fail claim=$claim error=bounced
   . . . .  . .  . .  . W  . W W | claim      | {}          | queues /v1/refuse claim=$claim reason=spam
-  . . o o  o o  o o  o o  r r r | account    | "accounts"  | console /data/names
+  . . o o  o o  r r  o o  r r r | account    | "accounts"  | console /data/names
   . . o o  o o  o o  r r  r r r | job        | "mails"     | console /data/names
   . . . .  . .  r r  . .  r r r | account    | 4711        | console /data/list kind=states name=accounts key=$key
   . . . .  . .  r r  . .  r r r | reminder   | hotel       | console /data/list kind=reminders name=accounts
   . . . .  . .  r r  . .  r r r | message    | deposit     | console /data/list kind=messages name=accounts
   . . . .  . .  r r  . .  r r r | dead       | $key        | console /data/list kind=dead name=accounts
+  . . . .  . .  r r  . .  r r r | paused     | "accounts"  | console /data/list kind=oldest name=accounts
+  . . o o  o o  o o  r r  r r r | claim      | "mails"     | console /data/list kind=oldest
+  . . . .  . .  r r  . .  r r r | account    | 4711        | console /data/list kind=history name=accounts key=$key
   . . . .  . .  . .  r r  r r r | job        | payload     | console /data/list kind=waiting name=mails
   . . . .  . .  . .  r r  r r r | failed_job | bounced     | console /data/list kind=failed name=mails
   . . . .  . .  . .  . W  . W W | failed_job | "count":1   | change retry_job name=mails key=$key
@@ -76,6 +80,10 @@ COMMANDS = """
   - . . .  . .  . .  . .  r r r | account    | accounts    | entity ls
   - . . .  . .  r r  . .  r r r | account    | 4711        | entity ls accounts
   - . . .  . .  r r  . .  r r r | account    | 4711        | entity show accounts $key
+  - . . .  . .  r r  . .  r r r | paused     | is paused   | entity oldest accounts
+  - . . .  . .  . r  . .  . r r | account    | 4711        | entity history accounts $key
+  - . . .  . .  r r  . .  r r r | account    | 4711        | entity export accounts $key
+  - . . .  . .  . W  . .  . W W | file       | 1 created   | entity import accounts $key.jsonl
   - . . .  . .  . r  . .  . r r | account    | account     | entity rewrite accounts
   - . . .  . .  . W  . .  . W W | resumed    |             | entity pause accounts
   - . . .  . .  . W  . .  . W W | paused     |             | entity resume accounts
@@ -139,6 +147,9 @@ class Fixtures:
     def account(self) -> None:
         self.post(ENTITIES, f"/accounts/{self.key}/order", kind="deposit", amount=4711)
 
+    def file(self) -> None:
+        Path(f"{self.key}.jsonl").write_text(json.dumps({"key": self.key, "state": {"balance": 1}}))
+
     def reminder(self) -> None:
         self.account()
         self.post(ENTITIES, f"/accounts/{self.key}/order", kind="reserve", name="hotel", expires_in=86_400_000)
@@ -185,7 +196,7 @@ class Fixtures:
 
 def start(cluster: HttpCluster) -> Fixtures:
     cluster.enable_tls(*CALLERS)
-    cluster.launch([cluster.ledger], "--dashboard-data")
+    cluster.launch([cluster.ledger], "--dashboard-data", "--call-history=1MiB", "--call-payloads")
     for name, grants in CALLERS.items():
         if name not in ("anonymous", "wrong", "root"):
             cluster.add_user(name, *grants)

@@ -188,7 +188,8 @@ std::optional<std::string> wrong_module(const std::string& path, const std::stri
     return std::nullopt;
   if ((to == "postgres" && starts_with(path, "tests/postgres/"))
       || (to == "examples"
-          && (starts_with(path, "tests/simulation/") || starts_with(path, "tests/http/"))))
+          && (starts_with(path, "tests/simulation/") || starts_with(path, "tests/http/")
+              || starts_with(path, "tests/apps/"))))
     return std::nullopt;
   if (forwarding_headers.count(path) != 0 && (to == "service" || to == "etcd"))
     return std::nullopt;

@@ -122,6 +122,21 @@ TEST(faulty_handlers, a_scenario_can_forbid_dead_letters_and_finds_them_in_the_t
   EXPECT_EQ(count_lines(failure, "n1: dead letter of visits/ada"), 1);
 }
 
+TEST(faulty_handlers, the_timeline_has_the_history_of_a_selected_entity) {
+  const auto scenario = [](simulation& world) {
+    throw_until_dead_lettered(world);
+    world.require(false, "It fails.");
+  };
+  simulation_options options{1, 1, {"n1"}};
+  for (const auto& [selected, calls] : {std::pair{"visits/ada", 4}, std::pair{"visits/bob", 0}}) {
+    options.history = {selected};
+    const auto failure = expect_failure(failure_kind::check, "It fails.", scenario, options);
+    EXPECT_EQ(count_lines(failure, "visits/ada at n1: "), calls);
+    EXPECT_EQ(count_lines(failure, R"({"is_faulty":false} -> ok 0; sets reminder again)"),
+              calls / 4);
+  }
+}
+
 TEST(faulty_handlers, requests_that_keep_failing_are_a_health_problem_until_they_succeed) {
   expect_pass([](simulation& world) {
     const auto set = start_faulty_hosts(world, [] { sleep_for(6s); });

@@ -201,8 +201,8 @@ TEST(web_server, reports_client_disconnects) {
 
 TEST(web_server, responds_with_500_to_abandoned_requests) {
   server_options options;
-  options.make_error_response = [](int status, const std::string& why, const request&) {
-    return response{status, "application/json", '"' + why + '"'};
+  options.make_error_response = [](int status, const std::string& message, const request&) {
+    return response{status, "application/json", '"' + message + '"'};
   };
   options.on_request = [](const exchange_ptr& x) {
     if (x->request().path == "/throw")

@@ -163,6 +163,15 @@ call_host::caller call_host::find_caller(calls::caller_id id) const {
   return found != callers_.end() ? found->second : caller{};
 }
 
+principal call_host::principal_of(calls::caller_id id) const {
+  const auto peer = find_caller(id);
+  if (id && peer.connection == nullptr)
+    return {proof::invalid};
+  if (!peer.is_client || settings_.authorizer == nullptr)
+    return {};
+  return settings_.has_tls ? principal{proof::certificate, peer.name} : principal{proof::none};
+}
+
 // -- connection events ----------------------------------------------------------------------------
 
 void call_host::on_open(const std::string& address) {
@@ -244,8 +253,7 @@ void call_host::on_requests(calls::caller_id sender, std::vector<wire::call<call
                + each.content.caller_info.size();
     const auto set = for_set.front().content.shard_set_name;
     settings_.authorizer->authorize(
-      settings_.has_tls ? principal{proof::certificate, peer.name} : principal{proof::none}, set,
-      bytes,
+      principal_of(sender), set, bytes,
       [weak = weak_from_this(), sender,
        checked = std::move(for_set)](const result<void>& permitted) mutable {
         if (const auto self = weak.lock(); self && self->find_caller(sender).connection != nullptr)

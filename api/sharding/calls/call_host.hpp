@@ -120,6 +120,8 @@ public:
     bool is_client = false;
   };
   caller find_caller(calls::caller_id id) const;
+  /// Returns the user of a caller's connection, which is invalid once that connection has closed.
+  principal principal_of(calls::caller_id id) const;
 
   void on_open(const std::string& address) override;
   void on_silence(const std::string& address, bool is_silent) override;

@@ -3,6 +3,7 @@
 
 #include "quorate/shard.hpp"
 #include "messages/calls.hpp"
+#include "api/sharding/calls/call_host.hpp"
 #include "api/sharding/calls/shard_set_calls.hpp"
 
 #include <atomic>
@@ -25,6 +26,10 @@ public:
   /// The times are on the clock of `actors::boottime_ms`.
   static const calls::started_call& details(const incoming_call& call) noexcept {
     return call.state_->call_;
+  }
+  /// See `call_host::principal_of`.
+  static principal principal_of(const incoming_call& call) {
+    return call.state_->shard_set_->host().principal_of(details(call).caller);
   }
   /// See `inbound_calls::complete_call`.
   static void set_handler_start(const incoming_call& call, std::uint64_t now_ms) noexcept {

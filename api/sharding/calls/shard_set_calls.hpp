@@ -111,6 +111,9 @@ public:
 
   // -- the whole set --------------------------------------------------------------------------------
 
+  const call_host& host() const noexcept {
+    return *host_;
+  }
   const calls::inbound_options& options() const noexcept {
     return settings_.inbound;
   }

@@ -4,6 +4,7 @@
 #include "quorate/durable/rewrite.hpp"
 #include "apps/quorate/command/options.hpp"
 #include "apps/quorate/command/text.hpp"
+#include "apps/quorate/command/words.hpp"
 #include "apps/quorate/kv/kv_text.hpp"
 #include "apps/quorate/verbs/queue_arguments.hpp"
 
@@ -194,6 +195,20 @@ result<std::shared_ptr<entity_database>> open_database(const call& context) {
   if (!context.around().open_database)
     return make_error(errc::invalid_argument, no_postgres_message);
   return context.around().open_database(database_url(context));
+}
+
+int fail_bulk_operation(call& context, const error& reason) {
+  if (reason.code == errc::key_absent)
+    return context.fail_with_advice(reason, "'quorate entity ls' lists the sets.");
+  if (reason.code == errc::invalid_argument)
+    return context.fail_with_advice(
+      reason, reason.message.find("database") != std::string::npos && !names_database(context)
+                ? "Give the database with --postgres URL."
+                : "See 'quorate help " + context.given().which->path + "'.");
+  if (reason.code == errc::not_authorised)
+    return context.fail_with_advice(reason, "A role gets the permission by --entities SET.");
+  return context.fail_with_advice(
+    reason, "The command is safe to repeat. 'quorate shard ls SET' lists the set's hosts.");
 }
 
 void add_entity_database_verbs(verb_table& table) {

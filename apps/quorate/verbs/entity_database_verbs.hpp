@@ -13,6 +13,9 @@ bool names_database(const call& context);
 /// Errors: `invalid_argument`.
 result<std::shared_ptr<entity_database>> open_database(const call& context);
 
+/// Reports the error of a rewrite, an export or an import, with advice.
+int fail_bulk_operation(call& context, const error& reason);
+
 void add_entity_database_verbs(verb_table& table);
 
 } // namespace quorate::app

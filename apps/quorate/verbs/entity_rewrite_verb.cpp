@@ -5,6 +5,7 @@
 #include "apps/quorate/command/words.hpp"
 #include "apps/quorate/kv/kv_text.hpp"
 #include "apps/quorate/verbs/entity_database_verbs.hpp"
+#include "apps/quorate/verbs/progress_display.hpp"
 #include "apps/quorate/verbs/queue_arguments.hpp"
 
 #include <ostream>
@@ -43,15 +44,6 @@ int report_rewrite(call& context, const rewrite_outcome& outcome) {
                         std::move(body), rewrite_summary(outcome) + ".\n");
 }
 
-int fail_rewrite(call& context, const error& reason) {
-  if (reason.code == errc::key_absent)
-    return context.fail_with_advice(reason, "'quorate entity ls' lists the sets.");
-  if (reason.code == errc::invalid_argument && !names_database(context))
-    return context.fail_with_advice(reason, "Give the database with --postgres URL.");
-  return context.fail_with_advice(
-    reason, "The command is safe to repeat. 'quorate shard ls SET' lists the set's hosts.");
-}
-
 int rewrite_set(call& context) {
   rewrite_options options;
   const auto timeout = parse_duration_option(context.given(), "timeout", options.retry_timeout);
@@ -60,20 +52,13 @@ int rewrite_set(call& context) {
     return context.misuse((timeout ? database.error() : timeout.error()).message);
   options.retry_timeout = *timeout;
   options.database = *database;
-  auto printed = std::chrono::steady_clock::now();
-  options.progress = [&](const rewrite_outcome& outcome) {
-    if (const auto now = std::chrono::steady_clock::now();
-        now - printed >= std::chrono::seconds{1}) {
-      printed = now;
-      context.around().err << "quorate entity rewrite: " << rewrite_summary(outcome) << std::endl;
-    }
-  };
+  options.progress = progress_display(context, rewrite_summary);
   auto cluster = context.cluster();
   if (!cluster)
     return context.fail(cluster.error());
   context.take_any_time();
   const auto done = rewrite_durable_set((*cluster)->client(), context.given().operands[0], options);
-  return done ? report_rewrite(context, *done) : fail_rewrite(context, done.error());
+  return done ? report_rewrite(context, *done) : fail_bulk_operation(context, done.error());
 }
 
 } // namespace

@@ -11,7 +11,9 @@
 #include "apps/quorate/command/words.hpp"
 #include "apps/quorate/kv/kv_text.hpp"
 #include "apps/quorate/verbs/entity_database_verbs.hpp"
+#include "apps/quorate/verbs/entity_diagnosis_verbs.hpp"
 #include "apps/quorate/verbs/entity_rewrite_verb.hpp"
+#include "apps/quorate/verbs/entity_transfer_verbs.hpp"
 #include "apps/quorate/verbs/queue_arguments.hpp"
 #include "apps/quorate/verbs/verbs.hpp"
 
@@ -525,6 +527,8 @@ void add_entity_verbs(verb_table& table) {
                    with_connection({all}),
                    resolve_dead_letters<false>});
   add_entity_control_verbs(table);
+  add_entity_diagnosis_verbs(table);
+  add_entity_transfer_verbs(table);
   add_entity_rewrite_verb(table);
   add_entity_database_verbs(table);
 }

@@ -198,6 +198,8 @@ std::string format_cluster_report(const cluster_report& report) {
     rows.push_back({"ZONES", format_zone_failure_tolerance(*health.critical_zones)});
   if (auto expiry = format_next_expiry(report.facts); !expiry.empty())
     rows.push_back({"TLS", std::move(expiry)});
+  for (const auto& set : report.findings.paused_sets)
+    rows.push_back({"PAUSED", "the deliveries to the durable entities '" + set + '\''});
   rows.push_back({"HEALTH", health.reasons.empty() ? "good" : "degraded"});
   auto text = table_text(rows);
   for (const auto& reason : health.reasons)

@@ -66,6 +66,7 @@ spec:
             - --metrics-without-auth
             - --log-format=json
             - --access-log
+            - --call-history=32MiB
             - --shutdown-delay=5s # Replaces a preStop hook that sleeps.
             - --api=:8080
             - --api-ca=/etc/quorate/api/ca.crt

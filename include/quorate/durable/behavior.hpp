@@ -65,6 +65,23 @@ struct durable_program {
     std::function<std::string(std::string_view)> convert{};
   };
 
+  /// Checks the imported rows of a table.
+  struct row_check {
+    json_type row{};
+    bool (*is_key)(std::string_view encoded) = nullptr;
+  };
+
+  template <class Key, class Row>
+  static row_check row_check_of() {
+    row_check out{{&description_of<Row>()}, [](std::string_view encoded) {
+                    Key key{};
+                    return read_row_key(encoded, key) && encoded.empty();
+                  }};
+    if constexpr (std::is_default_constructible_v<Row>) // Otherwise no handler reads the rows.
+      out.row = json_type_of<Row>();
+    return out;
+  }
+
   template <class T>
   static const type_description* type_of() {
     static_assert(
@@ -91,6 +108,8 @@ struct durable_program {
   std::vector<table_type> tables;
   std::vector<row_upgrade> row_upgrades;
   std::vector<const type_description*> lenient; ///< The messages that ignore unknown fields.
+  json_type written_state;
+  std::vector<row_check> row_checks; ///< One for each table.
 };
 
 template <class Reply>
@@ -122,6 +141,7 @@ class durable_behavior {
 public:
   durable_behavior() {
     program_.states.push_back(program::type_of<State>());
+    program_.written_state = detail::json_type_of<State>();
     readers_.emplace_back(fields::read_tagged<State>);
   }
 
@@ -209,6 +229,7 @@ public:
   template <class... Keys, class... Rows>
   durable_behavior& use(const table<Keys, Rows>&... tables) {
     (program_.tables.push_back(detail::table_type_of(tables)), ...);
+    (program_.row_checks.push_back(program::row_check_of<Keys, Rows>()), ...);
     return *this;
   }
   /// Accepts rows that were stored as `Stored`, another version of `Row`. `convert(Stored)` returns

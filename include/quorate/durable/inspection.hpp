@@ -38,6 +38,11 @@ struct durable_set_info {
 /// Returns all sets. The leader counts their keys, in O(keys).
 QUORATE_EXPORT result<std::vector<durable_set_info>> list_durable_sets(client store);
 
+/// Returns the names of those sets. They include a mistyped set that has only messages.
+QUORATE_EXPORT result<std::vector<std::string>> list_stored_durable_sets(const client& store);
+/// Counts the keys of one set, which needs no permission for the other sets.
+QUORATE_EXPORT result<durable_set_info> describe_durable_set(client store, const std::string& set);
+
 /// Returns the names of the sets that a host has ever joined, without counting their keys.
 QUORATE_EXPORT result<std::vector<std::string>> list_durable_set_names(const client& store);
 
@@ -82,6 +87,9 @@ struct durable_item {
   bool awaits_job = false;    ///< The question's receiver is a job.
   std::string table{};        ///< The table of a row.
   std::string row_key{};      ///< A row's key as JSON. A key of several parts is an array.
+  /// The Unix time at which a question was asked, or a message was sent. Zero if it is unknown.
+  std::uint64_t since_ms = 0;
+  std::string trace_id{}; ///< That of a message or a dead letter.
 };
 
 /// A part of a listing.

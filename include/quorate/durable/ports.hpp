@@ -32,7 +32,7 @@ enum class request_source : std::uint8_t {
 /// The decoded names and values of a URL's query.
 using query_parameters = std::vector<std::pair<std::string, std::string>>;
 
-/// What an HTTP port tells an entity's owner about a request.
+/// The facts about a request that an HTTP port sends to the entity's owner.
 struct port_request {
   request_source source = request_source::native;
   query_parameters query{}; ///< Has the fields of a stream's message.

@@ -183,6 +183,9 @@ struct simulation_options {
   /// How many seeds run concurrently; zero means one per CPU. Concurrent seeds must not share real
   /// files. `QUORATE_SIMULATION_JOBS=4` or `=all` in the environment overrides this field.
   std::size_t jobs = 1;
+  /// The durable entities whose handler calls appear in the timeline, each as `SET/KEY`, or `SET`
+  /// for all of a set. `QUORATE_SIMULATION_HISTORY=orders/17` in the environment adds an element.
+  std::vector<std::string> history{};
 };
 
 /// The reason why a seed failed.

@@ -80,11 +80,13 @@ void queue_service::submit(request_token token, kv::store_request&& request,
   }
   if (const auto allowed = authorizer.require_authenticated_user(); !allowed)
     return node_.refuse(token, allowed.error());
+  const auto& listing = std::get<kv::queue_list_request>(request);
   auto page = dispatcher_->list_queues(
-    std::get<kv::queue_list_request>(request).start_name, dispatcher_view(),
+    listing.start_name, dispatcher_view(),
     [&](const auto& keys) { return !!authorize_queue_access(authorizer, auth::mode::read, keys); });
   if (!page)
     return node_.refuse(token, page.error());
+  dispatcher_->add_oldest_claims(*page, listing.oldest_claims_max, node_.wall_ms());
   page->feature_level = node_.state().nodes().feature_level();
   node_.respond(token, kv::store_reply{std::move(*page)});
 }

@@ -49,7 +49,8 @@ void shard_calls::on_request(caller_id caller, wire::call_id id, request content
   call.deadline_ms = now_ms + std::min(content.timeout_ms, never - now_ms);
   call.metadata = std::move(content.metadata);
   call.traceparent = std::move(content.traceparent);
-  call.caller_info = std::move(content.caller_info);
+  if (!content.caller_info.empty())
+    call.caller_info = relayed_caller_mark + content.caller_info;
   call.depth = std::min(content.depth, depth_max);
   call.is_relayed = true;
   if (const auto started = outbound_.start(std::move(call), now_ms))

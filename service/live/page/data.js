@@ -1,19 +1,14 @@
 // Lists and changes jobs and durable entities. Names and values only ever become text.
 // @ts-check
 
+import { TIMEOUT_MS, counted, fieldsOf, link, linkTo, messageOf, nameIn, post, shown, urlOf } from "./data_links.js";
+import { historyReport, oldestWorkReport } from "./data_reports.js";
 import { at, make, say } from "./dom.js";
-import { count } from "./words.js";
+import { count, span } from "./words.js";
 
 /**
- * A name as the node sends it: bytes that aren't UTF-8 are in base64.
- * @typedef {{text: string, encoding: string}} Name
- * @typedef {object} View What the URL's fragment selects.
- * @property {string} kind A list, `entity` or `job`.
- * @property {Name} name The set or the queue.
- * @property {Name} [key] Selects one entity or job.
- * @property {string} [prefix]
- * @property {number} [page]
- * @property {string[]} [cursors] Of the latest pages, up to the shown page.
+ * @typedef {import("./data_links.js").Name} Name
+ * @typedef {import("./data_links.js").View} View
  * @typedef {{check: string, process: string, key: string, message: string}} Trouble
  * @typedef {{name: string, name_encoding: string, counts: (number | null)[], paused: boolean, has_database?: boolean, troubles?: Trouble[]}} Summary
  * @typedef {object} Row Each name has a further field `NAME_encoding`.
@@ -25,6 +20,8 @@ import { count } from "./words.js";
  * @property {number} time_ms
  * @property {number} attempts
  * @property {boolean} is_answered
+ * @property {string} trace_id
+ * @property {number} [since_ms]
  * @property {string} [state] Only a job has a state and an asker, and only an entity's item has the other fields.
  * @property {string} [asker]
  * @property {string} [type]
@@ -41,11 +38,9 @@ import { count } from "./words.js";
 
 const SET_LISTS = ["states", "reminders", "messages", "dead", "questions", "rows"];
 const QUEUE_LISTS = ["waiting", "running", "done", "failed"];
-const TIMEOUT_MS = 60_000;
 const REFRESH_MS = 5_000;
 /** The node's limit for one request. */
 const ROWS_PER_CHANGE = 50;
-const CURSORS_MAX = 20;
 const FORMATTED_LENGTH_MAX = 256 * 1_024;
 const INDENT_LEVELS_MAX = 16;
 
@@ -83,40 +78,20 @@ const ACTIONS = {
   ],
 };
 
-/** @type {List[]} */
+/** @type {{element: HTMLElement, load: (isPeriodic: boolean) => Promise<void>}[]} */
 let lists = [];
 let isChanging = false;
 let isStopRequested = false;
 /** Numbers the requests for names, so that a late response is ignored. */
 let namesRequest = 0;
 
-// -- names, values and requests ---------------------------------------------------------------------
+// -- values -----------------------------------------------------------------------------------------
 
 /** @param {string} id */
 const input = (id) => /** @type {HTMLInputElement} */ (at(id));
 
-/** @param {Name} name */
-const shown = (name) => (name.encoding === "base64" ? `base64:${name.text}` : name.text);
-
 /** @param {string} text */
 const capitalized = (text) => text.charAt(0).toUpperCase() + text.slice(1);
-
-/** @param {unknown} failure */
-const messageOf = (failure) => (failure instanceof Error ? failure.message : String(failure));
-
-/** Unlike `many`, doesn't round. @param {number} number @param {string} noun */
-const counted = (number, noun) => `${number} ${noun}${number === 1 ? "" : "s"}`;
-
-/** @param {object} object @param {string} field @returns {Name} */
-function nameIn(object, field) {
-  const fields = /** @type {Record<string, string>} */ (object);
-  return { text: fields[field] ?? "", encoding: fields[`${field}_encoding`] ?? "utf-8" };
-}
-
-/** @param {string} field @param {Name} name @returns {Record<string, string>} */
-function fieldsOf(field, name) {
-  return { [field]: name.text, ...(name.encoding === "base64" && { [`${field}_encoding`]: name.encoding }) };
-}
 
 /** Indents JSON, and returns other text as it is. Copies the tokens, because parsing rounds numbers. @param {string} text */
 function formatted(text) {
@@ -144,38 +119,14 @@ function formatted(text) {
   });
 }
 
-/** Throws the node's error. @param {string} path @param {object} fields */
-async function post(path, fields) {
-  const response = await fetch(new URL(`data/${path}`, location.origin + location.pathname), {
-    method: "POST",
-    headers: { "Content-Type": "application/json" },
-    body: JSON.stringify(fields),
-    signal: AbortSignal.timeout(TIMEOUT_MS),
-  }).catch(() => {
-    throw new Error(`The node doesn't respond.${path === "change" ? " The last change may have been applied." : ""}`);
-  });
-  const body = await response.json().catch(() => null);
-  if (!response.ok || !body) throw new Error(body?.error?.message ?? `The node responds with status ${response.status}.`);
-  return body;
-}
-
 // -- the view in the URL ----------------------------------------------------------------------------
-
-/** The view is in the fragment, which keeps keys out of the logs of proxies. @param {View} view */
-function urlOf(view) {
-  const query = new URLSearchParams({ kind: view.kind, ...fieldsOf("name", view.name), ...(view.key && fieldsOf("key", view.key)) });
-  if (view.prefix) query.set("prefix", view.prefix);
-  if (view.cursors?.length) query.set("page", String(view.page));
-  for (const cursor of view.cursors?.slice(-CURSORS_MAX) ?? []) query.append("cursor", cursor);
-  return `#${query}`;
-}
 
 /** @returns {View | null} */
 function viewInUrl() {
   const query = new URLSearchParams(location.hash.slice(1));
   const fields = Object.fromEntries(query);
   const kind = fields.kind ?? "";
-  const isKnown = kind === "entity" || kind === "job" ? Boolean(fields.key) : Object.hasOwn(NOUNS, kind);
+  const isKnown = kind === "entity" || kind === "job" ? Boolean(fields.key) : kind === "oldest" || Object.hasOwn(NOUNS, kind);
   if (!isKnown || !fields.name) return null;
   const selection = fields.key ? { key: nameIn(fields, "key") } : { prefix: fields.prefix ?? "" };
   return { kind, name: nameIn(fields, "name"), ...selection, page: Number(fields.page) || 1, cursors: query.getAll("cursor") };
@@ -203,13 +154,6 @@ function checkbox(label, onChange) {
   out.type = "checkbox";
   out.setAttribute("aria-label", label);
   out.addEventListener("change", onChange);
-  return out;
-}
-
-/** @param {string} label @param {View} view */
-function link(label, view) {
-  const out = make("a", "", label);
-  out.setAttribute("href", urlOf(view));
   return out;
 }
 
@@ -243,7 +187,9 @@ function factsElement(row, kind) {
     row.note,
     row.is_answered && !row.state && "its asker was told of the failure",
     row.time_ms && `${event} ${new Date(row.time_ms).toLocaleString()}`,
+    row.since_ms && `${kind === "questions" ? "asked" : "sent"} ${span(Date.now() - row.since_ms)} ago`,
     row.attempts && counted(row.attempts, "failed attempt"),
+    row.trace_id && `trace ${row.trace_id}`,
   ];
   return make("small", "", facts.filter(Boolean).join(" · "));
 }
@@ -264,7 +210,7 @@ function relatedElements(row) {
   const field = row.asker ? "asker" : "receiver";
   if (!row[field]) return [];
   const [name, key] = [nameIn(row, `${field}_set`), nameIn(row, field)];
-  const target = link(`${shown(name)} ${shown(key)}`, { kind: row.awaits_job ? "job" : "entity", name, key });
+  const target = linkTo(name, key, Boolean(row.awaits_job));
   const header = make("header", "", make("span", "", row.asker ? "Asked by " : row.awaits_job ? "Job " : "Sent to ", target));
   if (row.job) header.append(factsElement(row.job, "job"), actionsElement(name, row.job, "job"));
   else if (row.awaits_job) header.append(make("small", "", row.job_error ?? "The job no longer exists."));
@@ -348,8 +294,8 @@ async function changeRows(view, chosen, pages, sparesRunning) {
 
 /** @param {View} view @param {string} cursor @returns {Promise<Page>} */
 function readPage(view, cursor) {
-  const selection = view.key ? { ...fieldsOf("key", view.key), with_asker: true } : { prefix: view.prefix ?? "" };
-  return post("list", { kind: view.kind, ...fieldsOf("name", view.name), ...selection, cursor });
+  const selection = view.key ? fieldsOf("key", view.key) : { prefix: view.prefix ?? "" };
+  return post("list", { kind: view.kind, ...fieldsOf("name", view.name), ...selection, cursor, with_asker: true });
 }
 
 /** @param {View} view */
@@ -496,6 +442,7 @@ function summaryElement(summary, owner) {
     const kind = (owner === "set" ? SET_LISTS : QUEUE_LISTS)[i] ?? "";
     return make("td", "", link(number === null ? "show" : count(number), { kind, name }));
   });
+  if (owner === "set") cells.push(make("td", "", link("show", { kind: "oldest", name })));
   const verb = summary.paused ? "resume" : "pause";
   const toggle = button(capitalized(verb), async () => {
     if (!confirm(`${capitalized(verb)} the ${owner} ${shown(name)}?`)) return;
@@ -550,23 +497,27 @@ async function refreshPeriodically() {
   setTimeout(refreshPeriodically, Math.min(TIMEOUT_MS, Math.max(REFRESH_MS, 10 * (performance.now() - start))));
 }
 
+/** The history follows the state, because it explains that state. @param {Name} name @param {Name} key */
+function entityLists(name, key) {
+  const items = SET_LISTS.map((kind) => new List({ kind, name, key }, capitalized(kind === "states" ? "state" : `${NOUNS[kind]}s`)));
+  return [...items.slice(0, 1), historyReport(name, key), ...items.slice(1)];
+}
+
 function showView() {
   const view = viewInUrl();
-  let title = "";
-  lists = [];
-  if (view) {
+  let title = `Oldest work${view ? ` in ${shown(view.name)}` : ""}`;
+  if (!view || view.kind === "oldest") {
+    lists = [oldestWorkReport(view?.name)];
+  } else {
     const isSingle = view.kind === "entity" || view.kind === "job";
     input("kind").value = view.kind === "entity" ? "states" : view.kind === "job" ? "waiting" : view.kind;
     input("name").value = shown(view.name);
     input("key").value = view.key ? shown(view.key) : (view.prefix ?? "");
     title = capitalized(isSingle && view.key ? `${view.kind} ${shown(view.key)} in ${shown(view.name)}` : `${NOUNS[view.kind]}s${scopeOf(view)}`);
-    lists =
-      view.kind === "entity"
-        ? SET_LISTS.map((kind) => new List({ kind, name: view.name, key: view.key }, capitalized(kind === "states" ? "state" : `${NOUNS[kind]}s`)))
-        : [new List(view, "")];
+    lists = view.kind === "entity" && view.key ? entityLists(view.name, view.key) : [new List(view, "")];
   }
   say(at("title"), title);
-  document.title = `${title || "Jobs and entities"} – quorate`;
+  document.title = `${title} – quorate`;
   if (!isChanging) report("");
   at("lists").replaceChildren(...lists.map((list) => list.element));
   refresh();

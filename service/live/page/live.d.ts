@@ -147,6 +147,7 @@ export interface Live {
   /** Outages first. */
   problems: Problem[];
   unlisted_problems: number;
+  paused_sets: string[];
   unknown: { checks: string[]; message: string }[];
   /** Sorted by expiry. */
   certificates: Certificate[];

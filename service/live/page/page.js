@@ -14,7 +14,14 @@ const HISTORY_MAX = 30;
 const PROBLEMS_MAX = 20;
 const CERTIFICATES_MAX = 12;
 /** The console's list for each health check. @type {Record<string, string>} */
-const PROBLEM_LISTS = { failed_jobs: "failed", unserved_jobs: "waiting", postponed_jobs: "waiting", dead_letters: "dead" };
+const PROBLEM_LISTS = {
+  failed_jobs: "failed",
+  unserved_jobs: "waiting",
+  postponed_jobs: "waiting",
+  dead_letters: "dead",
+  overdue_deliveries: "oldest",
+  paused: "oldest",
+};
 
 /** @type {Live | null} */
 let newest = null;
@@ -59,7 +66,7 @@ function showHistory(x) {
   );
 }
 
-/** Links to the items behind a problem, if the node serves the console. @param {Live["problems"][number]} problem */
+/** Links to the items behind a problem, if the node serves the console. @param {{check: string, name: string, message: string}} problem */
 function describeProblem(problem) {
   const kind = PROBLEM_LISTS[problem.check];
   if (!kind || at("console").hidden) return problem.message;
@@ -75,6 +82,7 @@ function showProblems(state) {
   const items = [
     ...shown.map((problem) => make("li", problem.outage ? "bad" : "warn", describeProblem(problem))),
     ...(hidden > 0 ? [make("li", "warn", `${many(hidden, "more problem")}; see quorate status.`)] : []),
+    ...state.paused_sets.map((name) => make("li", "warn", describeProblem({ check: "paused", name, message: `The durable entities '${name}' are paused.` }))),
     ...state.unknown.map((gap) => make("li", "", gap.message)),
   ];
   at("problems").hidden = items.length === 0;

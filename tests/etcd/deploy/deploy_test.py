@@ -145,6 +145,10 @@ def a_durable_service_serves(network: Network) -> None:
     pods, payments = start_saga(network)
     assert '"available":5' in shell(CALL_SAGA)
     shell(POST + "post orders/17/show {} | grep confirmed", 60)
+    # Port forwarding connects from within the pod.
+    history = """curl -sf {}:7403/data/list --json '{{"kind": "history", "name": "orders", "key": "17"}}'"""
+    assert '"charge"' in shell(network.on("quorate-0" + DOMAIN, history.format("127.0.0.1")))
+    shell("! " + history.format(pods[0].address))
 
     shell(network.on("quorate-0" + DOMAIN, f"env QUORATE_TLS_SECRET=cluster.secret sh -ec {shlex.quote(ENABLE_AUTH)}"))
     shell(POST.replace("app.", "payments.") + "post orders/17/show {} 2>&1 | grep 403", 60)

@@ -230,12 +230,25 @@ void durable_checks::on_reply(std::size_t request, const durable::caller_name& c
   if (at_start && at_start.mapped().first == removed.size() && record.code == 0)
     require(record.content.size() >= at_start.mapped().second,
             "a reply includes every change that was committed before its request", request);
-  const auto is_stored = [&](const std::string& value) {
-    return stored_replies_.count({reply_key(request), value}) != 0;
-  };
-  require(!command.is_idempotent
-            || is_stored(caller ? durable::bind_reply(caller, *reply) : std::string{reply->view()}),
+  const auto stored = caller ? durable::bind_reply(caller, *reply) : std::string{reply->view()};
+  require(!command.is_idempotent || stored_replies_.count({reply_key(request), stored}) != 0,
           "an idempotent request gets the stored reply of its own caller", request);
+}
+
+std::string journal_mark(std::string_view journal) {
+  return std::to_string(journal.size()) + ' ' + std::to_string(sharding::fnv1a(journal));
+}
+
+void durable_checks::on_recorded_call(const durable::call_record& record) {
+  check_log();
+  const auto mark = durable::to_recorded_call(record).reply_json;
+  const auto has_call = [&mark](std::string_view journal) {
+    return mark.empty() || journal_mark(journal.substr(0, std::stoul(mark))) == mark;
+  };
+  const std::string entity{durable::key_of(record)};
+  const auto& removed = removed_journals_[entity];
+  require(has_call(journals_[entity]) || std::any_of(removed.begin(), removed.end(), has_call),
+          "a history has only committed calls");
 }
 
 } // namespace quorate::sim

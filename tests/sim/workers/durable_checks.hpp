@@ -26,6 +26,9 @@
 
 namespace quorate::sim {
 
+/// Returns a journal's size and hash, which are short enough for a payload in a history.
+std::string journal_mark(std::string_view journal);
+
 class durable_checks {
 public:
   durable_checks(const ledger& log, const events& time, coverage& situations,
@@ -54,6 +57,8 @@ public:
   /// Checks a reply. A handler replies with the journal that it leaves behind.
   void on_reply(std::size_t request, const durable::caller_name& caller,
                 const result<shared_bytes>& reply);
+  /// Checks a call that enters a history. Its reply is empty, or a `journal_mark`.
+  void on_recorded_call(const durable::call_record& record);
   bool is_owner(std::uint32_t shard, revision token) const;
   bool has_stored_replies() const noexcept {
     return !reply_keys_.empty();

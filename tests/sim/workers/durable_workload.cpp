@@ -49,6 +49,8 @@ durable_workload random_durable_workload(base::random rng, const std::string& se
   out.refused_percent = percent(15);
   if (auto memory = rng.fork(55); memory.chance(30))
     out.engine.memory_share_bytes = memory.below(8'000);
+  if (auto history = rng.fork(58); history.chance(50))
+    out.engine.history = {history.below(8'000), true, true};
   return out;
 }
 

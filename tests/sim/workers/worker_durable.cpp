@@ -225,6 +225,8 @@ void worker_durable::run_handler(const durable::invocation& input) {
   if (outcome) {
     if (command.is_poison)
       checks_.crashes.on_interference(shard);
+    if (input.has_payloads && outcome->state)
+      outcome->replied.tagged = journal_mark(outcome->state->view());
     return post_after(duration_ms, [this, id = input.activation, done = std::move(*outcome)] {
       engine().finished(id, done);
     });
@@ -270,6 +272,8 @@ bool worker_durable::step() {
   for (const auto id : effects.closed_watches)
     host_.watches.cancel(kv::watch_id{id.value + durable_watch_offset});
   on_replies(effects);
+  for (const auto& call : effects.logged_calls)
+    checks_.on_recorded_call(*call);
   for (const auto& each : effects.problems)
     log(" reports for entity '", each.key, "': ", each.reason.message.substr(0, 120));
   return !effects.requests.empty() || engine_.has_runnable();

@@ -6,11 +6,7 @@
 
 #include "quorate/durable/rewrite.hpp"
 #include "quorate/durable/schema.hpp"
-#include "messages/store.hpp"
-#include "runtime/client/blocking_range.hpp"
-#include "runtime/client/blocking_retry.hpp"
-#include "runtime/durable/keys.hpp"
-#include "runtime/durable/records.hpp"
+#include "runtime/durable/operator/bulk_steps.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -39,15 +35,12 @@ public:
   };
   using replies = std::vector<result<std::string>>;
 
-  struct endpoints {
-    client_side::page_reader read;
-    std::function<result<kv::store_state>()> status;
+  struct endpoints : bulk_endpoints {
     /// Lists the database's states, without tombstones. Unset if the caller has no database.
-    std::function<result<page>(const std::string& cursor)> list_database;
+    std::function<result<page>(const std::string& cursor)> list_database{};
     /// Sends the requests concurrently, and returns one reply for each key.
-    std::function<replies(const std::vector<std::string>& keys)> send;
-    client_side::blocking_clock clock;
-    std::function<void(const rewrite_outcome&)> progress; ///< Optional.
+    std::function<replies(const std::vector<std::string>& keys)> send{};
+    std::function<void(const rewrite_outcome&)> progress{}; ///< Optional.
   };
 
   rewriter(const std::string& set, endpoints io, std::uint64_t retry_timeout_ms);
@@ -59,20 +52,13 @@ public:
 private:
   enum class source : std::uint8_t { states, database, reminders };
 
-  template <class Step>
-  auto retry(std::uint64_t timeout_ms, const Step& step) const;
-  result<attachment> read_attachment() const;
-  result<void> require_key(const std::string& prefix, error otherwise) const;
   result<void> check_preconditions(bool has_database) const;
   result<page> list_store(folder kind, const std::string& cursor) const;
   result<void> rewrite_pages(source listed_from);
-  result<void> check_memory(std::uint32_t percent_max) const;
   result<void> rewrite_batch(std::vector<std::string>& pending);
 
-  const std::string set_;
-  const set_keys keys_;
+  const bulk_steps steps_;
   const endpoints io_;
-  const std::uint64_t retry_timeout_ms_;
   /// The keys that were listed in the store, so that their rows aren't rewritten and counted again.
   std::set<std::string> resident_;
   rewrite_outcome outcome_;

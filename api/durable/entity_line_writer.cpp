@@ -1,0 +1,81 @@
+#include "api/durable/entity_lines.hpp"
+#include "api/durable/row_key_json.hpp"
+#include "platform/base64.hpp"
+#include "runtime/base/utf8.hpp"
+#include "runtime/schema/json_output.hpp"
+#include "runtime/schema/stored_type.hpp"
+
+namespace quorate::api {
+
+namespace {
+
+/// Appends a member with any bytes, in base64 unless they are UTF-8.
+void append_name_member(std::string& out, const std::string& field, std::string_view bytes) {
+  const bool is_text = base::is_utf8(bytes);
+  out += '"' + field + "\":";
+  durable::append_json_string(out, is_text ? std::string{bytes} : platform::to_base64(bytes));
+  if (!is_text)
+    out += ",\"" + field + R"(_encoding":"base64")";
+}
+
+error with_subject(const std::string& subject, error reason) {
+  if (reason.code == errc::invalid_argument)
+    reason.message.insert(0, subject + ": ");
+  return reason;
+}
+
+} // namespace
+
+/// A newer release may have added a field since the layout was read, so a failure reads it again.
+result<std::string> entity_line_writer::convert(std::string_view stored) {
+  auto tag = durable::split_tag(stored);
+  const std::pair type{std::move(tag.type), tag.version};
+  if (const auto known = converters_.find(type); known != converters_.end())
+    if (auto json = known->second.convert_exactly(stored))
+      return json;
+  const auto layout = layout_of_(stored);
+  if (!layout)
+    return layout.error();
+  return converters_.insert_or_assign(type, durable::json_converter{*layout})
+    .first->second.convert_exactly(stored);
+}
+
+result<void> entity_line_writer::append_value(std::string& out, const char* field,
+                                              std::string_view stored) {
+  const auto json = convert(stored);
+  if (!json)
+    return json.error();
+  const auto tag = durable::split_tag(stored);
+  append_name_member(out += ',', "type", tag.type);
+  out += ",\"version\":" + std::to_string(tag.version) + ",\"" + field + "\":" + *json;
+  return {};
+}
+
+result<std::string> entity_line_writer::to_lines(const durable::entity_content& entity) {
+  std::string start = "{";
+  append_name_member(start, "key", entity.key);
+  auto out = start + R"(,"stamp":")"
+             + durable::write_stamp(durable::entity_digest(entity.state.view(), entity.rows)) + '"';
+  if (!entity.rows.empty())
+    out += ",\"rows\":" + std::to_string(entity.rows.size());
+  if (!entity.state.empty())
+    if (const auto added = append_value(out, "state", entity.state.view()); !added)
+      return with_subject("The state", added.error());
+  out += "}\n";
+  for (const auto& [key, row] : entity.rows) {
+    const auto prefix = durable::table_prefix_in(key);
+    const auto table = kv::unescape_name(prefix.substr(0, prefix.size() - 1)).value_or("");
+    const auto row_key = row_key_to_json(std::string_view{key}.substr(prefix.size()),
+                                         durable::json_form::job);
+    if (!row_key)
+      return with_subject("A key in the table '" + table + '\'', row_key.error());
+    append_name_member(out += start + ',', "table", table);
+    out += ",\"row_key\":" + *row_key;
+    if (const auto added = append_value(out, "row", row.view()); !added)
+      return with_subject("The row " + *row_key + " in the table '" + table + '\'', added.error());
+    out += "}\n";
+  }
+  return out;
+}
+
+} // namespace quorate::api

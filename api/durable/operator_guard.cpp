@@ -1,0 +1,44 @@
+#include "api/durable/operator_guard.hpp"
+
+#include "api/sharding/calls/incoming_call.hpp"
+#include "runtime/durable/keys.hpp"
+
+namespace quorate::api {
+
+result<void> check_operator_access(client store, const std::string& set, operator_access needed) {
+  const auto key = durable::set_keys{set}.prefix(durable::folder::state); // No entity has this key.
+  const auto checked = store.run(
+    needed == operator_access::read
+      ? txn{{}, {range_request{only(key)}}, {}}
+      : txn{{}, {range_request{only(key)}, erase_request{only(key)}}, {}});
+  return checked ? result<void>{} : checked.error();
+}
+
+/// A relay of release 0.6.0 drops the `caller_info`, so the request must name a caller.
+result<void> operator_guard::authorize(const client& store, const std::string& set,
+                                       const incoming_call& call, const durable::caller_info& from,
+                                       operator_access needed) {
+  constexpr std::chrono::seconds permission_age_max{1};
+  if (from.is_relayed || from.caller.empty() || from.port.source != detail::request_source::native)
+    return make_error(errc::not_authorised,
+                      "An operator's request needs a direct connection to the entity's owner.");
+  const auto user = incoming_call::state::principal_of(call);
+  if (user.by == proof::trusted)
+    return {};
+  if (user.by == proof::invalid)
+    return make_error(errc::unreachable, "The operator's connection has closed.");
+  if (needed == operator_access::read)
+    return check_operator_access(store.on_behalf_of(user), set, needed);
+  const std::lock_guard guard{mutex_};
+  const auto now = std::chrono::steady_clock::now();
+  if (user.user == last_writer_ && now < last_writer_until_)
+    return {};
+  auto allowed = check_operator_access(store.on_behalf_of(user), set, needed);
+  if (allowed) {
+    last_writer_ = user.user;
+    last_writer_until_ = now + permission_age_max;
+  }
+  return allowed;
+}
+
+} // namespace quorate::api
