@@ -352,6 +352,7 @@ void durable_host::on_call(incoming_call call) {
                        : input.error();
   if (request) {
     request->caller = from->name();
+    request->allows_stale = from->allows_stale;
     return start_request(std::move(call), std::move(*request), form);
   }
   // Neither invalid JSON nor a caller's retry as a read is the service's problem.

@@ -117,6 +117,9 @@ struct request_options {
   /// @cond
   detail::port_request port{};
   /// @endcond
+  /// A request that changes nothing is answered without a quorum. It sees only committed state, but
+  /// may miss the latest changes if its owner hasn't yet noticed the loss of the shard.
+  bool allows_stale = false;
 };
 
 /// A handler's answer to `durable_entities::request_json`.

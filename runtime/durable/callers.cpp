@@ -31,20 +31,21 @@ struct caller_record {
   std::uint8_t source = 0;
   std::string caller{};
   std::vector<std::string> query{}; ///< Names and values in turn.
+  bool allows_stale = false;
 };
 
 template <class Inspector>
 inspected<Inspector, caller_record> inspect(Inspector& f, caller_record& x) {
   return f.object(x).fields(f.field("source", x.source), f.field("caller", x.caller),
-                            f.field("query", x.query));
+                            f.field("query", x.query), f.field("allows_stale", x.allows_stale));
 }
 
 } // namespace
 
 std::string write_caller_info(const caller_info& x) {
-  if (!x.name())
+  if (!x.name() && !x.allows_stale)
     return {};
-  caller_record out{static_cast<std::uint8_t>(x.port.source), x.caller};
+  caller_record out{static_cast<std::uint8_t>(x.port.source), x.caller, {}, x.allows_stale};
   for (const auto& [name, value] : x.port.query)
     out.query.insert(out.query.end(), {name, value});
   return write_record(out);
@@ -60,8 +61,10 @@ result<caller_info> read_caller_info(std::string_view bytes) {
     return make_error(errc::malformed, "The entity's owner can't read who the caller is.");
   if (const auto valid = check_caller(record->caller); !valid)
     return valid.error();
-  caller_info out{
-    std::move(record->caller), {static_cast<request_source>(record->source)}, is_relayed};
+  caller_info out{std::move(record->caller),
+                  {static_cast<request_source>(record->source)},
+                  is_relayed,
+                  record->allows_stale};
   for (std::size_t index = 0; index < record->query.size(); index += 2)
     out.port.query.emplace_back(std::move(record->query[index]),
                                 std::move(record->query[index + 1]));

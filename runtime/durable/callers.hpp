@@ -26,14 +26,15 @@ using caller_name = std::optional<std::string>;
 struct caller_info {
   std::string caller{};
   detail::port_request port{};
-  bool is_relayed = false; ///< The connection's peer is a host that has passed the call on.
+  bool is_relayed = false;   ///< The connection's peer is a host that has passed the call on.
+  bool allows_stale = false; ///< See `request_options`.
 
   caller_name name() const {
     return port.source == detail::request_source::native && caller.empty() ? caller_name{} : caller;
   }
 };
 
-/// Returns an empty text for a process that names no caller.
+/// Returns an empty text if all fields have their defaults.
 std::string write_caller_info(const caller_info& x);
 /// Accepts any input. Errors: `malformed`, and those of `check_caller`.
 result<caller_info> read_caller_info(std::string_view bytes);

@@ -150,6 +150,7 @@ bool engine::request(call_id call, std::string key, incoming_request content,
   added.traceparent = std::move(content.traceparent);
   added.caller = std::move(content.caller);
   added.is_json = content.is_json;
+  added.allows_stale = content.allows_stale;
   added.wait.id = content.waiter;
   mailboxes_.admit(entity, added);
   const auto size = request_size(entity, added);

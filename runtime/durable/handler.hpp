@@ -38,6 +38,7 @@ struct incoming_request {
   /// The caller maps errors to HTTP statuses, so an invalid action must not look like its mistake.
   bool is_json = false;
   caller_name caller{};
+  bool allows_stale = false; ///< The reply needs no `read_fence`.
 };
 
 /// An entity's reminders, which its running handler shares. Never null.

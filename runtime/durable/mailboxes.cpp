@@ -47,7 +47,7 @@ void mailboxes::complete(activation& entity, std::list<task>& tasks, result<shar
   // A stored reply is the same at every owner.
   const bool is_from_cache = reply && !done.has_changes && !done.is_fenced
                              && done.idempotency_key.empty();
-  if (is_from_cache && !mutated(mutant::durable_read_unfenced))
+  if (is_from_cache && !done.allows_stale && !mutated(mutant::durable_read_unfenced))
     fence_.hold(done.call, {entity.location.first, entity.token}, std::move(*reply));
   else
     effects_.replies.emplace_back(done.call, std::move(reply));

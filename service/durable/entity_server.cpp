@@ -101,6 +101,7 @@ void entity_server::send(const json_call_ptr& call, served_set set, const std::s
   auto options = set.options_for(*call);
   options.idempotency_key = request.field("Idempotency-Key");
   options.timeout = preferred.timeout.value_or(std::chrono::seconds{0});
+  options.allows_stale = preferred.allows_stale;
   options.on_start = [&call](std::function<void()> cancel) {
     call->exchange()->on_disconnect(std::move(cancel));
   };

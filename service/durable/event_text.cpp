@@ -27,8 +27,8 @@ std::optional<std::uint64_t> whole_number_in(std::string_view text) {
 
 } // namespace
 
-wait_preferences read_preferences(std::string_view header) {
-  wait_preferences out;
+request_preferences read_preferences(std::string_view header) {
+  request_preferences out;
   while (!header.empty()) {
     auto preference = take_until(header, ',');
     preference = take_until(preference, ';');
@@ -38,6 +38,8 @@ wait_preferences read_preferences(std::string_view header) {
       out.timeout = std::chrono::seconds{std::min(*number, preferred_wait_seconds_max)};
     else if (number == 412U && web::equals_ignoring_case(name, "timeout-status"))
       out.timeout_status = 412;
+    else if (preference.empty() && web::equals_ignoring_case(name, "allow-stale"))
+      out.allows_stale = true;
   }
   return out;
 }

@@ -15,14 +15,15 @@
 
 namespace quorate::service {
 
-struct wait_preferences {
+struct request_preferences {
   std::optional<std::chrono::seconds> timeout; ///< From `wait`, up to a minute.
   /// From `timeout-status=412`. Browsers repeat a request that gets 408.
   int timeout_status = 408;
+  bool allows_stale = false; ///< From `allow-stale`.
 };
 
 /// Reads a header `Prefer` (RFC 7240). An invalid preference is ignored.
-wait_preferences read_preferences(std::string_view header);
+request_preferences read_preferences(std::string_view header);
 
 struct stream_start {
   std::uint64_t cursor = 0;

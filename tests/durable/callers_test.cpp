@@ -66,11 +66,13 @@ TEST_F(durable_callers, leave_the_replies_of_level_7_readable_unless_the_service
 TEST(caller_info, has_a_stable_format_and_refuses_an_unknown_source) {
   EXPECT_EQ(write_caller_info({}), "");
   const auto bytes = write_caller_info({"ann", {detail::request_source::other_port, {{"a", "b"}}}});
-  EXPECT_EQ(bytes, "D\2\3ann\2\1a\1b");
+  EXPECT_EQ(bytes, std::string{"D\2\3ann\2\1a\1b"} + '\0');
   EXPECT_EQ(write_caller_info(read_caller_info(bytes).value()), bytes);
+  const auto stale = read_caller_info(write_caller_info({{}, {}, false, true})).value();
+  EXPECT_TRUE(stale.allows_stale && !stale.name());
   EXPECT_FALSE(read_caller_info(bytes)->is_relayed);
   EXPECT_TRUE(read_caller_info('R' + bytes)->is_relayed);
-  for (const auto* invalid : {"D\4\3ann\2\1a\1b", "D\2\3ann\1\1a", "D\2\3an", "X"})
+  for (const auto* invalid : {"D\4\3ann\2\1a\1b\1", "D\2\3ann\1\1a\1", "D\2\3an", "X"})
     EXPECT_EQ(read_caller_info(invalid).error().code, errc::malformed) << invalid;
   EXPECT_EQ(bind_reply("ann", "Dr"), "C\3ann\2Dr");
 }

@@ -304,6 +304,27 @@ TEST_F(durable_engine, answers_no_read_from_the_cache_of_a_lost_shard) {
   EXPECT_EQ(replies.at(request("k", "?")), "unreachable");
 }
 
+TEST_F(durable_engine, answers_a_stale_read_without_a_quorum_but_only_from_committed_state) {
+  const auto read_stale = [this] {
+    incoming_request content{{}, "?"};
+    content.allows_stale = true;
+    subject->request(call_id{++last_call}, "k", std::move(content), never);
+    run();
+    return call_id{last_call};
+  };
+  request("k", "a");
+  settle();
+  request("k", "b");
+  const auto behind_write = read_stale();
+  EXPECT_EQ(replies.count(behind_write), 0U);
+  settle();
+  EXPECT_EQ(replies.at(behind_write), "ab");
+  change_all_owners();
+  const auto reads_before = reads;
+  EXPECT_EQ(replies.at(read_stale()), "ab");
+  EXPECT_EQ(reads, reads_before);
+}
+
 TEST_F(durable_engine, answers_a_read_from_its_load_without_another_read) {
   request("k", "a");
   settle();

@@ -60,6 +60,7 @@ quorate_http_tests("${Python3_EXECUTABLE}" routing_test.py
                    a_mistyped_path_creates_no_set_and_no_label)
 quorate_http_tests("${Python3_EXECUTABLE}" waiting_test.py
                    a_request_waits_for_the_outcome_as_long_as_it_prefers
+                   a_stale_read_needs_no_quorum
                    a_stream_ends_with_its_entity_s_last_event
                    a_stream_resumes_at_its_cursor_and_writes_nothing
                    a_stream_ends_when_its_user_loses_the_grant

@@ -16,6 +16,8 @@ TEST(event_text, reads_the_preferred_wait_among_other_preferences) {
   EXPECT_EQ(read_preferences("wait=1,timeout-status=412,wait=2").timeout, seconds{1});
   EXPECT_EQ(read_preferences("wait=1,timeout-status=412").timeout_status, 412);
   EXPECT_EQ(read_preferences("timeout-status=200").timeout_status, 408);
+  EXPECT_TRUE(read_preferences("wait=1, Allow-Stale").allows_stale);
+  EXPECT_FALSE(read_preferences("wait=1, allow-stale=false").allows_stale);
 }
 
 TEST(event_text, prefers_the_last_event_id_to_the_query) {

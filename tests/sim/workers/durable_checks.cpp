@@ -192,13 +192,13 @@ void durable_checks::on_call(const durable_call& call, revision written) {
             "an answered question leaves no record", command.question);
 }
 
-void durable_checks::on_request(std::size_t request) {
+void durable_checks::on_request(std::size_t request, bool allows_stale) {
   check_log();
   first_sent_at_.emplace(request, log_.store().current_revision());
   if (const auto& command = history.commands[request];
       !command.is_idempotent && !is_pool(command.entity))
     committed_at_start_[request] = {removed_journals_[command.entity].size(),
-                                    journals_[command.entity].size()};
+                                    allows_stale ? 0 : journals_[command.entity].size()};
 }
 
 void durable_checks::on_reply(std::size_t request, const durable::caller_name& caller,

@@ -53,7 +53,7 @@ public:
   /// Checks everything that is committed by now.
   void check_log();
   /// Records the committed state that the reply to a new request must include.
-  void on_request(std::size_t request);
+  void on_request(std::size_t request, bool allows_stale);
   /// Checks a reply. A handler replies with the journal that it leaves behind.
   void on_reply(std::size_t request, const durable::caller_name& caller,
                 const result<shared_bytes>& reply);

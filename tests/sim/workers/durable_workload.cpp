@@ -51,6 +51,7 @@ durable_workload random_durable_workload(base::random rng, const std::string& se
     out.engine.memory_share_bytes = memory.below(8'000);
   if (auto history = rng.fork(58); history.chance(50))
     out.engine.history = {history.below(8'000), true, true};
+  out.has_stale_reads = rng.fork(59).chance(25);
   return out;
 }
 

@@ -17,6 +17,7 @@ struct durable_workload {
   std::uint64_t fail_percent = 0;    ///< Deliveries whose handler fails.
   std::uint64_t late_percent = 0;    ///< Store requests that time out, and may arrive later.
   std::uint64_t refused_percent = 0; ///< Store requests that are refused.
+  bool has_stale_reads = false;
 
   // Set by `add_durable_faults`. Zero turns a feature off.
   std::uint64_t slow_handler_percent = 0;

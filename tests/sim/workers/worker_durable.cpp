@@ -152,8 +152,9 @@ void worker_durable::make_request(const std::string& entity) {
   const auto text = std::to_string(index);
   const durable::call_id call{++last_call_};
   requests_.emplace(call, index);
-  checks_.on_request(index);
   durable::incoming_request content{commands[index].is_idempotent ? text : "", text, index + 1};
+  content.allows_stale = workload_.has_stale_reads && index % 3 == 0;
+  checks_.on_request(index, content.allows_stale);
   content.caller = caller_of(workload_, index, call);
   auto deadline_ms = world_.now() / 1'000 + rng_.below(3'000);
   if (commands[index].awaited_calls != 0 && rng_.chance(90)) {
