@@ -2,12 +2,14 @@
 #pragma once
 
 #include "actors/lifetime/live_actors.hpp"
+#include "actors/witness_slot.hpp"
 
 #include <caf/actor.hpp>
 #include <caf/actor_clock.hpp>
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
 
 namespace quorate::actors {
 
@@ -26,6 +28,7 @@ struct process {
   caf::actor subscription;
   live_actors alive; ///< Every actor is added when it is spawned.
   caf::actor_clock::time_point start{};
+  std::shared_ptr<witness_slot> witness{}; ///< Null if the process has no network.
 
   std::uint64_t now_ms(const caf::actor_clock& clock) const {
     return ms_since(start, clock);

@@ -4,6 +4,7 @@
 #include "quorate/bytes.hpp"
 #include "messages/enum_bounds.hpp"
 #include "messages/inspect.hpp"
+#include "messages/read_witness.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -88,6 +89,7 @@ enum class consistency : std::uint8_t {
 struct read_request {
   std::string key;
   consistency level = consistency::linearizable;
+  raft::read_witness witness{};
 };
 
 using request = std::variant<open_session_request, write_request, read_request>;
@@ -153,6 +155,16 @@ inspected<Inspector, write_request> inspect(Inspector& f, write_request& x) {
 template <class Inspector>
 inspected<Inspector, read_request> inspect(Inspector& f, read_request& x) {
   return f.object(x).fields(f.field("key", x.key), f.field("level", x.level));
+}
+
+/// Since release 0.7.0 (runtime/wire/late_fields.hpp).
+template <class Visitor>
+void late_fields(Visitor& f, read_request& x) {
+  f(3, x.witness);
+}
+
+inline bool has_usual_late_fields(const read_request& x) noexcept {
+  return x.witness == raft::read_witness{};
 }
 
 template <class Inspector>

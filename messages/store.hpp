@@ -119,12 +119,14 @@ struct command {
 struct range_request {
   range_query query;
   consistency level = consistency::linearizable;
+  raft::read_witness witness{};
 };
 
 /// A transaction that writes in neither branch. It doesn't enter the log.
 struct txn_read_request {
   txn transaction;
   consistency level = consistency::linearizable;
+  raft::read_witness witness{};
 };
 
 /// Requests a change to the store. The client encodes the log command, as for `write_request`.
@@ -279,9 +281,29 @@ inspected<Inspector, range_request> inspect(Inspector& f, range_request& x) {
   return f.object(x).fields(f.field("what", x.query), f.field("level", x.level));
 }
 
+/// Since release 0.7.0 (runtime/wire/late_fields.hpp).
+template <class Visitor>
+void late_fields(Visitor& f, range_request& x) {
+  f(3, x.witness);
+}
+
+inline bool has_usual_late_fields(const range_request& x) noexcept {
+  return x.witness == raft::read_witness{};
+}
+
 template <class Inspector>
 inspected<Inspector, txn_read_request> inspect(Inspector& f, txn_read_request& x) {
   return f.object(x).fields(f.field("what", x.transaction), f.field("level", x.level));
+}
+
+/// Since release 0.7.0 (runtime/wire/late_fields.hpp).
+template <class Visitor>
+void late_fields(Visitor& f, txn_read_request& x) {
+  f(3, x.witness);
+}
+
+inline bool has_usual_late_fields(const txn_read_request& x) noexcept {
+  return x.witness == raft::read_witness{};
 }
 
 template <class Inspector>

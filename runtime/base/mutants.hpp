@@ -17,7 +17,7 @@ namespace quorate::base {
 
 /// Command lines select a mutant by number; tests/sim/runner/mutant_table.cpp describes each
 /// mutant.
-enum class mutant : std::uint8_t {
+enum class mutant : std::uint16_t {
   none = 0,
   commit_without_own_term,
   vote_without_log_check,
@@ -271,6 +271,9 @@ enum class mutant : std::uint8_t {
   rebalancing_spends_budget,
   paged_log_forgets_configs,
   other_kind_takes_name,
+  witness_of_any_term,
+  witness_is_a_quorum,
+  witness_before_own_term,
   count, ///< The number of enumerators.
 };
 

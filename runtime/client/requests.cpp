@@ -68,6 +68,13 @@ request_content to_wire_write_request(const client_request& request,
     position.session, position.sequence, position.first_unacked_sequence, std::move(content)})};
 }
 
+raft::read_witness* witness_in(client_request& request) {
+  if (auto* read = std::get_if<kv::read_request>(&request))
+    return &read->witness;
+  auto* store = std::get_if<kv::store_request>(&request);
+  return store != nullptr ? kv::witness_in(*store) : nullptr;
+}
+
 request_content to_wire_read_request(const client_request& request) {
   if (const auto* read = std::get_if<kv::read_request>(&request))
     return kv::request{*read};

@@ -18,6 +18,9 @@ bool is_write(const client_request& request);
 /// Returns whether any replica may serve the request.
 bool may_any_replica_serve(const client_request& request);
 
+/// Returns the place for the witness of a read, or null for other requests.
+raft::read_witness* witness_in(client_request& request);
+
 /// Returns the node that must serve the request, or "" if there is no such restriction.
 const std::string& required_node_of(const client_request& request);
 

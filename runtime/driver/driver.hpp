@@ -181,6 +181,9 @@ public:
   }
   /// `raft_core` and `state_machine` return null if the node has no log.
   const raft::core* raft_core() const noexcept;
+  raft::read_witness current_witness() const noexcept {
+    return raft_core() != nullptr ? raft_core()->current_witness() : raft::read_witness{};
+  }
   const machine::machine* state_machine() const noexcept;
   /// Returns whether the node is loading a snapshot, so that its state machine has no keys.
   bool is_loading_snapshot() const noexcept {

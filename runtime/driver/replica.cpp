@@ -93,9 +93,9 @@ std::uint64_t replica::read_lease_expiry_ms() const {
   return began_ms ? *began_ms + core.active_config().lease_ms * 3 / 4 : 0;
 }
 
-result<void> replica::start_read(pending_read&& read) {
+result<void> replica::start_read(pending_read&& read, const raft::read_witness& witness) {
   const auto token = reads.next_token();
-  auto started = core.read_index(token);
+  auto started = core.read_index(token, witness);
   if (started)
     reads.add(token, std::move(read));
   return started;

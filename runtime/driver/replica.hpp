@@ -67,7 +67,7 @@ struct replica {
   /// committed entries are unapplied.
   std::uint64_t read_lease_expiry_ms() const;
   /// Starts a read-index round, and adds the read to `reads`. Fails if the core refuses the read.
-  result<void> start_read(pending_read&& read);
+  result<void> start_read(pending_read&& read, const raft::read_witness& witness = {});
 
   // -- committed entries that wait for the budget of a later step ---------------------------------
 

@@ -283,6 +283,13 @@ result<void> check_auth_change(const auth::change& input) {
   return {};
 }
 
+raft::read_witness* witness_in(store_request& input) noexcept {
+  if (auto* range = std::get_if<range_request>(&input))
+    return &range->witness;
+  auto* transaction = std::get_if<txn_read_request>(&input);
+  return transaction != nullptr ? &transaction->witness : nullptr;
+}
+
 consistency consistency_of(const store_request& input) noexcept {
   if (const auto* range = std::get_if<range_request>(&input))
     return range->level;

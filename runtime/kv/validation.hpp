@@ -38,6 +38,8 @@ result<void> check_request(const request& input, const size_limits& max_sizes = 
 
 /// Returns the request's consistency level, or `linearizable` if it has none.
 consistency consistency_of(const store_request& input) noexcept;
+/// Returns null if this kind of request has no witness.
+raft::read_witness* witness_in(store_request& input) noexcept;
 
 /// Checks a request's encoding (`malformed`), transaction (runtime/kv/txn_rules.hpp), range,
 /// durations and consistency level. O(steps^2).

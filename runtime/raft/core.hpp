@@ -24,6 +24,7 @@
 
 #include "quorate/result.hpp"
 #include "messages/raft.hpp"
+#include "messages/read_witness.hpp"
 #include "messages/storage.hpp"
 #include "runtime/base/random.hpp"
 #include "runtime/base/stall_timer.hpp"
@@ -90,9 +91,10 @@ public:
   result<log_position> propose_membership(configuration next, shared_bytes payload);
 
   /// Requests a linearizable read; the result appears in `ready::reads` or `ready::failed_reads`. A
-  /// follower forwards the request to its leader, and fails it after an election timeout. Errors:
-  /// `not_leader` if no leader is known, `overloaded`.
-  result<void> read_index(read_token token);
+  /// follower forwards the request to its leader, and fails it after an election timeout. A leader
+  /// needs no round if it forms a quorum with `witness`, which must have been taken after the read
+  /// began. Errors: `not_leader` if no leader is known, `overloaded`.
+  result<void> read_index(read_token token, const read_witness& witness = {});
 
   /// Transfers leadership to a voter: brings its log up to date and then tells it to campaign. The
   /// transfer is aborted after an election timeout. Errors: `not_leader`, `unknown_node`,
@@ -208,6 +210,8 @@ public:
   const counters& counts() const noexcept;
   const storage::hard_state& hard_state() const noexcept;
   const replica& self() const noexcept;
+  /// Returns an empty witness unless this node follows a leader.
+  read_witness current_witness() const noexcept;
   /// Returns the number of read requests sent to leaders since boot.
   std::uint64_t read_requests_sent() const noexcept {
     return read_requests_sent_;
@@ -325,6 +329,7 @@ private:
 
   // -- reads.cpp ----------------------------------------------------------------------------------
 
+  bool forms_quorum_with(const leader& self, const read_witness& witness) const;
   bool may_start_read_index_round(const leader& self) const noexcept;
   void start_read_index_round(leader& self);
   void advance_heartbeat_round(leader& self);

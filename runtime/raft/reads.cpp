@@ -5,6 +5,9 @@
 // The caller never chooses the number, because a late reply to a reused number could confirm a
 // later read (etcd #20418).
 //
+// A read may bring a witness, which replaces one follower's reply. Among three voters, the read
+// then needs no round (ADR 59).
+//
 // A follower sends one request for all its pending reads, and the leader replies with the index
 // that the follower must apply before serving them.
 
@@ -15,11 +18,15 @@
 
 namespace quorate::raft {
 
-result<void> core::read_index(read_token token) {
+result<void> core::read_index(read_token token, const read_witness& witness) {
   invariant_check_guard guard{*this};
   if (auto* self = std::get_if<leader>(&role_)) {
     if (self->pending_read_count >= limits::reads_waiting_max)
       return make_error(errc::overloaded);
+    if (forms_quorum_with(*self, witness)) {
+      confirmed_reads_.push_back({token, commit_});
+      return {};
+    }
     self->reads_waiting.push_back({token, {}, {}});
     ++self->pending_read_count;
     return {};
@@ -35,6 +42,22 @@ result<void> core::read_index(read_token token) {
 }
 
 // -- the leader's side ----------------------------------------------------------------------------
+
+/// A witness counts only if the same follower's reply to a heartbeat would count. It comes from a
+/// client, so it never changes the leader's state.
+bool core::forms_quorum_with(const leader& self, const read_witness& witness) const {
+  if (witness.current_term != hard_state_.current_term && !mutated(mutant::witness_of_any_term))
+    return false;
+  if (!has_committed_in_term(self) && !mutated(mutant::witness_before_own_term))
+    return false;
+  const auto newest_boot = peer_boot_numbers_.find({witness.id, witness.storage});
+  if (newest_boot == peer_boot_numbers_.end() || !(newest_boot->second == witness.boot))
+    return false;
+  const replica peer{witness.id, witness.storage};
+  return mutated(mutant::witness_is_a_quorum)
+         || is_quorum(configs_.active(),
+                      [&](const replica& voter) { return voter == self_ || voter == peer; });
+}
 
 /// Returns whether a ReadIndex round can start for the waiting reads. A new leader must first
 /// commit an entry of its own term, because it doesn't know the commit index before that (etcd
@@ -116,6 +139,14 @@ void core::on(const envelope& m, const read_request& request) {
 }
 
 // -- a follower's side ----------------------------------------------------------------------------
+
+/// A follower knows a leader only after accepting its message, which a node that has dropped its
+/// log may refuse (`ignores_pre_removal_leader`).
+read_witness core::current_witness() const noexcept {
+  if (!std::holds_alternative<follower>(role_) || !leader_.id)
+    return {};
+  return {self_.id, self_.storage, boot_, hard_state_.current_term};
+}
 
 void core::request_read_index(follower& self) {
   if (self.reads_waiting.empty())

@@ -60,13 +60,15 @@ quorate_http_tests("${Python3_EXECUTABLE}" routing_test.py
                    a_mistyped_path_creates_no_set_and_no_label)
 quorate_http_tests("${Python3_EXECUTABLE}" waiting_test.py
                    a_request_waits_for_the_outcome_as_long_as_it_prefers
-                   a_stale_read_needs_no_quorum
                    a_stream_ends_with_its_entity_s_last_event
                    a_stream_resumes_at_its_cursor_and_writes_nothing
                    a_stream_ends_when_its_user_loses_the_grant
                    a_slow_reader_holds_bounded_memory_and_misses_nothing
                    idle_streams_need_no_threads_and_delay_no_shutdown
                    a_development_node_keeps_its_rows_in_a_backup)
+quorate_http_tests("${Python3_EXECUTABLE}" reads_test.py
+                   a_stale_read_needs_no_quorum
+                   a_follower_s_read_needs_no_heartbeat_round)
 quorate_http_tests("${Python3_EXECUTABLE}" disconnect_test.py
                    resets_and_erasures_leave_no_waiter
                    clients_connect_during_starts_and_shutdowns)

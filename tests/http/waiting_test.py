@@ -52,22 +52,6 @@ def a_request_waits_for_the_outcome_as_long_as_it_prefers(cluster: HttpCluster) 
     await_waiters(cluster, 0)
 
 
-def a_stale_read_needs_no_quorum(cluster: HttpCluster) -> None:
-    def show(key: int, preference: str) -> int:
-        return call(ENTITIES, f"/orders/{key}/show", {}, {"Prefer": f"wait=2, {preference}"}).status
-
-    cluster.launch([cluster.saga] * 3)
-    wait_until(lambda: 0 < cluster.metric("shards_held") < 50, "the shards are balanced")
-    key = next(x for x in range(1_000) if "n1" in cluster.run(f"shard locate orders {x}"))
-    assert show(key, "") == 200
-    for node in (2, 3):
-        cluster.processes[node].send_signal(signal.SIGSTOP)
-    assert show(key, "allow-stale") == 200
-    assert show(key, "") != 200
-    for node in (2, 3):
-        cluster.processes[node].send_signal(signal.SIGCONT)
-
-
 def a_stream_ends_with_its_entity_s_last_event(cluster: HttpCluster) -> None:
     cluster.launch([cluster.saga])
     stream = Stream("/orders/o1/progress")

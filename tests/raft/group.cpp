@@ -235,9 +235,9 @@ envelope group::message(unsigned from, unsigned to, term t, body content) {
   return m;
 }
 
-result<void> group::read(unsigned id, std::uint64_t token) {
+result<void> group::read(unsigned id, std::uint64_t token, const read_witness& witness) {
   asked_[read_token{token}] = highest_commit();
-  auto asked = core_of(id).read_index(read_token{token});
+  auto asked = core_of(id).read_index(read_token{token}, witness);
   pump(id);
   return asked;
 }

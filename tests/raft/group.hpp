@@ -118,7 +118,7 @@ public:
   /// What `from` would say to `to`, in whatever term and under the first configuration.
   envelope message(unsigned from, unsigned to, term t, body content);
   void step(unsigned id, envelope message);
-  result<void> read(unsigned id, std::uint64_t token);
+  result<void> read(unsigned id, std::uint64_t token, const read_witness& witness = {});
   /// Sends what a core has to say, starts its writes, and applies.
   void pump(unsigned id);
 

@@ -1,6 +1,7 @@
 // Linearizable reads: D1 to D8 of the bugs that others had.
 
 #include "tests/raft/group.hpp"
+#include "tests/raft/situations.hpp"
 
 #include <gtest/gtest.h>
 
@@ -268,6 +269,104 @@ TEST(a_joint_configuration, confirms_reads_by_both_halves) {
   g.heal();
   g.run(1);
   EXPECT_EQ(g[1].reads.size(), 1U);
+}
+
+// -- witnesses ------------------------------------------------------------------------------------
+
+bool is_confirmed_at_once(group& g, unsigned leader, const read_witness& witness) {
+  const auto before = g[leader].reads.size();
+  EXPECT_TRUE(g.read(leader, before + 1, witness));
+  return g[leader].reads.size() > before;
+}
+
+TEST(a_witness, replaces_the_round_among_three_voters) {
+  group g{3};
+  g.elect(1);
+  propose_some(g, 1, 2);
+  g.deliver();
+  ASSERT_TRUE(is_confirmed_at_once(g, 1, g.core_of(2).current_witness()));
+  EXPECT_EQ(g[1].reads[0].index, g.now(1).commit);
+  EXPECT_TRUE(g.network().empty());
+}
+
+TEST(a_witness, exists_only_at_a_follower_with_a_leader) {
+  group g{3};
+  EXPECT_EQ(g.core_of(2).current_witness(), read_witness{});
+  g.elect(1);
+  EXPECT_EQ(g.core_of(1).current_witness(), read_witness{});
+  g.crash(2);
+  g.restart(2);
+  EXPECT_EQ(g.core_of(2).current_witness(), read_witness{});
+}
+
+TEST(a_witness, of_another_boot_or_disk_is_ignored) {
+  group g{3};
+  g.elect(1);
+  auto other_disk = g.core_of(2).current_witness();
+  ++other_disk.storage.low;
+  EXPECT_FALSE(is_confirmed_at_once(g, 1, other_disk));
+  const auto old_boot = g.core_of(2).current_witness();
+  g.crash(2);
+  g.restart(2);
+  g.run(2);
+  EXPECT_FALSE(is_confirmed_at_once(g, 1, old_boot));
+}
+
+TEST(a_witness, of_a_newer_term_is_ignored) {
+  for (const auto bug : {base::mutant::none, base::mutant::witness_of_any_term}) {
+    const planted active{bug};
+    group g{3};
+    if (bug != base::mutant::none)
+      g.expect_violations();
+    g.elect(1);
+    g.isolate(1);
+    g.core_of(3).peer_down(node_id{1});
+    lead(g, 2);
+    ASSERT_TRUE(g.propose(2, "y"));
+    g.deliver();
+    ASSERT_TRUE(g.read(1, 1, g.core_of(3).current_witness()));
+    EXPECT_EQ(g.saw("misses what was committed"), bug != base::mutant::none);
+  }
+}
+
+TEST(a_witness, is_ignored_before_the_leader_has_committed_in_its_term) {
+  for (const auto bug : {base::mutant::none, base::mutant::witness_before_own_term}) {
+    const planted active{bug};
+    group g{3};
+    if (bug != base::mutant::none)
+      g.expect_violations();
+    lead_without_knowing_the_commit(g);
+    g.drop_if(is<append_accepted>());
+    g.run(1);
+    ASSERT_TRUE(g.read(2, 1, g.core_of(3).current_witness()));
+    EXPECT_EQ(g.saw("misses what was committed"), bug != base::mutant::none);
+  }
+}
+
+TEST(a_witness, is_no_quorum_among_five_voters) {
+  group g{5};
+  g.elect(1);
+  EXPECT_FALSE(is_confirmed_at_once(g, 1, g.core_of(2).current_witness()));
+  const planted bug{base::mutant::witness_is_a_quorum};
+  EXPECT_TRUE(is_confirmed_at_once(g, 1, g.core_of(2).current_witness()));
+}
+
+TEST(a_witness, counts_only_as_a_voter_of_both_halves) {
+  group g{group::options{3, 1, {}, 1}};
+  g.elect(1);
+  g.change_and_settle(1, with_learners(g, 1, {4}));
+  g.run(2);
+  const auto witness_of = [&g](unsigned id) { return g.core_of(id).current_witness(); };
+  ASSERT_EQ(witness_of(4).id, node_id{4});
+  EXPECT_FALSE(is_confirmed_at_once(g, 1, witness_of(4))) << "a learner";
+  auto next = g.next_config(1);
+  next.learners.clear();
+  next.outgoing = next.voters;
+  next.voters = replicas({1, 2, 4});
+  ASSERT_TRUE(g.change(1, next));
+  EXPECT_FALSE(is_confirmed_at_once(g, 1, witness_of(3))) << "only an outgoing voter";
+  EXPECT_FALSE(is_confirmed_at_once(g, 1, witness_of(4))) << "only an incoming voter";
+  EXPECT_TRUE(is_confirmed_at_once(g, 1, witness_of(2)));
 }
 
 } // namespace

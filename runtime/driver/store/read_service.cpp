@@ -40,7 +40,8 @@ void read_service::submit(request_token token, kv::read_request&& request,
   }
   if (const auto expiry_ms = local.read_lease_expiry_ms(); node_.now_ms() < expiry_ms)
     return node_.respond(token, get(request.key, caller), expiry_ms);
-  node_.await_read_index(token, single_key_read{token, std::move(request.key), caller});
+  node_.await_read_index(token, single_key_read{token, std::move(request.key), caller},
+                         request.witness);
 }
 
 void read_service::serve(const single_key_read& read) {
@@ -81,7 +82,9 @@ void read_service::submit(request_token token, kv::store_request&& request,
   if (node_.now_ms() < expiry_ms && !needs_archive(request, node_.store()))
     if (auto reply = try_evaluate(request, caller))
       return node_.respond(token, std::move(*reply), expiry_ms);
-  node_.await_read_index(token, store_read{token, std::move(request), caller});
+  const auto* carried = kv::witness_in(request);
+  const auto witness = carried != nullptr ? *carried : raft::read_witness{};
+  node_.await_read_index(token, store_read{token, std::move(request), caller}, witness);
 }
 
 void read_service::serve(const store_read& read) {

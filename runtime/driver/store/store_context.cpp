@@ -32,10 +32,11 @@ bool store_context::has_applied_admission() const {
          && nodes.version() > node_.floor.version;
 }
 
-void store_context::await_read_index(request_token token, pending_read&& read) {
+void store_context::await_read_index(request_token token, pending_read&& read,
+                                     const raft::read_witness& witness) {
   if (core().current_status().role != raft::role_kind::leader)
     return refuse(token, not_leader());
-  if (const auto started = local_replica().start_read(std::move(read)); !started)
+  if (const auto started = local_replica().start_read(std::move(read), witness); !started)
     refuse(token, started.error().code == errc::not_leader ? not_leader() : started.error());
 }
 

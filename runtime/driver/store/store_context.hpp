@@ -125,7 +125,8 @@ public:
 
   /// Starts a read-index round for a client's read, or refuses the request. The driver passes the
   /// read back to its service once the confirmed index is applied.
-  void await_read_index(request_token token, pending_read&& read);
+  void await_read_index(request_token token, pending_read&& read,
+                        const raft::read_witness& witness = {});
 
   // -- output -------------------------------------------------------------------------------------
 

@@ -1,6 +1,9 @@
 #include "tests/sim/clients/caller.hpp"
 
+#include "runtime/kv/validation.hpp"
+
 #include <utility>
+#include <variant>
 
 namespace quorate::sim {
 
@@ -16,6 +19,11 @@ bool caller::lost() {
 
 void caller::attempt(world::question what, micros patience, world::answer_handler answered,
                      std::function<void()> silence) {
+  if (auto* read = std::get_if<kv::read_request>(std::get_if<kv::request>(&what)))
+    read->witness = world_.draw_witness();
+  else if (auto* store = std::get_if<kv::store_request>(&what))
+    if (auto* witness = kv::witness_in(*store))
+      *witness = world_.draw_witness();
   const auto mine = ++attempt_;
   auto arrives = [this, mine, answered = std::move(answered)](const driver::reply_body& said) {
     if (lost())

@@ -56,7 +56,9 @@ void user::next() {
     what.value = name_ + '/' + std::to_string(id.value);
     caller_.submit(id, kv::put{what.key, what.value, {}}, now_ms());
   } else {
-    caller_.submit(id, kv::read_request{what.key, kv::consistency::linearizable}, now_ms());
+    caller_.submit(id,
+                   kv::read_request{what.key, kv::consistency::linearizable, world_.draw_witness()},
+                   now_ms());
   }
   calls_.emplace(id, std::move(what));
   work();

@@ -15,6 +15,7 @@ enum world_streams : std::uint64_t {
   of_processes = 3,
   of_nodes = 4,
   of_faults = 5,
+  of_witnesses = 60,
 };
 
 } // namespace
@@ -27,6 +28,7 @@ world::world(std::uint64_t seed, world_conditions with, trace& lines, coverage& 
     process_draw_(stream(of_processes)),
     node_draw_(stream(of_nodes)),
     fault_draw_(stream(of_faults)),
+    witness_draw_(stream(of_witnesses)),
     network_(
       time_, stream(of_network), situations,
       [this](std::size_t to, const std::shared_ptr<const node_mail>& mail) { receive(to, mail); }),
@@ -246,6 +248,16 @@ std::optional<std::size_t> world::leader() const {
 }
 
 // -- callers ------------------------------------------------------------------------------------------------------
+
+raft::read_witness world::draw_witness() {
+  if (!conditions_.has_witnesses)
+    return {};
+  std::vector<raft::read_witness> all;
+  for (const auto& each : processes_)
+    if (each->running() && each->node->current_witness().id)
+      all.push_back(each->node->current_witness());
+  return all.empty() ? raft::read_witness{} : all[witness_draw_.below(all.size())];
+}
 
 void world::ask(std::size_t i, question what, answer_handler then, const principal& by) {
   if (i >= size())

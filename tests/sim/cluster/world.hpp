@@ -50,6 +50,7 @@ struct world_conditions {
   bool refuses_files = false;            ///< No paged disk has space for a snapshot.
   std::uint64_t unpaged_nodes = 0;       ///< Bit i: node i has a custom storage engine.
   bool paces_rounds = false;             ///< See `raft::round_pacer`.
+  bool has_witnesses = false;            ///< Clients share a process with a node.
 };
 
 /// The wall clocks show this when the world begins, plus their skew.
@@ -114,6 +115,8 @@ public:
 
   /// Asks the node now. Without an answer if it isn't running or dies first.
   void ask(std::size_t i, question what, answer_handler then, const principal& by = {});
+  /// Returns the witness of a random node, for a read that has begun.
+  raft::read_witness draw_witness();
   /// Whoever still waits doesn't care any more.
   void forget_callers();
   /// Fails if a caller of a running node has waited for longer than that.
@@ -236,6 +239,7 @@ private:
   base::random process_draw_;
   base::random node_draw_;
   base::random fault_draw_;
+  base::random witness_draw_;
   network network_;
   std::uint64_t wall_offset_ms_ = 0;
   ledger ledger_;

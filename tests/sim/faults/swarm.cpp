@@ -264,6 +264,7 @@ swarm draw_swarm(std::uint64_t seed) {
   out.options.snapshot_step_bytes = draw.fork(11).between(100, 2'500);
   out.options.consensus.snapshot_retention_ticks = draw.fork(30).between(1, 200);
   out.world.paces_rounds = draw.fork(42).chance(75);
+  out.world.has_witnesses = draw.fork(60).chance(50);
   // Where the log stays in memory, newcomers get it piece by piece; else they get a snapshot.
   if (draw.fork(31).chance(60))
     out.options.log_memory_bytes_min = draw.fork(32).between(50, 2'000);

@@ -274,6 +274,9 @@ constexpr planted_bug mutant_table[] = {
   PLANTED(rebalancing_spends_budget, "An exchange that spreads the voters over zones needs and spends the eviction budget."),
   PLANTED(paged_log_forgets_configs, "A restart ignores the membership entries that stay on disk."),
   PLANTED(other_kind_takes_name, "A worker takes the name of a stopped server, whose disk is then invalid."),
+  PLANTED(witness_of_any_term, "A follower of a newer leader confirms a read at the old leader."),
+  PLANTED(witness_is_a_quorum, "A witness confirms a read, although it forms no quorum with the leader."),
+  PLANTED(witness_before_own_term, "A witness confirms a read before the new leader knows the commit index."),
 };
 // clang-format on
 
@@ -319,6 +322,7 @@ std::vector<base::mutant> quickly_found_mutants() {
     mutant::memory_limit_ignores_pending_writes,
     mutant::paged_log_forgets_configs,
     mutant::sliced_read_pins_nothing,
+    mutant::witness_is_a_quorum,
     // Covered by tests/scenarios/mutants_test.cpp.
     mutant::commit_beyond_verified,
     mutant::old_answers_count,

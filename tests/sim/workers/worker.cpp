@@ -1,5 +1,6 @@
 #include "tests/sim/workers/worker.hpp"
 
+#include "runtime/client/requests.hpp"
 #include "tests/sim/checks/violation.hpp"
 
 #include <algorithm>
@@ -201,7 +202,10 @@ void worker::submit_store_request(sharding::request request, store_callback then
   const auto at_most_ms = request.deadline_ms - std::min(request.deadline_ms, now_ms());
   std::visit(
     [&](auto&& content) {
-      store_client_.submit(call, std::forward<decltype(content)>(content), now_ms(), {at_most_ms});
+      client_side::client_request sent{std::forward<decltype(content)>(content)};
+      if (auto* witness = client_side::witness_in(sent))
+        *witness = world_.draw_witness();
+      store_client_.submit(call, std::move(sent), now_ms(), {at_most_ms});
     },
     std::move(request.content));
 }
