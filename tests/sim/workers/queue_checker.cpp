@@ -25,14 +25,22 @@ void queue_checker::record_event(const std::string& key, revision at,
   else if (parsed->kind == key_kind::failed && now != nullptr)
     current_revision_changes_.dead_lettered_jobs.insert(name);
   else if (parsed->kind == key_kind::schedule && before && now != nullptr)
-    current_revision_changes_.expected_scheduled_jobs.push_back(queues::scheduled_job_name(
-      name, queues::parse_schedule_record(before->value.view()).value().due_ms));
+    expect_occurrence(name, *before);
   else if (parsed->kind == key_kind::waiting && now == nullptr)
     current_revision_changes_.removed_jobs.insert(name);
   else if (parsed->kind == key_kind::waiting && !before)
     current_revision_changes_.added_jobs.insert(name);
   else if (parsed->kind == key_kind::waiting)
     current_revision_changes_.retried_jobs.insert(name);
+}
+
+/// A schedule that was removed and added again doesn't repeat a job of its predecessor.
+void queue_checker::expect_occurrence(const std::string& name, const kv::record& schedule) {
+  auto job = queues::scheduled_job_name(
+    name, queues::parse_schedule_record(schedule.value.view()).value().due_ms);
+  const auto added = all_added_jobs_.find(job);
+  if (added == all_added_jobs_.end() || added->second > schedule.create_revision)
+    current_revision_changes_.expected_scheduled_jobs.push_back(std::move(job));
 }
 
 void queue_checker::record_result(const std::string& name, std::string_view result) {
@@ -76,7 +84,7 @@ void queue_checker::check_current_revision() {
         != 1)
       record_violation(name, "is removed without exactly one outcome");
   for (const auto& name : current_revision_changes_.added_jobs)
-    if (!all_added_jobs_.insert(name).second)
+    if (!all_added_jobs_.emplace(name, current_revision_).second)
       record_violation(name, "is added twice");
   for (const auto& name : current_revision_changes_.expected_scheduled_jobs)
     if (current_revision_changes_.added_jobs.count(name) == 0)

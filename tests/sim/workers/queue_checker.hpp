@@ -51,13 +51,14 @@ private:
     std::vector<std::string> expected_scheduled_jobs;
   };
 
+  void expect_occurrence(const std::string& name, const kv::record& schedule);
   void record_result(const std::string& name, std::string_view result);
   void check_current_revision();
   void record_violation(const std::string& name, const std::string& fault);
 
   revision current_revision_{};
   changed_jobs current_revision_changes_;
-  std::set<std::string> all_added_jobs_;
+  std::map<std::string, revision> all_added_jobs_; ///< With the revision that added each job.
   std::set<std::string> all_completed_jobs_;
   /// For each claim that has ended with an outcome, whether its job is done.
   std::map<std::pair<std::string, revision>, bool> recorded_attempts_;
