@@ -4,7 +4,6 @@ and each figure is the median of the rounds. Needs wrk, PostgreSQL with pgbench,
 
 import argparse
 import os
-import re
 import shutil
 import subprocess
 import sys
@@ -13,6 +12,7 @@ from contextlib import ExitStack
 from pathlib import Path
 from statistics import median
 
+from postgres import Postgres
 from processes import API_PORT, Cluster, post, spawn, wrk
 
 HERE = Path(__file__).resolve().parent
@@ -50,28 +50,8 @@ def measure_restate(packages: Path, seconds: int) -> dict[str, float]:
 
 
 def measure_postgres(seconds: int) -> dict[str, float]:
-    programs = Path(subprocess.check_output(["pg_config", "--bindir"], text=True).strip())
-    with tempfile.TemporaryDirectory() as directory, ExitStack() as cleanup:
-        def run(program: str, *arguments: str, script: str = "") -> str:
-            return subprocess.check_output([programs / program, *arguments], input=script, text=True, cwd=directory,
-                                           user="nobody" if os.geteuid() == 0 else None)  # PostgreSQL refuses root.
-
-        def update_rows(clients: int) -> float:
-            report = run("pgbench", "-n", "-Mprepared", f"-c{clients}", f"-T{seconds}", "-f-", *database,
-                         script="\\set id random(1, 1000)\n"
-                                "UPDATE counters SET count = count + 1 WHERE id = :id RETURNING count")
-            return float(re.findall(r"^tps = (\S+)", report, re.MULTILINE)[0])
-
-        os.chmod(directory, 0o777)
-        database = ["-h127.0.0.1", "-Ubench", "postgres"]
-        run("initdb", "-Dpg", "-Ubench", "-Atrust", "--no-sync")
-        run("pg_ctl", "-Dpg", "-lpg/log", f"-o-k{directory}", "start")
-        cleanup.callback(run, "pg_ctl", "-Dpg", "-mimmediate", "stop")
-        run("psql", *database, script="CREATE TABLE counters (id int PRIMARY KEY, count int, padding text);"
-                                      "INSERT INTO counters SELECT generate_series(1, 1000), 0, repeat('x', 200)")
-        os.sync()
-        rates = {f"PostgreSQL's updates, {x}": update_rows(x) for x in PEER_CLIENTS}
-    return rates
+    with Postgres(standbys=0) as server:
+        return {f"PostgreSQL's updates, {x}": server.pgbench(seconds, x) for x in PEER_CLIENTS}
 
 
 def run_isolated() -> int:

@@ -23,6 +23,12 @@ class Workload(NamedTuple):
     run: Callable[[Cluster, int], Run]
     program: str = "bench/durable_http"
     sets: int = 1
+    call_history: str = ""
+
+    @property
+    def environment(self) -> dict[str, str]:
+        history = {"QUORATE_CALL_HISTORY": self.call_history} if self.call_history else {}
+        return {"IDLE_SETS": str(self.sets - 1)} | history
 
 
 def relay_messages(cluster: Cluster, seconds: int, in_flight: int) -> Run:
@@ -36,7 +42,7 @@ def relay_messages(cluster: Cluster, seconds: int, in_flight: int) -> Run:
 
 
 def read_field(cluster: Cluster, seconds: int, state_bytes: int) -> Run:
-    port, entities = API_PORT + cluster.follower, 8
+    port, entities = API_PORT + cluster.follower, 60
     for number in range(entities):
         post(port, f"/counters/{number + 1}/fill", {"bytes": state_bytes})
     return wrk(port, seconds, 8, path="/counters/%d/peek", entities=entities, body="{}")
@@ -53,6 +59,9 @@ def workloads(tools: Path) -> dict[str, Workload]:
         "request-64": Workload(lambda x, seconds: wrk(API_PORT + x.follower, seconds)),
         "request-at-leader-64": Workload(lambda x, seconds: wrk(API_PORT + x.leader, seconds)),
         "request-with-key-64": Workload(lambda x, seconds: wrk(API_PORT + x.follower, seconds, has_keys=True)),
+        "request-history-64": Workload(lambda x, seconds: wrk(API_PORT + x.follower, seconds), call_history="32MiB"),
+        "request-19-sets-64": Workload(lambda x, seconds: wrk(API_PORT + x.follower, seconds, path="/SET/%d/add"),
+                                       sets=20),
         "read-1kb-8": Workload(lambda x, seconds: read_field(x, seconds, 1_000)),
         "read-100kb-8": Workload(lambda x, seconds: read_field(x, seconds, 100_000)),
         "message-1": Workload(lambda x, seconds: relay_messages(x, seconds, 1)),
@@ -77,7 +86,7 @@ def alternate(group: dict[str, Workload], builds: list[Path], seconds: int, roun
     """The first round warms up."""
     with ExitStack() as cleanup:
         clusters = {(name, build): cleanup.enter_context(
-                        Cluster(build / workload.program, workload.sets, slot, IDLE_SETS=str(workload.sets - 1)))
+                        Cluster(build / workload.program, workload.sets, slot, **workload.environment))
                     for slot, ((name, workload), build) in enumerate(product(group.items(), builds))}
         figures = [[measure(group[name], cluster, seconds) for (name, _), cluster in clusters.items()]
                    for _ in range(rounds + 1)][1:]

@@ -1,5 +1,6 @@
 -- For wrk, with the arguments PATH ENTITIES BODY [KEY-PREFIX]. The %d in PATH becomes one of ENTITIES numbers, or a new
 -- number if ENTITIES is 0. A %d in BODY becomes one of 16 numbers. With a prefix, each request has a new idempotency key.
+-- The word SET in PATH becomes one of the 19 sets that the service hosts with IDLE_SETS=19.
 local path, entities, body, key_prefix
 local sent = 0
 
@@ -9,9 +10,11 @@ end
 
 function request()
   sent = sent + 1
-  local headers = {["Content-Type"] = "application/json"}
+  local headers = {["Content-Type"] = "application/json", ["Prefer"] = wrk.headers["Prefer"]}
   headers["Idempotency-Key"] = key_prefix and string.format("%s-%016d", key_prefix, sent)
-  return wrk.format("POST", path:format(entities > 0 and math.random(entities) or sent), headers, body:format(sent % 16))
+  local number = entities > 0 and math.random(entities) or sent
+  local target = path:format(number):gsub("SET", "idle" .. number % 19 + 1)
+  return wrk.format("POST", target, headers, body:format(sent % 16))
 end
 
 function done(summary, latency)

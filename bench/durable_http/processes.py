@@ -58,12 +58,12 @@ def metric(node: int, name: str) -> float:
 
 
 def wrk(port: int, seconds: int, connections: int = 64, *, path: str = "/counters/%d/add", entities: int = 1_000,
-        body: str = '{"amount":1}', has_keys: bool = False) -> Run:
+        body: str = '{"amount":1}', has_keys: bool = False, prefer: str = "") -> Run:
     """load.lua explains the arguments."""
     output = subprocess.check_output(
         ["wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "--timeout=30s", "-s", Path(__file__).with_name("load.lua"),
-         f"http://127.0.0.1:{port}", "--", path, str(entities), body, *([str(time.time_ns())] if has_keys else [])],
-        text=True)
+         *(["-H", f"Prefer: {prefer}"] if prefer else []), f"http://127.0.0.1:{port}", "--", path, str(entities), body,
+         *([str(time.time_ns())] if has_keys else [])], text=True)
     count, duration_us, p50_us, failures = map(int, output.rpartition("result ")[2].split())
     if failures:
         raise RuntimeError(f"{failures} requests failed")

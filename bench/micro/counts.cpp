@@ -7,6 +7,7 @@
 #include "runtime/kv/watches.hpp"
 #include "runtime/queues/dispatcher.hpp"
 
+#include <algorithm>
 #include <cstdlib>
 #include <iostream>
 #include <new>
@@ -59,11 +60,12 @@ struct counting_store {
   std::uint64_t quorum_reads = 0;
 };
 
-/// Each handler call changes a state of 200 bytes. The request `send` also sends a message.
+/// Each handler call except `read` changes a state of 200 bytes, and `send` also sends a message.
+/// With `idle`, each operation after the first batch is a second without requests.
 class entity_load {
 public:
   entity_load(const char* message, bool has_keys) : message_(message), has_keys_(has_keys) {
-    engine_.set_time({1, wall_ms});
+    engine_.set_time({steady_ms_, wall_ms});
     for (std::uint32_t shard = 0; shard < durable::engine_options{}.shard_count; ++shard) {
       const auto claim = txns::put(sharding::shard_keys{"set"}.ownership_key(shard), "owner");
       engine_.acquire(shard, store.write(txns::single_block_txn({{}, {claim}, {}})).at_revision);
@@ -71,23 +73,40 @@ public:
   }
 
   void run_batch() {
+    if (message_.view() == "idle" && last_number_ != 0)
+      return stay_idle(batch_size * 1'000);
     for (std::uint64_t entity = 0; entity < batch_size; ++entity) {
       const durable::call_id call{++last_number_};
       engine_.request(call, std::to_string(entity),
                       {has_keys_ ? kv::fixed_hex(call.value, 36) : "", message_}, durable::never);
     }
-    do
-      run_handlers();
-    while (perform_effects());
+    settle();
   }
 
   counting_store store;
 
 private:
+  void stay_idle(std::uint64_t duration_ms) {
+    const auto end_ms = steady_ms_ + duration_ms;
+    while (engine_.due_ms() <= end_ms) {
+      steady_ms_ = std::max(steady_ms_ + 1, engine_.due_ms());
+      engine_.set_time({steady_ms_, wall_ms + steady_ms_ - 1});
+      settle();
+    }
+    steady_ms_ = std::max(steady_ms_, end_ms);
+  }
+
+  void settle() {
+    do
+      run_handlers();
+    while (perform_effects());
+  }
+
   void run_handlers() {
     while (const auto next = engine_.next_invocation()) {
       durable::handler_result outcome;
-      outcome.state = kv::fixed_hex(++last_number_, 200);
+      if (next->message.view() != "read")
+        outcome.state = kv::fixed_hex(++last_number_, 200);
       if (next->message.view() == "send")
         outcome.messages.push_back({"set", "receiver" + next->key, "add"});
       engine_.finished(next->activation, std::move(outcome));
@@ -118,6 +137,7 @@ private:
   durable::engine engine_{{"set"}, base::random{1}};
   kv::watches watches_;
   std::uint64_t last_number_ = 0;
+  std::uint64_t steady_ms_ = 1;
 };
 
 /// One worker claims each batch of jobs, and completes the batch with its next poll.
@@ -209,5 +229,7 @@ int main() {
   print_counts("request", entity_load{"add", false});
   print_counts("request_with_key", entity_load{"add", true});
   print_counts("request_and_message", entity_load{"send", false});
+  print_counts("read", entity_load{"read", false});
+  print_counts("idle_second", entity_load{"idle", false});
   print_counts("job", job_load{});
 }
