@@ -1,7 +1,7 @@
 // The guarantees about handlers that crash their process (`durable::crash_guard`):
 //
 // - A poison delivery causes at most `crashes_max` crashes in a row. The row ends if its shard is
-//   handed off, if the store has no memory for an `owner_record`, or if its handler returns. A
+//   handed off, if the store has no space for an `owner_record`, or if its handler returns. A
 //   crash doesn't count if the process no longer owns the shard, or if its clock is ahead.
 // - A healthy delivery is dead-lettered for crashes only if `crashes_max - 2` ownerships have ended
 //   while it was counted. A crash by another suspect excuses only the delivery's first counted

@@ -1,5 +1,6 @@
 #include "tests/sim/workers/worker_durable.hpp"
 
+#include "runtime/base/tables/error_table.hpp"
 #include "runtime/kv/txn_rules.hpp"
 #include "tests/sim/checks/violation.hpp"
 
@@ -303,7 +304,7 @@ void worker_durable::submit_for_engine(durable::request_id id, const sharding::r
       log(" gets ", to_string(reply.error().code), " for its engine's request ", id.value);
     if (!reply && !sharding::is_transient(reply.error().code))
       waits_.on_disturbance();
-    if (!reply && reply.error().code == errc::memory_full && writes_owner_record)
+    if (!reply && base::has_trait(reply.error().code, base::out_of_space) && writes_owner_record)
       is_unprotected_ = true;
     engine().on_reply(id, std::move(reply));
   });
