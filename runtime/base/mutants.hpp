@@ -274,6 +274,7 @@ enum class mutant : std::uint16_t {
   witness_of_any_term,
   witness_is_a_quorum,
   witness_before_own_term,
+  learner_blocks_election,
   count, ///< The number of enumerators.
 };
 

@@ -273,8 +273,8 @@ ready core::take_ready() {
   out.snapshot_to_install = std::exchange(snapshot_to_apply_, nullptr);
   out.committed = take_committed();
   if (std::any_of(out.committed.begin(), out.committed.end(),
-                  [](const entry& x) { return x.config != nullptr; }))
-    on_config_applied();
+                  [](const entry& x) { return x.config != nullptr || x.kind == entry_kind::noop; }))
+    on_config_or_noop_applied();
   if (auto* self = std::get_if<leader>(&role_)) {
     start_read_index_round(*self);
     replicate(*self);

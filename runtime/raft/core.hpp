@@ -278,6 +278,7 @@ private:
     return std::holds_alternative<leader>(role_);
   }
   bool may_campaign() const;
+  void on_log_blocks_election();
   bool is_sole_voter() const;
   bool has_live_leader() const;
   bool has_quorum_contact(const leader& self) const;
@@ -354,11 +355,11 @@ private:
   quorate::error check_config_change(const leader& self, const configuration& next) const;
   quorate::error check_no_pending_config_change(const configuration& next) const;
   void on_config_appended(leader& self);
-  void on_config_applied();
+  void on_config_or_noop_applied();
   void sync_peers_with_config(leader& self);
   void reset_peer_progress(leader& self, node_id peer);
   void send_append_to_removed_peer(leader& self, progress& peer);
-  void step_down_after_removal(leader& self);
+  void hand_over_to_voter(leader& self);
 
   // -- snapshot.cpp -------------------------------------------------------------------------------
 
@@ -436,6 +437,7 @@ private:
   role role_;
   replica leader_; ///< The current leader, or an empty replica if the leader is unknown.
   bool campaign_suppressed_ = false;
+  bool log_blocks_election_ = false; ///< Reset when a leader is known.
   bool accepts_entries_ = true;
   std::uint64_t now_tick_ = 0; ///< The current time, in ticks since boot.
   /// Measures the ticks for which pending writes have made no progress.

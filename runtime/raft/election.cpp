@@ -27,7 +27,8 @@ void record_ballot(std::map<node_id, bool>& ballots, node_id from, bool granted)
 
 /// Returns whether this node may campaign: it must be a voter in the committed configuration or a
 /// later one. The active configuration alone isn't enough, because a leader that appended its own
-/// removal and crashed may be the only node with the newest log (thesis, 4.2.2).
+/// removal and crashed may be the only node with the newest log (thesis, 4.2.2). A learner may
+/// campaign only while its log blocks an election.
 bool core::may_campaign() const {
   if (installing_snapshot_ || campaign_suppressed_ || machine_state_ != machine_state::ready
       || applied_ < log_.position_before_first().index)
@@ -39,8 +40,21 @@ bool core::may_campaign() const {
   if (by_floor && configs_.active().version <= lowest)
     return false;
   return configs_.any_config_since(commit_, [&](const configuration& x) {
-    return x.version > lowest && (has_voter(x, self_) || mutated(mutant::learner_campaigns));
+    const bool is_eligible = log_blocks_election_ ? has_replica(x, self_) : has_voter(x, self_);
+    return x.version > lowest && (is_eligible || mutated(mutant::learner_campaigns));
   });
+}
+
+/// Called when this node has no leader, and refuses a pre-vote because its own log is newer. The
+/// candidate may hold a promotion of this learner that a later leader has overwritten. That
+/// candidate needs the learner's vote, and refuses the voters with older logs, so no voter can win.
+/// The learner then campaigns, after one election timeout in which a voter may still win. Safety
+/// doesn't depend on the candidate's role, because only the votes of voters count (ADR 60).
+void core::on_log_blocks_election() {
+  if (log_blocks_election_ || may_campaign() || mutated(mutant::learner_blocks_election))
+    return;
+  log_blocks_election_ = true;
+  become_follower(hard_state_.current_term, replica{});
 }
 
 bool core::is_sole_voter() const {
@@ -167,6 +181,8 @@ void core::on(const envelope& m, const pre_vote& request) {
   reply(m, pre_vote_reply{request.next_term, granted});
   if (wins_tie || !is_log_up_to_date(request.last))
     retry_refused_pre_vote(m.from);
+  if (!is_log_up_to_date(request.last) && !is_leader() && !has_live_leader())
+    on_log_blocks_election();
 }
 
 void core::on(const envelope& m, const vote& request) {
@@ -264,6 +280,8 @@ void core::set_role(role next, const replica& known_leader) {
   if (auto* self = std::get_if<follower>(&role_))
     fail_reads(*self);
   leadership_changed_ |= role_.index() != next.index() || leader_ != known_leader;
+  if (known_leader.id)
+    log_blocks_election_ = false;
   role_ = std::move(next);
   leader_ = known_leader;
 }

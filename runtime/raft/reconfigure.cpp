@@ -117,20 +117,21 @@ void core::send_append_to_removed_peer(leader& self, progress& peer) {
        append{{before, *log_.term_at(before)}, std::move(entries), commit_, self.heartbeat_round});
 }
 
-/// Called when a membership entry has been handed out for applying.
-void core::on_config_applied() {
+/// Called when a membership entry or the first entry of a term has been handed out for applying.
+void core::on_config_or_noop_applied() {
   auto* self = std::get_if<leader>(&role_);
   if (self == nullptr)
     return;
   sync_peers_with_config(*self);
-  bool settled = configs_.active_config_index() <= applied_ && !configs_.active().joint();
+  bool settled = configs_.active_config_index() <= applied_ && self->term_start_index <= applied_;
   if (settled && !has_voter(configs_.active(), self_))
-    step_down_after_removal(*self);
+    hand_over_to_voter(*self);
 }
 
-/// Steps down once this leader's removal is committed (thesis, 4.2.2). First sends the commit
-/// index, and tells the most up-to-date voter to campaign immediately.
-void core::step_down_after_removal(leader& self) {
+/// Ends the leadership of a node that isn't a voter: a leader whose removal is committed (thesis,
+/// 4.2.2), or an elected learner whose log a quorum now has. First sends the commit index, and
+/// tells the most up-to-date voter to campaign immediately.
+void core::hand_over_to_voter(leader& self) {
   replication_due_ = true;
   replicate(self);
   const progress* best = nullptr;

@@ -185,6 +185,60 @@ TEST(a_learner, votes_for_a_candidate_whose_configuration_counts_it) {
   EXPECT_EQ(g.leader(), 2U);
 }
 
+/// Node 1 alone holds a promotion of the learner 4. Node 3 wins the next term, replicates only to
+/// the learner, and crashes. Nodes 1 and 2 are a quorum of the committed voters.
+void overwrite_promotion_at_learner(group& g, std::initializer_list<unsigned> voters,
+                                    bool is_joint) {
+  g.elect(1);
+  g.change_and_settle(1, with_learners(g, 1, {4, 5}));
+  g.run(2);
+  g.isolate(1);
+  auto next = is_joint ? joint_to(g, 1, voters) : with_voters(g, 1, voters);
+  next.learners.clear();
+  ASSERT_TRUE(g.change(1, next));
+  g.deliver();
+  g.drop_if(is_to<append>(2));
+  g.core_of(2).peer_down(node_id{1});
+  g.core_of(3).peer_down(node_id{1});
+  campaign(g, 3);
+  ASSERT_EQ(g.leader(), 3U);
+  ASSERT_GT(g.now(4).last_log_position.entry_term, g.now(1).last_log_position.entry_term);
+  g.crash(3);
+  g.heal();
+}
+
+void expect_voter_to_lead(group& g) {
+  g.run(100);
+  const auto leader = g.leader();
+  ASSERT_TRUE(leader == 1 || leader == 2) << leader;
+  EXPECT_EQ(g.core_of(leader).active_config().voters, replicas({1, 2, 3}));
+  ASSERT_TRUE(g.propose(leader, "x"));
+  g.run(2);
+  EXPECT_EQ(commands(g[4]), std::vector<std::string>{"x"});
+}
+
+TEST(a_learner, whose_log_blocks_an_election_leads_and_hands_over_to_a_voter) {
+  group g{group::options{3, 2, {}, 1}};
+  overwrite_promotion_at_learner(g, {1, 2, 3, 4}, false);
+  expect_voter_to_lead(g);
+  EXPECT_EQ(g.core_of(4).counts().elections_won, 1U);
+  EXPECT_EQ(g.core_of(5).counts().elections, 0U) << "no candidate needs the vote of this learner";
+}
+
+TEST(a_learner, ends_an_election_that_an_overwritten_joint_change_blocks) {
+  group g{group::options{3, 2, {}, 1}};
+  overwrite_promotion_at_learner(g, {1, 2, 3, 4, 5}, true);
+  expect_voter_to_lead(g);
+}
+
+TEST(a_learner, blocks_an_election_for_ever_if_it_never_campaigns) {
+  const planted bug{mutant::learner_blocks_election};
+  group g{group::options{3, 2, {}, 1}};
+  overwrite_promotion_at_learner(g, {1, 2, 3, 4}, false);
+  g.run(300);
+  EXPECT_EQ(g.leader(), 0U);
+}
+
 // C3 (etcd #12359, #7625)
 TEST(a_promotion_whose_commit_nobody_knows, still_makes_a_leader_after_the_old_one_died) {
   group g{group::options{2, 1, {}, 1}};

@@ -185,7 +185,8 @@ private:
   std::deque<envelope> network_;
   filter drops_;
   std::set<std::pair<unsigned, unsigned>> cuts_;
-  std::map<log_index, entry> committed_; ///< By anybody, ever.
+  std::map<log_index, entry> committed_;   ///< By anybody, ever.
+  std::map<log_index, term> commit_terms_; ///< The term in which each entry was committed.
   std::map<term, unsigned> leaders_;
   std::map<read_token, log_index> asked_; ///< Reads, and what was committed by anybody when they
                                           ///< were asked.

@@ -43,6 +43,7 @@ void group::observe(node& x) {
 void group::observe_commit(node& x, log_index index) {
   const auto& mine = x.core->entries().entry_at(index);
   auto [known, fresh] = committed_.try_emplace(index, mine);
+  commit_terms_.try_emplace(index, x.core->current_status().current_term);
   if (known->second.entry_term != mine.entry_term || known->second.payload != mine.payload)
     violated("two entries are committed at " + std::to_string(index.value));
   if (!fresh || x.core->current_status().role != role_kind::leader)
@@ -56,14 +57,16 @@ void group::observe_commit(node& x, log_index index) {
     violated("committed without a quorum of disks: " + std::to_string(index.value));
 }
 
-/// One leader a term, and it has everything that is committed.
+/// A term has one leader, which has all entries that earlier terms have committed. Delayed votes
+/// can elect a leader after a later term has committed more.
 void group::observe_leader(node& x) {
   auto state = x.core->current_status();
   auto [known, fresh] = leaders_.try_emplace(state.current_term, x.self.id.value);
   if (!fresh && known->second != x.self.id.value)
     violated("two leaders in term " + std::to_string(state.current_term.value));
   for (const auto& [index, one] : committed_)
-    if (index >= state.first_index && x.core->entries().term_at(index) != one.entry_term)
+    if (index >= state.first_index && commit_terms_.at(index) <= state.current_term
+        && x.core->entries().term_at(index) != one.entry_term)
       violated("leader " + to_string(x.self.id) + " lacks the committed entry "
                + std::to_string(index.value));
 }

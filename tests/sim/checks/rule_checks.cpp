@@ -123,6 +123,8 @@ void rule_checks::received_envelope(const process& p, memory& m, const std::stri
                  || (boot != m.boots.end() && x.from_boot.counter < boot->second);
   met.below_floor = p.node->log_floor() && x.config <= p.node->log_floor().version;
   met.believes = is_one_of<raft::pre_vote, raft::vote>(x.content) && believes_in_a_leader(p, m);
+  if (const auto* request = std::get_if<raft::pre_vote>(&x.content))
+    m.has_outranked_candidate |= !core.entries().is_not_newer_than(request->last);
   if (met.old_life)
     met.peers = core.peers();
 }
@@ -159,6 +161,8 @@ void rule_checks::observe(const process& p) {
       && std::holds_alternative<raft::append_accepted>(m.met.heard.content))
     check_match(p, *core);
   check_timer(p, m, *core);
+  if (now.leader)
+    m.has_outranked_candidate = false;
   m.last = now;
   m.installed = core->counts().snapshots_installed;
 }
@@ -317,7 +321,7 @@ void rule_checks::sent_by_core(const process& p, memory& m, const raft::envelope
   const bool leads = now.role == raft::role_kind::leader && now.current_term == x.sender_term;
   if (is_one_of<raft::pre_vote, raft::vote>(x.content)) {
     m.idle_since = m.ticks;
-    check_campaign(p, *core);
+    check_campaign(p, m, *core);
   }
   if (const auto* said = std::get_if<raft::heartbeat>(&x.content); said && leads) {
     const auto at = core->entries().term_at(said->commit);
@@ -365,7 +369,7 @@ void rule_checks::sent_reply(const process& p, const memory& m, const raft::enve
           "what is acknowledged is what the leader has", p.options.name, raft::describe(x));
 }
 
-void rule_checks::check_campaign(const process& p, const raft::core& core) const {
+void rule_checks::check_campaign(const process& p, const memory& m, const raft::core& core) const {
   const auto now = core.current_status();
   if (now.role != raft::role_kind::candidate && now.role != raft::role_kind::pre_candidate)
     return; // It waited for the disk, and isn't one any more.
@@ -374,7 +378,8 @@ void rule_checks::check_campaign(const process& p, const raft::core& core) const
   for (auto i = now.commit.value + 1; i <= now.last_log_position.index.value; ++i)
     if (const auto& x = core.entries().entry_at(log_index{i}); x.config)
       voter |= raft::has_voter(*x.config, core.self());
-  require(voter, "only a voter campaigns", p.options.name);
+  require(voter || m.has_outranked_candidate,
+          "only a voter campaigns, or a learner whose log blocks an election", p.options.name);
   require(!p.node->log_floor() || core.active_config().version > p.node->log_floor().version,
           "who was taken in again campaigns by a later config only", p.options.name);
 }

@@ -63,6 +63,8 @@ private:
     std::uint64_t installed = 0;
     bool hearing = false;    ///< A message was given to it.
     bool in_message = false; ///< What it does now is about that message.
+    /// Since its last leader, the node has received a pre-vote request with an older log.
+    bool has_outranked_candidate = false;
     encounter met;
     std::map<sender, std::uint64_t> boots;
     std::map<sender, std::uint64_t> boots_seen; ///< Also of what it may not have heard.
@@ -81,7 +83,7 @@ private:
   void check_match(const process& p, const raft::core& core) const;
   static bool finds_all_voters(const process& p, const raft::configuration& active);
   void check_timer(const process& p, memory& m, const raft::core& core) const;
-  void check_campaign(const process& p, const raft::core& core) const;
+  void check_campaign(const process& p, const memory& m, const raft::core& core) const;
   void sent_by_core(const process& p, memory& m, const raft::envelope& x) const;
   void sent_reply(const process& p, const memory& m, const raft::envelope& x) const;
   void received_envelope(const process& p, memory& m, const std::string& from,

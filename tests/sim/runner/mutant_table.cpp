@@ -277,6 +277,7 @@ constexpr planted_bug mutant_table[] = {
   PLANTED(witness_of_any_term, "A follower of a newer leader confirms a read at the old leader."),
   PLANTED(witness_is_a_quorum, "A witness confirms a read, although it forms no quorum with the leader."),
   PLANTED(witness_before_own_term, "A witness confirms a read before the new leader knows the commit index."),
+  PLANTED(learner_blocks_election, "A learner whose newer log blocks an election never campaigns."),
 };
 // clang-format on
 
@@ -317,6 +318,7 @@ std::vector<base::mutant> quickly_found_mutants() {
     mutant::floor_campaigns,
     mutant::image_wipes_longer_log,
     mutant::late_write_counts,
+    mutant::learner_blocks_election,
     mutant::lost_storage_votes,
     mutant::lost_voter_counts_live,
     mutant::memory_limit_ignores_pending_writes,
