@@ -33,9 +33,9 @@ result<void> operator_client::connect() {
 std::string operator_client::unused_key_beside(const std::string& key) const {
   const durable_entities set{handle_};
   const auto& layout = set.sharding();
+  const auto shard = layout.shard_of(key);
   for (std::uint64_t number = 0;; ++number)
-    if (auto out = "_quorate/" + std::to_string(number);
-        layout.shard_of(out) == layout.shard_of(key))
+    if (auto out = "_quorate/" + std::to_string(number); layout.shard_of(out) == shard)
       return out;
 }
 

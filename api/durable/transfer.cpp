@@ -96,7 +96,9 @@ result<import_outcome> import_durable_entities(const client& store, const std::s
     return owners.send_to_owner(std::to_string(++count), request);
   };
   io.send = [&owners](const auto& requests) { return owners.send(requests); };
-  return durable::importer{set, std::move(io), options}.run();
+  return durable::importer{set, std::move(io), options,
+                           api::clamp_job_duration_ms(options.retry_timeout)}
+    .run();
 }
 
 } // namespace quorate

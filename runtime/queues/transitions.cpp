@@ -26,6 +26,10 @@ constexpr std::size_t asker_record_bytes_max = 16 * limits::durable_key_bytes_ma
 
 constexpr std::uint64_t postponement_ms_min = 100;
 
+std::optional<kv::envelope> read_asker_record(std::string_view record) {
+  return record.size() <= asker_record_bytes_max ? kv::read_envelope(record) : std::nullopt;
+}
+
 /// Exponential backoff with equal jitter. `failures` is at least 1.
 std::uint64_t backoff_ms(const kv::retry_policy& policy, std::uint32_t failures,
                          base::random& rng) {
@@ -247,8 +251,7 @@ void add_asker(kv::txn_block& job, std::string key, const kv::envelope& reply) {
 
 /// The content of the record's envelope is `POSITION/KEY/`.
 std::string asker_path(std::string_view asked_key, std::string_view record) {
-  const auto reply = record.size() <= asker_record_bytes_max ? kv::read_envelope(record)
-                                                             : std::nullopt;
+  const auto reply = read_asker_record(record);
   if (!reply)
     return {};
   auto inbox = reply->content.view();
@@ -278,8 +281,7 @@ void add_reply_steps(kv::txn_block& block, const job_write_context& context, con
                      const result<std::string_view>& outcome) {
   block.conditions.push_back(mod_revision_equals(asker.key, asker.mod_revision));
   block.then.push_back(erase(asker.key));
-  auto reply = asker.record.size() <= asker_record_bytes_max ? kv::read_envelope(asker.record)
-                                                             : std::nullopt;
+  auto reply = read_asker_record(asker.record);
   if (!reply)
     return;
   const auto writer = context.rng.next();

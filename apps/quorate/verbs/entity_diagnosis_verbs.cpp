@@ -33,10 +33,9 @@ std::string work_table(const std::string& title, const work_list& list,
 }
 
 int list_oldest_work(call& context) {
-  const auto limit = parse_number(context.given().value("limit").value_or("10"), 1,
-                                  diagnosis_limit_max);
+  const auto limit = parse_number_option(context.given(), "limit", 10, 1, diagnosis_limit_max);
   if (!limit)
-    return context.misuse("--limit: " + limit.error().message);
+    return context.misuse(limit.error().message);
   auto cluster = context.cluster();
   if (!cluster)
     return context.fail(cluster.error());
@@ -73,10 +72,9 @@ std::string precise_time_text(std::uint64_t ms) {
 
 int show_entity_history(call& context) {
   const auto& operands = context.given().operands;
-  const auto limit = parse_number(context.given().value("limit").value_or("100"), 1,
-                                  diagnosis_limit_max);
+  const auto limit = parse_number_option(context.given(), "limit", 100, 1, diagnosis_limit_max);
   if (!limit)
-    return context.misuse("--limit: " + limit.error().message);
+    return context.misuse(limit.error().message);
   auto cluster = context.cluster();
   const auto history = cluster ? read_entity_history((*cluster)->client(), operands[0], operands[1],
                                                      *limit)

@@ -118,9 +118,9 @@ result<durable_page> read_item_page(call& context, const client& store, durable_
 /// Prints up to `--limit` items of each category: of the entity `key`, or of all entities.
 int print_items(call& context, const std::vector<item_category>& categories,
                 const std::string& key) {
-  const auto limit = parse_number(context.given().value("limit").value_or("1000"), 0, UINT64_MAX);
+  const auto limit = parse_number_option(context.given(), "limit", 1000, 0, UINT64_MAX);
   if (!limit)
-    return context.misuse("--limit: " + limit.error().message);
+    return context.misuse(limit.error().message);
   auto cluster = context.cluster();
   if (!cluster)
     return context.fail(cluster.error());

@@ -49,6 +49,16 @@ std::int64_t parse_rfc3339_seconds(std::string text) {
 
 } // namespace
 
+result<std::uint64_t> parse_number_option(const invocation& given, const std::string& name,
+                                          std::uint64_t fallback, std::uint64_t min,
+                                          std::uint64_t max) {
+  const auto typed = given.value(name);
+  auto number = typed ? parse_number(*typed, min, max) : fallback;
+  if (!number)
+    return make_error(errc::invalid_argument, "--" + name + ": " + number.error().message);
+  return number;
+}
+
 result<std::chrono::milliseconds> parse_duration_option(const invocation& given,
                                                         const std::string& name,
                                                         std::chrono::milliseconds fallback) {

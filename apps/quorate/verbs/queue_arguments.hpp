@@ -15,6 +15,9 @@ option priority_option();
 /// Returns the argument as given, or the content of standard input if the argument is `-`.
 result<std::string> read_value_argument(call& context, const std::string& typed);
 result<std::int32_t> parse_priority_option(const invocation& given);
+result<std::uint64_t> parse_number_option(const invocation& given, const std::string& name,
+                                          std::uint64_t fallback, std::uint64_t min,
+                                          std::uint64_t max);
 /// Parses a duration of up to 100 years.
 result<std::chrono::milliseconds> parse_duration_option(const invocation& given,
                                                         const std::string& name,

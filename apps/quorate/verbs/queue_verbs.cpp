@@ -105,9 +105,9 @@ int resume_queue(call& context) {
 
 int show_or_change_queue_settings(call& context) {
   const auto& given = context.given();
-  const auto limit = parse_number(given.value("concurrency-limit").value_or("0"), 0, UINT32_MAX);
+  const auto limit = parse_number_option(given, "concurrency-limit", 0, 0, UINT32_MAX);
   if (!limit)
-    return context.misuse("--concurrency-limit: " + limit.error().message);
+    return context.misuse(limit.error().message);
   const auto retention = parse_duration_option(given, "keep-done");
   if (!retention)
     return context.fail(retention.error());

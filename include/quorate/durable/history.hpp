@@ -15,7 +15,7 @@
 
 namespace quorate {
 
-/// What a host records of its handler calls. It omits waits, and requests that only read.
+/// Configures the history of handler calls. A history omits waits, and requests that only read.
 struct history_options {
   /// Reading a history takes time in proportion to `bytes_max`, and delays the set's requests.
   static constexpr std::size_t bytes_limit = std::size_t{1} << 30;

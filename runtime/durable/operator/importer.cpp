@@ -12,15 +12,11 @@ namespace {
 
 constexpr std::size_t import_batch_parts_max = 256;
 
-std::uint64_t retry_timeout_ms_of(const import_options& options) {
-  return static_cast<std::uint64_t>(std::clamp<std::int64_t>(
-    options.retry_timeout.count(), 0, static_cast<std::int64_t>(limits::job_duration_ms_max)));
-}
-
 } // namespace
 
-importer::importer(const std::string& set, endpoints io, import_options options)
-  : steps_(set, io, retry_timeout_ms_of(options)),
+importer::importer(const std::string& set, endpoints io, import_options options,
+                   std::uint64_t retry_timeout_ms)
+  : steps_(set, io, retry_timeout_ms),
     io_(std::move(io)),
     options_(std::move(options)) {
   // nop
@@ -34,7 +30,7 @@ result<import_outcome> importer::run() && {
   if (done)
     done = steps_.require_host();
   if (done)
-    done = for_each_batch(&importer::check_batch);
+    done = run_pass(pass::check);
   auto& bad_lines = outcome_.bad_lines;
   std::stable_sort(bad_lines.listed.begin(), bad_lines.listed.end(),
                    [](const auto& a, const auto& b) { return a.line < b.line; });
@@ -43,15 +39,17 @@ result<import_outcome> importer::run() && {
       return make_error(errc::invalid_argument, "The input has no entities.");
     if (!options_.stamp.empty() && outcome_.entities != 1)
       return make_error(errc::invalid_argument, "A stamp applies only to a single entity.");
-    done = for_each_batch(&importer::write_batch);
+    done = run_pass(pass::write);
   }
   return done ? result<import_outcome>{std::move(outcome_)} : done.error();
 }
 
 /// A later part of an entity starts a batch, because its request depends on the previous reply.
-result<void> importer::for_each_batch(batch_handler handle) {
+result<void> importer::run_pass(pass kind) {
   const auto flush = [&] {
-    auto done = batch_.empty() ? result<void>{} : (this->*handle)();
+    auto done = batch_.empty()        ? result<void>{}
+                : kind == pass::check ? check_batch()
+                                      : write_batch();
     batch_.clear();
     batch_bytes_ = 0;
     if (options_.progress)
@@ -59,7 +57,7 @@ result<void> importer::for_each_batch(batch_handler handle) {
     return done;
   };
   const auto add = [&](entity_part part) {
-    if (handle == &importer::write_batch && outcome_.bad_lines.count != 0)
+    if (kind == pass::write && outcome_.bad_lines.count != 0)
       return result<void>{
         make_error(errc::invalid_argument, "The input has changed during the import.")};
     const bool fits = part.is_first && batch_.size() < import_batch_parts_max

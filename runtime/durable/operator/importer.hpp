@@ -50,20 +50,21 @@ public:
       send{};
   };
 
-  importer(const std::string& set, endpoints io, import_options options);
+  importer(const std::string& set, endpoints io, import_options options,
+           std::uint64_t retry_timeout_ms);
 
   result<import_outcome> run() &&;
 
 private:
   /// The entity whose parts are being written.
   struct entity_progress {
-    std::uint64_t written_digest = 0; ///< Of the parts so far.
+    std::uint64_t written_digest = 0; ///< The digest of the parts written so far.
     bool has_written = false;
     bool is_decided = false;
   };
-  using batch_handler = result<void> (importer::*)();
+  enum class pass : std::uint8_t { check, write };
 
-  result<void> for_each_batch(batch_handler handle);
+  result<void> run_pass(pass kind);
   result<void> check_batch();
   result<void> write_batch();
   import_request make_request(const entity_part& part) const;

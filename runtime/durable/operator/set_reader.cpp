@@ -48,11 +48,11 @@ result<void> set_reader::run(const std::string& key, bool is_prefix) && {
   if (const auto first = has_database_ ? io_.read_database_page({}) : database_reply{}; !first)
     return first.error(); // A wrong URL fails before any output.
   prefix_ = key;
-  auto done = visit_pages(&set_reader::list_row_owners);
+  auto done = visit_pages(&set_reader::list_row_owners, true);
   if (done)
-    done = visit_pages(&set_reader::list_states);
+    done = visit_pages(&set_reader::list_states, has_database_);
   if (done && has_database_)
-    done = visit_pages(&set_reader::list_database);
+    done = visit_pages(&set_reader::list_database, false);
   return done ? steps_.check_attachment(*before) : done;
 }
 
@@ -144,7 +144,7 @@ result<void> set_reader::find_rows(page& listed, revision as_of) const {
   return {};
 }
 
-result<void> set_reader::visit_pages(page_lister list) {
+result<void> set_reader::visit_pages(page_lister list, bool may_be_listed_again) {
   std::sort(visited_.begin(), visited_.end());
   const auto sorted_count = static_cast<std::ptrdiff_t>(visited_.size());
   std::string cursor;
@@ -156,8 +156,7 @@ result<void> set_reader::visit_pages(page_lister list) {
       const auto digest = digest_of_key(entity.key);
       if (std::binary_search(visited_.begin(), visited_.begin() + sorted_count, digest))
         continue;
-      if (list == &set_reader::list_row_owners
-          || (list == &set_reader::list_states && has_database_))
+      if (may_be_listed_again)
         visited_.push_back(digest);
       auto done = has_rows               ? visit_entity(entity.key)
                   : entity.state.empty() ? result<void>{}

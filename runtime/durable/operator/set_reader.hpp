@@ -53,7 +53,7 @@ private:
   result<page> list_database(const std::string& cursor) const;
   result<kv::range_reply> read_folder(folder kind, const std::string& cursor) const;
   result<void> find_rows(page& listed, revision as_of) const;
-  result<void> visit_pages(page_lister list);
+  result<void> visit_pages(page_lister list, bool may_be_listed_again);
 
   result<void> visit_entity(const std::string& key) const;
   result<entity_content> read_entity(const std::string& key) const;
