@@ -1,4 +1,4 @@
-// Finds, creates and migrates the tables. docs/postgres.md describes them.
+// Finds, creates and migrates the tables. docs/postgres-operations.md describes them.
 //
 // Thread safety: functions without shared state.
 #pragma once

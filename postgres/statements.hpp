@@ -1,4 +1,4 @@
-// The SQL of each `durable::database_request`. docs/postgres.md describes the tables.
+// The SQL of each `durable::database_request`. docs/postgres-operations.md describes the tables.
 //
 // Thread safety: functions without shared state.
 #pragma once

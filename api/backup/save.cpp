@@ -258,8 +258,9 @@ void warn_about_evicted_states(const client& from, const save_options& options) 
   if (!options.warning)
     return;
   for (const auto& set : api::list_attached_sets(from).value_or(std::vector<std::string>{}))
-    options.warning("The backup lacks the evicted states of the set '" + set
-                    + "'. Back up the set's database now, after this backup (docs/postgres.md).");
+    options.warning(
+      "The backup lacks the evicted states of the set '" + set
+      + "'. Back up the set's database now, after this backup (docs/postgres-operations.md).");
 }
 
 } // namespace

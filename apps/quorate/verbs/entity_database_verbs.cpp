@@ -25,7 +25,7 @@ int fail_database_change(call& context, const error& reason) {
     return context.fail_with_advice(reason, "'quorate entity ls' lists the sets.");
   if (reason.code == errc::precondition_failed || reason.code == errc::database_unavailable)
     return context.fail_with_advice(reason, "See 'quorate help " + context.given().which->path
-                                              + "' and docs/postgres.md.");
+                                              + "' and docs/postgres-operations.md.");
   return context.fail(reason, "entity ls", "");
 }
 
@@ -220,7 +220,7 @@ void add_entity_database_verbs(verb_table& table) {
      1,
      "audit a set's database, and make it match the store",
      "Audits all rows against the store's counts and checksums, and lets the hosts export all other states "
-     "again (docs/postgres.md). After a restore or a forced recovery, hosts can't join the set until "
+     "again (docs/postgres-operations.md). After a restore or a forced recovery, hosts can't join the set until "
      "this command has rolled the database back.",
      {{"entity reconcile --all --postgres postgresql://db/shop --roll-back", "after a restore"}},
      with_connection(
@@ -236,7 +236,7 @@ void add_entity_database_verbs(verb_table& table) {
      0,
      1,
      "continue from the states in a set's database",
-     "For a new store after the old store was lost, or for a restored store instead of a rollback (docs/postgres.md). Start the hosts first. Without --accept-loss, the command only says what would be lost. After an interruption, repeat the command.",
+     "For a new store after the old store was lost, or for a restored store instead of a rollback (docs/postgres-operations.md). Start the hosts first. Without --accept-loss, the command only says what would be lost. After an interruption, repeat the command.",
      {{"entity adopt --all --postgres postgresql://db/shop", "shows what would be lost"}},
      with_connection(
        {database_option(), all,
@@ -252,7 +252,8 @@ void add_entity_database_verbs(verb_table& table) {
      "Hosts may keep running, and afterwards need no database. If the states need more than 90 % of "
      "the store's memory limit, the set stays attached. The database keeps its rows. After an "
      "interruption, repeat the command.",
-     {{"entity detach orders --postgres postgresql://db/shop", "before a downgrade to 0.4.0"}},
+     {{"entity detach orders --postgres postgresql://db/shop",
+       "keep all orders in the store again"}},
      with_connection({database_option(), all}),
      change_sets<detach_set>});
   table.push_back(
@@ -261,7 +262,7 @@ void add_entity_database_verbs(verb_table& table) {
      0,
      1,
      "let a set evict reminders with their states",
-     "For a set that an earlier release has attached (docs/postgres.md). Builds an index, and lets the hosts rewrite the entities that have reminders. Afterwards, no process of release 0.6.0 can join or change the set. After an interruption, repeat the command.",
+     "For a set that an earlier release has attached (docs/compatibility.md). Builds an index, and lets the hosts rewrite the entities that have reminders. Afterwards, no process of release 0.6.0 can join or change the set. After an interruption, repeat the command.",
      {{"entity evict-reminders --all --postgres postgresql://db/shop", "after the upgrade"}},
      with_connection({database_option(), all}),
      change_sets<evict_reminders>});
@@ -271,7 +272,7 @@ void add_entity_database_verbs(verb_table& table) {
      0,
      0,
      "print the SQL that creates or migrates the tables",
-     "Hosts run the same statements if their role may (docs/postgres.md). The script is idempotent, and works in the current schema.",
+     "Hosts run the same statements if their role may (docs/postgres-operations.md). The script is idempotent, and works in the current schema.",
      {{"entity ddl", "for psql"}},
      {},
      print_database_ddl});

@@ -431,8 +431,7 @@ void add_entity_control_verbs(verb_table& table) {
      1,
      1,
      "stop delivering the reminders and messages of a set",
-     "Requests are still served, and new reminders and messages are stored. Fails while a host of "
-     "0.4.0 owns a shard of the set; such a host ignores the pause if it starts later. Exits with "
+     "Requests are still served, and new reminders and messages are stored. Exits with "
      "code 1 if the set is already paused.",
      {{"entity pause accounts", "while a handler is being fixed"}},
      with_connection(),
@@ -456,7 +455,7 @@ void add_entity_control_verbs(verb_table& table) {
      "Its own questions are closed, and removed questions are answered with key_absent. "
      "Its stored replies stay, so that a repeated request isn't applied again. Exits with code 1 "
      "if the entity, reminder or message doesn't exist.\n"
-     "Hosts may keep running, but the command fails while a host of 0.4.0 owns an affected shard.",
+     "Hosts may keep running.",
      {{"entity rm accounts ada", "the whole entity"},
       {"entity rm accounts ada --reminder hotel", "one reminder"},
       {"entity rm acounts --messages", "all messages to a mistyped set"}},
@@ -509,8 +508,8 @@ void add_entity_verbs(verb_table& table) {
      2,
      "deliver dead letters again",
      "Gives dead letters all attempts again. A message goes in front of the messages that wait in "
-     "its inbox. A reminder is due immediately, and can be cancelled again; while a host of 0.4.0 "
-     "owns its entity, it goes to the inbox instead. If the entity has a reminder or a newer dead "
+     "its inbox. A reminder is due immediately, and can be cancelled again. "
+     "If the entity has a reminder or a newer dead "
      "letter of the same name, a reminder's letter is deleted, and isn't counted. "
      "Questions whose askers have been told of the failure are skipped.",
      {{"entity retry accounts --all", "after fixing a handler"}},

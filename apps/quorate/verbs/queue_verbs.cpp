@@ -341,17 +341,16 @@ void add_queue_control_subcommands(verb_table& table) {
                     {"queue clear mails done", "free the memory of the results"}},
                    with_connection(),
                    clear_jobs});
-  table.push_back(
-    {"queue pause",
-     "QUEUE",
-     1,
-     1,
-     "stop starting the jobs of a queue",
-     "Running jobs finish, and new jobs are accepted. Workers of 0.3.0 ignore the pause. "
-     "Exits with code 1 if the queue is already paused.",
-     {{"queue pause mails", "while the mail server is down"}},
-     with_connection(),
-     pause_queue});
+  table.push_back({"queue pause",
+                   "QUEUE",
+                   1,
+                   1,
+                   "stop starting the jobs of a queue",
+                   "Running jobs finish, and new jobs are accepted. "
+                   "Exits with code 1 if the queue is already paused.",
+                   {{"queue pause mails", "while the mail server is down"}},
+                   with_connection(),
+                   pause_queue});
   table.push_back({"queue resume",
                    "QUEUE",
                    1,

@@ -1,6 +1,6 @@
-// Operates a set of durable entities that has a database (docs/postgres.md). All functions block,
-// and also return the errors of a store request, and `database_unavailable`. They are idempotent,
-// and hosts may keep running.
+// Operates a set of durable entities that has a database (docs/postgres-operations.md). All
+// functions block, and also return the errors of a store request, and `database_unavailable`. They
+// are idempotent, and hosts may keep running.
 #pragma once
 
 #include <quorate/client.hpp>
