@@ -272,7 +272,7 @@ void add_entity_database_verbs(verb_table& table) {
      0,
      0,
      "print the SQL that creates or migrates the tables",
-     "Hosts run the same statements if their role may (docs/postgres-operations.md). The script is idempotent, and works in the current schema.",
+     "Hosts run the same statements if their role may (docs/postgres.md). The script is idempotent, and works in the current schema.",
      {{"entity ddl", "for psql"}},
      {},
      print_database_ddl});
