@@ -65,8 +65,8 @@ void worker_durable::quiesce() noexcept {
   is_quiescing_ = true;
   workload_.late_percent = workload_.refused_percent = workload_.slow_handler_percent = 0;
   workload_.database_failure_percent = 0;
-  if (workload_.engine.database && clock_error_hours_ < 0) // It would delay evicted reminders.
-    set_clock_error(0);
+  if (clock_error_hours_ < 0)
+    set_clock_error(clock_error_hours_);
   handler_.quiesce();
   operator_.quiesce();
 }
@@ -108,7 +108,10 @@ void worker_durable::schedule_clock_step() {
   });
 }
 
+/// After healing, a host with a database is never behind, which would delay the evicted reminders.
 void worker_durable::set_clock_error(std::int64_t hours) {
+  if (hours < 0 && is_quiescing_ && workload_.engine.database)
+    hours = 0;
   log(" has a wall clock that is wrong by hours ", hours);
   if (std::exchange(clock_error_hours_, hours) != hours)
     world_.situations().hit(situation::durable_clock_stepped);

@@ -37,7 +37,8 @@ public:
                  durable_checks& checks, host process);
 
   void start();
-  /// Stops the requests and the injected faults. A wall clock that is wrong stays wrong.
+  /// Stops the requests and the injected faults. A wall clock that is wrong stays wrong, unless
+  /// it is behind in a set with a database.
   void quiesce() noexcept;
   /// Makes only reads, because a write that can't commit blocks its entity's later reads.
   void read_only_for(micros duration) {
