@@ -94,7 +94,7 @@ class Cluster:
 
     def serves(self, node: int) -> bool:
         require(self.processes[node].poll() is None, f"n{node} has exited by itself")
-        return fetch(API_PORT + node, "/")[0] == 404
+        return fetch(API_PORT + node, "/")[0] in (200, 404)
 
     def stop(self, node: int, signal_number: int) -> None:
         process = self.processes[node]
@@ -150,6 +150,18 @@ def run_under_faults(faults: list[Callable[[], None]], seconds: float,
         for client in clients:
             client.result()
     return counts
+
+
+def deploy_under_load(cluster: Cluster, level: int, run_client: Callable[[int, threading.Event], None],
+                      progress: Callable[[], int]) -> None:
+    """Restarts one process at a time, with load before and after each, and waits for the feature level."""
+    nodes = iter(NODES)
+
+    def restart_next() -> None:
+        cluster.restart(next(nodes))
+
+    run_under_faults([restart_next] * len(NODES), 0, run_client, progress)
+    wait_until(lambda: cluster.command("status")["feature_level"] == level, f"the feature level is {level}")
 
 
 def main(description: str, run: Callable[[Cluster, float, float], object], default_pause: float,

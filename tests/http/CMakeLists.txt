@@ -81,6 +81,11 @@ quorate_http_tests("${Python3_EXECUTABLE}" streams_test.py
                    a_stream_s_message_takes_its_fields_from_the_query
                    temporary_failures_are_events_and_are_counted
                    an_idle_stream_gets_comments_without_handler_calls)
+quorate_add_test(NAME http.upgrades_and_rolls_back_a_chat_with_open_streams FIXED_PORTS
+                 COMMAND env "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/durable" "${Python3_EXECUTABLE}" -B
+                         "${CMAKE_CURRENT_SOURCE_DIR}/chat_upgrade.py" $<TARGET_FILE:quorate_app> $<TARGET_FILE:quorate_chat>
+                         "${PROJECT_SOURCE_DIR}/build/released/0.6.0")
+set_tests_properties(http.upgrades_and_rolls_back_a_chat_with_open_streams PROPERTIES TIMEOUT 1200 LABELS long-released)
 # Selenium is a package of the system's Python, as in tests/page.
 quorate_http_tests(/usr/bin/python3 browser_test.py only_pages_of_allowed_origins_call_entities)
 quorate_http_tests(/usr/bin/python3 chat_test.py

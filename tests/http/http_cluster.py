@@ -105,8 +105,9 @@ class OpenRequests:
 class Stream:
     """Reads server-sent events like an `EventSource`."""
 
-    def __init__(self, path: str, headers: Optional[dict[str, str]] = None, tls: Any = None) -> None:
-        self.connection = connect(ENTITIES, tls)
+    def __init__(self, path: str, headers: Optional[dict[str, str]] = None, tls: Any = None,
+                 port: int = ENTITIES) -> None:
+        self.connection = connect(port, tls)
         send(self.connection, path, None, {"Accept": "text/event-stream", **(headers or {})})
         self.response = self.connection.getresponse()
         assert (self.response.status, self.response.headers["Content-Type"]) == (200, "text/event-stream")

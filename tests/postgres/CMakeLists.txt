@@ -34,10 +34,13 @@ set_tests_properties(postgres.works_through_pgbouncer postgres.detects_a_failove
                      postgres.notices_a_store_from_copied_directories postgres.moves_to_a_logical_replica
                      postgres.ledger_survives_twenty_minutes_of_faults PROPERTIES LABELS long)
 set_tests_properties(postgres.keeps_old_hosts_out postgres.upgrades_and_rolls_back_its_hosts PROPERTIES LABELS long-released)
-quorate_add_test(NAME postgres.upgrades_and_rolls_back_a_loaded_saga FIXED_PORTS
-                 COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/saga_upgrade.py" $<TARGET_FILE:quorate_app>
-                         $<TARGET_FILE:quorate_saga> "${PROJECT_SOURCE_DIR}/build/released/0.5.0")
-set_tests_properties(postgres.upgrades_and_rolls_back_a_loaded_saga PROPERTIES TIMEOUT 1200 LABELS long-released)
+foreach(release 0.5.0 0.6.0)
+  set(name postgres.upgrades_and_rolls_back_a_loaded_saga_${release})
+  quorate_add_test(NAME ${name} FIXED_PORTS
+                   COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/saga_upgrade.py" $<TARGET_FILE:quorate_app>
+                           $<TARGET_FILE:quorate_saga> "${PROJECT_SOURCE_DIR}/build/released/${release}")
+  set_tests_properties(${name} PROPERTIES TIMEOUT 1200 LABELS long-released)
+endforeach()
 quorate_add_test(NAME postgres.evicts_reminders_after_an_upgrade FIXED_PORTS
                  COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/reminders_upgrade.py" $<TARGET_FILE:quorate_app>
                          $<TARGET_FILE:quorate_saga> "${PROJECT_SOURCE_DIR}/build/released/0.6.0")

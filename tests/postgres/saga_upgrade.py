@@ -1,6 +1,6 @@
-"""Upgrades a loaded examples/saga with PostgreSQL from 0.5.0, rolls it back at feature level 6, and upgrades it again.
+"""Upgrades a loaded examples/saga with PostgreSQL, rolls it back at the release's feature level, and upgrades it again.
 
-Usage: saga_upgrade.py QUORATE SAGA RELEASE, where RELEASE is the output directory of `scripts/build-release 0.5.0`.
+Usage: saga_upgrade.py QUORATE SAGA RELEASE, where RELEASE is the output of `scripts/build-release` for 0.5.0 or 0.6.0.
 """
 
 import sys
@@ -8,7 +8,7 @@ import tempfile
 from pathlib import Path
 from typing import Any
 
-from fault_cluster import NODES, Cluster, require, run_under_faults, wait_until
+from fault_cluster import NODES, Cluster, deploy_under_load, require, wait_until
 from saga_faults import Shop
 from server import Postgres, postgres_server
 
@@ -19,46 +19,50 @@ FINISHED_ORDERS = ("SELECT count(*) FROM quorate_entities WHERE entity_set = 'or
 
 
 class UpgradedShop(Shop):
-    """Keeps the payment workers of 0.5.0, whose idempotency key is the order's key."""
+    """Keeps the release's payment workers."""
 
     worker = Path(RELEASE, "source/examples/saga/payments.py")
-    # A new host repeats the idempotent refund of an order that an old host has abandoned.
-    unconfirmed_counts = [*Shop.unconfirmed_counts, (0, 2), (1, 2)]
+    old_level = 7
+    restock_share_in_rollback = Shop.restock_share
 
     def __init__(self, cluster: Cluster, server: Postgres) -> None:
         super().__init__(cluster, pause=0.1)
         self.server = server
-
-    def payment_id(self, key: str, order: Any) -> str:
-        return key
 
     def select(self, program: str, *options: str) -> None:
         self.cluster.program = program
         self.cluster.arguments = ["--postgres", self.server.url(), "--evict-after", "1s", *options]
 
     def deploy(self, program: str, *options: str, level: int) -> None:
-        """Replaces one process at a time, with load before and after each, and then audits all orders."""
+        """Replaces all processes, and then audits all orders."""
         self.select(program, *options)
-        nodes = iter(NODES)
-
-        def restart_next() -> None:
-            self.cluster.restart(next(nodes))
-
-        run_under_faults([restart_next] * len(NODES), 0, self.run_client, lambda: len(self.placed) + len(self.restocks))
-        wait_until(lambda: self.cluster.command("status")["feature_level"] == level, f"the feature level is {level}")
+        deploy_under_load(self.cluster, level, self.run_client, lambda: len(self.placed) + len(self.restocks))
         self.await_finished_orders()
         wait_until(lambda: self.server.sql(FINISHED_ORDERS) == str(len(self.placed)), "PostgreSQL has all orders")
         print(f"{program} at level {level}: {self.audit()}", flush=True)
+
+
+class ShopOfRelease5(UpgradedShop):
+    old_level = 6
+    restock_share_in_rollback = 1  # No new orders, because 0.5.0 can't handle the reply to a named question.
+    # A new host repeats the idempotent refund of an order that an old host has abandoned.
+    unconfirmed_counts = [*Shop.unconfirmed_counts, (0, 2), (1, 2)]
+
+    def payment_id(self, key: str, order: Any) -> str:
+        return key
+
+
+SHOPS = {"0.5.0": ShopOfRelease5, "0.6.0": UpgradedShop}
 
 
 def run(shop: UpgradedShop) -> None:
     shop.select(OLD_SAGA)
     shop.cluster.start(*NODES)
     shop.open()
-    shop.deploy(NEW_SAGA, "--feature-level=6", level=6)
+    shop.deploy(NEW_SAGA, f"--feature-level={shop.old_level}", level=shop.old_level)
 
-    shop.restock_share = 1  # No new orders, because 0.5.0 can't handle the reply to the new saga's named question.
-    shop.deploy(OLD_SAGA, level=6)
+    shop.restock_share = shop.restock_share_in_rollback
+    shop.deploy(OLD_SAGA, level=shop.old_level)
 
     shop.restock_share = Shop.restock_share
     shop.deploy(NEW_SAGA, level=8)
@@ -69,4 +73,4 @@ def run(shop: UpgradedShop) -> None:
 
 with postgres_server() as postgres, tempfile.TemporaryDirectory() as directory:
     with Cluster(QUORATE, OLD_SAGA, Path(directory)) as processes:
-        run(UpgradedShop(processes, postgres))
+        run(SHOPS[Path(RELEASE).name](processes, postgres))
