@@ -11,7 +11,6 @@ import ssl
 import subprocess
 import sys
 import threading
-import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any, Optional
@@ -28,7 +27,8 @@ LOGIN = "web:test-password"
 
 PUBLIC_CERTIFICATE = f"""openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN={PROXY} \
     -addext subjectAltName=DNS:{PROXY} -out shop.pem -keyout shop.pem.key"""
-ENABLE_AUTH = f"""export QUORATE_TLS_SECRET=cluster.secret QUORATE_ADDRESS=app1:7400
+AS_OPERATOR = "export QUORATE_TLS_SECRET=cluster.secret QUORATE_ADDRESS=app1:7400\n"
+ENABLE_AUTH = f"""{AS_OPERATOR}
     quorate user add root && quorate user grant root root
     echo {LOGIN.split(":")[1]} | quorate user add web --password-stdin
     quorate role add web && quorate user grant web web
@@ -189,7 +189,7 @@ def forwards_requests_unchanged(deployment: Deployment) -> None:
 def gives_no_job_to_a_worker_that_has_left(_: Deployment) -> None:
     stopped, alive = Caller(QUEUE_PORT), Caller(QUEUE_PORT)
     stopped.send("/v1/claim", {"queue": "mails", "wait_ms": 60_000, "ttl_ms": 600_000})
-    time.sleep(2)  # Lets the poll arrive.
+    shell(f"{AS_OPERATOR}quorate queue ls --json | jq -e '.queues[0].workers == 1'", TIMEOUT_SECONDS)
     stopped.connection.close()
     alive.post("/v1/enqueue", queue="mails", name="welcome", delay_ms=3_000)
     assert alive.post("/v1/claim", queue="mails", wait_ms=60_000)["job"]["name"] == "welcome"
