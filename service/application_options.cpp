@@ -114,13 +114,26 @@ result<Options> resolve_option_values(const std::vector<parsed_argument>& given,
   return list.finish();
 }
 
+bool is_whitespace(char x) {
+  return std::isspace(static_cast<unsigned char>(x)) != 0;
+}
+
 std::string trimmed(std::string_view text) {
-  const auto is_blank = [](unsigned char x) { return std::isspace(x) != 0; };
-  while (!text.empty() && is_blank(static_cast<unsigned char>(text.front())))
+  while (!text.empty() && is_whitespace(text.front()))
     text.remove_prefix(1);
-  while (!text.empty() && is_blank(static_cast<unsigned char>(text.back())))
+  while (!text.empty() && is_whitespace(text.back()))
     text.remove_suffix(1);
   return std::string{text};
+}
+
+/// Only a `#` that stands alone starts a comment, because released services accept values such as
+/// `#general`.
+std::string without_comment(std::string_view value) {
+  for (std::size_t i = 1; i < value.size(); ++i)
+    if (value[i] == '#' && is_whitespace(value[i - 1])
+        && (i + 1 == value.size() || is_whitespace(value[i + 1])))
+      return trimmed(value.substr(0, i));
+  return std::string{value};
 }
 
 /// Extracts the service's options from a file's text. Blanks their lines, so that line numbers in
@@ -138,7 +151,7 @@ std::map<std::string, std::string> extract_custom_options(
     const auto name = trimmed(std::string_view{line}.substr(0, equals));
     const bool is_custom = equals != std::string::npos && is_custom_option(name, custom_options);
     if (is_custom)
-      out[name] = trimmed(std::string_view{line}.substr(equals + 1));
+      out[name] = without_comment(trimmed(std::string_view{line}.substr(equals + 1)));
     rest += (is_custom ? std::string{} : line) + text.substr(end, 1);
     from = end + 1;
   }

@@ -108,6 +108,17 @@ TEST_F(application_options, prefer_arguments_to_variables_to_files) {
   EXPECT_EQ(read({"--web", "line"})->custom_option_values.at("web"), "line");
 }
 
+TEST_F(application_options, end_a_service_s_value_at_a_comment) {
+  const auto value_of = [this](const std::string& written) {
+    std::ofstream{file_} << "name = n1\nweb = " << written << '\n';
+    return read({"--config", file_}).value().custom_option_values.at("web");
+  };
+  for (const char* commented : {"a b # note # more", "a b\t#\tnote", "a b  #"})
+    EXPECT_EQ(value_of(commented), "a b");
+  for (const char* literal : {"#", "#general #random", "a#b", "C# 12"})
+    EXPECT_EQ(value_of(literal), literal);
+}
+
 TEST_F(application_options, read_a_service_s_options_with_any_line_ends) {
   for (const std::string end : {"\r", "\r\n"}) {
     std::ofstream{file_} << "\xEF\xBB\xBFweb = a" + end + "name = n1" + end + "team-name = b" + end;
