@@ -6,11 +6,8 @@
 #include <algorithm>
 #include <cctype>
 #include <cstddef>
-#include <fstream>
-#include <iterator>
 #include <optional>
 #include <set>
-#include <string_view>
 #include <utility>
 
 namespace quorate::service {
@@ -37,11 +34,18 @@ std::optional<option_info> find_option(const std::string& name) {
   return std::nullopt;
 }
 
-error unknown_option_error(const std::string& name,
-                           const std::vector<application_option>& custom_options) {
-  std::vector<std::string> names{"check-config", "config", "dev", "help"};
+std::vector<std::string> names_of(const std::vector<application_option>& custom_options) {
+  std::vector<std::string> names;
+  names.reserve(custom_options.size());
   for (const auto& each : custom_options)
     names.push_back(each.name);
+  return names;
+}
+
+error unknown_option_error(const std::string& name,
+                           const std::vector<application_option>& custom_options) {
+  auto names = names_of(custom_options);
+  names.insert(names.begin(), {"check-config", "config", "dev", "help"});
   for (const auto* all : {&option_list<node_options>::all(), &option_list<process_options>::all()})
     for (const auto& each : *all)
       names.push_back(each.standard_name);
@@ -114,51 +118,6 @@ result<Options> resolve_option_values(const std::vector<parsed_argument>& given,
   return list.finish();
 }
 
-bool is_whitespace(char x) {
-  return std::isspace(static_cast<unsigned char>(x)) != 0;
-}
-
-std::string trimmed(std::string_view text) {
-  while (!text.empty() && is_whitespace(text.front()))
-    text.remove_prefix(1);
-  while (!text.empty() && is_whitespace(text.back()))
-    text.remove_suffix(1);
-  return std::string{text};
-}
-
-/// Only a `#` that stands alone starts a comment, because released services accept values such as
-/// `#general`.
-std::string without_comment(std::string_view value) {
-  for (std::size_t i = 1; i < value.size(); ++i)
-    if (value[i] == '#' && is_whitespace(value[i - 1])
-        && (i + 1 == value.size() || is_whitespace(value[i + 1])))
-      return trimmed(value.substr(0, i));
-  return std::string{value};
-}
-
-/// Extracts the service's options from a file's text. Blanks their lines, so that line numbers in
-/// error messages stay correct.
-std::map<std::string, std::string> extract_custom_options(
-  std::string& text, const std::vector<application_option>& custom_options) {
-  std::map<std::string, std::string> out;
-  std::string rest;
-  const std::string_view byte_order_mark = "\xEF\xBB\xBF";
-  for (auto from = text.rfind(byte_order_mark, 0) == 0 ? byte_order_mark.size() : 0;
-       from < text.size();) {
-    const auto end = std::min(text.find_first_of("\r\n", from), text.size());
-    const auto line = text.substr(from, end - from);
-    const auto equals = line.find('=');
-    const auto name = trimmed(std::string_view{line}.substr(0, equals));
-    const bool is_custom = equals != std::string::npos && is_custom_option(name, custom_options);
-    if (is_custom)
-      out[name] = without_comment(trimmed(std::string_view{line}.substr(equals + 1)));
-    rest += (is_custom ? std::string{} : line) + text.substr(end, 1);
-    from = end + 1;
-  }
-  text = std::move(rest);
-  return out;
-}
-
 node_options dev_presets() {
   node_options out;
   out.name = "dev";
@@ -211,22 +170,19 @@ result<application_settings> read_application_options(
   }
   if (out.help_requested)
     return out;
-  std::string text;
-  if (!file.empty()) {
-    std::ifstream from{file};
-    if (!from)
-      return make_error(errc::invalid_argument, "The file " + file + " can't be read.");
-    text.assign(std::istreambuf_iterator<char>{from}, std::istreambuf_iterator<char>{});
-  }
-  const auto in_file = extract_custom_options(text, custom_options);
+  const auto in_file = file.empty() ? configuration_file{}
+                                    : read_configuration_file(file, names_of(custom_options));
+  if (!in_file)
+    return in_file.error();
+  const auto& text = in_file->other_lines;
   for (const auto& option : custom_options) {
     const auto argument = on_line.find(option.name);
     const auto variable = lookup(env_variable_name(option.name)).value_or("");
-    const auto written = in_file.find(option.name);
-    out.custom_option_values[option.name] = argument != on_line.end()  ? argument->second
-                                            : !variable.empty()        ? variable
-                                            : written != in_file.end() ? written->second
-                                                                       : option.preset;
+    const auto written = in_file->own_values.find(option.name);
+    out.custom_option_values[option.name] = argument != on_line.end() ? argument->second
+                                            : !variable.empty()       ? variable
+                                            : written != in_file->own_values.end() ? written->second
+                                                                                   : option.preset;
     if (out.custom_option_values[option.name].empty())
       return make_error(errc::invalid_argument,
                         "--" + option.name + " is required: " + option.help);

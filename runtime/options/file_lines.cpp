@@ -3,6 +3,7 @@
 #include "runtime/base/limits.hpp"
 #include "runtime/options/values.hpp"
 
+#include <algorithm>
 #include <fstream>
 
 namespace quorate::options {
@@ -13,13 +14,32 @@ error file_error(std::string reason) {
   return make_error(errc::invalid_argument, std::move(reason));
 }
 
-/// A `#` starts a comment only at the line's start or after whitespace, because paths and names may
-/// contain it.
-std::string_view without_comment(std::string_view line) {
-  for (std::size_t i = 0; i < line.size(); ++i)
-    if (line[i] == '#' && (i == 0 || ends_with_whitespace(line.substr(0, i))))
-      return line.substr(0, i);
+/// Removes the first line and its end from `text`, and returns that line without its end.
+std::string_view take_line(std::string_view& text) {
+  const auto line = text.substr(0, text.find_first_of("\r\n"));
+  text.remove_prefix(line.size());
+  text.remove_prefix(std::min<std::size_t>(text.size(), text.substr(0, 2) == "\r\n" ? 2 : 1));
   return line;
+}
+
+/// Returns the first position, at or after `from`, of a `#` at the start or after whitespace. Any
+/// other `#` starts no comment, because paths and names may contain it.
+std::size_t find_comment(std::string_view text, std::size_t from = 0) {
+  auto at = text.find('#', from);
+  while (at != text.npos && at > 0 && !ends_with_whitespace(text.substr(0, at)))
+    at = text.find('#', at + 1);
+  return at;
+}
+
+/// Released services accept values such as `#general` and `#`, so those start no comment here.
+std::string_view own_value_of(std::string_view written) {
+  if (written == "#")
+    return written;
+  auto at = find_comment(written);
+  while (at != written.npos && at + 1 < written.size() && written[at + 1] != ' '
+         && written[at + 1] != '\t')
+    at = find_comment(written, at + 1);
+  return trimmed(written.substr(0, at));
 }
 
 /// Detects UTF-16 by its byte order mark, or by a zero byte in the first character.
@@ -58,17 +78,13 @@ file_lines::file_lines(std::string_view text) : remaining_(text) {
 result<std::optional<option_line>> file_lines::next() {
   while (!remaining_.empty()) {
     const bool is_wide = line_number_ == 0 && is_utf16(remaining_);
-    const auto end = remaining_.find_first_of("\r\n");
-    auto line = remaining_.substr(0, end);
-    const auto is_crlf = remaining_.substr(line.size(), 2) == "\r\n";
-    remaining_.remove_prefix(end == std::string_view::npos ? remaining_.size()
-                                                           : end + (is_crlf ? 2 : 1));
+    auto line = take_line(remaining_);
     ++line_number_;
     if (is_wide)
       return file_error("this is UTF-16; save it as UTF-8.");
     if (line.size() > limits::option_bytes_max)
       return file_error("the line is longer than 32 KiB.");
-    line = trimmed(without_comment(line));
+    line = trimmed(line.substr(0, find_comment(line)));
     if (line.empty())
       continue;
     auto found = parse_line(line, line_number_);
@@ -77,6 +93,22 @@ result<std::optional<option_line>> file_lines::next() {
     return std::optional{*found};
   }
   return std::optional<option_line>{};
+}
+
+configuration_file separate_own_options(std::string_view text,
+                                        const std::vector<std::string>& own_names) {
+  configuration_file out;
+  while (!text.empty()) {
+    const auto line = take_line(text);
+    const auto sign = line.find('=');
+    const auto name = std::find(own_names.begin(), own_names.end(), trimmed(line.substr(0, sign)));
+    if (sign != line.npos && name != own_names.end())
+      out.own_values[*name] = own_value_of(trimmed(line.substr(sign + 1)));
+    else
+      out.other_lines += line;
+    out.other_lines += '\n';
+  }
+  return out;
 }
 
 result<std::string> read_options_file(const std::string& path) {

@@ -3,12 +3,14 @@
 // Thread safety: pure functions, except for reading the file.
 #pragma once
 
+#include "quorate/option_list.hpp"
 #include "quorate/result.hpp"
 
 #include <cstddef>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace quorate::options {
 
@@ -38,6 +40,10 @@ private:
   std::string_view remaining_;
   std::size_t line_number_ = 0;
 };
+
+/// Separates the lines of a program's own options, as `read_configuration_file` describes.
+configuration_file separate_own_options(std::string_view text,
+                                        const std::vector<std::string>& own_names);
 
 /// Reads an options file. Errors: `invalid_argument` if it is unreadable or exceeds 1 MiB, where
 /// reading stops.

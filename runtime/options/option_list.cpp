@@ -175,6 +175,14 @@ std::optional<std::string> process_environment(const std::string& variable) {
   return value == nullptr ? std::nullopt : std::optional<std::string>{value};
 }
 
+result<configuration_file> read_configuration_file(const std::string& path,
+                                                   const std::vector<std::string>& own_names) {
+  const auto content = options::read_options_file(path);
+  if (!content)
+    return content.error();
+  return options::separate_own_options(*content, own_names);
+}
+
 std::string nearest_option(std::string_view name, const std::vector<std::string>& names) {
   if (name.empty() || name.size() > edit_distance_input_max)
     return {};

@@ -117,6 +117,13 @@ TEST_F(application_options, end_a_service_s_value_at_a_comment) {
     EXPECT_EQ(value_of(commented), "a b");
   for (const char* literal : {"#", "#general #random", "a#b", "C# 12"})
     EXPECT_EQ(value_of(literal), literal);
+  std::ofstream{file_} << "name = n1\nweb = # note\n";
+  EXPECT_THAT(parse_error_message({"--config", file_}), testing::HasSubstr("--web is required"));
+}
+
+TEST_F(application_options, refuse_a_directory_and_an_endless_file) {
+  EXPECT_THAT(parse_error_message({"--config", "/"}), testing::HasSubstr("can't be read"));
+  EXPECT_THAT(parse_error_message({"--config", "/dev/zero"}), testing::HasSubstr("1 MiB"));
 }
 
 TEST_F(application_options, read_a_service_s_options_with_any_line_ends) {
