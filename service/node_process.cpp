@@ -14,7 +14,6 @@
 #include <cstdlib>
 #include <ctime>
 #include <fstream>
-#include <iterator>
 #include <optional>
 #include <type_traits>
 #include <utility>
@@ -74,8 +73,11 @@ bool is_transient_start_error(const error& failure, const node_options& options)
     return false;
   std::ifstream file{options.peer_tls.wanted() ? options.peer_tls.certificate_file
                                                : options.tls.certificate_file};
-  const auto facts = describe_certificate(
-    std::string{std::istreambuf_iterator<char>{file}, std::istreambuf_iterator<char>{}});
+  constexpr std::size_t certificate_bytes_max = std::size_t{1} << 20;
+  std::string pem(certificate_bytes_max, '\0');
+  file.read(pem.data(), static_cast<std::streamsize>(pem.size()));
+  pem.resize(static_cast<std::size_t>(file.gcount()));
+  const auto facts = describe_certificate(pem);
   return facts && facts->not_before_s > static_cast<std::int64_t>(std::time(nullptr));
 }
 
