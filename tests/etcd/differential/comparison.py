@@ -188,13 +188,16 @@ class Comparison:
                 self.compare("kv/deleterange", last_key)
             expected, actual = (read_events(stream, self.state.revision) for stream in watch.streams)
             self.counts["events"] += len(expected)
-            if known.adopt_deletes_at_compaction(expected, actual, self.state.compacted):
+            if known.adopt_events_at_compaction(expected, actual, self.state.compacted, self.exists_at_compaction):
                 self.tolerated[known.WATCH_AT_COMPACTION] += 1
             if known.adopt_previous_in_txn(expected, actual, watch.request.get("filters", [])):
                 self.tolerated[known.PREVIOUS_IN_TXN] += 1
             require_equal("watch", watch.request, expected, actual)
             for stream in watch.streams:
                 stream.close()
+
+    def exists_at_compaction(self, key: str) -> bool:
+        return "kvs" in self.etcd.call("kv/range", {"key": key, "revision": self.state.compacted})
 
     def restart_members(self) -> None:
         self.finish_watches()

@@ -155,12 +155,22 @@ def adopt_tie_order(path: str, request: Json, expected: Json, actual: Json) -> b
     return changed
 
 
-def adopt_deletes_at_compaction(expected: list[Json], actual: list[Json], compacted: int) -> bool:
-    """Gives etcd quorate's events of the compacted revision, if only deletes are missing. Returns whether any are."""
+def adopt_events_at_compaction(expected: list[Json], actual: list[Json], compacted: int,
+                               survives: Callable[[str], bool]) -> bool:
+    """Gives etcd quorate's events of the compacted revision, and returns whether etcd has missed any.
+
+    etcd may miss only deletes, and puts of keys that don't survive that revision.
+    """
     etcd_events, events = (
         list(itertools.takewhile(lambda event: event.get("kv", {}).get("mod_revision") == str(compacted), each))
         for each in (expected, actual))
-    if etcd_events == events or etcd_events != [event for event in events if event.get("type") != "DELETE"]:
+    unmatched = list(etcd_events)
+    for event in events:
+        if unmatched[:1] == [event]:
+            del unmatched[0]
+        elif event.get("type") != "DELETE" and survives(event["kv"]["key"]):
+            return False
+    if unmatched or etcd_events == events:
         return False
     expected[:len(etcd_events)] = events
     return True
