@@ -148,11 +148,11 @@ long_tests_of() { unity_tests --label-regex '^long$' --tests-regex "${long_tests
 
 step_etcd_clients() {
   scripts/install-packages patroni
-  command -v npm >/dev/null || scripts/install-packages nodejs npm
+  install_npm
   long_tests_of etcd-clients
 }
 step_saga() {
-  command -v npm >/dev/null || scripts/install-packages nodejs npm
+  install_npm
   quietly npm install --prefix build/openapi --no-audit --no-fund swagger-typescript-api@13.2.7 @apidevtools/swagger-cli@4.0.4 \
     event-source-polyfill@1.0.31
   QUORATE_NPM_TOOLS=$PWD/build/openapi/node_modules long_tests_of saga

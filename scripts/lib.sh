@@ -130,6 +130,9 @@ build() {
   step "building $preset${*:+: $*}" cmake --build --preset "$preset" ${1:+--target "$@"}
 }
 
+# Keeps an npm that isn't from a Debian package.
+install_npm() { command -v npm >/dev/null || scripts/install-packages nodejs npm; }
+
 # shellcheck disable=SC1091
 debian_suite() (. /etc/os-release && echo "$VERSION_CODENAME")
 
