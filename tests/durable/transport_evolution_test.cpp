@@ -195,8 +195,9 @@ private:
       return;
     check("import", sent, owner,
           imported ? load(owner.hosted.message(0), shared_bytes{*imported}) : imported.error());
-    if (imported && &owner == &sent.sender)
+    if (imported && &owner == &sent.sender) {
       EXPECT_EQ(json_converter{recorded_}.convert_exactly(*imported).value(), *json);
+    }
   }
 
   void call(const sent_value& sent, const release& host) {
