@@ -8,6 +8,7 @@
 #include "tests/support/temporary_directory.hpp"
 #include "tests/support/wait_until.hpp"
 
+#include <caf/actor_registry.hpp>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
