@@ -32,9 +32,10 @@ namespace quorate {
 
 /// A time in microseconds, which is RFC 3339 text in JSON.
 struct timestamp : std::chrono::time_point<std::chrono::system_clock, std::chrono::microseconds> {
-  using time_point::time_point;
-
   constexpr timestamp() = default;
+  constexpr explicit timestamp(const duration& since_epoch) : time_point(since_epoch) {
+    // nop
+  }
   /// Rounds down to microseconds.
   template <class Duration>
   constexpr timestamp(std::chrono::time_point<clock, Duration> time)
