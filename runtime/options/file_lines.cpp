@@ -31,15 +31,16 @@ std::size_t find_comment(std::string_view text, std::size_t from = 0) {
   return at;
 }
 
-/// Released services accept values such as `#general` and `#`, so those start no comment here.
+/// Removes the comment from a trimmed value. Released services accept values such as `#general` and
+/// `#`, so those start no comment here.
 std::string_view own_value_of(std::string_view written) {
   if (written == "#")
     return written;
-  auto at = find_comment(written);
-  while (at != written.npos && at + 1 < written.size() && written[at + 1] != ' '
-         && written[at + 1] != '\t')
-    at = find_comment(written, at + 1);
-  return trimmed(written.substr(0, at));
+  for (auto at = find_comment(written); at != written.npos; at = find_comment(written, at + 1))
+    if (const auto rest = written.substr(at + 1);
+        rest.empty() || trimmed(rest).size() < rest.size())
+      return trimmed(written.substr(0, at));
+  return written;
 }
 
 /// Detects UTF-16 by its byte order mark, or by a zero byte in the first character.

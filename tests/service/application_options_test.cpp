@@ -113,7 +113,7 @@ TEST_F(application_options, end_a_service_s_value_at_a_comment) {
     std::ofstream{file_} << "name = n1\nweb = " << written << '\n';
     return read({"--config", file_}).value().custom_option_values.at("web");
   };
-  for (const char* commented : {"a b # note # more", "a b\t#\tnote", "a b  #"})
+  for (const char* commented : {"a b # note # more", "a b\t#\tnote", "a b  #", "a b #\u00A0note"})
     EXPECT_EQ(value_of(commented), "a b");
   for (const char* literal : {"#", "#general #random", "a#b", "C# 12"})
     EXPECT_EQ(value_of(literal), literal);
