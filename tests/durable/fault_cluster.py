@@ -4,6 +4,7 @@ import argparse
 import http.client
 import itertools
 import json
+import os
 import random
 import signal
 import subprocess
@@ -112,6 +113,12 @@ class Cluster:
             self.stop(node, signal.SIGKILL)
         time.sleep(random.uniform(0, 1.5 * LEASE_SECONDS))
         self.start(*victims)
+
+    def freeze(self, node: int) -> None:
+        """Sends SIGSTOP, and waits until all threads have stopped; until then, the node still answers."""
+        process = self.processes[node]
+        process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, process.pid, os.WSTOPPED)
 
     def pause(self) -> None:
         process = self.processes[random.choice(NODES)]

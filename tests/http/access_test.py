@@ -124,7 +124,7 @@ def a_flood_of_wrong_passwords_delays_no_other_user(cluster: HttpCluster) -> Non
     flood_size = 60
     for port, path, body in REQUESTS:
         flood, other = OpenRequests(), OpenRequests()
-        cluster.processes[1].send_signal(signal.SIGSTOP)  # So the order doesn't depend on this client's speed.
+        cluster.freeze(1)  # So the order doesn't depend on this client's speed.
         for attempt in range(flood_size):
             flood.add(port, path, body, credentials("bob", f"guess {attempt}"))
         other.add(port, path, body, credentials("ann"))

@@ -28,7 +28,7 @@ def a_stale_read_needs_no_quorum(cluster: HttpCluster) -> None:
     order = order_owned_by(cluster, 1)
     wait_until(lambda: show(1, order) == 200, "the order is cached")
     for node in (2, 3):
-        cluster.processes[node].send_signal(signal.SIGSTOP)
+        cluster.freeze(node)
     assert show(1, order, "allow-stale") == 200
     assert show(1, order) != 200
     for node in (2, 3):
