@@ -1,5 +1,6 @@
 #include "service/node_process.hpp"
 
+#include "platform/bounded_read.hpp"
 #include "platform/file_limit.hpp"
 #include "platform/sockets.hpp"
 #include "service/json_api/json_port.hpp"
@@ -13,7 +14,6 @@
 #include <cstdint>
 #include <cstdlib>
 #include <ctime>
-#include <fstream>
 #include <optional>
 #include <type_traits>
 #include <utility>
@@ -71,13 +71,13 @@ bool is_transient_start_error(const error& failure, const node_options& options)
     return !platform::is_local_address(options.listen_address());
   if (failure.code != errc::tls_unusable)
     return false;
-  std::ifstream file{options.peer_tls.wanted() ? options.peer_tls.certificate_file
-                                               : options.tls.certificate_file};
   constexpr std::size_t certificate_bytes_max = std::size_t{1} << 20;
-  std::string pem(certificate_bytes_max, '\0');
-  file.read(pem.data(), static_cast<std::streamsize>(pem.size()));
-  pem.resize(static_cast<std::size_t>(file.gcount()));
-  const auto facts = describe_certificate(pem);
+  const auto& path = options.peer_tls.wanted() ? options.peer_tls.certificate_file
+                                               : options.tls.certificate_file;
+  const auto pem = platform::read_file_bounded(path, certificate_bytes_max);
+  if (!pem)
+    return false;
+  const auto facts = describe_certificate(*pem);
   return facts && facts->not_before_s > static_cast<std::int64_t>(std::time(nullptr));
 }
 

@@ -1,5 +1,6 @@
 #include "apps/quorate/private_files.hpp"
 
+#include "platform/bounded_read.hpp"
 #include "platform/write_all.hpp"
 
 #include <fcntl.h>
@@ -10,7 +11,6 @@
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
 #include <iterator>
 #include <system_error>
 #include <utility>
@@ -171,20 +171,14 @@ result<std::string> read_small_file(const std::string& path, std::size_t bytes_m
     return make_error(errc::invalid_argument, path + ": there is no such file.");
   if (!std::filesystem::is_regular_file(kind))
     return make_error(errc::invalid_argument, path + ": this isn't a regular file.");
-  std::ifstream in{path, std::ios::binary};
-  std::string out;
-  if (in) {
-    out.resize(bytes_max + 1);
-    in.read(out.data(), static_cast<std::streamsize>(out.size()));
-    out.resize(static_cast<std::size_t>(in.gcount()));
-  }
-  if (!in.is_open() || in.bad())
+  auto content = platform::read_file_bounded(path, bytes_max);
+  if (!content)
     return make_error(errc::invalid_argument,
                       path + ": it can't be read; check its owner and permissions.");
-  if (out.size() > bytes_max)
+  if (content->size() > bytes_max)
     return make_error(errc::invalid_argument,
                       path + ": it is too long to be a certificate or a key.");
-  return out;
+  return std::move(*content);
 }
 
 result<void> make_directory(const std::string& path) {

@@ -1,4 +1,5 @@
 // Reads etcd's configuration file.
+#include "platform/bounded_read.hpp"
 #include "apps/quorate/etcd_config/flags.hpp"
 #include "apps/quorate/etcd_config/settings.hpp"
 
@@ -6,7 +7,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <fstream>
 #include <map>
 #include <system_error>
 #include <utility>
@@ -25,13 +25,11 @@ error error_at_location(const std::string& location, const std::string& message)
 }
 
 result<std::string> read_yaml_text(const std::string& path) {
-  std::ifstream file{path, std::ios::binary};
-  std::string text(yaml_bytes_max + 1, '\0');
-  file.read(text.data(), static_cast<std::streamsize>(text.size()));
-  if (!file.is_open() || file.bad())
+  auto content = platform::read_file_bounded(path, yaml_bytes_max);
+  if (!content)
     return error_at_location(
       path, "the file can't be read: " + std::generic_category().message(errno) + '.');
-  text.resize(static_cast<std::size_t>(file.gcount()));
+  auto text = std::move(*content);
   if (text.size() > yaml_bytes_max)
     return error_at_location(path, "the file is larger than 256 KiB.");
   // Replace each lone CR with LF: YAML allows it as a line end, but yaml-cpp doesn't. The NUL check

@@ -1,10 +1,12 @@
 #include "apps/quorate/kv/kv_text.hpp"
 
+#include "platform/bounded_read.hpp"
 #include "platform/hex_digits.hpp"
 #include "apps/quorate/command/words.hpp"
 
 #include <charconv>
 #include <istream>
+#include <utility>
 
 namespace quorate::app {
 
@@ -206,15 +208,13 @@ result<std::string> line_reader::read_quoted() {
 // -- streams ------------------------------------------------------------------------------------------------------
 
 result<std::string> read_all(std::istream& in, std::size_t bytes_max, const std::string& name) {
-  std::string bytes(bytes_max + 1, '\0');
-  in.read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
-  if (in.bad())
+  auto bytes = platform::read_bounded(in, bytes_max);
+  if (!bytes)
     return make_error(errc::invalid_argument, name + " can't be read.");
-  bytes.resize(static_cast<std::size_t>(in.gcount()));
-  if (bytes.size() > bytes_max)
+  if (bytes->size() > bytes_max)
     return make_error(errc::value_too_large,
                       name + " has more than " + std::to_string(bytes_max >> 20U) + " MiB.");
-  return bytes;
+  return std::move(*bytes);
 }
 
 } // namespace quorate::app

@@ -1,12 +1,13 @@
 #include "etcd/rpc/auth/signed_tokens.hpp"
 
+#include "platform/bounded_read.hpp"
+
 #include <jwt.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 
 #include <algorithm>
 #include <cstdlib>
-#include <fstream>
 
 namespace quorate::etcd {
 
@@ -24,13 +25,10 @@ error unusable_keys_error(const std::string& why) {
 result<std::string> read_jwt_key(const std::string& path) {
   if (path.empty())
     return std::string{};
-  std::string out(jwt_key_bytes_max + 1, '\0');
-  std::ifstream in{path, std::ios::binary};
-  out.resize(static_cast<std::size_t>(
-    in.read(out.data(), static_cast<std::streamsize>(out.size())).gcount()));
-  if (out.empty() || out.size() > jwt_key_bytes_max)
+  auto key = platform::read_file_bounded(path, jwt_key_bytes_max).value_or("");
+  if (key.empty() || key.size() > jwt_key_bytes_max)
     return unusable_keys_error("'" + path + "' can't be read, is empty, or is too long for a key.");
-  return out;
+  return key;
 }
 
 /// Derives the PEM public key from a PEM private key.
