@@ -206,6 +206,12 @@ function(quorate_raise_inlining_limit)
   endforeach()
 endfunction()
 
+# Lets a program that is installed in the absolute `directory` find the libraries, also after the installation has moved.
+function(quorate_set_run_path target directory)
+  file(RELATIVE_PATH libraries "${directory}" "${CMAKE_INSTALL_FULL_LIBDIR}")
+  set_target_properties(${target} PROPERTIES INSTALL_RPATH "$ORIGIN/${libraries}")
+endfunction()
+
 # An executable of apps/, examples/ or bench/:
 #   quorate_executable(NAME quorate_app OUTPUT quorate SOURCES main.cpp [INTERNAL] [SYSTEM_MALLOC] [LIBRARIES ...])
 # Without INTERNAL it sees the public headers only, as an embedder does; INTERNAL also shows it
@@ -242,9 +248,8 @@ function(quorate_executable)
   else()
     target_link_libraries(${arg_NAME} PRIVATE quorate::quorate)
     quorate_compile_settings(${arg_NAME})
-    if(QUORATE_SHARED) # An installed one finds the library where that is installed with it.
-      file(RELATIVE_PATH libraries "${CMAKE_INSTALL_FULL_BINDIR}" "${CMAKE_INSTALL_FULL_LIBDIR}")
-      set_target_properties(${arg_NAME} PROPERTIES INSTALL_RPATH "$ORIGIN/${libraries}")
+    if(QUORATE_SHARED)
+      quorate_set_run_path(${arg_NAME} "${CMAKE_INSTALL_FULL_BINDIR}")
     endif()
   endif()
 endfunction()
