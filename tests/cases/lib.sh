@@ -74,6 +74,13 @@ END
   process[$i]=$!
 }
 
+# freeze I: pauses n<I>, and waits until all its threads have stopped; until then, the node still answers.
+freeze() {
+  kill -STOP "${process[$1]}"
+  within 0 is_frozen "$1" || wrong "n$1 doesn't stop"
+}
+is_frozen() { [[ $(ps -L -o state= -p "${process[$1]}" | sort -u) == T ]]; }
+
 # stop I: shuts n<I> down gracefully. crash I: kills it.
 stop() { end_with TERM "$1"; }
 crash() { end_with KILL "$1"; }

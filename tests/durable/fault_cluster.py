@@ -4,7 +4,6 @@ import argparse
 import http.client
 import itertools
 import json
-import os
 import random
 import signal
 import subprocess
@@ -22,7 +21,7 @@ from urllib.parse import quote
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
 import observing  # noqa: E402
-from launching import Process, kill, last_lines, member_arguments, spawn  # noqa: E402
+from launching import Process, freeze, kill, last_lines, member_arguments, spawn  # noqa: E402
 
 NODES = (1, 2, 3)
 NODE_PORT, API_PORT, MONITOR_PORT, QUEUE_PORT = 7640, 7650, 7660, 7670
@@ -115,10 +114,7 @@ class Cluster:
         self.start(*victims)
 
     def freeze(self, node: int) -> None:
-        """Sends SIGSTOP, and waits until all threads have stopped; until then, the node still answers."""
-        process = self.processes[node]
-        process.send_signal(signal.SIGSTOP)
-        os.waitid(os.P_PID, process.pid, os.WSTOPPED)
+        freeze(self.processes[node].pid)
 
     def pause(self) -> None:
         process = self.processes[random.choice(NODES)]

@@ -1,6 +1,9 @@
 """What the scripts of tests and benchmarks share to start and kill processes."""
 
+import os
+import signal
 import subprocess
+import time
 from contextlib import ExitStack, nullcontext
 from pathlib import Path
 from typing import Any, Iterable, Optional, Sequence
@@ -22,6 +25,15 @@ def spawn(command: Sequence[Any], log: Optional[Path] = None, cleanup: Optional[
 def kill(process: Process) -> None:
     process.kill()
     process.wait()
+
+
+def freeze(pid: int) -> None:
+    """Sends SIGSTOP, and waits until all threads have stopped; until then, the process still answers."""
+    os.kill(pid, signal.SIGSTOP)
+    deadline = time.monotonic() + 60
+    while set(subprocess.check_output(["ps", "-L", "-o", "state=", "-p", str(pid)]).split()) != {b"T"}:
+        assert time.monotonic() < deadline, f"the process {pid} doesn't stop"
+        time.sleep(0.01)
 
 
 def member_arguments(node: int, nodes: Iterable[int], node_port: int, directory: Path = Path(),

@@ -17,6 +17,9 @@ from pathlib import Path
 
 import grpc
 
+sys.path.append(str(Path(__file__).resolve().parents[2] / "support"))
+from launching import freeze  # noqa: E402
+
 MIB = 1 << 20
 scenario, pid, address, *others = sys.argv[1:]
 host, port = address.split(":")
@@ -49,7 +52,7 @@ def retry(attempt: Callable[[], bool]) -> None:
 def send_without_quorum(attempt: Callable[[], bool]) -> None:
     """Sends 300 concurrent requests, which can't be answered until the other members continue."""
     for other in others:
-        os.kill(int(other), signal.SIGSTOP)
+        freeze(int(other))
     with ThreadPoolExecutor(300) as pool:
         results = [pool.submit(retry, attempt) for _ in range(300)]
         time.sleep(3)
