@@ -49,6 +49,15 @@ bool same_peers(const std::vector<raft::peer_status>& a, const std::vector<raft:
   });
 }
 
+/// In the turn in which it ignores a message, a leader may still propose entries: it ends leases,
+/// and compacts.
+bool has_only_own_new_entries(const raft::status& before, const raft::status& now) {
+  return now.last_log_position == before.last_log_position
+         || (now.role == raft::role_kind::leader
+             && before.last_log_position.index < now.last_log_position.index
+             && now.last_log_position.entry_term == now.current_term);
+}
+
 bool majority_of_half(const std::vector<raft::replica>& half, const process& p,
                       const std::vector<raft::peer_status>& peers) {
   std::size_t heard = 0;
@@ -199,13 +208,9 @@ void rule_checks::check_encounter(const process& p, memory& m, const raft::core&
 void rule_checks::check_old_life(const process& p, const memory& m, const raft::core& core) const {
   const auto& before = m.met.before;
   const auto now = core.current_status();
-  // In the same turn, a leader may end leases and compact, of its own accord.
-  const bool proposed = now.role == raft::role_kind::leader
-                        && before.last_log_position.index < now.last_log_position.index
-                        && now.last_log_position.entry_term == now.current_term;
   const bool same = now.role == before.role && now.current_term == before.current_term
                     && now.leader == before.leader && now.commit == before.commit
-                    && (now.last_log_position == before.last_log_position || proposed)
+                    && has_only_own_new_entries(before, now)
                     && core.hard_state().voted_for == m.met.voted_for;
   require(same && same_peers(m.met.peers, core.peers()),
           "a message of an earlier life changes nothing", p.options.name,
@@ -220,7 +225,7 @@ void rule_checks::check_floor(const process& p, const memory& m, const raft::cor
                             && m.met.voted_for != m.met.heard.from;
   require(!gives_a_vote, "below its floor a node gives no vote", p.options.name);
   if (from_a_leader(m.met.heard.content))
-    require(now.last_log_position == before.last_log_position && now.commit == before.commit
+    require(has_only_own_new_entries(before, now) && now.commit == before.commit
               && now.current_term == before.current_term,
             "below its floor a node takes nothing of a leader", p.options.name);
 }
