@@ -193,6 +193,13 @@ struct activation {
   }
 };
 
+/// Returns false for the deliveries that `waiters::settle_delivery` applies: an erasure notice, the
+/// parked questions that the notice ends, and a withdrawal.
+inline bool needs_handler(const activation& entity, const task& x) {
+  return !is_erasure_notice(x.inbox_key) && !is_withdrawal(x.inbox_key)
+         && !(x.is_parked_question() && entity.parked.has_erasure_notice());
+}
+
 /// Returns the questions as the handler of the first task sees them.
 inline question_view view_questions(const activation& entity) {
   const auto& next = entity.mailbox.front();

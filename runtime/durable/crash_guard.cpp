@@ -74,10 +74,12 @@ bool crash_guard::is_suspect(const address& entity) {
   return entry != nullptr && entry->is_suspect;
 }
 
-crash_guard::verdict crash_guard::admit(const address& entity, const task& next) {
+crash_guard::verdict crash_guard::admit(const address& entity, const task& next, bool has_handler) {
   auto& shard = shards_.at(entity.first);
   if (shard.durable_version == 0)
     return verdict::wait;
+  if (!has_handler)
+    return verdict::run;
   auto* entry = find(entity);
   if (entry != nullptr && entry->is_suspect)
     return admit_suspect(entity, *entry, next.delivery_hash());

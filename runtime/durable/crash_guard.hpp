@@ -59,7 +59,8 @@ public:
   // -- deliveries
 
   /// Decides on an entity's next delivery. After `wait`, ask again when `take_progress` is true.
-  verdict admit(const address& entity, const task& next);
+  /// No crash is counted for a delivery without a handler.
+  verdict admit(const address& entity, const task& next, bool has_handler);
   bool is_suspect(const address& entity);
   bool take_progress() noexcept {
     return std::exchange(has_progressed_, false);

@@ -58,6 +58,8 @@ void waiters::add_erasure_notice(activation& entity, change_set& changes) {
 
 bool waiters::settle_delivery(activation& entity) {
   const auto& first = entity.mailbox.front();
+  if (needs_handler(entity, first))
+    return false;
   const auto& receiver = entity.location.second;
   change_set changes;
   if (is_erasure_notice(first.inbox_key)) {
@@ -67,17 +69,15 @@ bool waiters::settle_delivery(activation& entity) {
       changes.writes.push_back({first.inbox_key, write_record(first.content)});
     else
       remove_message(entity, first.inbox_key, changes);
-  } else if (first.is_parked_question() && entity.parked.has_erasure_notice()) {
+  } else if (first.is_parked_question()) {
     fail_question(entity, first.inbox_key, first.content, erased_error(), changes);
-  } else if (is_withdrawal(first.inbox_key)) {
+  } else { // A withdrawal.
     const auto key = keys_.key(folder::inbox, receiver,
                                parked_id(first.content.open().content.view()));
     if (const auto* withdrawn = entity.parked.find(key))
       fail_question(entity, key, withdrawn->content,
                     make_error(errc::key_absent, "The waiting question was withdrawn."), changes);
     remove_message(entity, first.inbox_key, changes);
-  } else {
-    return false;
   }
   host_.stage(entity, std::move(changes));
   return true;

@@ -367,7 +367,8 @@ bool wakeup_scheduler::has_delivery(activation& entity, bool is_paused) {
 }
 
 crash_guard::verdict wakeup_scheduler::admit(activation& entity) {
-  const auto verdict = guard_.admit(entity.location, entity.wakeup->deliveries.front());
+  const auto& next = entity.wakeup->deliveries.front();
+  const auto verdict = guard_.admit(entity.location, next, needs_handler(entity, next));
   if (verdict == crash_guard::verdict::wait)
     awaiting_guard_.insert(entity.id);
   return verdict;

@@ -38,6 +38,22 @@ protected:
     settle();
   }
 
+  /// Restarts with a record that counts too many crashes for everything in the entity's inbox.
+  void restart_with_blamed_inbox(const std::string& key) {
+    owner_record record;
+    for (const auto& stored : records_in(range_of(keys, folder::inbox, key))) {
+      task blamed;
+      blamed.origin = task::source::inbox;
+      blamed.inbox_key = stored.key;
+      record.suspects.push_back({key, blamed.delivery_hash(), options.crashes_max});
+    }
+    ASSERT_FALSE(record.suspects.empty());
+    put(keys.owner(sharding::shard_layout{4, shard_hash::mixed}.shard_of(key)),
+        write_record(record));
+    replace_engine();
+    pass(1'000);
+  }
+
   int wait_runs = 0;
 
 private:
@@ -296,6 +312,32 @@ TEST_F(durable_waiting, applies_more_than_a_page_of_withdrawals_before_their_que
   pass(1'000);
   EXPECT_EQ(state_of("k"), "!");
   EXPECT_EQ(keys_in(folder::inbox), 0U);
+}
+
+TEST_F(durable_waiting, blames_no_crash_on_the_erasure_of_an_asker) {
+  change("q", "asker");
+  operate(editor().remove_entity("asker"));
+  restart_with_blamed_inbox("asker");
+  EXPECT_EQ(keys_in(folder::dead), 0U);
+  EXPECT_EQ(keys_in(folder::inbox) + keys_in(folder::open), 0U);
+}
+
+TEST_F(durable_waiting, blames_no_crash_on_the_erasure_of_a_receiver) {
+  change("q", "asker");
+  put(keys.erasure_notice("k"), write_record(erasure_notice()));
+  restart_with_blamed_inbox("k");
+  EXPECT_EQ(keys_in(folder::dead), 0U);
+  EXPECT_THAT(state_of("asker"), testing::HasSubstr("was erased"));
+}
+
+TEST_F(durable_waiting, blames_no_crash_on_a_withdrawal) {
+  change("q", "asker");
+  question_record closed{"set", "k"};
+  closed.inbox_id = unparked_id(records_in(keys.parked("k")).at(0).key);
+  execute(txns::single_block_txn(withdraw_if_parked(closed)));
+  restart_with_blamed_inbox("k");
+  EXPECT_EQ(keys_in(folder::dead), 0U);
+  EXPECT_THAT(state_of("asker"), testing::HasSubstr("was withdrawn"));
 }
 
 TEST_F(durable_waiting, dead_letters_a_message_that_is_no_question) {

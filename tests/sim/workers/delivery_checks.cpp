@@ -17,8 +17,11 @@ void delivery_checks::on_record(durable::folder kind, const std::string& key,
       --(kind == durable::folder::dead ? stored_[command].letters : stored_[command].queued);
       changed_.insert(command);
     }
-  if (value.empty() || durable::is_withdrawal(key) || durable::is_erasure_notice(key))
+  if (value.empty())
     return;
+  if (durable::is_withdrawal(key) || durable::is_erasure_notice(key))
+    return require(kind != durable::folder::dead,
+                   "an erasure notice or a withdrawal is never dead-lettered", key);
   if (kind != durable::folder::reminders)
     return add_copy(kind, key, durable::read_record<durable::delivery>(value).value());
   const auto list = durable::read_entity_record(value).value().reminders;
