@@ -190,7 +190,7 @@ std::vector<delivery_checks::dead_letter> delivery_checks::end_revision(bool is_
       stored.was_dead_lettered = true;
       stored.last_event = "dead-lettered";
       out.push_back({command, stored.is_blamed_for_crashes});
-    } else if (stored.queued == 0) {
+    } else if (stored.queued == 0 && !stored.is_deferred) {
       const auto& removed = history_.commands[command];
       const bool was_dismissed = removed.has_waited && dismissed_.count(command) != 0;
       // The same commit may have dead-lettered it, and deleted the letter.
