@@ -69,7 +69,8 @@ struct task {
   // Set when the task is staged:
   bool has_changes = false;
   bool changes_rows = false;
-  bool erases = false; ///< The changes erase the entity, which ends its waits.
+  bool is_settled = false; ///< The delivery has needed no handler, so it uses up no attempts.
+  bool erases = false;     ///< The changes erase the entity, which ends its waits.
   shared_bytes reply;
   /// The cause, if the changes record a failed attempt, or drop a refused delivery.
   std::optional<error> failure;

@@ -114,7 +114,7 @@ void engine::on_commit_failed(activation& entity, const error& reason) {
     const bool is_store_at_fault = reason.code == errc::outcome_unknown
                                    || base::has_trait(reason.code, base::out_of_space);
     if (!is_store_at_fault && (!failed.failure || failed.is_refused) && !failed.content.is_expiry()
-        && !is_erasure_notice(failed.inbox_key)) {
+        && !failed.is_settled) {
       failed.refusal = reason;
       return;
     }
@@ -140,7 +140,7 @@ void engine::roll_back(activation& entity, bool keeps_rows) {
     last.failure.reset();
     last.report = nullptr;
     last.record = nullptr;
-    last.is_dead = last.is_refused = last.erases = last.changes_rows = false;
+    last.is_dead = last.is_refused = last.is_settled = last.erases = last.changes_rows = false;
     auto& queue = last.origin == task::source::request ? entity.mailbox : entity.wakeup->deliveries;
     queue.splice(queue.begin(), entity.staged, std::prev(entity.staged.end()));
   }

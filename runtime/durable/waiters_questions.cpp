@@ -57,9 +57,10 @@ void waiters::add_erasure_notice(activation& entity, change_set& changes) {
 }
 
 bool waiters::settle_delivery(activation& entity) {
-  const auto& first = entity.mailbox.front();
+  auto& first = entity.mailbox.front();
   if (needs_handler(entity, first))
     return false;
+  first.is_settled = true;
   const auto& receiver = entity.location.second;
   change_set changes;
   if (is_erasure_notice(first.inbox_key)) {

@@ -38,6 +38,14 @@ protected:
     settle();
   }
 
+  /// Stores a withdrawal for each parked question of the entity `k`.
+  void withdraw_all() {
+    for (const auto& stored : records_in(keys.parked("k"))) {
+      question_record closed{"set", "k"};
+      closed.inbox_id = unparked_id(stored.key);
+      execute(txns::single_block_txn(withdraw_if_parked(closed)));
+    }
+  }
   /// Restarts with a record that counts too many crashes for everything in the entity's inbox.
   void restart_with_blamed_inbox(const std::string& key) {
     owner_record record;
@@ -303,11 +311,7 @@ TEST_F(durable_waiting, applies_more_than_a_page_of_withdrawals_before_their_que
     change("q", "asker");
   operate(editor().set_paused(true));
   change("!");
-  for (const auto& stored : records_in(keys.parked("k"))) {
-    question_record closed{"set", "k"};
-    closed.inbox_id = unparked_id(stored.key);
-    execute(txns::single_block_txn(withdraw_if_parked(closed)));
-  }
+  withdraw_all();
   operate(editor().set_paused(false));
   pass(1'000);
   EXPECT_EQ(state_of("k"), "!");
@@ -332,12 +336,31 @@ TEST_F(durable_waiting, blames_no_crash_on_the_erasure_of_a_receiver) {
 
 TEST_F(durable_waiting, blames_no_crash_on_a_withdrawal) {
   change("q", "asker");
-  question_record closed{"set", "k"};
-  closed.inbox_id = unparked_id(records_in(keys.parked("k")).at(0).key);
-  execute(txns::single_block_txn(withdraw_if_parked(closed)));
+  withdraw_all();
   restart_with_blamed_inbox("k");
   EXPECT_EQ(keys_in(folder::dead), 0U);
   EXPECT_THAT(state_of("asker"), testing::HasSubstr("was withdrawn"));
+}
+
+TEST_F(durable_waiting, ends_a_question_after_the_store_has_refused_its_reply_for_long) {
+  for (const bool is_erased : {false, true}) {
+    const std::string asker = is_erased ? "second" : "first";
+    change("q", asker);
+    if (is_erased)
+      put(keys.erasure_notice("k"), write_record(erasure_notice()));
+    else
+      withdraw_all();
+    replace_engine();
+    for (std::uint32_t round = 0; round < 2 * options.attempts_max; ++round) {
+      settle(keys.key(folder::inbox, asker, {}), errc::not_authorised);
+      advance(hour_ms);
+    }
+    EXPECT_THAT(problems, testing::HasSubstr("The store refused a write"));
+    settle();
+    pass(1'000);
+    EXPECT_EQ(keys_in(folder::dead), 0U) << asker;
+    EXPECT_THAT(state_of(asker), testing::HasSubstr(is_erased ? "was erased" : "was withdrawn"));
+  }
 }
 
 TEST_F(durable_waiting, dead_letters_a_message_that_is_no_question) {
