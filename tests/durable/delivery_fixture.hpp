@@ -44,9 +44,7 @@ protected:
   std::string restart_with_suspects(const std::string& first, const std::string& second) {
     std::string entities[2];
     for (int key = 0; entities[0].empty() || entities[1].empty(); ++key)
-      if (const auto shard = sharding::shard_layout{4, shard_hash::mixed}.shard_of(
-            std::to_string(key));
-          shard < 2)
+      if (const auto shard = shard_of(std::to_string(key)); shard < 2)
         entities[shard] = std::to_string(key);
     for (const std::uint32_t shard : {0U, 1U}) {
       add_message(entities[shard], shard == 0 ? first : second);

@@ -54,6 +54,9 @@ protected:
       subject->acquire(shard, change_owner(shard));
     run();
   }
+  [[nodiscard]] std::uint32_t shard_of(std::string_view key) const {
+    return sharding::shard_layout{options.shard_count, shard_hash::mixed}.shard_of(key);
+  }
   revision change_owner(std::uint32_t shard) {
     const auto key = sharding::shard_keys{options.set}.ownership_key(shard);
     store.execute(kv::change{txns::single_block_txn({{}, {txns::erase(key)}, {}})});

@@ -106,7 +106,7 @@ TEST_F(durable_engine, fails_only_the_requests_of_a_lost_shard) {
   change_owner(0);
   settle();
   for (const auto& [key, call] : calls) {
-    const bool is_lost = sharding::shard_layout{4, shard_hash::mixed}.shard_of(key) == 0;
+    const bool is_lost = shard_of(key) == 0;
     EXPECT_EQ(replies[call], is_lost ? "outcome_unknown" : "x");
     EXPECT_EQ(state_of(key), is_lost ? "" : "x");
   }

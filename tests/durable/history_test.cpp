@@ -75,7 +75,7 @@ TEST_F(durable_history, says_where_it_begins) {
   EXPECT_EQ(history_of("k", 1).start, history_start::limited);
   EXPECT_EQ(history_of("k", 1).calls.at(0).message, "second");
 
-  const auto shard = sharding::shard_layout{4, shard_hash::mixed}.shard_of("k");
+  const auto shard = shard_of("k");
   subject->release(shard);
   EXPECT_EQ(subject->find_calls("k", 1).error().code, errc::unreachable);
   subject->acquire(shard, change_owner(shard)); // Another owner may have handled calls meanwhile.

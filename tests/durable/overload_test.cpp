@@ -123,7 +123,7 @@ TEST_F(durable_overload, delivers_a_message_among_reminders_that_are_due_togethe
 TEST_F(durable_overload, logs_and_shortens_the_isolation_after_unrelated_crashes) {
   owner_record crashed;
   for (int key = 0; crashed.suspects.size() < 200; ++key)
-    if (sharding::shard_layout{4, shard_hash::mixed}.shard_of(std::to_string(key)) == 0) {
+    if (shard_of(std::to_string(key)) == 0) {
       add_message(std::to_string(key), "m");
       crashed.suspects.push_back({std::to_string(key), 0, 0});
     }

@@ -56,8 +56,7 @@ protected:
       record.suspects.push_back({key, blamed.delivery_hash(), options.crashes_max});
     }
     ASSERT_FALSE(record.suspects.empty());
-    put(keys.owner(sharding::shard_layout{4, shard_hash::mixed}.shard_of(key)),
-        write_record(record));
+    put(keys.owner(shard_of(key)), write_record(record));
     replace_engine();
     pass(1'000);
   }

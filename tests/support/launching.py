@@ -3,10 +3,11 @@
 import os
 import signal
 import subprocess
-import time
 from contextlib import ExitStack, nullcontext
 from pathlib import Path
 from typing import Any, Iterable, Optional, Sequence
+
+from observing import wait_until
 
 Process = subprocess.Popen[bytes]
 
@@ -30,10 +31,8 @@ def kill(process: Process) -> None:
 def freeze(pid: int) -> None:
     """Sends SIGSTOP, and waits until all threads have stopped; until then, the process still answers."""
     os.kill(pid, signal.SIGSTOP)
-    deadline = time.monotonic() + 60
-    while set(subprocess.check_output(["ps", "-L", "-o", "state=", "-p", str(pid)]).split()) != {b"T"}:
-        assert time.monotonic() < deadline, f"the process {pid} doesn't stop"
-        time.sleep(0.01)
+    list_states = ["ps", "-L", "-o", "state=", "-p", str(pid)]
+    wait_until(lambda: set(subprocess.check_output(list_states).split()) == {b"T"}, f"the process {pid} stops", 0.01)
 
 
 def member_arguments(node: int, nodes: Iterable[int], node_port: int, directory: Path = Path(),
