@@ -57,7 +57,12 @@ void change_checks::ticked(const process& p) {
   auto& m = of(p);
   ++m.ticks;
   m.ticked = true;
-  if (p.core() != nullptr && (p.slow_until != 0 || p.stuck_until != 0 || p.hangs))
+  if (p.slow_until != 0 || p.stuck_until != 0 || p.hangs)
+    record_disk_fault(p);
+}
+
+void change_checks::record_disk_fault(const process& p) {
+  if (p.core() != nullptr)
     faulty_disks_.insert(p.core()->self().storage);
 }
 

@@ -26,6 +26,8 @@ public:
 
   /// Before its clock ticks.
   void ticked(const process& p);
+  /// Allows the replacement of the process's current disk as slow.
+  void record_disk_fault(const process& p);
   /// Before a message is heard.
   void received(const process& p, const node_mail& mail);
   /// After every call of its driver.

@@ -94,6 +94,10 @@ public:
     rules_.received(p, mail);
     changes_.received(p, mail);
   }
+  /// A delayed sync stays delayed, even if the disk heals before the next tick.
+  void sync_delayed(const process& p) {
+    changes_.record_disk_fault(p);
+  }
   /// Before it goes to the disk.
   void written(const process& p, const storage::write_batch& batch) {
     if (watch_ && batch.image)

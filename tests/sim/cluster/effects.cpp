@@ -130,6 +130,7 @@ void world::write(process& p, storage::write_batch batch) {
   auto takes = p.disk_draw.between(conditions_.disk_min, conditions_.disk_max);
   if (now() < p.slow_until) {
     situations_.hit(situation::slow_sync);
+    checks_.sync_delayed(p);
     takes += p.slower;
   }
   later(p, takes, [this](process& x) { sync(x); });
@@ -206,6 +207,7 @@ void world::deliver(process& p, const storage::io_result& done) {
 void world::sync(process& p) {
   if (now() < p.stuck_until) {
     situations_.hit(situation::stuck_sync);
+    checks_.sync_delayed(p);
     return later(p, p.stuck_until - now(), [this](process& x) { sync(x); });
   }
   if (p.hangs)

@@ -99,9 +99,8 @@ void faults::heal() {
   world_.conditions().file_fault_permille = 0;
   for (std::size_t i = 0; i < world_.size(); ++i) {
     auto& p = world_.at(i);
-    // Not 0, which tells the checks that the disk had no fault: a delayed sync stays delayed.
-    p.slow_until = std::min(p.slow_until, world_.now());
-    p.stuck_until = std::min(p.stuck_until, world_.now());
+    p.slow_until = 0;
+    p.stuck_until = 0;
     p.disk_full = false;
     p.sync_fails = false;
     world_.set_room(i, disk_room::enough);
