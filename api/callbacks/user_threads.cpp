@@ -1,5 +1,6 @@
 #include "api/callbacks/user_threads.hpp"
 
+#include "api/callbacks/pool_growth.hpp"
 #include "api/user_callbacks.hpp"
 #include "platform/signal_blocker.hpp"
 
@@ -13,9 +14,6 @@ namespace {
 
 /// The busy threads count as blocked if no task finishes for this long.
 constexpr std::chrono::milliseconds stuck_worker_timeout{10};
-/// A blocked pool grows by at least its size divided by this. Shard calls request one thread after
-/// the other, so they would otherwise gain only one thread per `stuck_worker_timeout`.
-constexpr std::size_t growth_divisor = 16;
 /// Time that an idle thread of a transient pool waits before it exits. This avoids starting a
 /// thread for every retry against a stopped node.
 constexpr std::chrono::milliseconds thread_idle_timeout{200};
@@ -68,49 +66,59 @@ void thread_pool::wake_supervisor() {
   if (has_supervisor_)
     return;
   try {
-    supervisor_ = make_thread(&thread_pool::grow_pool_when_stuck);
+    supervisor_ = make_thread(&thread_pool::supervisor_loop);
     has_supervisor_ = true;
   } catch (const std::system_error&) {
     return; // The existing threads must handle all tasks.
   }
 }
 
-/// Waits until `ready` holds. Returns false if the thread should exit.
-template <class Ready>
-bool thread_pool::wait_for_work(std::unique_lock<std::mutex>& lock,
-                                std::condition_variable& condition, Ready ready) {
-  if (!is_persistent_)
-    return condition.wait_for(lock, thread_idle_timeout, ready);
-  condition.wait(lock, [&] { return ready() || is_shutting_down_; });
-  return ready();
-}
-
-/// The supervisor's loop. Adds a worker when all workers are blocked, and doubles the number added
-/// in each round in which no task finishes.
-void thread_pool::grow_pool_when_stuck() {
-  std::size_t more = 1;
-  std::unique_lock lock{mutex_};
-  const auto calls_pile_up = [this] {
-    is_supervisor_waiting_ = idle_worker_count_ >= queued_tasks_.size(); // Request a wakeup for the
-                                                                         // next backlog.
+/// Waits until there are more queued tasks than idle workers. Returns false if the supervisor
+/// should exit.
+bool thread_pool::wait_for_backlog(std::unique_lock<std::mutex>& lock) {
+  const auto has_backlog = [this] {
+    // Request a wakeup for the next backlog.
+    is_supervisor_waiting_ = idle_worker_count_ >= queued_tasks_.size();
     return !is_supervisor_waiting_;
   };
+  if (!is_persistent_)
+    return backlog_grew_.wait_for(lock, thread_idle_timeout, has_backlog);
   for (;;) {
-    if (!calls_pile_up())
-      more = 1;
-    if (!wait_for_work(lock, backlog_grew_, calls_pile_up))
-      break;
+    release_surplus_workers_if_due();
+    if (has_backlog())
+      return true;
+    if (is_shutting_down_)
+      return false;
+    if (worker_count_ > eager_threads_max_)
+      backlog_grew_.wait_until(lock, surplus_interval_end_);
+    else
+      backlog_grew_.wait(lock);
+  }
+}
+
+/// An idle timeout per worker wouldn't do, because a steady load wakes all workers in turn.
+void thread_pool::release_surplus_workers_if_due() {
+  const auto now = std::chrono::steady_clock::now();
+  if (now < surplus_interval_end_)
+    return;
+  surplus_interval_end_ = now + surplus_interval_;
+  needed_worker_count_ = std::max(eager_threads_max_, peak_busy_worker_count_);
+  peak_busy_worker_count_ = worker_count_ - idle_worker_count_;
+  if (worker_count_ > needed_worker_count_)
+    task_added_.notify_all();
+}
+
+void thread_pool::supervisor_loop() {
+  pool_growth growth;
+  std::unique_lock lock{mutex_};
+  while (wait_for_backlog(lock)) {
     const auto before = completed_task_count_;
     const auto until = std::chrono::steady_clock::now() + stuck_worker_timeout;
     backlog_grew_.wait_until(lock, until, [] { return false; });
-    if (completed_task_count_ != before) {
-      more = 1;
-      continue;
-    }
-    const auto workers_min = calls_pile_up() ? worker_count_ / growth_divisor : 0;
-    for (std::size_t i = 0; i < workers_min || (i < more && calls_pile_up()); ++i)
+    const auto added = growth.workers_to_add(
+      {worker_count_, idle_worker_count_, queued_tasks_.size(), completed_task_count_ != before});
+    for (std::size_t i = 0; i < added; ++i)
       start_worker(lock);
-    more = std::min(2 * more, worker_count_);
   }
   has_supervisor_ = is_supervisor_waiting_ = false;
 }
@@ -128,6 +136,7 @@ void thread_pool::start_worker(std::unique_lock<std::mutex>& lock) {
       threads_.push_back(std::move(made));
     ++worker_count_;
     ++idle_worker_count_;
+    needed_worker_count_ = std::max(needed_worker_count_, worker_count_);
   } catch (const std::system_error&) {
     if (worker_count_ != 0)
       return;
@@ -143,17 +152,27 @@ void thread_pool::start_worker(std::unique_lock<std::mutex>& lock) {
   }
 }
 
-void thread_pool::worker_loop() {
-  // The scope spans the whole loop, so that it also applies while a task's captures are destroyed.
-  const callback_scope scope{callback_kind::may_block};
-  std::unique_lock lock{mutex_};
-  const auto has_call = [this, has_slept = false]() mutable {
+/// Waits until a task is queued. Returns false if the worker should exit.
+bool thread_pool::wait_for_task(std::unique_lock<std::mutex>& lock) {
+  auto has_task = [this, has_slept = false]() mutable {
     if (std::exchange(has_slept, true) || queued_tasks_.empty())
       is_wakeup_pending_ = false;
     return !queued_tasks_.empty();
   };
-  while (wait_for_work(lock, task_added_, has_call)) { // Each wait has its own copy of `has_slept`.
+  if (!is_persistent_)
+    return task_added_.wait_for(lock, thread_idle_timeout, has_task);
+  task_added_.wait(
+    lock, [&] { return has_task() || is_shutting_down_ || worker_count_ > needed_worker_count_; });
+  return has_task();
+}
+
+void thread_pool::worker_loop() {
+  // The scope spans the whole loop, so that it also applies while a task's captures are destroyed.
+  const callback_scope scope{callback_kind::may_block};
+  std::unique_lock lock{mutex_};
+  while (wait_for_task(lock)) {
     --idle_worker_count_;
+    peak_busy_worker_count_ = std::max(peak_busy_worker_count_, worker_count_ - idle_worker_count_);
     {
       const auto call = std::move(queued_tasks_.front());
       queued_tasks_.pop_front();
@@ -175,7 +194,18 @@ void thread_pool::exit_worker(std::unique_lock<std::mutex>& lock) {
   std::unique_ptr<actors::process_exit> handler;
   if (worker_count_ == 0)
     handler.swap(exit_handler_);
+  std::thread released_before;
+  // The list lacks this thread in a transient pool, and once `shut_down` has taken the list.
+  const auto own = std::find_if(threads_.begin(), threads_.end(), [](const std::thread& x) {
+    return x.get_id() == std::this_thread::get_id();
+  });
+  if (own != threads_.end()) {
+    released_before = std::exchange(released_thread_, std::move(*own));
+    threads_.erase(own);
+  }
   lock.unlock(); // Destroying the handler waits for `exit`, which may wait for this pool.
+  if (released_before.joinable())
+    released_before.join();
 }
 
 void thread_pool::wait_until_idle(std::chrono::milliseconds timeout) {
@@ -199,6 +229,8 @@ void thread_pool::shut_down() {
   {
     const std::lock_guard guard{mutex_};
     workers.swap(threads_);
+    if (released_thread_.joinable())
+      workers.push_back(std::move(released_thread_));
   }
   task_added_.notify_all();
   for (auto& each : workers)

@@ -23,16 +23,19 @@ namespace quorate::api {
 class thread_pool : public std::enable_shared_from_this<thread_pool> {
 public:
   enum class thread_lifetime {
-    persistent, ///< Threads run until `shut_down`, which must be called.
+    persistent, ///< The eager threads run until `shut_down`, which must be called.
     transient   ///< Threads exit when idle, and keep the pool alive until then.
   };
 
   /// The pool starts up to `eager_threads` threads as soon as tasks are queued, and more only when
   /// all threads are blocked. One write can trigger thousands of watch callbacks, and a thread for
-  /// each would cost more than the callbacks.
-  explicit thread_pool(thread_lifetime lifetime, std::size_t eager_threads = 4)
+  /// each would cost more than the callbacks. After each `surplus_interval`, a persistent pool
+  /// releases the additional threads that it didn't need in that interval.
+  explicit thread_pool(thread_lifetime lifetime, std::size_t eager_threads = 4,
+                       std::chrono::milliseconds surplus_interval = std::chrono::minutes{1})
     : is_persistent_(lifetime == thread_lifetime::persistent),
-      eager_threads_max_(eager_threads) {
+      eager_threads_max_(eager_threads),
+      surplus_interval_(surplus_interval) {
     // nop
   }
   thread_pool(const thread_pool&) = delete;
@@ -49,28 +52,34 @@ public:
 private:
   std::thread make_thread(void (thread_pool::*body)());
   void start_worker(std::unique_lock<std::mutex>& lock);
-  template <class Ready>
-  bool wait_for_work(std::unique_lock<std::mutex>& lock, std::condition_variable& condition,
-                     Ready ready);
   void wake_worker_and_unlock(std::unique_lock<std::mutex>& lock);
+  bool wait_for_task(std::unique_lock<std::mutex>& lock);
   void worker_loop();
   void exit_worker(std::unique_lock<std::mutex>& lock);
   void wake_supervisor();
-  void grow_pool_when_stuck();
+  bool wait_for_backlog(std::unique_lock<std::mutex>& lock);
+  void release_surplus_workers_if_due();
+  void supervisor_loop();
 
   const bool is_persistent_;
   const std::size_t eager_threads_max_;
+  const std::chrono::milliseconds surplus_interval_;
   std::mutex mutex_; ///< Guards the members below.
   std::condition_variable task_added_;
   std::condition_variable became_idle_;
   std::deque<std::function<void()>> queued_tasks_;
   /// The worker threads to join at shutdown. Empty in a transient pool, which detaches its threads.
   std::vector<std::thread> threads_;
+  /// The surplus worker that exited last. The next such worker joins this thread, or `shut_down`.
+  std::thread released_thread_;
   std::size_t worker_count_ = 0; ///< Number of threads, excluding the supervisor.
   std::size_t idle_worker_count_ = 0;
+  std::size_t needed_worker_count_ = 0;    ///< Idle persistent workers above this number exit.
+  std::size_t peak_busy_worker_count_ = 0; ///< Within the current surplus interval.
+  std::chrono::steady_clock::time_point surplus_interval_end_;
   std::uint64_t completed_task_count_ = 0;
-  /// The thread that adds workers when all workers are blocked. It starts on demand. A transient
-  /// pool detaches the thread instead of storing it here.
+  /// The thread that adds and releases workers. It starts on demand. A transient pool detaches the
+  /// thread instead of storing it here.
   std::thread supervisor_;
   bool has_supervisor_ = false;
   bool is_supervisor_waiting_ = false;
