@@ -157,6 +157,7 @@ void driver::send_raft_message(raft::envelope m) {
 }
 
 void driver::on_peer_down(const std::string& address) {
+  node_.outsider.leader_discovery().on_peer_down(address);
   if (node_.replica == nullptr) {
     if (const auto leader = node_.outsider.cluster_view().leader;
         leader && node_.address_of(leader) == address)

@@ -37,13 +37,15 @@ std::optional<std::string> leader_search::take_target_if_request_due(std::uint64
     next_request_ms_ = now_ms + jittered(backoff_ms_);
     backoff_ms_ = base::backoff{0, options_.join_backoff_ms_max}.next_delay_ms(backoff_ms_);
   }
-  if (unanswered_requests_ >= unanswered_requests_max)
+  // A hint may name a leader that has just died, and a second heartbeat would delay the search.
+  if (unanswered_requests_ >= (registered && is_target_hinted_ ? 1 : unanswered_requests_max))
     abandon_target();
   auto target = presumed_leader_.empty() ? next_target() : presumed_leader_;
   if (target.empty())
     return std::nullopt;
   ++unanswered_requests_;
   last_request_ms_ = now_ms;
+  last_target_ = target;
   return target;
 }
 
@@ -59,6 +61,7 @@ void leader_search::on_leader_hint(const std::string& leader_address, std::uint6
     // early.
     return;
   presumed_leader_ = leader_address;
+  is_target_hinted_ = true;
   unanswered_requests_ = 0;
   leaderless_replies_ = 0;
   original_next_request_ms_ = 0;
@@ -70,6 +73,7 @@ void leader_search::on_leader_hint(const std::string& leader_address, std::uint6
 void leader_search::on_reply(const std::string& from, std::uint64_t now_ms,
                              std::uint64_t heartbeat_ms) {
   presumed_leader_ = from;
+  is_target_hinted_ = false;
   unanswered_requests_ = 0;
   leaderless_replies_ = 0;
   original_next_request_ms_ = 0;
@@ -96,6 +100,11 @@ void leader_search::abandon_target() {
   unanswered_requests_ = 0;
 }
 
+void leader_search::on_peer_down(const std::string& address) {
+  if (address == presumed_leader_)
+    abandon_target();
+}
+
 void leader_search::on_leader_unknown(std::uint64_t now_ms) {
   abandon_target();
   if (++leaderless_replies_ >= options_.seeds.size() + member_addresses_.size()) {
@@ -116,17 +125,23 @@ void leader_search::on_cluster_view(const membership::view& newest) {
       member_addresses_.push_back(row.address);
 }
 
+/// Repeats the last target only if no other address is known. That target may be a dead leader,
+/// which can be both a member and a seed, and each request to it costs a heartbeat interval.
 std::string leader_search::next_target() {
   const auto& seeds = options_.seeds;
   const auto count = seeds.size() + member_addresses_.size();
+  std::string fallback;
   for (std::size_t tried = 0; tried < count; ++tried) {
     const auto at = next_target_index_++ % count;
     const auto& target = at < member_addresses_.size() ? member_addresses_[at]
                                                        : seeds[at - member_addresses_.size()];
-    if (target != options_.address)
+    if (target == options_.address)
+      continue;
+    if (target != last_target_)
       return target;
+    fallback = target;
   }
-  return {};
+  return fallback;
 }
 
 std::uint64_t leader_search::jittered(std::uint64_t ms) {

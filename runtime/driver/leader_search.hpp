@@ -54,6 +54,10 @@ public:
   /// Gives up on the current target; the next request goes to another address.
   void abandon_target();
 
+  /// Gives up on the presumed leader if its process at `address` has ended. The next request keeps
+  /// its time, so that the nodes of a large cluster don't all contact the members at once.
+  void on_peer_down(const std::string& address);
+
   /// Handles a reply that names no leader: tries the next address without backoff, until all
   /// addresses were tried.
   void on_leader_unknown(std::uint64_t now_ms);
@@ -70,10 +74,12 @@ private:
   base::random rng_;
   std::uint64_t next_request_ms_ = 0;
   std::uint64_t last_request_ms_ = 0;
+  std::string last_target_;
   std::uint64_t backoff_ms_;
   /// The current retry backoff while the node's registration is queued at the leader.
   std::uint64_t queued_registration_backoff_ms_ = 0;
-  std::string presumed_leader_;        ///< The address of the presumed leader.
+  std::string presumed_leader_;   ///< The address of the presumed leader.
+  bool is_target_hinted_ = false; ///< Whether a hint set `presumed_leader_`, rather than a reply.
   std::size_t leaderless_replies_ = 0; ///< Consecutive replies that named no leader.
   /// While a request is sent ahead of schedule, this holds the originally scheduled time, which is
   /// restored afterwards. Otherwise 0.

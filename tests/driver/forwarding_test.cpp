@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <cstdint>
 #include <string>
 #include <variant>
 
@@ -59,6 +61,42 @@ TEST(a_node, without_a_log_redirects_to_another_member_when_the_leader_is_down) 
   EXPECT_NE(next, leader_address);
   EXPECT_NE(next, "") << "that one votes, and knows who leads next";
   ASSERT_TRUE(c.comes_true([&] { return hint() == c.world.at(c.leader()).options.address; }));
+}
+
+/// Returns the longest time for which an outsider knows no leader, while six leaders crash.
+sim::micros longest_leaderless_time(std::uint64_t seed, std::uint64_t peer_down_percent) {
+  cluster c{seed};
+  c.defaults.heartbeat_ms = options{}.heartbeat_ms;
+  c.policy.warm_spares = 0;
+  c.policy.replace_after_ms = 600'000;
+  c.found(4);
+  c.world.conditions().peer_down_percent = peer_down_percent;
+  const auto& outsider = *c.world.at(c.outsider()).node;
+  c.world.run_for(sim::seconds(2)); // The outsider learns of all members.
+  sim::micros longest{};
+  for (int crashes = 0; crashes < 6; ++crashes) {
+    const auto leader = c.leader();
+    const auto leader_id = c.id(leader);
+    c.world.crash(leader, true);
+    auto last_known = c.world.now();
+    EXPECT_TRUE(c.comes_true([&] {
+      if (outsider.leader())
+        last_known = c.world.now();
+      longest = std::max(longest, c.world.now() - last_known);
+      return outsider.leader() && outsider.leader() != leader_id;
+    }));
+    c.world.start(leader);
+    c.world.run_for(sim::ms(500 + 50 * seed)); // Each seed hits another phase of the heartbeats.
+  }
+  return longest;
+}
+
+// The etcd server refuses requests that require a leader after 2 s without a leader.
+TEST(a_node, without_a_log_finds_the_next_leader_in_time) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    EXPECT_EQ(longest_leaderless_time(seed, 100), sim::ms(0)) << "process crashes, seed " << seed;
+    EXPECT_LT(longest_leaderless_time(seed, 0), sim::seconds(1)) << "host crashes, seed " << seed;
+  }
 }
 
 } // namespace

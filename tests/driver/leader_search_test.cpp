@@ -51,6 +51,33 @@ TEST_F(a_leader_search, tries_other_nodes_when_the_leader_is_unresponsive) {
   EXPECT_NE(advance_to_next_request(), "leader:1");
 }
 
+TEST_F(a_leader_search, tries_another_node_at_the_regular_time_when_the_leader_is_down) {
+  search_under_test.on_leader_hint("a:1", now_ms);
+  EXPECT_EQ(advance_to_next_request(), "a:1");
+  search_under_test.on_reply("a:1", now_ms, settings.heartbeat_ms);
+  search_under_test.on_peer_down("b:1");
+  EXPECT_EQ(advance_to_next_request(), "a:1");
+  const auto regular_ms = search_under_test.next_request_ms();
+  search_under_test.on_peer_down("a:1");
+  EXPECT_EQ(search_under_test.next_request_ms(), regular_ms);
+  EXPECT_EQ(advance_to_next_request(), "b:1") << "although a:1 is next in the list";
+}
+
+TEST_F(a_leader_search, sends_a_hinted_leader_one_heartbeat_but_two_registrations) {
+  search_under_test.on_leader_hint("leader:1", now_ms);
+  EXPECT_EQ(advance_to_next_request(), "leader:1");
+  EXPECT_NE(advance_to_next_request(), "leader:1");
+  search_under_test.on_leader_hint("leader:1", now_ms);
+  EXPECT_EQ(advance_to_next_request(false), "leader:1");
+  EXPECT_EQ(advance_to_next_request(false), "leader:1");
+}
+
+TEST_F(a_leader_search, repeats_the_only_known_address) {
+  settings.seeds = {"a:1", "me:1"};
+  for (int i = 0; i < 3; ++i)
+    EXPECT_EQ(advance_to_next_request(), "a:1");
+}
+
 TEST_F(a_leader_search, backs_off_between_registrations) {
   advance_to_next_request(false);
   const auto first_ms = search_under_test.next_request_ms() - now_ms;
