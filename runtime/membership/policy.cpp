@@ -120,11 +120,9 @@ bool may_promote_single_learner(const nodes_config& config) {
 
 /// Promotes one learner if that makes the count odd, and otherwise a pair. A single learner waits
 /// up to `pairing_wait_ms` for a second.
-std::optional<proposal> propose_promotion(const nodes_config& config, const observations& observed,
-                                          std::vector<node_id> ready) {
-  ready.erase(std::remove_if(ready.begin(), ready.end(),
-                             [&](node_id id) { return !may_fill_voter_vacancy(config, id); }),
-              ready.end());
+std::optional<proposal> propose_promotion(const nodes_config& config,
+                                          const observations& observed) {
+  const auto ready = vacancy_candidates(config, observed);
   const auto members = config.members().size();
   const auto target = config.policy().target_members;
   if (ready.empty() || (members >= target && !mutated(mutant::target_exceeded)))
@@ -322,6 +320,14 @@ std::vector<node_id> promotion_candidates(const nodes_config& config,
   return sort_for_promotion(config, std::move(ready));
 }
 
+std::vector<node_id> vacancy_candidates(const nodes_config& config, const observations& observed) {
+  auto ready = promotion_candidates(config, observed);
+  ready.erase(std::remove_if(ready.begin(), ready.end(),
+                             [&](node_id id) { return !may_fill_voter_vacancy(config, id); }),
+              ready.end());
+  return ready;
+}
+
 bool is_within_eviction_budget(const nodes_config& config, const observations& observed,
                                node_id member, node_id learner) {
   if (remaining_eviction_budget(config, observed) > 0)
@@ -381,7 +387,7 @@ std::optional<proposal> next_transition(const nodes_config& config, const observ
   const auto ready = promotion_candidates(config, observed);
   if (auto proposed = propose_member_replacement(config, observed, ready))
     return proposed;
-  if (auto proposed = propose_promotion(config, observed, ready))
+  if (auto proposed = propose_promotion(config, observed))
     return proposed;
   if (auto proposed = propose_dropping_learner(config, observed))
     return proposed;

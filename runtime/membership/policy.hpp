@@ -21,8 +21,11 @@ std::optional<proposal> next_transition(const nodes_config& config, const observ
 /// equals, the one that has waited longest is first.
 std::vector<node_id> promotion_candidates(const nodes_config& config, const observations& observed);
 
-/// Returns whether the only caught-up learner should wait for a second one, because promoting it
-/// alone would make the member count even.
+/// Returns the `promotion_candidates` whose node kind may become an additional voter.
+std::vector<node_id> vacancy_candidates(const nodes_config& config, const observations& observed);
+
+/// Returns whether the only node of `ready`, the `vacancy_candidates`, should wait for a second
+/// learner, because promoting that node alone would make the member count even.
 bool waits_for_second_learner(const nodes_config& config, const observations& observed,
                               const std::vector<node_id>& ready);
 

@@ -315,7 +315,7 @@ void report_admission_conditions(transition_report& report, const nodes_config& 
 /// adds no fault tolerance, so the policy briefly waits to promote two together.
 void report_wait_for_second_learner(transition_report& report, const nodes_config& config,
                                     const observations& seen, const proposal& proposed) {
-  const auto ready = promotion_candidates(config, seen);
+  const auto ready = vacancy_candidates(config, seen);
   if (proposed.target_nodes.size() != 1 || !contains(ready, proposed.target_nodes.front())
       || !waits_for_second_learner(config, seen, ready))
     return;
