@@ -19,6 +19,7 @@ add_library(
   kernel/scheduler.cpp
   kernel/signals.cpp
   kernel/stream.cpp
+  kernel/thread_stacks.cpp
   libc/clocks.cpp
   libc/initializers.cpp
   libc/interpose.cpp

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "quorate/testing/simulation.hpp"
+#include "simulation/kernel/thread_stacks.hpp"
 #include "simulation/kernel/time.hpp"
 
 #include <pthread.h>
@@ -64,6 +65,7 @@ struct thread {
   host* owner = nullptr;
   std::function<void*()> body;
   pthread_t handle{};
+  thread_stack stack;
   pid_t real_id = 0;
   sem_t may_run{};
   const void* channel = nullptr; ///< The address that the thread waits on.

@@ -242,23 +242,32 @@ thread& scheduler::spawn(host& owner, std::function<void*()> body,
     join(*unused);
   auto& added = add_thread(owner);
   added.body = std::move(body);
-  pthread_attr_t joinable;
-  ::pthread_attr_init(&joinable);
   if (attributes != nullptr) {
     int detach_state = 0;
-    std::size_t stack_bytes = 0;
     ::pthread_attr_getdetachstate(attributes, &detach_state);
-    ::pthread_attr_getstacksize(attributes, &stack_bytes);
-    ::pthread_attr_setstacksize(&joinable, stack_bytes);
     added.is_detached = detach_state == PTHREAD_CREATE_DETACHED;
   }
-  if (const int problem = QUORATE_REAL(pthread_create)(&added.handle, &joinable, thread_main,
-                                                       &added))
+  if (const int problem = start_real_thread(added, attributes))
     record_.fail(failure_kind::usage, "The system refused thread " + std::to_string(threads_.size())
                                         + " of the simulation: " + std::strerror(problem) + '.');
-  ::pthread_attr_destroy(&joinable);
   make_ready(added);
   return added;
+}
+
+/// Starts a joinable thread with the requested stack size. Returns zero or an error number.
+int scheduler::start_real_thread(thread& added, const pthread_attr_t* requested) {
+  pthread_attr_t joinable;
+  ::pthread_attr_init(&joinable);
+  std::size_t stack_bytes = 0;
+  ::pthread_attr_getstacksize(requested != nullptr ? requested : &joinable, &stack_bytes);
+  added.stack = stacks_.map(stack_bytes);
+  int problem = added.stack.base == nullptr
+                  ? errno
+                  : ::pthread_attr_setstack(&joinable, added.stack.base, added.stack.size);
+  if (problem == 0)
+    problem = QUORATE_REAL(pthread_create)(&added.handle, &joinable, thread_main, &added);
+  ::pthread_attr_destroy(&joinable);
+  return problem;
 }
 
 void* scheduler::thread_main(void* argument) {
@@ -295,6 +304,7 @@ void* scheduler::join(thread& target) {
   void* returned = nullptr;
   QUORATE_REAL(sem_post)(&target.may_run);
   QUORATE_REAL(pthread_join)(target.handle, &returned);
+  thread_stacks::unmap(target.stack);
   threads_.remove_if([id = target.id](const thread& x) { return x.id == id; });
   return returned;
 }

@@ -118,6 +118,7 @@ private:
   static void* thread_main(void* argument);
   static void on_thread_exit(void* argument);
   thread& add_thread(host& owner);
+  int start_real_thread(thread& added, const pthread_attr_t* requested);
   bool waits_for_itself(const thread& waiter) const;
   void stop_waiting(thread& waiter);
   void make_ready(thread& waiter);
@@ -131,6 +132,7 @@ private:
   signal_actions initial_actions_{};
   std::deque<process_state> processes_;
   process_locals locals_;
+  thread_stacks stacks_;
   std::list<thread> threads_;
   thread* running_ = nullptr;
   std::vector<thread*> ready_;

@@ -3,7 +3,9 @@
 #include "tests/simulation/sockets.hpp"
 #include "tests/simulation/user_bugs.hpp"
 
+#include <alloca.h>
 #include <poll.h>
+#include <pthread.h>
 #include <sys/mman.h>
 #include <sys/sendfile.h>
 #include <sys/syscall.h>
@@ -197,6 +199,45 @@ TEST(runner, the_order_of_addresses_is_independent_of_the_parents_heap) {
     const auto blocks = fragment_heap(seed);
     EXPECT_EQ(simulate({1}, scenario).fingerprints, expected.fingerprints) << seed;
   }
+}
+
+TEST(runner, thread_ids_are_independent_of_the_parents_mappings) {
+  const auto scenario = [](simulation& world) {
+    for (int i = 0; i < 3; ++i)
+      std::thread{[&world] { world.note(std::to_string(::pthread_self())); }}.join();
+  };
+  const auto expected = simulate({1}, scenario);
+  ASSERT_FALSE(expected.failure) << to_string(expected);
+  constexpr std::size_t size = 64 << 20;
+  auto* mapping = ::mmap(nullptr, size, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  ASSERT_NE(mapping, MAP_FAILED);
+  EXPECT_EQ(simulate({1}, scenario).fingerprints, expected.fingerprints);
+  ::munmap(mapping, size);
+}
+
+/// Writes to each page of 24 MiB of stack, from the top down, in a thread with `stack_bytes`.
+scenario_function use_large_frame(std::size_t stack_bytes) {
+  return in_process([stack_bytes] {
+    const auto touch_pages = [](void*) -> void* {
+      constexpr std::size_t frame_bytes = 24 << 20;
+      auto* frame = static_cast<volatile char*>(alloca(frame_bytes));
+      for (auto end = frame_bytes; end != 0; end -= 4'096)
+        frame[end - 1] = 0;
+      return nullptr;
+    };
+    pthread_attr_t attributes;
+    ::pthread_attr_init(&attributes);
+    ::pthread_attr_setstacksize(&attributes, stack_bytes);
+    pthread_t handle{};
+    ASSERT_EQ(::pthread_create(&handle, &attributes, touch_pages, nullptr), 0);
+    ::pthread_join(handle, nullptr);
+    ::pthread_attr_destroy(&attributes);
+  });
+}
+
+TEST(runner, a_thread_has_its_requested_stack_and_crashes_beyond_it) {
+  expect_pass(use_large_frame(25 << 20));
+  expect_failure(failure_kind::crash, "Segmentation fault", use_large_frame(23 << 20));
 }
 
 TEST(runner, runs_as_many_seeds_at_a_time_as_it_has_jobs) {
