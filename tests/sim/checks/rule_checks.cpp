@@ -127,6 +127,8 @@ void rule_checks::received_envelope(const process& p, memory& m, const std::stri
   met.before = core.current_status();
   met.voted_for = core.hard_state().voted_for;
   met.commit_max = proven_by(x.content);
+  if (const auto* chunk = std::get_if<raft::install_snapshot>(&x.content))
+    m.offered_snapshots.emplace(chunk->last.index, chunk->last.entry_term);
   const auto boot = m.boots.find({x.from.id, x.from.storage});
   met.old_life = (x.request_boot.counter != 0 && !(x.request_boot == p.node->boot()))
                  || (boot != m.boots.end() && x.from_boot.counter < boot->second);
@@ -241,7 +243,11 @@ void rule_checks::check_commit(const process& p, const memory& m, const raft::co
     return;
   }
   const bool installed = core.counts().snapshots_installed != m.installed;
-  require(leads || m.last.role == raft::role_kind::leader || installed
+  // A chunk that waited for the disk is handled later, when the log may have the snapshot's end.
+  const auto commit_term = core.entries().term_at(now.commit);
+  const bool ends_snapshot = commit_term
+                             && m.offered_snapshots.count({now.commit, *commit_term}) != 0;
+  require(leads || m.last.role == raft::role_kind::leader || installed || ends_snapshot
             || (m.in_message && now.commit <= std::max(m.last.commit, m.met.commit_max)),
           "a follower commits what its leader's message proves", p.options.name, "commit",
           now.commit.value, "proven", m.met.commit_max.value);

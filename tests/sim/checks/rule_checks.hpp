@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -65,6 +66,7 @@ private:
     bool in_message = false; ///< What it does now is about that message.
     /// Since its last leader, the node has received a pre-vote request with an older log.
     bool has_outranked_candidate = false;
+    std::set<std::pair<log_index, term>> offered_snapshots; ///< Their last indexes and terms.
     encounter met;
     std::map<sender, std::uint64_t> boots;
     std::map<sender, std::uint64_t> boots_seen; ///< Also of what it may not have heard.
