@@ -38,6 +38,8 @@ std::string write_page(quorate::durable_entity<page>& self, const write& x) {
   self.passivate(); // Each request loads the state.
   if (x.text == "erase")
     self.erase();
+  else if (x.text == "expire")
+    self.erase_after(0ms);
   else if (x.text == "send")
     self.send("evicted", write{"!"});
   else if (x.text == "draft")
@@ -200,6 +202,21 @@ TEST_F(entities_with_database, give_up_refused_json_before_the_store_is_full) {
     ASSERT_TRUE(wait_until([&] { return send(host, std::to_string(key), text) == text; })) << key;
   EXPECT_GT(
     reconcile_durable_set(cluster.client(), "pages", *options.database)->states_without_json, 0U);
+}
+
+TEST_F(entities_with_database, expire_in_a_full_store_after_their_eviction) {
+  auto store = cluster.client();
+  send(join().value(), "k", "a");
+  ASSERT_TRUE(pause_durable_set(store, "pages"));
+  const auto host = join().value(); // A running host would notice the pause only later.
+  send(host, "k", "expire");
+  ASSERT_TRUE(evicts_all());
+  for (int key = 0; store.put(std::to_string(key), std::string(1'000'000, 'x'));)
+    ++key;
+  ASSERT_EQ(send(host, "other", "a"), "memory_full");
+  ASSERT_EQ(database.states("pages").size(), 1U);
+  ASSERT_TRUE(resume_durable_set(store, "pages"));
+  EXPECT_TRUE(wait_until([&] { return database.states("pages").empty(); }));
 }
 
 TEST_F(entities_with_database, start_no_new_set_before_the_database_is_checked) {

@@ -84,6 +84,10 @@ void add_durable_faults(base::random rng, bool has_memory_limit, durable_workloa
   add_waiting_and_rows(rng.fork(1), has_memory_limit, workload);
   if (!rng.chance(50))
     return;
+  // A real expiry writes a tombstone, which a full store accepts. This workload's expiry writes the
+  // entity's journal, so a full store would refuse the expiry of an evicted entity forever.
+  if (has_memory_limit)
+    workload.expiry_percent = 0;
   auto& database = workload.engine.database.emplace();
   database.cluster = {1, 1};
   database.evict_after_ms = rng.below(rng.chance(60) ? 50 : 3'000);
