@@ -161,8 +161,10 @@ void caller::on_reply(std::uint64_t attempt, reply_content reply, std::uint64_t 
   clear_attempt(id, pending);
   update_routes(pending, reply, now_ms);
   const auto* err = find_reply_error(reply);
-  if (err == nullptr && !pending.allows_follower)
+  if (err == nullptr && !pending.allows_follower) {
     leader_address_ = pending.target;
+    leader_before_probe_.clear();
+  }
   // For a leadership transfer, `not_leader` doesn't prove that the request had no effect: the
   // transfer may have succeeded.
   const bool handed_over = std::holds_alternative<ops::transfer_request>(pending.request);
@@ -257,10 +259,14 @@ bool caller::is_retryable(errc code, const pending_call& pending) const {
 }
 
 void caller::apply_leader_hint(const error& reason, const std::string& address) {
-  if (!reason.leader_address.empty() && reason.leader_address != address)
+  if (!reason.leader_address.empty() && reason.leader_address != address) {
     leader_address_ = reason.leader_address;
-  else if (!base::has_trait(reason.code, base::from_leader) && leader_address_ == address)
-    leader_address_.clear();
+    leader_before_probe_.clear();
+  } else if (!base::has_trait(reason.code, base::from_leader) && leader_address_ == address) {
+    const bool is_down = reason.code == errc::node_halted || reason.code == errc::unreachable;
+    leader_address_ = is_down ? leader_before_probe_ : std::string{};
+    leader_before_probe_.clear();
+  }
 }
 
 caller::pending_call& caller::find_pending_call(call_id id) {

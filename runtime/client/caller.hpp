@@ -215,6 +215,9 @@ private:
   caller_options options_;
   base::random rng_;
   std::string leader_address_;
+  /// The leader that a probe's result has replaced. A node without a log can name a former leader
+  /// for seconds, so the caller returns to this address if the named node is down.
+  std::string leader_before_probe_;
   forwarding_routes routes_;
   std::uint64_t direct_probe_attempt_ = 0; ///< The attempt that tests a direct connection, or 0.
   std::string direct_probe_address_;       ///< The node being probed directly.

@@ -4,6 +4,7 @@
 #include "runtime/kv/internal_keys.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace quorate::client_side {
 
@@ -85,7 +86,8 @@ void caller::redirect_to_leader(const std::string& leader, std::uint64_t now_ms)
       deposed.insert(asked);
   if (deposed.empty())
     return;
-  leader_address_ = leader;
+  if (leader != leader_address_)
+    leader_before_probe_ = std::exchange(leader_address_, leader);
   for (auto& [id, pending] : calls_)
     if (pending.attempt_id != 0 && deposed.count(pending.target) != 0)
       schedule_retry(id, pending, now_ms);

@@ -3,6 +3,7 @@
 #include "runtime/client/caller.hpp"
 #include "runtime/kv/commands.hpp"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -164,6 +165,41 @@ TEST_F(reliable_transport_caller_test, redirects_all_requests_of_a_deposed_leade
   EXPECT_EQ(sent.size(), 3u);
   for (const auto& x : sent)
     EXPECT_EQ(x.address, "c");
+}
+
+class caller_after_a_stale_hint : public reliable_transport_caller_test {
+protected:
+  /// Among many nodes, a search would reach the slow leader "a" last.
+  void SetUp() override {
+    caller_under_test_.set_node_addresses({"a", "b", "c", "d", "e", "f", "old"});
+    ASSERT_EQ(open_session_and_write().address, "a");
+    reply(run_until_next_request(), kv::reply{error_with_leader_hint("old")});
+    redirected_ = run_until_next_request();
+    ASSERT_EQ(redirected_.address, "old");
+  }
+
+  outgoing_request redirected_;
+};
+
+TEST_F(caller_after_a_stale_hint, returns_to_its_leader_if_the_hinted_node_has_halted) {
+  reply(redirected_, kv::reply{make_error(errc::node_halted)});
+  EXPECT_EQ(run_until_next_request().address, "a");
+}
+
+TEST_F(caller_after_a_stale_hint, returns_to_its_leader_once_if_the_hinted_node_is_unreachable) {
+  reply(redirected_, make_error(errc::unreachable));
+  auto sent = run_until_next_request();
+  for (; sent.forward_to == "old"; sent = run_until_next_request())
+    reply(sent, make_error(errc::unreachable));
+  ASSERT_EQ(sent.address, "a");
+  reply(sent, kv::reply{make_error(errc::node_halted)});
+  EXPECT_THAT(run_until_next_request().address, testing::AnyOf("b", "c", "d", "e", "f"));
+}
+
+/// The hinted node may have just been elected, while "a" is frozen.
+TEST_F(caller_after_a_stale_hint, searches_if_the_hinted_node_knows_no_leader) {
+  reply(redirected_, kv::reply{error_with_leader_hint("")});
+  EXPECT_NE(run_until_next_request().address, "a");
 }
 
 TEST_F(reliable_transport_caller_test, probes_another_node_if_a_probe_times_out) {
