@@ -144,6 +144,11 @@ void shard_checks::apply_event(const sharding::shard_key& key, const store_model
       assignees_by_shard_.at(key.shard_number).erase(key.process);
     else
       assignees_by_shard_.at(key.shard_number).insert(key.process);
+  } else if (key.kind == sharding::shard_key_kind::member) {
+    if (event.erased)
+      members_.erase(key.process);
+    else
+      members_.insert(key.process);
   } else if (key.kind == sharding::shard_key_kind::host && !event.erased) {
     host_leases_.insert(log_.store().find(event.key, event.rev)->lease);
   } else if (key.kind == sharding::shard_key_kind::ownership) {

@@ -56,6 +56,10 @@ public:
   std::uint64_t assignment_change_count() const noexcept {
     return assignment_change_count_;
   }
+  /// Includes the dead processes whose leases haven't expired yet.
+  std::size_t member_count() const noexcept {
+    return members_.size();
+  }
   std::size_t owned_shard_count() const noexcept {
     return owner_token_by_shard_.size();
   }
@@ -96,6 +100,7 @@ private:
   std::vector<std::set<std::string>> assignees_by_shard_; ///< The processes assigned to each shard.
   std::map<lease_id, micros> lease_expired_at_;           ///< When each process lease expired.
   std::set<lease_id> host_leases_; ///< The leases that peers may revoke at any time.
+  std::set<std::string> members_;
   std::uint64_t acquisition_count_ = 0;
   std::uint64_t assignment_change_count_ = 0;
 };

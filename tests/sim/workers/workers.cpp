@@ -400,6 +400,14 @@ void workers::require_convergence() {
   for (auto& x : worker_slots_)
     if (!x.stays_down)
       start_worker(x);
+  // The coordinator may assign shards to a dead process until its lease has expired.
+  const auto are_members_alive = [this] {
+    const auto alive = std::count_if(incarnations_.begin(), incarnations_.end(),
+                                     [](const auto& x) { return x->is_alive(); });
+    return shard_checks_.member_count() <= static_cast<std::size_t>(alive);
+  };
+  require_in_time(run_until(are_members_alive, ownership_timeout), "dead processes leave the set",
+                  "members", shard_checks_.member_count());
   require_in_time(run_until([this] { return all_shards_active(); }, ownership_timeout),
                   "each shard finds a holder", "held", shard_checks_.owned_shard_count(), "of",
                   options_.shards.shard_count);
