@@ -323,12 +323,17 @@ void world::forget_callers() {
     caller.then = nullptr;
 }
 
-void world::require_answered(micros timeout, micros past_read_timeout) const {
+void world::require_answered(micros timeout) const {
   for (const auto& [token, caller] : callers_)
-    require_in_time(now() - caller.since.simulated_time
-                      <= (caller.reads_past_revision ? past_read_timeout : timeout),
-                    "each caller is answered", "token", token.value, "of", caller.node, "asked at",
+    require_in_time(now() - caller.since.simulated_time <= timeout, "each caller is answered",
+                    "token", token.value, "of", caller.node, "asked at",
                     caller.since.simulated_time);
+}
+
+bool world::has_past_read_older_than(micros age) const {
+  return std::any_of(callers_.begin(), callers_.end(), [&](const auto& x) {
+    return x.second.reads_past_revision && now() - x.second.since.simulated_time > age;
+  });
 }
 
 // -- time -----------------------------------------------------------------------------------------------------------

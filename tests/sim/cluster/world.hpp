@@ -120,7 +120,9 @@ public:
   /// Whoever still waits doesn't care any more.
   void forget_callers();
   /// Fails if a caller of a running node has waited for longer than that.
-  void require_answered(micros timeout, micros past_read_timeout) const;
+  void require_answered(micros timeout) const;
+  /// Returns whether a read of a past revision has waited for longer than `age`.
+  bool has_past_read_older_than(micros age) const;
 
   // -- who watches keys -----------------------------------------------------------------------------------------------
 

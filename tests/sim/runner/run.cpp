@@ -114,10 +114,8 @@ public:
     if (swarm_.ends_with_a_hung_disk)
       require_progress_without_its_disk();
     // A read of a past revision may need hundreds of tiny chunks, each with a disk's latency.
-    const bool has_long_reads = swarm_.bulk_keys
-                                && swarm_.options.archive.chunk_bytes
-                                     < kv::archive_settings{}.chunk_bytes;
-    world_.require_answered(seconds(5), seconds(has_long_reads ? 30 : 5));
+    world_.run_until([this] { return !world_.has_past_read_older_than(seconds(5)); }, seconds(25));
+    world_.require_answered(seconds(5));
     if (swarm_.ends_with_copies)
       require_notices_copies(world_, world_.stream(copying));
   }
