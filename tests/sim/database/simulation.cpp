@@ -252,13 +252,17 @@ void database_run::require_free_idle_entities() {
     require_in_time(attempt < 30, "every idle state is evicted");
   require_reply(stores_.random_entity());
   stores_.run_for(seconds(2)); // The last replies arrive.
-  std::uint64_t scheduled = 0;
-  for (const auto* host : running_)
-    scheduled += host != nullptr ? host->scheduled_count() : 0;
-  require(
-    scheduled
-      <= stores_.range(kv::prefix_range(stores_.keys.prefix(durable::folder::reminders))).size(),
-    "an evicted reminder costs its host no memory", scheduled);
+  const auto count_scheduled = [this] {
+    std::uint64_t out = 0;
+    for (const auto* host : running_)
+      out += host != nullptr ? host->scheduled_count() : 0;
+    return out;
+  };
+  const auto stored = kv::prefix_range(stores_.keys.prefix(durable::folder::reminders));
+  // A wake-up whose load has timed out stays in the agenda until its retry.
+  for (int attempt = 0; count_scheduled() > stores_.range(stored).size();
+       ++attempt, stores_.run_for(ms(options_.store_retry_ms)))
+    require(attempt < 5, "an evicted reminder costs its host no memory", count_scheduled());
 }
 
 void database_run::require_purge() {
