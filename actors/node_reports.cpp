@@ -68,8 +68,8 @@ error node_actor::waits_for() const {
   return waits_.explain(*driver_, setup_.options, links);
 }
 
-node_troubles node_actor::troubles() const {
-  node_troubles out;
+node_diagnostics node_actor::troubles() const {
+  node_diagnostics out;
   out.waits_for = waits_for();
   if (setup_.network != nullptr)
     out.other_cluster = setup_.network->foreign_clusters->latest_error();

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "quorate/events.hpp"
-#include "quorate/node_troubles.hpp"
+#include "quorate/node_diagnostics.hpp"
 #include "actors/signals.hpp"
 #include "runtime/membership/answers/refusal_rate_limiter.hpp"
 
@@ -50,7 +50,7 @@ struct nodes_table_reply {
   nodes_view table;
 };
 
-/// Requests the node's diagnostics. The reply is `node_troubles`.
+/// Requests the node's diagnostics. The reply is `node_diagnostics`.
 struct diagnostics_request {};
 
 // -- between a node and its leader tasks ----------------------------------------------------------
@@ -94,5 +94,5 @@ QUORATE_MESSAGE(subscription_signals, quorate::actors::leadership_changed)
 QUORATE_MESSAGE(subscription_signals, quorate::actors::callback_returned)
 QUORATE_MESSAGE(subscription_signals, quorate::actors::refusals_reported)
 QUORATE_MESSAGE(subscription_signals, quorate::actors::subscribe_refusals)
-QUORATE_MESSAGE(subscription_signals, quorate::node_troubles)
+QUORATE_MESSAGE(subscription_signals, quorate::node_diagnostics)
 QUORATE_MESSAGES_END(subscription_signals)

@@ -283,7 +283,7 @@ application_facts read_application_facts(const client& store, std::chrono::milli
   call_limits limits;
   limits.until = steady_clock::now()
                  + std::clamp<std::chrono::milliseconds>(timeout, {}, std::chrono::hours{1});
-  const auto bounded = store.within(limits);
+  const auto bounded = store.with_limits(limits);
   const auto read_shards_and_queues = [&] {
     return application_facts{
       read_fact_list(bounded, read_shard_set_facts), read_fact_list(bounded, read_queue_facts), {}};

@@ -71,7 +71,7 @@ client client::on_behalf_of(principal who) const {
   return client{std::make_shared<state>(state_, std::move(who), state_->handle().limits())};
 }
 
-client client::within(call_limits limits) const {
+client client::with_limits(call_limits limits) const {
   return client{std::make_shared<state>(state_, state_->handle().identity(), std::move(limits))};
 }
 

@@ -22,9 +22,9 @@ result<kv::change_result> extract_change_result(client_side::client_reply reply)
   auto done = api::extract_reply<kv::change_result>(std::move(reply));
   if (!done || done->outcome == errc::none)
     return done;
-  auto failure = done->outcome == errc::answer_too_long ? kv::txn_reply_too_large_error()
-                                                        : make_error(done->outcome);
-  if (done->outcome == errc::answer_forgotten && !done->results.blocks.empty()
+  auto failure = done->outcome == errc::response_too_large ? kv::txn_reply_too_large_error()
+                                                           : make_error(done->outcome);
+  if (done->outcome == errc::response_lost && !done->results.blocks.empty()
       && !done->results.blocks.front().succeeded)
     failure.message = "The comparisons failed, so the transaction's else branch took effect. Its "
                       "response was too large to be retained: read at its revision.";
@@ -134,10 +134,10 @@ private:
     }
     memory_bytes_ = (first ? 0 : memory_bytes_) + page_bytes;
     if (memory_bytes_max_ != 0 && memory_bytes_ > memory_bytes_max_)
-      return finish(
-        make_error(errc::answer_too_long, "The range needs more than the available "
-                                            + std::to_string(memory_bytes_max_)
-                                            + " bytes of memory. Read it in pages, with a limit."));
+      return finish(make_error(errc::response_too_large,
+                               "The range needs more than the available "
+                                 + std::to_string(memory_bytes_max_)
+                                 + " bytes of memory. Read it in pages, with a limit."));
     if (first)
       first_query_ = query_;
     const auto discard_pages = [this] {

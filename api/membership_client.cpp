@@ -263,13 +263,13 @@ result<leadership_change> membership_client::transfer_leadership(node_id to) {
   return move_leadership(*state_, to, false);
 }
 
-op_id membership_client::draw_op() {
+op_id membership_client::new_op_id() {
   return state_->generate_op_id();
 }
 
 result<nodes_view> membership_client::nodes() {
   auto whole = query_nodes_and_wait(state_->handle());
-  if (whole || whole.error().code != errc::answer_too_long)
+  if (whole || whole.error().code != errc::response_too_large)
     return whole;
   return read_nodes_in_pages(state_->handle());
 }

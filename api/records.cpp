@@ -37,7 +37,7 @@ comparison is_unchanged(std::string key, revision since) {
   return {only(std::move(key)), compared_field::modified, relation::equal, since.value, {}};
 }
 
-comparison is_there_since(std::string key, revision created) {
+comparison was_created_at(std::string key, revision created) {
   return {only(std::move(key)), compared_field::created, relation::equal, created.value, {}};
 }
 

@@ -192,7 +192,7 @@ quorate::membership_client remote_cluster::membership() {
     state_->open_client(), state_->next_seed())};
 }
 
-void remote_cluster::end_calls_by(std::chrono::steady_clock::time_point end) {
+void remote_cluster::set_deadline(std::chrono::steady_clock::time_point end) {
   state_->set_deadline(end);
 }
 

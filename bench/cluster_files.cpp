@@ -60,7 +60,7 @@ std::uint16_t find_free_port() {
 void write_certificates(const std::string& directory, const std::string& cluster_name,
                         const std::vector<std::string>& nodes) {
   const certificate_validity valid{static_cast<std::int64_t>(std::time(nullptr)), 2};
-  const auto authority = certificate_or_throw(make_authority(cluster_name, valid));
+  const auto authority = certificate_or_throw(make_ca(cluster_name, valid));
   const auto issue = [&](certificate_role role, const std::string& name) {
     const auto made = certificate_or_throw(
       issue_certificate(authority, {cluster_name, role, name}, valid));

@@ -46,7 +46,7 @@ web::server_limits make_server_limits(std::size_t request_bytes_max) {
 }
 
 /// Returns the URL that is advertised to clients.
-std::string make_advertised_url(const front_options& options, std::uint16_t port) {
+std::string make_advertised_url(const server_options& options, std::uint16_t port) {
   auto address = *parse_endpoint(options.advertise.empty() ? options.listen : options.advertise);
   if (address.port == 0)
     address.port = port;
@@ -64,12 +64,12 @@ web::response not_found_page() {
 }
 
 error invalid_option_error(const std::string& option, const std::string& message) {
-  return make_error(errc::invalid_argument, "front_options." + option + ": " + message);
+  return make_error(errc::invalid_argument, "server_options." + option + ": " + message);
 }
 
 } // namespace
 
-result<void> front_options::validate() const {
+result<void> server_options::validate() const {
   const auto at = parse_endpoint(listen);
   if (!at)
     return invalid_option_error("listen", at.error().message);
@@ -106,11 +106,13 @@ result<void> front_options::validate() const {
   return {};
 }
 
-/// Implements `front`. The server starts listening before the RPC service exists, because the
+/// Implements `server`. The server starts listening before the RPC service exists, because the
 /// service needs the bound port for its advertised URL. Early requests wait for `service_ready_`.
-class front::state {
+class server::state {
 public:
-  state(node& local_node, front_options options) : node_(local_node), options_(std::move(options)) {
+  state(node& local_node, server_options options)
+    : node_(local_node),
+      options_(std::move(options)) {
     // nop
   }
   state(const state&) = delete;
@@ -244,7 +246,7 @@ private:
   }
 
   node& node_;
-  const front_options options_;
+  const server_options options_;
   std::string url_;
   std::promise<void> service_ready_promise_;
   const std::shared_future<void> service_ready_{service_ready_promise_.get_future()};
@@ -266,17 +268,17 @@ private:
   std::vector<web::server> metrics_servers_;
 };
 
-result<front> front::start(node& local_node, front_options options) {
+result<server> server::start(node& local_node, server_options options) {
   if (auto valid = options.validate(); !valid)
     return valid.error();
   const platform::signal_blocker held;
   auto made = std::make_unique<state>(local_node, std::move(options));
   if (auto opened = made->open(); !opened)
     return opened.error();
-  return front{std::move(made)};
+  return server{std::move(made)};
 }
 
-result<void> front::check(const front_options& options) {
+result<void> server::check(const server_options& options) {
   if (auto valid = options.validate(); !valid)
     return valid;
   if (auto signer = signed_tokens::open(options.tokens); !signer)
@@ -289,23 +291,23 @@ result<void> front::check(const front_options& options) {
   return opened ? result<void>{} : opened.error();
 }
 
-front::front(std::unique_ptr<state> from) : state_(std::move(from)) {
+server::server(std::unique_ptr<state> from) : state_(std::move(from)) {
   // nop
 }
 
-front::front(front&&) noexcept = default;
-front& front::operator=(front&&) noexcept = default;
-front::~front() = default;
+server::server(server&&) noexcept = default;
+server& server::operator=(server&&) noexcept = default;
+server::~server() = default;
 
-const std::string& front::address() const noexcept {
+const std::string& server::address() const noexcept {
   return state_->address();
 }
 
-const std::string& front::url() const noexcept {
+const std::string& server::url() const noexcept {
   return state_->url();
 }
 
-void front::stop() {
+void server::stop() {
   state_->stop();
 }
 

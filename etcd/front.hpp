@@ -33,7 +33,7 @@ struct token_options {
   std::string jwt_method = "RS256"; ///< `RS`, `ES` or `HS`, followed by `256`, `384` or `512`.
 };
 
-struct front_options {
+struct server_options {
   /// The listen address: `host:port`, `[ipv6]:port`, or `:port` for all interfaces. Port 0 picks a
   /// free port.
   std::string listen = "127.0.0.1:2379";
@@ -95,20 +95,20 @@ struct front_options {
 };
 
 /// Thread safety: all methods may be called from any thread, except the destructor and moves.
-class front {
+class server {
 public:
-  /// Starts serving. The node must outlive the front and must not be moved. Errors:
+  /// Starts serving. The node must outlive the server and must not be moved. Errors:
   /// `invalid_argument`; `address_unusable`; `tls_unusable`.
-  static result<front> start(node& local_node, front_options options);
+  static result<server> start(node& local_node, server_options options);
 
   /// Validates the options and the files that `start` would read, without opening a port. Errors:
   /// `invalid_argument`; `tls_unusable`.
-  static result<void> check(const front_options& options);
+  static result<void> check(const server_options& options);
 
-  front(front&&) noexcept;
-  front& operator=(front&&) noexcept;
+  server(server&&) noexcept;
+  server& operator=(server&&) noexcept;
   /// Calls `stop`.
-  ~front();
+  ~server();
 
   /// Returns the numeric listen address as `host:port`.
   const std::string& address() const noexcept;
@@ -120,12 +120,9 @@ public:
 
 private:
   class state;
-  explicit front(std::unique_ptr<state> from);
+  explicit server(std::unique_ptr<state> from);
 
   std::unique_ptr<state> state_;
 };
-
-using server = front;
-using server_options = front_options;
 
 } // namespace quorate::etcd

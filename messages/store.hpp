@@ -45,7 +45,7 @@ using change = std::variant<txn, compaction, history_limit, lease_grant, lease_r
 /// The result of a change. Stored with the session, so that a retry gets the same reply.
 struct change_result {
   /// `none`, or the reason why the change had no effect; a change is never applied partially. The
-  /// exception is `answer_forgotten`: a retried change was applied earlier, but its reply was too
+  /// exception is `response_lost`: a retried change was applied earlier, but its reply was too
   /// large to store, so only the branches taken, the counts and the revision are reported.
   errc outcome = errc::none;
   /// The store's revision after the change or, if `outcome` is `compacted`, the oldest readable

@@ -319,7 +319,7 @@ void inbound_connection_actor::on_receive_batch_end() {
   if (link()->phase() == wire::link_phase::closed)
     limits_->handshakes.mark_refused(wire::connection_id{id()}, now_ms());
   if (const auto now = link()->unauthorised_frame_count(); now > reported_unauthorized_count_)
-    network_->refusal_counts->add(errc::not_authorised,
+    network_->refusal_counts->add(errc::permission_denied,
                                   now - std::exchange(reported_unauthorized_count_, now));
   if (request_batch_.all.empty())
     return;
@@ -401,7 +401,7 @@ void inbound_connection_actor::send_watch_updates() {
   }
 }
 
-/// Sends a reply. A reply that exceeds a frame becomes `answer_too_long`, because a retry would
+/// Sends a reply. A reply that exceeds a frame becomes `response_too_large`, because a retry would
 /// fail the same way. Any other send failure closes the connection, so that the caller doesn't wait
 /// forever.
 template <class Content>
@@ -415,7 +415,7 @@ void inbound_connection_actor::send_reply(wire::call_id id, Content content) {
   else
     sent = link()->send(wire::call<Content>{id, std::move(content)});
   if (!sent && sent.error().code == errc::invalid_argument)
-    sent = link()->send(wire::call_refused{id, make_error(errc::answer_too_long)});
+    sent = link()->send(wire::call_refused{id, make_error(errc::response_too_large)});
   if (!sent)
     link()->close(sent.error());
   flush_soon();

@@ -91,7 +91,7 @@ public:
     return *actor_system_;
   }
 
-  void on_end(std::function<void()> stop) {
+  void on_shutdown(std::function<void()> stop) {
     shutdown_waiter_ = std::thread{[this, stop = std::move(stop)] {
       std::unique_lock lock{mutex_};
       while (!has_finished_) {
@@ -153,16 +153,16 @@ const node_options& application::settings() const noexcept {
   return state_.settings().node;
 }
 
-void application::wait_for_end() {
+void application::wait_for_shutdown() {
   state_.shutdown_state().wait();
 }
 
-bool application::is_to_end() {
+bool application::shutdown_requested() {
   return state_.shutdown_state().wait_for(std::chrono::milliseconds{0}).has_value();
 }
 
-void application::on_end(std::function<void()> stop) {
-  state_.on_end(std::move(stop));
+void application::on_shutdown(std::function<void()> stop) {
+  state_.on_shutdown(std::move(stop));
 }
 
 result<void> run_service_main(node& self, node_service& services, shutdown_request& shutdown,

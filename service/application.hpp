@@ -84,25 +84,12 @@ public:
 
   /// Blocks until shutdown is requested by SIGTERM or SIGINT, or because the node has halted.
   /// SIGTERM makes the process unready immediately, and requests shutdown after `--shutdown-delay`.
-  void wait_for_shutdown() {
-    wait_for_end();
-  }
+  void wait_for_shutdown();
   /// Returns whether shutdown has been requested.
-  bool shutdown_requested() {
-    return is_to_end();
-  }
+  bool shutdown_requested();
   /// Registers a function that stops the service's loop. It is called once, on a separate thread,
   /// when shutdown is requested. Register at most one function.
-  void on_shutdown(std::function<void()> stop) {
-    on_end(std::move(stop));
-  }
-
-  // Released spellings, which the API reference omits (docs/compatibility.md).
-  /// @cond
-  void wait_for_end();
-  bool is_to_end();
-  void on_end(std::function<void()> stop);
-  /// @endcond
+  void on_shutdown(std::function<void()> stop);
 
 private:
   state& state_;

@@ -61,7 +61,7 @@ json to_log_fields(const audit_record& record) {
 } // namespace
 
 std::vector<diagnostics_log::line> diagnostics_log::make_lines_for_changes(
-  const node_troubles& diagnostics, clock::time_point now) {
+  const node_diagnostics& diagnostics, clock::time_point now) {
   if (diagnostics.founders != std::exchange(bootstrap_node_count_, diagnostics.founders)
       && diagnostics.founders > 1)
     write(
@@ -83,7 +83,7 @@ void diagnostics_log::write(log_level level, json fields) {
   pending_lines_.push_back({level, std::move(fields)});
 }
 
-void diagnostics_log::log_member_reachability(const node_troubles& diagnostics,
+void diagnostics_log::log_member_reachability(const node_diagnostics& diagnostics,
                                               clock::time_point now) {
   const auto before = std::exchange(unreachable_since_, {});
   for (const auto& member : diagnostics.members) {
@@ -113,7 +113,7 @@ void diagnostics_log::log_member_reachability(const node_troubles& diagnostics,
   }
 }
 
-void diagnostics_log::log_waits_and_slow_requests(const node_troubles& diagnostics,
+void diagnostics_log::log_waits_and_slow_requests(const node_diagnostics& diagnostics,
                                                   clock::time_point now) {
   const auto wait = wait_reason_log_filter_.next_line_to_log(diagnostics.waits_for, now);
   if (wait && wait->reason.code == errc::none)
@@ -137,7 +137,7 @@ void diagnostics_log::log_waits_and_slow_requests(const node_troubles& diagnosti
                            {"calls", procedure.calls}});
 }
 
-void diagnostics_log::log_changed_warnings(const node_troubles& diagnostics) {
+void diagnostics_log::log_changed_warnings(const node_diagnostics& diagnostics) {
   if (diagnostics.other_cluster.message
         != std::exchange(last_duplicate_cluster_warning_, diagnostics.other_cluster.message)
       && diagnostics.other_cluster.code != errc::none)

@@ -1,11 +1,11 @@
-// Turns successive samples of a node's diagnostics (`node::troubles`) into log lines.
+// Turns successive samples of a node's diagnostics (`node::diagnostics`) into log lines.
 #pragma once
 
 #include "service/json.hpp"
 #include "service/log.hpp"
 #include "service/log_filters.hpp"
 
-#include <quorate/node_troubles.hpp>
+#include <quorate/node_diagnostics.hpp>
 
 #include <cstdint>
 #include <map>
@@ -32,13 +32,14 @@ public:
   }
 
   /// Returns the lines for the changes since the previous sample.
-  std::vector<line> make_lines_for_changes(const node_troubles& diagnostics, clock::time_point now);
+  std::vector<line> make_lines_for_changes(const node_diagnostics& diagnostics,
+                                           clock::time_point now);
 
 private:
   void write(log_level level, json fields);
-  void log_member_reachability(const node_troubles& diagnostics, clock::time_point now);
-  void log_waits_and_slow_requests(const node_troubles& diagnostics, clock::time_point now);
-  void log_changed_warnings(const node_troubles& diagnostics);
+  void log_member_reachability(const node_diagnostics& diagnostics, clock::time_point now);
+  void log_waits_and_slow_requests(const node_diagnostics& diagnostics, clock::time_point now);
+  void log_changed_warnings(const node_diagnostics& diagnostics);
   void log_refused_nested_calls(std::uint64_t total, clock::time_point now);
   void log_new_audit_records(const std::vector<audit_record>& records);
 

@@ -140,7 +140,7 @@ json error_or_null(const error& x) {
 
 json policy_object(const membership_policy& policy) {
   auto out = json::object();
-  for (const auto& setting : knobs_of(policy)) {
+  for (const auto& setting : settings_of(policy)) {
     out[text_of(setting.member)] = setting.kind == option_kind::flag ? json(setting.value != 0)
                                                                      : json(setting.value);
     if (setting.member == "min_members")

@@ -172,7 +172,7 @@ public:
                           {"why", failure.message}});
   }
 
-  void update(const node_troubles& troubles) {
+  void update(const node_diagnostics& troubles) {
     std::lock_guard<std::mutex> guard{mutex_};
     for (const auto& member : troubles.members)
       names_[member.id] = member.name;
@@ -394,7 +394,7 @@ void service_log::certificate(const error& failure) {
   state_->certificate(failure);
 }
 
-void service_log::looked(const node_troubles& x) {
+void service_log::looked(const node_diagnostics& x) {
   state_->update(x);
 }
 

@@ -9,7 +9,7 @@
 #include <quorate/handler_problem.hpp>
 #include <quorate/history.hpp>
 #include <quorate/membership.hpp>
-#include <quorate/node_troubles.hpp>
+#include <quorate/node_diagnostics.hpp>
 #include <quorate/result.hpp>
 #include <quorate/status.hpp>
 
@@ -137,10 +137,10 @@ public:
   /// and one when they are used again.
   void certificate(const error& failure);
 
-  /// What `node::troubles` tells: a line when the node waits for something, another one when that
-  /// has changed, and one when it goes on; and a line now and then about requests that took long,
-  /// however many there are. Also logs unreachable members and the audit trail.
-  void looked(const node_troubles& x);
+  /// What `node::diagnostics` tells: a line when the node waits for something, another one when
+  /// that has changed, and one when it goes on; and a line now and then about requests that took
+  /// long, however many there are. Also logs unreachable members and the audit trail.
+  void looked(const node_diagnostics& x);
 
   /// A signal came that doesn't end the process.
   void signalled(const std::string& what);

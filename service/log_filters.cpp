@@ -27,7 +27,7 @@ std::optional<wait_log_filter::line> wait_log_filter::next_line_to_log(const err
 }
 
 std::optional<slow_request_log_filter::line> slow_request_log_filter::next_line_to_log(
-  const node_troubles& diagnostics, clock::time_point now) {
+  const node_diagnostics& diagnostics, clock::time_point now) {
   if (diagnostics.slow_total < logged_slow_request_count_)
     logged_slow_request_count_ = 0; // The node has restarted.
   if (diagnostics.slow_total == logged_slow_request_count_ || !backoff_.may_write(now))
@@ -44,7 +44,7 @@ std::optional<slow_request_log_filter::line> slow_request_log_filter::next_line_
 }
 
 std::vector<slow_procedure> procedure_log_filter::slow_procedures_to_log(
-  const node_troubles& diagnostics, clock::time_point now) {
+  const node_diagnostics& diagnostics, clock::time_point now) {
   std::vector<slow_procedure> out;
   if (!backoff_.may_write(now))
     return out;
@@ -57,7 +57,7 @@ std::vector<slow_procedure> procedure_log_filter::slow_procedures_to_log(
 }
 
 std::vector<faulty_procedure> procedure_log_filter::faulty_procedures_to_log(
-  const node_troubles& diagnostics) {
+  const node_diagnostics& diagnostics) {
   std::vector<faulty_procedure> out;
   for (const auto& procedure : diagnostics.faulty_procedures)
     if (std::exchange(logged_fault_counts_[procedure.name], procedure.calls) != procedure.calls)

@@ -4,7 +4,7 @@
 
 #include "service/log_backoff.hpp"
 
-#include <quorate/node_troubles.hpp>
+#include <quorate/node_diagnostics.hpp>
 #include <quorate/status.hpp>
 
 #include <chrono>
@@ -58,7 +58,7 @@ public:
   };
 
   /// Returns the line to write, if there is one.
-  std::optional<line> next_line_to_log(const node_troubles& diagnostics, clock::time_point now);
+  std::optional<line> next_line_to_log(const node_diagnostics& diagnostics, clock::time_point now);
 
 private:
   log_backoff backoff_{std::chrono::seconds{10}, std::chrono::minutes{10}};
@@ -73,10 +73,10 @@ class procedure_log_filter {
 public:
   using clock = log_backoff::clock;
 
-  std::vector<slow_procedure> slow_procedures_to_log(const node_troubles& diagnostics,
+  std::vector<slow_procedure> slow_procedures_to_log(const node_diagnostics& diagnostics,
                                                      clock::time_point now);
   /// Returns the procedures that have crashed or blocked a node since the previous call.
-  std::vector<faulty_procedure> faulty_procedures_to_log(const node_troubles& diagnostics);
+  std::vector<faulty_procedure> faulty_procedures_to_log(const node_diagnostics& diagnostics);
 
 private:
   log_backoff backoff_{std::chrono::seconds{10}, std::chrono::minutes{10}};

@@ -135,7 +135,7 @@ std::optional<result<node>> start_node_with_retry(const node_process& config,
         return result<node>{made.error()};
       log.emplace(std::move(*made));
     }
-    node_troubles now;
+    node_diagnostics now;
     now.waits_for = make_error(started.error().code,
                                started.error().message + " Retrying every second.");
     log->looked(now);

@@ -40,7 +40,7 @@ service_sources sources_of(node& of) {
   out.nodes = [asker = out.members] { return asker->nodes(); };
   out.certificate_expires_s = [&of] { return of.certificate_expires_s(); };
   out.certificate_failure = [&of] { return of.certificate_failure(); };
-  out.troubles = [&of] { return of.troubles(); };
+  out.troubles = [&of] { return of.diagnostics(); };
   out.answers_http = [&of](const std::string& at) {
     of.serves("http", at.empty() ? at : reachable_address(at, of.address()));
   };
@@ -167,7 +167,7 @@ result<node_service> node_service::start(node& of, service_options options) {
   auto facts = std::move(options.facts);
   facts.name = of.name();
   facts.address = of.address();
-  facts.listens = of.listens_at();
+  facts.listens = of.listen_address();
   facts.tls = of.certificate_expires_s().has_value();
   log->started(facts);
   auto made = std::make_unique<state>(std::move(*log), of);

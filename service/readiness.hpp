@@ -39,7 +39,7 @@ health liveness_of(const result<node_status>& status);
 
 /// The checks are `answers`, `not_halted`, `joined`, `knows_leader`, `applied_is_current`,
 /// `disk_answers` and `not_parked`. If the node doesn't answer, all of them fail.
-/// `waits_for`, as in `node_troubles`, is in the details of the checks that fail because of it.
+/// `waits_for`, as in `node_diagnostics`, is in the details of the checks that fail because of it.
 health readiness_of(const result<node_status>& status, const readiness_options& options,
                     const error& waits_for = {});
 

@@ -8,7 +8,7 @@
 #include <quorate/access_control.hpp>
 #include <quorate/client.hpp>
 #include <quorate/membership_client.hpp>
-#include <quorate/node_troubles.hpp>
+#include <quorate/node_diagnostics.hpp>
 #include <quorate/result.hpp>
 #include <quorate/status.hpp>
 
@@ -35,7 +35,7 @@ struct service_sources {
   /// The node was started as a spare (`node_options::parked`): being parked is what is wanted.
   bool parked = false;
   /// What keeps the node from its work. May block as `status` does, and be empty.
-  std::function<result<node_troubles>()> troubles;
+  std::function<result<node_diagnostics>()> troubles;
   /// By which the page at `/` asks the leader, while somebody looks at it. Empty: the page shows
   /// this node alone.
   std::shared_ptr<membership_client> members;

@@ -46,13 +46,13 @@ std::string claimed_user(const request& incoming) {
 client with_login_timeout(const client& store) {
   call_limits limits;
   limits.each = login_timeout;
-  return store.within(std::move(limits));
+  return store.with_limits(std::move(limits));
 }
 
 response access_error_response(const error& failure) {
-  const int status = !is_access_denial(failure)             ? 503
-                     : failure.code == errc::not_authorised ? 403
-                                                            : 401;
+  const int status = !is_access_denial(failure)                ? 503
+                     : failure.code == errc::permission_denied ? 403
+                                                               : 401;
   const std::string cause = status == 503 ? "The cluster can't authorize the request now: " : "";
   response out{status, "text/plain; charset=utf-8", cause + to_string(failure) + '\n', {}};
   if (status == 401)
@@ -72,7 +72,7 @@ result<principal> http_authorizer::authorize(const request& incoming, clearance 
   if (identity.by == proof::trusted)
     return identity;
   const auto admitted = admit(identity, needed);
-  if (!admitted) // With auth, such a client gets `no_user`.
+  if (!admitted) // With auth, such a client gets `unauthenticated`.
     return identity.needs_rights && admitted.error().code == errc::invalid_token
              ? auth_disabled_error(errc::invalid_token)
              : admitted.error();
@@ -110,7 +110,7 @@ result<principal> http_authorizer::authorize_by_password(const std::string& auth
     auto user = log_in(authorization, auth->revision);
     if (user)
       identity = {user->by, std::move(user->user), user->revision, needs_rights};
-    else if (user.error().code != errc::rights_disabled)
+    else if (user.error().code != errc::auth_disabled)
       return user;
   } else if (!needs_rights) {
     return identity;
@@ -191,7 +191,7 @@ result<principal> http_authorizer::log_in(const std::string& authorization,
     if (may_cache && refused_logins_revision_ == auth_revision)
       refused_logins_.insert(authorization);
   } else if (const auto kind = kind_of(identity.error().code);
-             kind == error_kind::unreachable || kind == error_kind::undecided) {
+             kind == error_kind::unreachable || kind == error_kind::outcome_unknown) {
     logins_fail_until_ = std::chrono::steady_clock::now() + login_backoff;
     login_failure_ = identity.error();
   }

@@ -49,8 +49,8 @@ auth::change make_store_token_change(std::string_view token, const principal& ho
 }
 
 bool is_auth_denial(errc code) {
-  return code == errc::not_authorised || code == errc::no_user || code == errc::invalid_token
-         || code == errc::outdated_token;
+  return code == errc::permission_denied || code == errc::unauthenticated
+         || code == errc::invalid_token || code == errc::outdated_token;
 }
 
 } // namespace
@@ -214,7 +214,7 @@ result<principal> access_control::check_password(std::string user,
   if (!found)
     return found.error();
   if (!found->enabled)
-    return make_error(errc::rights_disabled);
+    return make_error(errc::auth_disabled);
   if (!api::password_matches(password, found->hash)) {
     state_->report_failed_login(user);
     return make_error(errc::wrong_password);

@@ -296,7 +296,7 @@ void durable_entities::drain() {
     state_->host_set->drain(true);
 }
 
-const shards& durable_entities::processes() const noexcept {
+const shards& durable_entities::sharding() const noexcept {
   return state_->shared->view_of(state_->set());
 }
 

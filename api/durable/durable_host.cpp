@@ -225,8 +225,8 @@ std::vector<durable_host::unsent_reply> durable_host::take_replies(
 
 void durable_host::send_reply(const unsent_reply& reply) const {
   const auto& [to, content] = reply;
-  to.call->answer(content ? handlers_.messages().reply_in(to.form, content->view())
-                          : content.error());
+  to.call->reply(content ? handlers_.messages().reply_in(to.form, content->view())
+                         : content.error());
 }
 
 void durable_host::send_backlog(const std::string& key) {
@@ -331,7 +331,7 @@ void durable_host::on_call(incoming_call call) {
   auto input = durable::read_request(call.input());
   if (input && input->waiter && input->request.message.empty()) {
     update([&] { engine_.stop_waiting(std::string{call.key()}, input->waiter); });
-    return call.answer(std::string{});
+    return call.reply(std::string{});
   }
   if (!input)
     input = make_error(
@@ -342,7 +342,7 @@ void durable_host::on_call(incoming_call call) {
   if (const auto allowed = from ? durable::check_source(from->port.source, accepted_ports_)
                                 : from.error();
       !allowed)
-    return call.answer(allowed.error());
+    return call.reply(allowed.error());
   if (input && serve_operator(call, input->request.message.view(), *from))
     return;
   const bool only_reads = input && input->only_reads;
@@ -362,7 +362,7 @@ void durable_host::on_call(incoming_call call) {
       engine_.report(std::string{call.key()}, request.error().code,
                      "A request was refused: " + request.error().message);
     });
-  call.answer(request.error());
+  call.reply(request.error());
 }
 
 /// If the entity is ready, its handler runs on this thread. The key's next call starts before the
@@ -393,7 +393,7 @@ void durable_host::start_request(incoming_call call, durable::incoming_request r
     update([&] { on_handler_returned(started->activation, outcome); });
   }
   if (accepts_more)
-    pending->let_next_begin();
+    pending->allow_next_call();
 }
 
 /// A thread that takes a handler while more handlers are ready requests one more thread. So short

@@ -13,8 +13,8 @@ void answer_operator(incoming_call& call, std::string_view message, const Handle
   const auto request = durable::read_operator_request<Request>(message);
   const result<typename Request::reply> reply = request ? handle(*request) : request.error();
   if (!reply)
-    return call.answer(reply.error());
-  call.answer(durable::write_record(durable::reply_record{0, 0, durable::write_record(*reply)}));
+    return call.reply(reply.error());
+  call.reply(durable::write_record(durable::reply_record{0, 0, durable::write_record(*reply)}));
 }
 
 } // namespace
@@ -32,7 +32,7 @@ bool durable_host::serve_operator(incoming_call& call, std::string_view message,
                                             is_history ? operator_access::read
                                                        : operator_access::write);
   if (!allowed)
-    call.answer(allowed.error());
+    call.reply(allowed.error());
   else if (is_import)
     from.caller = call.caller();
   else if (is_history)

@@ -186,7 +186,7 @@ result<durable_set_info> describe_durable_set(client store, const std::string& s
   out.troubled_entities = durable::read_entity_reports(reports->entries);
   // Neither a role that may read only the entities' keys, nor an unreadable record, hides the sets.
   const auto control = api::read_control_record(store, set);
-  if (!control && control.error().code != errc::not_authorised
+  if (!control && control.error().code != errc::permission_denied
       && control.error().code != errc::malformed)
     return control.error();
   out.paused = control && control->is_paused;

@@ -20,7 +20,7 @@ result<std::string> job_registry::add(std::string_view queue,
   }
   // The commit reports these refusals, because they apply to the job, too.
   for (const auto code :
-       {errc::memory_full, errc::storage_full, errc::permission_denied, errc::not_authorised})
+       {errc::memory_full, errc::storage_full, errc::permission_denied, errc::permission_denied})
     if (written.error().code == code)
       return signature;
   return make_error(errc::unreachable,

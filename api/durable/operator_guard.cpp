@@ -20,7 +20,7 @@ result<void> operator_guard::authorize(const client& store, const std::string& s
                                        operator_access needed) {
   constexpr std::chrono::seconds permission_age_max{1};
   if (from.is_relayed || from.caller.empty() || from.port.source != detail::request_source::native)
-    return make_error(errc::not_authorised,
+    return make_error(errc::permission_denied,
                       "An operator's request needs a direct connection to the entity's owner.");
   const auto user = incoming_call::state::principal_of(call);
   if (user.by == proof::trusted)

@@ -23,7 +23,7 @@ result<void> check_operator_access(client store, const std::string& set, operato
 
 class operator_guard {
 public:
-  /// `store` must be a node's client. Blocks. Errors: `not_authorised`, and those of a request.
+  /// `store` must be a node's client. Blocks. Errors: `permission_denied`, and those of a request.
   result<void> authorize(const client& store, const std::string& set, const incoming_call& call,
                          const durable::caller_info& from, operator_access needed);
 

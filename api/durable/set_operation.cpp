@@ -204,7 +204,7 @@ result<kv::txn_result> set_operation::run_reads(kv::txn_block announcement,
     announcement.then.insert(announcement.then.end(), reads.begin(), reads.end());
     announcement.otherwise = reads;
     auto written = write_and_wait(store_, txns::single_block_txn(std::move(announcement)));
-    if (written || written.error().code != errc::answer_forgotten)
+    if (written || written.error().code != errc::response_lost)
       return written;
   }
   auto reply = request_and_wait<kv::txn_read_reply>(

@@ -12,7 +12,7 @@ result<type_registry> type_registry::read(client store, const std::string& set) 
     const auto found = out.store_.range(prefix(folder));
     // A role that may only read the entities' own keys gets the layouts of release 0.4.0.
     if (!found
-        && (found.error().code != errc::not_authorised || folder != out.keys_.types_prefix()))
+        && (found.error().code != errc::permission_denied || folder != out.keys_.types_prefix()))
       return found.error();
     if (found)
       for (const auto& entry : found->entries)

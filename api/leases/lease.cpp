@@ -149,7 +149,7 @@ std::chrono::milliseconds lease::ttl() const {
   return state_->ttl();
 }
 
-std::chrono::milliseconds lease::left() const {
+std::chrono::milliseconds lease::remaining() const {
   const auto remaining = state_->remaining_ttl();
   api::report_ownership_check("check of a lease", remaining.count() > 0);
   return remaining;

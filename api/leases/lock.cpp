@@ -306,7 +306,7 @@ bool lock::state::is_held() const {
   if (!token_ || is_closed_)
     return false;
   if (resources_.lease)
-    return resources_.lease->left().count() > 0;
+    return resources_.lease->remaining().count() > 0;
   return supplied_lease_ == nullptr || supplied_lease_->remaining_ttl().count() > 0;
 }
 

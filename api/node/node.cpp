@@ -145,7 +145,7 @@ const std::string& node::address() const noexcept {
   return state_->address();
 }
 
-const std::string& node::listens_at() const noexcept {
+const std::string& node::listen_address() const noexcept {
   return state_->listen_address();
 }
 
@@ -204,8 +204,8 @@ std::function<term()> node::term_source() const {
   return [own = state_->current_term()] { return own->load(std::memory_order_relaxed); };
 }
 
-result<node_troubles> node::troubles() {
-  auto out = state_->request<node_troubles>(actors::diagnostics_request{});
+result<node_diagnostics> node::diagnostics() {
+  auto out = state_->request<node_diagnostics>(actors::diagnostics_request{});
   if (!out)
     return out;
   out->few_files = api::check_file_limit(state_->options());

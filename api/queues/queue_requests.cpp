@@ -67,7 +67,7 @@ job to_public(kv::assigned_job assigned, std::string_view traceparent,
   out.tracestate = base::tracestate_in(traceparent);
   out.attempt = assigned.failed_attempts + 1;
   out.token = fencing_token{assigned.claim.claim_token.value};
-  out.still_claimed = is_there_since(keys.claim_key(assigned.claim.name),
+  out.still_claimed = was_created_at(keys.claim_key(assigned.claim.name),
                                      assigned.claim.claim_token);
   out.name = std::move(assigned.claim.name);
   out.timeout = std::chrono::milliseconds{

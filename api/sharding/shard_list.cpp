@@ -57,7 +57,7 @@ private:
     }
   }
 
-  static void set_owner(shard_place& to, const key_value& x) {
+  static void set_owner(shard_placement& to, const key_value& x) {
     to.holder = x.value;
     to.token = fencing_token{x.created.value};
   }
@@ -74,7 +74,7 @@ private:
   std::map<std::string, std::vector<std::string>> unreachability_reporters_;
   std::map<std::string, std::uint64_t> death_counts_by_process_;
   std::map<revision, shard_member> members_; ///< Keyed by join revision, so oldest first.
-  std::map<std::uint32_t, shard_place> placements_;
+  std::map<std::uint32_t, shard_placement> placements_;
 };
 
 } // namespace

@@ -132,7 +132,7 @@ result<void> shards::state::await_join() {
 
 // -- events from the participant ------------------------------------------------------------------
 
-/// Updates `owned_shards_` first, so that `shards::mine` includes a shard during `on_begin` and
+/// Updates `owned_shards_` first, so that `shards::owned` includes a shard during `on_begin` and
 /// excludes it once its hand-off starts.
 void shards::state::run_shard_event_callback(const sharding::shard_event& event,
                                              std::function<void(bool)> returned) {
@@ -266,7 +266,7 @@ void shards::state::subscribe_to_owners() {
 }
 
 /// The first call subscribes to owner changes, and waits until the current owners are loaded.
-std::optional<shard_holder> shards::state::owner_of(std::uint32_t number) {
+std::optional<shard_owner> shards::state::owner_of(std::uint32_t number) {
   subscribe_to_owners();
   const bool may_wait = static_cast<bool>(api::check_may_block());
   std::unique_lock lock{mutex_};
@@ -365,21 +365,21 @@ shards::~shards() {
     state_->close();
 }
 
-std::uint32_t shards::of(std::string_view key) const noexcept {
+std::uint32_t shards::shard_of(std::string_view key) const noexcept {
   return state_->calls()->shard_of(key);
 }
 
-std::optional<shard_holder> shards::holder(std::uint32_t number) const {
+std::optional<shard_owner> shards::owner(std::uint32_t number) const {
   return state_->owner_of(number);
 }
 
-std::vector<shard> shards::mine() const {
+std::vector<shard> shards::owned() const {
   auto owned = state_->owned_shards();
   api::report_ownership_check("call of shards::owned", !owned.empty());
   return owned;
 }
 
-result<void> shards::takes_part() const {
+result<void> shards::check_joined() const {
   return state_->check_participating();
 }
 

@@ -71,7 +71,7 @@ public:
   const std::shared_ptr<api::shard_set_calls>& calls() const noexcept {
     return shard_calls_;
   }
-  std::optional<shard_holder> owner_of(std::uint32_t number);
+  std::optional<shard_owner> owner_of(std::uint32_t number);
   /// Returns the scope for a public method that takes a callback. `close` waits for the callbacks
   /// that are posted in it.
   api::request_scope enter_request() const {
@@ -119,7 +119,7 @@ private:
   std::map<std::uint32_t, std::shared_ptr<api::callback_queue>> callback_queues_;
   bool are_callback_queues_closed_ = false;
   bool are_owners_loaded_ = false;
-  std::map<std::uint32_t, shard_holder> owners_;
+  std::map<std::uint32_t, shard_owner> owners_;
 };
 
 } // namespace quorate

@@ -270,7 +270,7 @@ void watch::next(on_watch_updates on_update) {
   state_->next(std::move(on_update));
 }
 
-void watch::report_at(revision reached) {
+void watch::request_progress(revision reached) {
   state_->request_progress(reached);
 }
 

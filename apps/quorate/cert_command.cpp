@@ -164,7 +164,7 @@ void tell_pair(const cert_settings& settings, std::string_view stem,
 }
 
 int create_ca_files(const cert_settings& settings) {
-  const auto made = make_authority(*settings.cluster, validity(settings, authority_days));
+  const auto made = make_ca(*settings.cluster, validity(settings, authority_days));
   if (!made)
     return refuse(made.error());
   const auto facts = describe_certificate(made->certificate);

@@ -47,8 +47,8 @@ public:
                                       bool force) override {
     return cluster_.provision(address, policy, force);
   }
-  void end_calls_by(std::chrono::steady_clock::time_point end) override {
-    cluster_.end_calls_by(end);
+  void set_deadline(std::chrono::steady_clock::time_point end) override {
+    cluster_.set_deadline(end);
   }
 
 private:

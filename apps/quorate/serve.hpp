@@ -28,7 +28,7 @@ struct setting_warning {
   std::string message;
 };
 
-/// The members of `etcd::front_options` that only `quorate etcd` sets.
+/// The members of `etcd::server_options` that only `quorate etcd` sets.
 struct etcd_port_options {
   std::vector<std::string> extra_urls;
   std::vector<std::string> metrics_urls;

@@ -33,8 +33,8 @@ std::string certificate_host_warning(const std::string& certificate_file, const 
          + "' creates a suitable certificate.";
 }
 
-quorate::etcd::front_options front_options_of(const app::serve_options& config) {
-  quorate::etcd::front_options options;
+quorate::etcd::server_options server_options_of(const app::serve_options& config) {
+  quorate::etcd::server_options options;
   options.listen = config.process.etcd;
   options.advertise = config.process.etcd_advertise;
   options.tls = config.etcd_tls_files();
@@ -62,8 +62,8 @@ quorate::error with_etcd_tls_advice(const app::serve_options& config, quorate::e
 
 quorate::result<std::vector<app::setting_warning>> check_etcd_server(
   const app::serve_options& config) {
-  const auto options = front_options_of(config);
-  if (const auto valid = quorate::etcd::front::check(options); !valid)
+  const auto options = server_options_of(config);
+  if (const auto valid = quorate::etcd::server::check(options); !valid)
     return with_etcd_tls_advice(config, valid.error());
   std::vector<app::setting_warning> out;
   const auto url = "https://" + (options.advertise.empty() ? options.listen : options.advertise);
@@ -76,7 +76,7 @@ quorate::result<std::vector<app::setting_warning>> check_etcd_server(
 quorate::result<std::shared_ptr<void>> start_etcd_server(quorate::node& node,
                                                          const app::serve_options& config,
                                                          quorate::service::node_service& services) {
-  auto options = front_options_of(config);
+  auto options = server_options_of(config);
   const bool has_node_tls = options.tls.wanted() && !options.external_ca;
   options.metrics = [&services] { return services.metrics(); };
   options.is_draining = [&services] { return services.serving().is_stopping(); };
@@ -94,14 +94,14 @@ quorate::result<std::shared_ptr<void>> start_etcd_server(quorate::node& node,
   options.on_overload = [&services](const quorate::error& cause) {
     services.log().failed("etcd", cause);
   };
-  auto server = quorate::etcd::front::start(node, std::move(options));
+  auto server = quorate::etcd::server::start(node, std::move(options));
   if (!server)
     return with_etcd_tls_advice(config, server.error());
   const auto& url = server->url();
   services.log().serves_etcd(
     url,
     has_node_tls ? certificate_host_warning(config.node.tls.certificate_file, url) : std::string{});
-  return std::shared_ptr<void>{std::make_shared<quorate::etcd::front>(std::move(*server))};
+  return std::shared_ptr<void>{std::make_shared<quorate::etcd::server>(std::move(*server))};
 }
 
 } // namespace

@@ -33,7 +33,7 @@ node start_node(const node_options& options) {
 [[noreturn]] void run_shard_owner(const node_options& options) {
   auto node = start_node(options);
   shard_callbacks callbacks;
-  callbacks.on_call = [](incoming_call x) { x.answer(std::string{x.input()}); };
+  callbacks.on_call = [](incoming_call x) { x.reply(std::string{x.input()}); };
   const auto all = unwrap_or_throw(shards::join(node.client(), "calls", callbacks));
   const entity_load entities{node.client(), true};
   for (;;)

@@ -173,9 +173,10 @@ json run_benchmark(double seconds, std::size_t sleepers) {
   const child_process second{[&] { serve("n2"); }};
   entity_service service{options_of("n3")};
   const auto start = steady_clock::now();
-  for (const auto* set : {&service.in_memory.processes(), &service.blocking.processes(),
-                          &service.persistent.processes()})
-    for (; set->mine().size() != 21 && set->mine().size() != 22; std::this_thread::sleep_for(50ms))
+  for (const auto* set : {&service.in_memory.sharding(), &service.blocking.sharding(),
+                          &service.persistent.sharding()})
+    for (; set->owned().size() != 21 && set->owned().size() != 22;
+         std::this_thread::sleep_for(50ms))
       if (seconds_since(start) > 60)
         throw std::runtime_error{"the shards weren't balanced in time"};
   json out;

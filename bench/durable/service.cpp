@@ -25,8 +25,8 @@ entities join_plain(const client& store, caf::actor_system& system, bool writes)
   const auto actor = [store, writes](caf::event_based_actor*, const entity& me) -> caf::behavior {
     return {[store, writes, me, state = std::make_shared<padded_count>()](std::uint64_t amount) {
       if (writes)
-        value_or_throw(
-          client{store}.run(txn{{me.held().still_held}, {put_request{me.key(), state->padding}}}));
+        value_or_throw(client{store}.run(
+          txn{{me.owned_shard().still_held}, {put_request{me.key(), state->padding}}}));
       return state->count += amount;
     }};
   };

@@ -262,7 +262,7 @@ void run_with_database(const std::string& url, std::uint64_t entities, double se
   count_service service{options_of("n3"), url};
   const auto start = steady_clock::now();
   for (const auto* set : {&*service.plain, &*service.hot, &*service.large})
-    for (; set->sharding().mine().size() > 22 || set->sharding().mine().size() < 21;
+    for (; set->sharding().owned().size() > 22 || set->sharding().owned().size() < 21;
          std::this_thread::sleep_for(50ms))
       if (elapsed_seconds(start) > 60)
         throw std::runtime_error{"the shards weren't balanced in time"};

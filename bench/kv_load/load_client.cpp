@@ -27,7 +27,7 @@ outcome outcome_of(errc why) {
   case errc::precondition_failed:
     return outcome::precondition_failed;
   case errc::outcome_unknown:
-  case errc::answer_forgotten:
+  case errc::response_lost:
     return outcome::unknown;
   default:
     return outcome::rejected; // All others promise that nothing happened.

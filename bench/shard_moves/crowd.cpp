@@ -63,7 +63,7 @@ public:
   void wait_until_balanced() {
     const auto until = clock::now() + 2min;
     const auto part = shard_count / participants_.size();
-    while (owned_shards_ != shard_count || participants_.back().mine().size() < part) {
+    while (owned_shards_ != shard_count || participants_.back().owned().size() < part) {
       if (clock::now() > until)
         throw std::runtime_error{"not all shards come to a process"};
       std::this_thread::sleep_for(1ms);

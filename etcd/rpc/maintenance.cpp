@@ -68,7 +68,7 @@ void rpc_service::list_alarms(pb::AlarmResponse& response, done_callback on_done
   auto& context = *state_->context;
   const auto level = context.has_leader ? read_level::linearizable : read_level::local;
   context.alarms->read_alarmed_members(
-    context.next_client().within(call_limits_.value_or(call_limits{})), level,
+    context.next_client().with_limits(call_limits_.value_or(call_limits{})), level,
     [shared = state_, &response, on_done = std::move(on_done)](result<alarms::member_ids> raised) {
       if (!raised)
         return on_done(outcome_of(raised.error()));

@@ -193,8 +193,8 @@ void rpc_service::handle(const pb::MemberListRequest& request, pb::MemberListRes
   auto& context = *state_->context;
   if (request.linearizable() && context.backend().membership) {
     const auto& store = context.next_client();
-    return list_members_linearizably(state_, call_limits_ ? store.within(*call_limits_) : store,
-                                     response, on_done);
+    return list_members_linearizably(
+      state_, call_limits_ ? store.with_limits(*call_limits_) : store, response, on_done);
   }
   const auto fill = [&response](auto& shared, const auto& all) {
     shared.headers.fill(*response.mutable_header(), revision{}); // etcd also sends revision 0.

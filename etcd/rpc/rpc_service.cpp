@@ -22,7 +22,7 @@ client rpc_service::requester_client() const {
 
 client rpc_service::requester_client(const client& base) const {
   auto out = requester_.by == proof::trusted ? base : base.on_behalf_of(requester_);
-  return call_limits_ ? out.within(*call_limits_) : out;
+  return call_limits_ ? out.with_limits(*call_limits_) : out;
 }
 
 std::size_t rpc_service::request_bytes_max() const noexcept {

@@ -36,7 +36,7 @@ bool rpc_service::defer_for_alarm_check(const Request& request, Response& respon
     return false;
   // Use the node's own client, because the user may not be allowed to read the alarm key.
   const auto& node_client = context.next_client();
-  context.alarms->check_space(call_limits_ ? node_client.within(*call_limits_) : node_client,
+  context.alarms->check_space(call_limits_ ? node_client.with_limits(*call_limits_) : node_client,
                               [shared = state_, requester = requester_, limits = call_limits_,
                                &request, &response,
                                on_done = std::move(on_done)](const outcome& space_check) mutable {

@@ -18,11 +18,11 @@ struct error_mapping {
 };
 
 constexpr error_mapping auth_error_mappings[] = {
-  {errc::no_user, status_code::invalid_argument, texts::user_name_empty},
+  {errc::unauthenticated, status_code::invalid_argument, texts::user_name_empty},
   {errc::invalid_token, status_code::unauthenticated, texts::invalid_token},
   {errc::outdated_token, status_code::invalid_argument, texts::outdated_token},
   {errc::wrong_password, status_code::invalid_argument, texts::wrong_password},
-  {errc::rights_disabled, status_code::failed_precondition, texts::auth_not_enabled},
+  {errc::auth_disabled, status_code::failed_precondition, texts::auth_not_enabled},
   {errc::user_exists, status_code::failed_precondition, texts::user_exists},
   {errc::unknown_user, status_code::failed_precondition, texts::user_unknown},
   {errc::role_exists, status_code::failed_precondition, texts::role_exists},
@@ -38,17 +38,17 @@ outcome outcome_by_error_kind(const error& failure) {
   switch (kind_of(failure.code)) {
   case error_kind::success:
     return {};
-  case error_kind::misuse:
+  case error_kind::invalid_request:
     return outcome_with_native_message(status_code::invalid_argument, failure);
-  case error_kind::undecided:
+  case error_kind::outcome_unknown:
     return error_outcome(status_code::deadline_exceeded, texts::context_deadline_exceeded);
   case error_kind::unreachable:
     return error_outcome(status_code::unavailable, texts::timed_out);
   case error_kind::unauthorised:
     return error_outcome(status_code::permission_denied, texts::forbidden);
   case error_kind::refusal:
-  case error_kind::stranger:
-  case error_kind::unanswered:
+  case error_kind::foreign_peer:
+  case error_kind::response_lost:
     break;
   }
   return outcome_with_native_message(status_code::unknown, failure);
@@ -80,7 +80,7 @@ outcome outcome_of(const error& failure) {
     return error_outcome(status_code::resource_exhausted, texts::no_space);
   case errc::shutting_down:
     return error_outcome(status_code::unavailable, texts::server_stopped);
-  case errc::answer_too_long:
+  case errc::response_too_large:
   case errc::too_many_keys:
   case errc::too_many_leases:
   case errc::too_many_rights:

@@ -70,18 +70,10 @@ struct certificate_in_use {
   std::int64_t not_after_s = 0; ///< Unix time.
 };
 
-// Released spellings, which the API reference omits (docs/compatibility.md).
-/// @cond
-QUORATE_EXPORT result<certificate_pem> make_authority(const std::string& cluster_name,
-                                                      const certificate_validity& valid);
-/// @endcond
-
 /// Creates the certificate authority (CA) of a cluster. Its key can issue a certificate for any
 /// identity in that cluster. Errors: `invalid_argument`; `tls_unusable` if OpenSSL fails.
-inline result<certificate_pem> make_ca(const std::string& cluster_name,
-                                       const certificate_validity& valid) {
-  return make_authority(cluster_name, valid);
-}
+QUORATE_EXPORT result<certificate_pem> make_ca(const std::string& cluster_name,
+                                               const certificate_validity& valid);
 
 /// A certificate for `owner`, by its cluster's authority, valid as long as asked for or as the
 /// authority is, whichever ends first. `hosts`: names of DNS or IP addresses that stand in it, too,

@@ -232,14 +232,7 @@ public:
 
   /// Returns a copy whose requests time out or are cancelled as `limits` specifies, for a server
   /// whose caller may give up. Watches and the keep-alives of leases aren't affected.
-  client with_limits(call_limits limits) const {
-    return within(std::move(limits));
-  }
-
-  // Released spellings, which the API reference omits (docs/compatibility.md).
-  /// @cond
-  client within(call_limits limits) const;
-  /// @endcond
+  client with_limits(call_limits limits) const;
 
 private:
   std::shared_ptr<state> state_;

@@ -264,14 +264,7 @@ public:
   void drain();
 
   /// Returns the underlying shard set, for queries about ownership.
-  const quorate::shards& sharding() const noexcept {
-    return processes();
-  }
-
-  // Released spellings, which the API reference omits (docs/compatibility.md).
-  /// @cond
-  const quorate::shards& processes() const noexcept;
-  /// @endcond
+  const quorate::shards& sharding() const noexcept;
 
 private:
   class QUORATE_LOCAL request_type;

@@ -37,9 +37,7 @@ public:
     return key_;
   }
   /// Returns the entity's shard. Use its `still_held` condition to fence writes.
-  const shard& owned_shard() const noexcept {
-    return held();
-  }
+  const shard& owned_shard() const noexcept;
   /// Returns a handle to another entity of the same entity set.
   caf::actor at(std::string key) const;
 
@@ -55,11 +53,6 @@ public:
       context_(std::move(within)) {
     // nop
   }
-
-  // Released spellings, which the API reference omits (docs/compatibility.md).
-  /// @cond
-  const shard& held() const noexcept;
-  /// @endcond
 
 private:
   std::string key_;
@@ -135,14 +128,7 @@ public:
   caf::actor at(std::string key) const;
 
   /// Returns the underlying shard set, for queries about ownership.
-  const quorate::shards& sharding() const noexcept {
-    return processes();
-  }
-
-  // Released spellings, which the API reference omits (docs/compatibility.md).
-  /// @cond
-  const quorate::shards& processes() const noexcept;
-  /// @endcond
+  const quorate::shards& sharding() const noexcept;
 
 private:
   std::shared_ptr<state> state_;

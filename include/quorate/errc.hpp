@@ -154,30 +154,13 @@ enum class errc : std::uint16_t {
   too_many_nodes = 188,      ///< The cluster has as many nodes as it takes (`limits::nodes_max`).
   is_worker = 189,   ///< The node has the role `worker`, so it never becomes a learner or voter.
   not_durable = 190, ///< Automation doesn't give a durable voter's place to an in-memory node.
-
-  // Released spellings, which the API reference omits (docs/compatibility.md).
-  /// @cond
-  answer_too_long = response_too_large,
-  answer_forgotten = response_lost,
-  no_user = unauthenticated,
-  not_authorised = permission_denied,
-  rights_disabled = auth_disabled,
-  /// @endcond
 };
 
-/// Returns the code's name in JSON, logs and metrics. For five codes, that is the released spelling
-/// of the enumerator (docs/errors.md).
+/// Returns the code's name in JSON, logs and metrics, which is the name of its enumerator.
 QUORATE_EXPORT std::string_view to_string(errc code) noexcept;
 
-// Released spellings, which the API reference omits (docs/compatibility.md).
-/// @cond
-QUORATE_EXPORT std::string_view sentence(errc code) noexcept;
-/// @endcond
-
 /// Returns the default message of a code.
-inline std::string_view message_of(errc code) noexcept {
-  return sentence(code);
-}
+QUORATE_EXPORT std::string_view message_of(errc code) noexcept;
 
 /// Every code, in ascending order: for documentation and tests.
 QUORATE_EXPORT const std::vector<errc>& all_errcs();

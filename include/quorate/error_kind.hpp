@@ -24,14 +24,6 @@ enum class error_kind : std::uint8_t {
   foreign_peer,    ///< The peer belongs to another cluster, or to none.
   unauthorised,    ///< The caller isn't allowed to make the request.
   response_lost,   ///< The request took effect, but its response is lost.
-
-  // Released spellings, which the API reference omits (docs/compatibility.md).
-  /// @cond
-  misuse = invalid_request,
-  undecided = outcome_unknown,
-  stranger = foreign_peer,
-  unanswered = response_lost,
-  /// @endcond
 };
 
 /// Returns the kind of a code. An unknown code from a newer release is a refusal.

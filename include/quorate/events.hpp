@@ -45,14 +45,7 @@ public:
 
   /// Cancels the subscription like the destructor, and waits for a running callback
   /// (docs/embedding.md, Callbacks). Idempotent.
-  void cancel() {
-    end();
-  }
-
-  // Released spellings, which the API reference omits (docs/compatibility.md).
-  /// @cond
-  void end();
-  /// @endcond
+  void cancel();
 
 private:
   std::shared_ptr<state> state_;
@@ -71,14 +64,7 @@ public:
 
   /// Cancels the subscription like the destructor, and waits for a running callback
   /// (docs/embedding.md, Callbacks). Idempotent.
-  void cancel() {
-    end();
-  }
-
-  // Released spellings, which the API reference omits (docs/compatibility.md).
-  /// @cond
-  void end();
-  /// @endcond
+  void cancel();
 
 private:
   std::shared_ptr<state> state_;

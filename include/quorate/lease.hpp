@@ -54,18 +54,11 @@ public:
   std::chrono::milliseconds ttl() const;
   /// Returns how long the lease is guaranteed to last; zero: it is lost. An action taken in that
   /// time may still arrive later, so use a lock's fencing token for mutual exclusion.
-  std::chrono::milliseconds remaining() const {
-    return left();
-  }
+  std::chrono::milliseconds remaining() const;
 
   /// Revokes the lease, and deletes its keys. Succeeds once the cluster has confirmed that the
   /// lease is gone, also if it had already expired. May be repeated after an error.
   result<void> revoke();
-
-  // Released spellings, which the API reference omits (docs/compatibility.md).
-  /// @cond
-  std::chrono::milliseconds left() const;
-  /// @endcond
 
 private:
   std::shared_ptr<state> state_;

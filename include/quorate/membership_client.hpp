@@ -96,9 +96,7 @@ public:
   result<leadership_change> transfer_leadership(node_id to = {});
 
   /// Returns a random op id, which makes the retries of one membership change idempotent.
-  op_id new_op_id() {
-    return draw_op();
-  }
+  op_id new_op_id();
 
   /// The leader's table, as applied. It is read in several parts where it is too long for one
   /// answer: `version_differs` if it changed again and again meanwhile.
@@ -135,11 +133,6 @@ public:
   result<std::vector<transition>> history(const history_filter& wanted = {});
   /// What the present leader has refused, and to whom.
   result<refusal_log> refusals();
-
-  // Released spellings, which the API reference omits (docs/compatibility.md).
-  /// @cond
-  op_id draw_op();
-  /// @endcond
 
 private:
   std::shared_ptr<state> state_;

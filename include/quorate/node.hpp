@@ -9,8 +9,8 @@
 #include <quorate/history.hpp>
 #include <quorate/leader_task.hpp>
 #include <quorate/membership_client.hpp>
+#include <quorate/node_diagnostics.hpp>
 #include <quorate/node_options.hpp>
-#include <quorate/node_troubles.hpp>
 #include <quorate/result.hpp>
 #include <quorate/status.hpp>
 
@@ -88,9 +88,7 @@ public:
   /// Where other nodes reach it: as advertised, with the real port.
   const std::string& address() const noexcept;
   /// Returns the numeric address to which `node_options::listen` resolved at the start.
-  const std::string& listen_address() const noexcept {
-    return listens_at();
-  }
+  const std::string& listen_address() const noexcept;
 
   /// When others begin to refuse its certificate, in seconds since 1970, UTC; none: connections are
   /// plain.
@@ -145,9 +143,7 @@ public:
   std::function<term()> term_source() const;
 
   /// Returns what the node waits for, its slow requests and other problems. Errors: as `status`.
-  result<node_diagnostics> diagnostics() {
-    return troubles();
-  }
+  result<node_diagnostics> diagnostics();
 
   /// What another node says of itself, asked at its address. Errors: `unreachable` with the reason,
   /// `deadline_exceeded`, `shutting_down`.
@@ -188,12 +184,6 @@ public:
 
   /// Runs work here while this node leads.
   result<leader_task> run_on_leader(leader_callbacks callbacks);
-
-  // Released spellings, which the API reference omits (docs/compatibility.md).
-  /// @cond
-  const std::string& listens_at() const noexcept;
-  result<node_troubles> troubles();
-  /// @endcond
 
 private:
   class QUORATE_LOCAL state;

@@ -158,7 +158,7 @@ private:
 };
 
 /// One knob of a policy, for whoever shows them or lets people turn them.
-struct policy_knob {
+struct policy_setting {
   std::string_view name{};   ///< As people call it: `replace_after`.
   std::string_view member{}; ///< Of `membership_policy`: `replace_after_ms`. Also in JSON.
   std::string_view help{};   ///< One sentence.
@@ -166,26 +166,14 @@ struct policy_knob {
   std::uint64_t value = 0;               ///< In ms if it is a duration; 1 for `true`.
   std::string text{};                    ///< The value as `set_policy_value` takes it: `10m`.
 };
-using policy_setting = policy_knob;
-
-// Released spellings, which the API reference omits (docs/compatibility.md).
-/// @cond
-QUORATE_EXPORT std::vector<policy_knob> knobs_of(const membership_policy& policy);
-QUORATE_EXPORT result<void> turn(policy_change& change, std::string_view setting,
-                                 std::string_view value);
-/// @endcond
 
 /// Returns all settings with their values in `policy`, in display order.
-inline std::vector<policy_setting> settings_of(const membership_policy& policy) {
-  return knobs_of(policy);
-}
+QUORATE_EXPORT std::vector<policy_setting> settings_of(const membership_policy& policy);
 
 /// Adds one setting to `change`. Errors: `invalid_argument` for an unknown name or a malformed
 /// value. The cluster checks the value's range.
-inline result<void> set_policy_value(policy_change& change, std::string_view setting,
-                                     std::string_view value) {
-  return turn(change, setting, value);
-}
+QUORATE_EXPORT result<void> set_policy_value(policy_change& change, std::string_view setting,
+                                             std::string_view value);
 
 extern template class QUORATE_EXPORT option_list<node_options>;
 extern template class QUORATE_EXPORT option_list<process_options>;

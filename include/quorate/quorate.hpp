@@ -32,8 +32,8 @@
 #include <quorate/membership.hpp>
 #include <quorate/membership_client.hpp>
 #include <quorate/node.hpp>
+#include <quorate/node_diagnostics.hpp>
 #include <quorate/node_options.hpp>
-#include <quorate/node_troubles.hpp>
 #include <quorate/notice.hpp>
 #include <quorate/option_list.hpp>
 #include <quorate/options.hpp>

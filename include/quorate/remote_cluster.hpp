@@ -51,14 +51,7 @@ public:
 
   /// Sets one deadline for all requests that start from now on, in addition to the timeout of each
   /// request. `time_point::max()` removes the deadline, which background work such as a lock needs.
-  void set_deadline(std::chrono::steady_clock::time_point deadline) {
-    end_calls_by(deadline);
-  }
-
-  // Released spellings, which the API reference omits (docs/compatibility.md).
-  /// @cond
-  void end_calls_by(std::chrono::steady_clock::time_point end);
-  /// @endcond
+  void set_deadline(std::chrono::steady_clock::time_point deadline);
 
 private:
   class QUORATE_LOCAL state;

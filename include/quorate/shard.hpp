@@ -41,27 +41,14 @@ public:
   /// Returns the name of the calling process.
   std::string_view caller() const noexcept;
   /// Returns the key's shard. Use its `still_held` condition to fence writes.
-  const shard& owned_shard() const noexcept {
-    return held();
-  }
+  const shard& owned_shard() const noexcept;
 
   /// Sends the reply, immediately or later. Further replies are ignored. An error reaches the
   /// caller unchanged.
-  void reply(result<std::string> output) {
-    answer(std::move(output));
-  }
+  void reply(result<std::string> output);
   /// Lets the next call for this key start before this call is answered. By default, calls for one
   /// key run one at a time.
-  void allow_next_call() {
-    let_next_begin();
-  }
-
-  // Released spellings, which the API reference omits (docs/compatibility.md).
-  /// @cond
-  const shard& held() const noexcept;
-  void answer(result<std::string> output);
-  void let_next_begin();
-  /// @endcond
+  void allow_next_call();
 
 private:
   std::shared_ptr<state> state_;

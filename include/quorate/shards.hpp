@@ -67,12 +67,11 @@ struct shards_options {
 };
 
 /// The owner of a shard.
-struct shard_holder {
+struct shard_owner {
   std::string process{}; ///< The process's name.
   std::string value{};
   fencing_token token{};
 };
-using shard_owner = shard_holder;
 
 /// This process's membership in a shard set. As few shards as possible move when processes join and
 /// leave. Ownership is attached to the process's lease (`node_options::work_lease`): after a crash,
@@ -101,23 +100,15 @@ public:
   ~shards();
 
   /// Returns the shard of a key, which is the same on all machines and in every build.
-  std::uint32_t shard_of(std::string_view key) const noexcept {
-    return of(key);
-  }
+  std::uint32_t shard_of(std::string_view key) const noexcept;
   /// Returns a shard's owner from a watched cache, which the first call loads. Returns `nullopt`
   /// while the shard moves, or if the cluster is unreachable.
-  std::optional<shard_owner> owner(std::uint32_t number) const {
-    return holder(number);
-  }
+  std::optional<shard_owner> owner(std::uint32_t number) const;
   /// Returns the shards that this process owns, judging lease expiry by the local clock.
-  std::vector<shard> owned() const {
-    return mine();
-  }
+  std::vector<shard> owned() const;
   /// Succeeds if the process is currently a member of the set; otherwise returns the reason. A host
   /// of durable entities also fails if it owns no shard, and can't reach the other hosts.
-  result<void> check_joined() const {
-    return takes_part();
-  }
+  result<void> check_joined() const;
 
   /// Calls the owner of the key's shard, at most once. If the shard is moving, the call waits for
   /// the new owner. A zero `timeout` means the client's request timeout.
@@ -135,14 +126,6 @@ public:
   /// Hands off all shards, and acquires no more. Returns when that is done or, without a quorum,
   /// when the lease expires. `node::stop` drains first.
   void drain();
-
-  // Released spellings, which the API reference omits (docs/compatibility.md).
-  /// @cond
-  std::uint32_t of(std::string_view key) const noexcept;
-  std::optional<shard_holder> holder(std::uint32_t number) const;
-  std::vector<shard> mine() const;
-  result<void> takes_part() const;
-  /// @endcond
 
 private:
   std::shared_ptr<state> state_;
@@ -165,7 +148,7 @@ struct shard_member {
 };
 
 /// The placement of a shard.
-struct shard_place {
+struct shard_placement {
   std::string holder{}; ///< The current owner; empty: none.
   /// The intended owner; if it differs from `holder`, the shard is moving.
   std::string assigned{};
@@ -180,7 +163,6 @@ struct shard_place {
     return !waits() && holder != assigned;
   }
 };
-using shard_placement = shard_place;
 
 /// The state of a shard set.
 struct shard_set {

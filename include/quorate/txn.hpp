@@ -77,16 +77,9 @@ QUORATE_EXPORT comparison has_value(std::string key, std::string value);
 /// Returns a condition that is true if the key was last written at this revision.
 QUORATE_EXPORT comparison is_unchanged(std::string key, revision since);
 
-// Released spellings, which the API reference omits (docs/compatibility.md).
-/// @cond
-QUORATE_EXPORT comparison is_there_since(std::string key, revision created);
-/// @endcond
-
 /// Returns a condition that is true if the key was created at this revision, and hasn't been
 /// deleted since.
-inline comparison was_created_at(std::string key, revision created) {
-  return is_there_since(std::move(key), created);
-}
+QUORATE_EXPORT comparison was_created_at(std::string key, revision created);
 
 /// Runs one of two branches atomically. Each step sees the effects of earlier steps. A key may be
 /// changed only once, and each list holds up to 128 elements.

@@ -84,14 +84,7 @@ public:
 
   /// Requests a progress notification as soon as all changes up to `reached` have been delivered.
   /// An idle watch reports no progress otherwise.
-  void request_progress(revision reached) {
-    report_at(reached);
-  }
-
-  // Released spellings, which the API reference omits (docs/compatibility.md).
-  /// @cond
-  void report_at(revision reached);
-  /// @endcond
+  void request_progress(revision reached);
 
 private:
   std::shared_ptr<state> state_;

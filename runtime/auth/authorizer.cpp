@@ -17,7 +17,7 @@ namespace {
 errc check_credentials(const principal& caller, const registry& auth_state) {
   switch (caller.by) {
   case proof::none:
-    return errc::no_user;
+    return errc::unauthenticated;
   case proof::invalid:
     return errc::invalid_token;
   case proof::password:
@@ -69,7 +69,7 @@ authorizer::authorizer(const registry& auth_state, const kv::leases& leases,
     return;
   user_ = auth_state.find_user(caller.user);
   if (user_ == nullptr)
-    auth_error_ = errc::not_authorised;
+    auth_error_ = errc::permission_denied;
   else if (user_->is_root)
     user_ = nullptr;
 }
@@ -77,7 +77,7 @@ authorizer::authorizer(const registry& auth_state, const kv::leases& leases,
 // -- users and key ranges -------------------------------------------------------------------------
 
 result<void> authorizer::require_authenticated_user() const {
-  if (auth_error_ == errc::not_authorised)
+  if (auth_error_ == errc::permission_denied)
     return make_error(auth_error_,
                       "Auth is enabled, and there is no user " + quoted_key(caller_.user) + '.');
   return auth_error_ == errc::none ? result<void>{} : make_error(auth_error_);
@@ -86,7 +86,7 @@ result<void> authorizer::require_authenticated_user() const {
 result<void> authorizer::require_root() const {
   if (user_ == nullptr)
     return require_authenticated_user();
-  return make_error(errc::not_authorised,
+  return make_error(errc::permission_denied,
                     "The user " + quoted_key(caller_.user) + " doesn't have the role root.");
 }
 
@@ -199,9 +199,9 @@ bool authorizer::may_put_presence_entry(const kv::put_step& put) const {
 }
 
 error authorizer::permission_denied(mode access, std::string_view target) const {
-  return make_error(errc::not_authorised, "The user " + quoted_key(caller_.user) + " may not "
-                                            + (access == mode::read ? "read " : "write ")
-                                            + std::string{target} + '.');
+  return make_error(errc::permission_denied, "The user " + quoted_key(caller_.user) + " may not "
+                                               + (access == mode::read ? "read " : "write ")
+                                               + std::string{target} + '.');
 }
 
 // -- commands -------------------------------------------------------------------------------------
@@ -281,7 +281,7 @@ result<void> authorizer::check(const change& requested) const {
   if (requested.op == operation::store_token
         ? !is_trusted(caller_)
         : is_client && !registry_.enabled() && requested.op != operation::disable)
-    return make_error(errc::not_authorised, "This request needs an operator certificate.");
+    return make_error(errc::permission_denied, "This request needs an operator certificate.");
   return require_root();
 }
 
@@ -316,7 +316,7 @@ result<void> authorizer::check(const kv::lease_request& request) const {
 result<void> authorizer::check(const question& query) const {
   if (query.subject == query_kind::password || query.subject == query_kind::token)
     return is_trusted(caller_) ? result<void>{}
-                               : make_error(errc::not_authorised,
+                               : make_error(errc::permission_denied,
                                             "Only nodes and operators may read password hashes.");
   const bool is_about_caller = user_ != nullptr
                                && (query.subject == query_kind::user

@@ -39,8 +39,8 @@ struct presence_auth_context {
   std::function<bool(const std::string& name)> is_node_name{};
 };
 
-/// Checks the permissions of one caller. A failed check returns `not_authorised`, `no_user`,
-/// `invalid_token` or `outdated_token`.
+/// Checks the permissions of one caller. A failed check returns `permission_denied`,
+/// `unauthenticated`, `invalid_token` or `outdated_token`.
 class authorizer {
 public:
   /// The registry, the leases and the principal must outlive the authorizer.

@@ -268,7 +268,7 @@ template bool registry::replace_record(std::map<std::string, role>&, const std::
 
 errc registry::store_token(const change& request, std::uint64_t log_time_ms) {
   if (!enabled_)
-    return errc::rights_disabled;
+    return errc::auth_disabled;
   if (!is_login_valid(request.user, request.revision))
     return errc::wrong_password;
   set_token(request.hash, std::nullopt);

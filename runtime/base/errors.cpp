@@ -14,7 +14,7 @@ std::string_view to_string(errc code) noexcept {
   return base::properties_of(code).name;
 }
 
-std::string_view sentence(errc code) noexcept {
+std::string_view message_of(errc code) noexcept {
   return base::properties_of(code).message;
 }
 
@@ -35,7 +35,7 @@ bool names_revision(errc code) noexcept {
 }
 
 error make_error(errc code) {
-  return make_error(code, std::string{sentence(code)});
+  return make_error(code, std::string{message_of(code)});
 }
 
 error make_error(errc code, std::string message) {

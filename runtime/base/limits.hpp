@@ -294,7 +294,7 @@ inline constexpr std::uint64_t session_idle_ms_max = 3'600'000;
 // -- the wire: connections between processes ------------------------------------------------------
 /// Maximum payload of a frame. Builds before feature level 3 request the node table without
 /// pagination, which takes 7 MB for 10,000 maximum-length rows. A reply above the limit fails with
-/// `answer_too_long`.
+/// `response_too_large`.
 inline constexpr std::size_t frame_payload_bytes_max = std::size_t{16} << 20;
 static_assert(entry_bytes_max < frame_payload_bytes_max);
 /// Maximum payload of a frame that carries a message between nodes. Releases up to 0.3.0 appended

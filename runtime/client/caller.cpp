@@ -338,7 +338,7 @@ void caller::expire_call(call_id id, const pending_call& pending) {
   const auto summary =
     sent ? std::
         string{"An attempt got no response: it may have been proposed, and may still take effect."}
-         : std::string{sentence(code)};
+         : std::string{message_of(code)};
   finish_call(id, make_error(code, summary + " The last attempt: " + reason));
 }
 

@@ -43,7 +43,7 @@ errc write_outcome_of(const reply_content& reply) {
 
 bool is_evicted_read_only_reply(const reply_content& reply) {
   const auto* changed = std::get_if<kv::change_result>(std::get_if<kv::store_reply>(&reply));
-  if (changed == nullptr || changed->outcome != errc::answer_forgotten)
+  if (changed == nullptr || changed->outcome != errc::response_lost)
     return false;
   const auto writes = [](const kv::txn_step_result& x) {
     const auto* erased = std::get_if<kv::erase_done>(&x);

@@ -66,7 +66,7 @@ void driver::restore_from_disk(storage::recovered disk, storage::paged_contents 
     const auto stored_name = std::exchange(node_.marker.name, node_.settings.name);
     const auto reason = base::parse_marker_name(stored_name).retirement_reason;
     return halt(make_error(
-      reason, "before its last restart this node was told: " + std::string{sentence(reason)}
+      reason, "before its last restart this node was told: " + std::string{message_of(reason)}
                 + " This storage can never vote again: start the node on empty storage."));
   }
   if (!node_.marker.id || (disk.image == nullptr && disk.entries.empty()))

@@ -82,11 +82,12 @@ result<void> check_source(request_source source, other_ports accepted) {
       || accepted == other_ports::automatic)
     return {};
   if (accepted == other_ports::none)
-    return make_error(errc::not_authorised, "The set accepts requests only at its hosts' ports. "
-                                            "See durable_options::accepted_ports.");
+    return make_error(errc::permission_denied, "The set accepts requests only at its hosts' ports. "
+                                               "See durable_options::accepted_ports.");
   if (source == request_source::other_port_without_credentials)
-    return make_error(errc::not_authorised, "The set accepts a request at another service's port "
-                                            "only if that port has checked its credentials.");
+    return make_error(errc::permission_denied,
+                      "The set accepts a request at another service's port "
+                      "only if that port has checked its credentials.");
   return {};
 }
 

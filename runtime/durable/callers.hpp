@@ -41,7 +41,7 @@ result<caller_info> read_caller_info(std::string_view bytes);
 
 /// Errors: `invalid_argument`.
 result<void> check_caller(std::string_view name);
-/// Errors: `not_authorised`.
+/// Errors: `permission_denied`.
 result<void> check_source(detail::request_source source, other_ports accepted);
 
 /// Returns whether a stored reply records its caller. Release 0.6.0 can't read such a reply, so

@@ -317,7 +317,7 @@ commit_result group_commit::on_success(const kv::txn_result& results) {
 
 commit_result group_commit::on_error(const error& reason, std::uint64_t now_ms) {
   const bool is_transient = sharding::is_transient(reason.code)
-                            || reason.code == errc::answer_forgotten
+                            || reason.code == errc::response_lost
                             || reason.code == errc::lease_exists;
   if (reason.code == errc::lease_unknown)
     lease_ = {};

@@ -39,7 +39,7 @@ public:
   bool run(const store& source, const range_query& query, base::work_budget& budget);
 
   /// Errors: `compacted` and `future_revision`, with the nearest readable revision in `error::at`;
-  /// `too_many_keys` and `answer_too_long` for a sorted range.
+  /// `too_many_keys` and `response_too_large` for a sorted range.
   result<range_result> take_result();
 
   /// This event and all later events must stay in memory until the scan is complete.

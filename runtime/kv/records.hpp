@@ -74,13 +74,13 @@ inline void strip_records(txn_result& results) {
 }
 
 inline error txn_reply_too_large_error() {
-  return make_error(errc::answer_too_long,
+  return make_error(errc::response_too_large,
                     "The transaction's response would exceed 8 MiB, so the transaction had no "
                     "effect. Set a limit on its ranges, or read them separately.");
 }
 
 inline error sorted_range_too_large_error() {
-  return make_error(errc::answer_too_long,
+  return make_error(errc::response_too_large,
                     "a range that isn't sorted by key must fit into one response: set a limit.");
 }
 

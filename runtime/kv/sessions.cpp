@@ -184,7 +184,7 @@ std::optional<procedure_reply> sessions::execute(session_procedure call, log_ind
       refused = target.execute(std::move(call.writes)).outcome;
     has_unapplied_writes = has_unapplied_writes && refused != errc::none;
     if (refused != errc::none)
-      call.output = {refused, std::string{sentence(refused)}};
+      call.output = {refused, std::string{message_of(refused)}};
     out = procedure_reply{errc::none, target.current_revision(), std::move(call.output)};
     if (mutated(mutant::procedure_answer_not_kept))
       return std::nullopt;
@@ -234,13 +234,13 @@ sessions::cached_reply sessions::to_cached_reply(const change_result& applied) {
   cached_reply out;
   out.kind = reply_kind::change_reply;
   // A result whose records were never built is cached like a result whose records are dropped here.
-  out.outcome = applied.outcome == errc::answer_forgotten ? errc::none : applied.outcome;
+  out.outcome = applied.outcome == errc::response_lost ? errc::none : applied.outcome;
   out.rev = applied.at_revision;
   out.has_payload = true;
   auto bytes = base::encode(applied);
   if (bytes.size() > limits::cached_reply_bytes_max) {
     auto stripped = applied;
-    stripped.outcome = errc::answer_forgotten;
+    stripped.outcome = errc::response_lost;
     strip_records(stripped.results);
     bytes = base::encode(stripped);
   }

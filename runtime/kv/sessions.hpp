@@ -60,7 +60,7 @@ public:
   /// O(log n + size of the write), plus O(log n) per session that expires.
   write_result execute(session_write session_request, std::uint64_t log_time_ms, store& target,
                        const write_authorization& authorization = {});
-  /// Executes a change exactly once. A retry gets `answer_forgotten` if the reply was too large to
+  /// Executes a change exactly once. A retry gets `response_lost` if the reply was too large to
   /// cache.
   change_result execute(session_change session_request, std::uint64_t log_time_ms, store& target,
                         const write_authorization& authorization = {});

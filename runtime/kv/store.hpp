@@ -100,7 +100,7 @@ public:
   /// matching record.
   result<range_result> range(const range_query& query,
                              std::size_t bytes_max = limits::range_page_bytes) const;
-  /// Runs a read-only transaction to its end. Errors: as for `range`, and `answer_too_long`.
+  /// Runs a read-only transaction to its end. Errors: as for `range`, and `response_too_large`.
   result<txn_result> execute_read_only_txn(const txn& transaction) const;
 
   /// Returns the current state, for a `range_scan` or a `txn_executor`.

@@ -53,7 +53,7 @@ change_result store::finish_txn(txn_executor& executor, event_number first_event
   if (history_.end_event_number() != first_event)
     current_revision_ = next_revision();
   change_result out;
-  out.outcome = executor.has_dropped_records() ? errc::answer_forgotten : executor.failure().code;
+  out.outcome = executor.has_dropped_records() ? errc::response_lost : executor.failure().code;
   out.at_revision = executor.failure().at ? executor.failure().at : current_revision_;
   out.results = executor.take_results();
   return out;

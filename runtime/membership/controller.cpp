@@ -65,7 +65,7 @@ void controller::on(const leadership_lost& event, outputs& out) {
       auto unknown = not_leader;
       if (!mutated(mutant::lost_intent_called_refused))
         unknown.code = errc::outcome_unknown;
-      unknown.message = std::string{sentence(errc::outcome_unknown)};
+      unknown.message = std::string{message_of(errc::outcome_unknown)};
       reply_to_intent(*change_in_flight_->intent_token, {std::move(unknown), false, {}}, out);
     }
     for (auto& waiting : change_in_flight_->registrations)

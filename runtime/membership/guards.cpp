@@ -303,12 +303,12 @@ std::string format_legal_events(position from, initiator source, transition_tabl
 error make_move_refusal(errc code, const move& subject, const guard_context& context) {
   if (!subject.id) // The cluster itself has no states to move between.
     return make_error(code, std::string{to_string(context.op->event)}
-                              + " was requested: " + std::string{sentence(code)});
+                              + " was requested: " + std::string{message_of(code)});
   std::string text = format_node_for_error(context, subject.id) + " is "
                      + std::string{to_string(subject.from)} + "; "
                      + std::string{to_string(context.op->event)} + " to "
                      + std::string{to_string(subject.to)}
-                     + " was requested: " + std::string{sentence(code)};
+                     + " was requested: " + std::string{message_of(code)};
   const auto legal = format_legal_events(subject.from, context.op->by, context.table);
   text += " Legal there: " + (legal.empty() ? "nothing" : legal) + '.';
   if (context.op->event == lifecycle_event::re_register && code == errc::no_live_quorum)

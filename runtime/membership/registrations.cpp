@@ -208,7 +208,7 @@ result<void> check_node_update(const nodes_config& config, const node_record& ro
   for (auto g : found.rule->guards)
     if (g != guard::none && !guard_holds(g, moves.front(), context))
       return make_error(refusal_code_of(g), row.name + " at " + row.address + ": "
-                                              + std::string{sentence(refusal_code_of(g))});
+                                              + std::string{message_of(refusal_code_of(g))});
   return {};
 }
 

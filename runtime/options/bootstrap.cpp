@@ -34,7 +34,7 @@ result<void> parse_policy_setting(policy_change& change, std::string_view text) 
   if (sign == std::string_view::npos)
     return make_error(errc::invalid_argument,
                       quote_for_message(text) + " has no '='; write setting=value.");
-  return turn(change, trimmed(text.substr(0, sign)), trimmed(text.substr(sign + 1)));
+  return set_policy_value(change, trimmed(text.substr(0, sign)), trimmed(text.substr(sign + 1)));
 }
 
 std::vector<membership::initial_node> initial_nodes_of(const node_options& x) {

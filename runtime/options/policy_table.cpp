@@ -84,8 +84,8 @@ result<void> check_consistency(const membership_policy& policy,
 
 } // namespace options
 
-std::vector<policy_knob> knobs_of(const membership_policy& policy) {
-  std::vector<policy_knob> out;
+std::vector<policy_setting> settings_of(const membership_policy& policy) {
+  std::vector<policy_setting> out;
   for (const auto& r : options::table<membership_policy>()) {
     const auto value = r.read(policy);
     out.push_back({options::setting_name(r.labels.member_path), r.labels.member_path, r.labels.help,
@@ -95,7 +95,8 @@ std::vector<policy_knob> knobs_of(const membership_policy& policy) {
   return out;
 }
 
-result<void> turn(policy_change& change, std::string_view setting, std::string_view value) {
+result<void> set_policy_value(policy_change& change, std::string_view setting,
+                              std::string_view value) {
   const auto refusal = [&](const std::string& why) {
     return make_error(errc::invalid_argument, std::string{setting} + ": " + why);
   };

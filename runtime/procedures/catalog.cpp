@@ -29,9 +29,9 @@ kv::procedure_output to_procedure_reply(result<std::string> returned,
     return make_failure_output(returned.error());
   if (returned->size() > limits::procedure_reply_bytes_max)
     return make_failure_output(
-      make_error(errc::answer_too_long, "A procedure's result is limited to "
-                                          + std::to_string(limits::procedure_reply_bytes_max)
-                                          + " bytes; store larger results in a key."));
+      make_error(errc::response_too_large, "A procedure's result is limited to "
+                                             + std::to_string(limits::procedure_reply_bytes_max)
+                                             + " bytes; store larger results in a key."));
   return {errc::none, std::move(*returned)};
 }
 
@@ -40,7 +40,7 @@ kv::procedure_output to_procedure_reply(result<std::string> returned,
 kv::procedure_output make_failure_output(const error& reason) {
   // These codes would suggest to the caller that the call succeeded, or may have.
   const bool misleads = reason.code == errc::none || reason.code == errc::outcome_unknown
-                        || reason.code == errc::answer_forgotten;
+                        || reason.code == errc::response_lost;
   return {misleads ? errc::procedure_failed : reason.code,
           reason.message.substr(0, limits::procedure_reply_bytes_max)};
 }

@@ -6,7 +6,7 @@
 // Thread safety: not thread-safe. Complexity: O(log procedures), plus the procedure's own run time.
 #pragma once
 
-#include "quorate/node_troubles.hpp"
+#include "quorate/node_diagnostics.hpp"
 #include "quorate/result.hpp"
 #include "quorate/status.hpp"
 #include "messages/node.hpp"

@@ -208,7 +208,7 @@ bool execution_context::count_operation(std::size_t read_bytes) {
   if (++operation_count_ > limits::procedure_key_accesses_max)
     fail(limit_error(errc::too_many_keys, "looks at", limits::procedure_key_accesses_max, "keys"));
   else if (read_bytes_ > limits::procedure_read_bytes_max)
-    fail(limit_error(errc::answer_too_long, "reads", limits::procedure_read_bytes_max, "bytes"));
+    fail(limit_error(errc::response_too_large, "reads", limits::procedure_read_bytes_max, "bytes"));
   return failure_.code == errc::none;
 }
 

@@ -41,8 +41,8 @@ std::string to_string(const certificate_owner& owner) {
   return tls::to_uri(identity_of(owner));
 }
 
-result<certificate_pem> make_authority(const std::string& cluster_name,
-                                       const certificate_validity& valid) {
+result<certificate_pem> make_ca(const std::string& cluster_name,
+                                const certificate_validity& valid) {
   return to_certificate_pem(tls::make_ca(cluster_name, valid.now_s, valid.days));
 }
 

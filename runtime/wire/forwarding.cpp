@@ -15,7 +15,7 @@ namespace quorate::wire {
 namespace {
 
 error not_authorised_error(peer_role role, const std::string& name, const std::string& action) {
-  return make_error(errc::not_authorised,
+  return make_error(errc::permission_denied,
                     std::string{tls::to_string(role)} + ' ' + name + " may not " + action);
 }
 

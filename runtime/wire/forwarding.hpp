@@ -27,16 +27,17 @@ enclosed_request encode_for_forwarding(const Content& content, const principal& 
 }
 
 /// Checks whether the peer `from` is allowed to ask for this request to be forwarded. Returns
-/// `not_authorised`, `invalid_argument` or `none`.
+/// `permission_denied`, `invalid_argument` or `none`.
 error check_permission(const forward_request& x, const hello& from);
 
 /// Checks whether a caller with this role may make this specific request; for example, clients may
-/// not download a backup. The frame kind is checked separately. Returns `not_authorised` or `none`.
+/// not download a backup. The frame kind is checked separately. Returns `permission_denied` or
+/// `none`.
 error check_permission(const message& request, peer_role role, const std::string& name);
 
 /// Decodes and authorizes a forwarded request as if its original caller had sent it directly.
-/// Errors: `not_authorised`, `invalid_argument` and `malformed`. All are attributed to the original
-/// caller, not to the forwarding node.
+/// Errors: `permission_denied`, `invalid_argument` and `malformed`. All are attributed to the
+/// original caller, not to the forwarding node.
 result<message> unwrap_request(const call<forwarded_request>& forwarded, bool over_tls);
 
 } // namespace quorate::wire

@@ -279,7 +279,7 @@ void link::on_request(call_id id, message& request) {
       memory_.on_frame_complete(id);
     return messages_.push_back(std::move(request));
   }
-  unauthorised_frame_count_ += refusal.code == errc::not_authorised ? 1 : 0;
+  unauthorised_frame_count_ += refusal.code == errc::permission_denied ? 1 : 0;
   write_frame(call_refused{id, std::move(refusal)});
 }
 
@@ -293,10 +293,10 @@ bool link::peer_may_send(kind type) const noexcept {
 /// An unauthorized request gets a refusal. Any other unauthorized frame is a protocol violation,
 /// and closes the link.
 void link::on_unauthorised(const frame& incoming) {
-  const auto reason = make_error(errc::not_authorised, std::string{tls::to_string(peer_.role)} + ' '
-                                                         + peer_.name + " may not send a "
-                                                         + std::string{to_string(incoming.type)}
-                                                         + " here.");
+  const auto reason = make_error(errc::permission_denied, std::string{tls::to_string(peer_.role)}
+                                                            + ' ' + peer_.name + " may not send a "
+                                                            + std::string{to_string(incoming.type)}
+                                                            + " here.");
   ++unauthorised_frame_count_;
   if (options_.dialed || !is_request(incoming.type))
     return close_with_error(reason);

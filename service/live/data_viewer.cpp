@@ -17,7 +17,7 @@ result<std::vector<std::string>> data_viewer::readable_sets() const {
   for (const auto& set : *names)
     if (const auto allowed = check_read(set))
       out.push_back(set);
-    else if (allowed.error().code != errc::not_authorised)
+    else if (allowed.error().code != errc::permission_denied)
       return allowed.error();
   return out;
 }

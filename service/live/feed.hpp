@@ -9,7 +9,7 @@
 #include "service/sampler.hpp"
 #include "web/server.hpp"
 
-#include <quorate/node_troubles.hpp>
+#include <quorate/node_diagnostics.hpp>
 #include <quorate/result.hpp>
 #include <quorate/status.hpp>
 

@@ -5,7 +5,7 @@
 #include "service/json.hpp"
 #include "service/live/cluster_overview.hpp"
 
-#include <quorate/node_troubles.hpp>
+#include <quorate/node_diagnostics.hpp>
 #include <quorate/result.hpp>
 #include <quorate/status.hpp>
 

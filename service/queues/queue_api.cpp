@@ -153,7 +153,7 @@ bool read_one_or_batch(field_reader& fields, const std::function<void(field_read
 queue queue_for_batch(const client& store, const std::string& name) {
   call_limits limits;
   limits.until = std::chrono::steady_clock::now() + job_batch_timeout;
-  return {store.within(std::move(limits)), name};
+  return {store.with_limits(std::move(limits)), name};
 }
 
 // -- responses ------------------------------------------------------------------------------------

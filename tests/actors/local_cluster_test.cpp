@@ -290,7 +290,7 @@ TEST(a_subscriber, begins_with_the_table_and_may_end_itself) {
   auto table = first.get_future();
   ASSERT_EQ(table.wait_for(patience), std::future_status::ready);
   EXPECT_GE(table.get().rows.size(), 3U);
-  subscription.end();
+  subscription.cancel();
   const int before = calls;
   ASSERT_TRUE(cluster.start_node({"late"}));
   ASSERT_TRUE(cluster.wait_until_joined({"late"}, patience));

@@ -72,7 +72,7 @@ TEST(membership_client, pauses_automation_across_a_change_of_leader) {
 TEST(membership_client, tells_what_became_of_an_intent) {
   auto cluster = grown(4);
   auto membership = cluster.membership();
-  const auto op = membership.draw_op();
+  const auto op = membership.new_op_id();
   EXPECT_EQ(membership.op(op)->state, op_state::unknown);
   const auto done = membership.set_target(5, false, op);
   ASSERT_TRUE(done);
@@ -101,9 +101,9 @@ TEST(membership_client, shows_what_was_refused) {
   std::atomic<int> watched{0};
   auto subscription = cluster.watch_refusals(
     [&watched](const refusal_record&, std::uint64_t) { ++watched; });
-  subscription.end();
+  subscription.cancel();
   auto membership = cluster.membership();
-  const auto op = membership.draw_op();
+  const auto op = membership.new_op_id();
   ASSERT_FALSE(membership.park(node_id{77}, false, op));
   const auto fate = membership.op(op);
   ASSERT_TRUE(fate);

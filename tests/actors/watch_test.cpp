@@ -63,7 +63,7 @@ TEST_F(callback_based_watch, reports_progress_up_to_a_requested_revision) {
   const auto written = client->put("other", "a");
   ASSERT_TRUE(written);
   auto pending_updates = request_next_updates(jobs);
-  jobs.report_at(*written);
+  jobs.request_progress(*written);
   const auto progress = pending_updates.get();
   ASSERT_TRUE(progress && progress->size() == 1);
   EXPECT_TRUE(progress->front().events.empty());

@@ -29,9 +29,9 @@ const std::map<int, std::set<errc>> expected{
     errc::address_unusable, errc::entry_failed, errc::database_unavailable}},
   {exit_identity, {errc::foreign_cluster, errc::cluster_name_differs, errc::untrusted_peer}},
   {exit_unauthorised,
-   {errc::not_authorised, errc::no_user, errc::invalid_token, errc::outdated_token,
+   {errc::permission_denied, errc::unauthenticated, errc::invalid_token, errc::outdated_token,
     errc::wrong_password}},
-  {exit_unwritten, {errc::answer_forgotten}},
+  {exit_unwritten, {errc::response_lost}},
 };
 
 int expected_of(errc code) {

@@ -325,7 +325,7 @@ TEST(connection, takes_addresses_with_a_comma_too_many_from_its_older_variable) 
 /// A file with a certificate for somebody of a cluster `shop`.
 std::string certificate_of(certificate_role role) {
   const certificate_validity valid{std::time(nullptr), 1};
-  const auto authority = make_authority("shop", valid);
+  const auto authority = make_ca("shop", valid);
   const auto made = issue_certificate(*authority, {"shop", role, "x"}, valid);
   const auto path = testing::TempDir() + "quorate_" + std::string{to_string(role)} + '_'
                     + std::to_string(getpid()) + ".pem";

@@ -64,20 +64,10 @@ TEST(released_subcommands, run_the_standard_subcommand_and_stay_the_verb_in_json
               testing::StartsWith("usage: quorate bootstrap"));
 }
 
-static_assert(errc::response_too_large == errc::answer_too_long);
-static_assert(errc::response_lost == errc::answer_forgotten);
-static_assert(errc::unauthenticated == errc::no_user);
-static_assert(errc::permission_denied == errc::not_authorised);
-static_assert(errc::auth_disabled == errc::rights_disabled);
-static_assert(static_cast<int>(error_kind::misuse) == 1
-              && static_cast<int>(error_kind::undecided) == 3);
-static_assert(static_cast<int>(error_kind::stranger) == 5
-              && static_cast<int>(error_kind::unanswered) == 7);
-
-TEST(standard_error_codes, print_their_released_names) {
+TEST(standard_error_codes, print_their_names) {
   std::ostringstream out;
   out << make_error(errc::permission_denied, "No.") << ' ' << revision{17};
-  EXPECT_EQ(out.str(), "not_authorised: No. 17");
+  EXPECT_EQ(out.str(), "permission_denied: No. 17");
   EXPECT_EQ(make_error(errc::response_lost).message, message_of(errc::response_lost));
 }
 

@@ -24,11 +24,11 @@ TEST(shards_verb, shows_the_owner_of_each_shard) {
   options.value = "10.0.0.1:80";
   const auto feeds = shards::join(quorate.nodes().client(), "feeds", {}, options);
   ASSERT_TRUE(feeds);
-  while (feeds->mine().size() < 8)
+  while (feeds->owned().size() < 8)
     std::this_thread::sleep_for(1ms);
   EXPECT_THAT(quorate.run({"shards"}).out,
               HasSubstr("feeds  8       8        0       0        1\n"));
-  const auto process = feeds->holder(0)->process;
+  const auto process = feeds->owner(0)->process;
   const auto shown = quorate.run({"shards", "feeds"});
   EXPECT_THAT(shown.out, HasSubstr(process + "  1       0       0-7    10.0.0.1:80\n"));
   const auto object = quorate.run({"shards", "--json"}).object();
@@ -42,15 +42,15 @@ TEST(shard_verbs, locate_a_key_and_evict_its_owner) {
   options.count = 8;
   options.hash = shard_hash::mixed;
   const auto wait_for_shards = [](const shards& owner, std::size_t count) {
-    while (owner.mine().size() != count)
+    while (owner.owned().size() != count)
       std::this_thread::sleep_for(1ms);
   };
   const auto first = shards::join(quorate.nodes().client(), "feeds", {}, options);
   ASSERT_TRUE(first);
   wait_for_shards(*first, 8);
-  const auto process = first->holder(0)->process;
+  const auto process = first->owner(0)->process;
   const auto located = quorate.run({"shard", "locate", "feeds", "ann", "--json"}).object();
-  EXPECT_EQ(located["shard"], first->of("ann"));
+  EXPECT_EQ(located["shard"], first->shard_of("ann"));
   EXPECT_EQ(located["holder"], process);
   EXPECT_THAT(quorate.run({"shard", "evict", "feeds", "typo"}).err, HasSubstr("no member"));
   EXPECT_THAT(quorate.run({"shard", "evict", "feeds", process}).err, HasSubstr("No other process"));

@@ -68,7 +68,7 @@ TEST(status, fails_only_the_wider_check_for_problems_of_the_application) {
   {
     const auto carts = shards::join(quorate.nodes().client(), "carts\x1b[0m", {}, options);
     ASSERT_TRUE(carts);
-    ASSERT_TRUE(wait_until([&] { return carts->mine().size() == 64; }));
+    ASSERT_TRUE(wait_until([&] { return carts->owned().size() == 64; }));
     EXPECT_EQ(check_all().code, exit_ok) << check_all();
   }
   queue mails{quorate.nodes().client(), "mails"};

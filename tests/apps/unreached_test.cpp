@@ -113,7 +113,7 @@ TEST(every_verb, ends_with_the_exit_code_of_what_connecting_fails_with) {
                                          {errc::cluster_name_differs, exit_identity},
                                          {errc::foreign_cluster, exit_identity},
                                          {errc::untrusted_peer, exit_identity},
-                                         {errc::not_authorised, exit_unauthorised},
+                                         {errc::permission_denied, exit_unauthorised},
                                          {errc::protocol_unsupported, exit_refused}}) {
     quorate.connect =
       [code = code](const remote_options&) -> result<std::unique_ptr<cluster_access>> {
@@ -186,7 +186,7 @@ private:
 
 TEST(provision, by_somebody_who_may_not_ends_with_7_and_of_another_cluster_with_6) {
   command_cluster quorate{1};
-  auto why = errc::not_authorised;
+  auto why = errc::permission_denied;
   quorate.connect = [&](const remote_options&) -> result<std::unique_ptr<cluster_access>> {
     return std::unique_ptr<cluster_access>{std::make_unique<refusing_access>(quorate.nodes(), why)};
   };

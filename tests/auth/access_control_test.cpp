@@ -55,22 +55,22 @@ protected:
 TEST_F(auth_enabled_test, a_user_can_access_only_permitted_keys) {
   EXPECT_TRUE(client_as_ann.put("shop/a", "1"));
   EXPECT_EQ(client_as_ann.range(prefix("shop/")).value().entries.size(), 1U);
-  EXPECT_EQ(client_as_ann.put("secret", "mine").error().code, errc::not_authorised);
-  EXPECT_EQ(client_as_ann.get("secret").error().code, errc::not_authorised);
-  EXPECT_EQ(client_as_ann.range(prefix("")).error().code, errc::not_authorised);
-  EXPECT_EQ(client_as_ann.watch(prefix("")).error().code, errc::not_authorised);
-  EXPECT_EQ(client_as_ann.compact(revision{1}).error().code, errc::not_authorised);
+  EXPECT_EQ(client_as_ann.put("secret", "mine").error().code, errc::permission_denied);
+  EXPECT_EQ(client_as_ann.get("secret").error().code, errc::permission_denied);
+  EXPECT_EQ(client_as_ann.range(prefix("")).error().code, errc::permission_denied);
+  EXPECT_EQ(client_as_ann.watch(prefix("")).error().code, errc::permission_denied);
+  EXPECT_EQ(client_as_ann.compact(revision{1}).error().code, errc::permission_denied);
   EXPECT_EQ(
     backup::save(client_as_ann, [](std::string_view) { return result<void>{}; }).error().code,
-    errc::not_authorised);
+    errc::permission_denied);
   EXPECT_TRUE(client_as_ann.lock("shop/door"));
-  EXPECT_EQ(client_as_ann.lock("door").error().code, errc::not_authorised);
+  EXPECT_EQ(client_as_ann.lock("door").error().code, errc::permission_denied);
   ASSERT_TRUE(access.disable());
   EXPECT_EQ(client_as_ann.get("secret").value()->value, "s");
 }
 
 TEST_F(auth_enabled_test, a_procedure_has_the_permissions_of_its_caller) {
-  EXPECT_EQ(client_as_ann.call("copy", "secret").error().code, errc::not_authorised);
+  EXPECT_EQ(client_as_ann.call("copy", "secret").error().code, errc::permission_denied);
   EXPECT_FALSE(trusted_client.get("shop/copy").value());
   EXPECT_TRUE(client_as_ann.call("copy", "shop/a"));
   EXPECT_EQ(trusted_client.call("copy", "secret").value().answer, "s");
@@ -81,18 +81,18 @@ TEST_F(auth_enabled_test, revoking_a_permission_cancels_the_watch_before_later_e
   ASSERT_TRUE(access.add_role("unrelated") && trusted_client.put("shop/before", "1"));
   EXPECT_TRUE(watching.next());
   ASSERT_TRUE(access.revoke("shop", prefix("shop/")) && trusted_client.put("shop/after", "2"));
-  EXPECT_EQ(watching.next().error().code, errc::not_authorised);
+  EXPECT_EQ(watching.next().error().code, errc::permission_denied);
 }
 
 TEST_F(auth_enabled_test, a_user_can_read_its_own_roles_but_not_administer_auth) {
   const access_control as_ann{client_as_ann};
   EXPECT_THAT(as_ann.roles_of("ann").value(), ElementsAre("shop"));
   EXPECT_EQ(as_ann.permissions_of("shop").value().at(0).keys.to, "shop0");
-  EXPECT_EQ(as_ann.users().error().code, errc::not_authorised);
-  EXPECT_EQ(as_ann.grant_role("ann", "root").error().code, errc::not_authorised);
-  EXPECT_EQ(as_ann.check_password("root", "guess").error().code, errc::not_authorised);
+  EXPECT_EQ(as_ann.users().error().code, errc::permission_denied);
+  EXPECT_EQ(as_ann.grant_role("ann", "root").error().code, errc::permission_denied);
+  EXPECT_EQ(as_ann.check_password("root", "guess").error().code, errc::permission_denied);
   EXPECT_EQ(as_ann.issue_token({proof::password, "root", 99, false}, patience).error().code,
-            errc::not_authorised);
+            errc::permission_denied);
 }
 
 TEST_F(auth_enabled_test, changing_a_password_invalidates_its_tokens) {

@@ -182,7 +182,7 @@ TEST(authorizer_model, agrees_on_each_kind_of_request) {
       store.change_permissions();
       for (std::size_t kind = 0; kind < random_request_generator::request_kind_count; ++kind) {
         const auto outcome = store.send_random_request(kind);
-        ASSERT_EQ(outcome != errc::not_authorised, store.is_permitted_by_model)
+        ASSERT_EQ(outcome != errc::permission_denied, store.is_permitted_by_model)
           << "seed " << seed << ", round " << round << ", kind " << kind;
         ++seen[{kind, store.is_permitted_by_model}];
       }

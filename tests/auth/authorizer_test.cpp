@@ -35,36 +35,37 @@ TEST_F(authorizer_test, checks_nested_transactions_and_untaken_branches) { // CV
                     {{}, {}, {kv::block_step{2}}},
                     {{}, {std::move(innermost)}, {}}}};
   };
-  EXPECT_EQ(execute(nested(make_put_step("secret")), ann), errc::not_authorised);
-  EXPECT_EQ(execute(nested(make_range_query(kv::single_key("secret"))), ann), errc::not_authorised);
+  EXPECT_EQ(execute(nested(make_put_step("secret")), ann), errc::permission_denied);
+  EXPECT_EQ(execute(nested(make_range_query(kv::single_key("secret"))), ann),
+            errc::permission_denied);
   EXPECT_FALSE(state.store().get("shop/a").value);
   EXPECT_EQ(execute(nested(make_put_step("shop/b")), ann), errc::none);
 }
 
 TEST_F(authorizer_test, checks_previous_values_and_lease_keys) { // CVE-2026-44283
   EXPECT_EQ(execute(single_step_txn(make_put_step("box")), ann), errc::none);
-  EXPECT_EQ(execute(single_step_txn(make_put_step("box", {}, true)), ann), errc::not_authorised);
+  EXPECT_EQ(execute(single_step_txn(make_put_step("box", {}, true)), ann), errc::permission_denied);
   EXPECT_EQ(execute(single_step_txn(kv::erase_step{kv::single_key("box"), true}), ann),
-            errc::not_authorised);
-  EXPECT_EQ(write(kv::put{"box", "v", {kv::condition::absent, {}}}, ann), errc::not_authorised);
+            errc::permission_denied);
+  EXPECT_EQ(write(kv::put{"box", "v", {kv::condition::absent, {}}}, ann), errc::permission_denied);
   EXPECT_EQ(execute(single_step_txn(make_put_step("shop/a", foreign_lease)), ann),
-            errc::not_authorised);
-  EXPECT_EQ(execute(kv::lease_revocation{foreign_lease}, ann), errc::not_authorised);
+            errc::permission_denied);
+  EXPECT_EQ(execute(kv::lease_revocation{foreign_lease}, ann), errc::permission_denied);
 }
 
 TEST_F(authorizer_test, hides_the_keys_of_a_lease) { // CVE-2023-32082
   EXPECT_EQ(authorize(kv::lease_request{foreign_lease, false}, ann), errc::none);
   const auto refusal = state.authorizer_for(ann).check_request(
     kv::lease_request{foreign_lease, true});
-  EXPECT_EQ(refusal.error().code, errc::not_authorised);
+  EXPECT_EQ(refusal.error().code, errc::permission_denied);
   EXPECT_EQ(refusal.error().message.find("secret"), std::string::npos);
 }
 
 TEST_F(authorizer_test, checks_the_whole_of_an_unbounded_range) { // GHSA-xg4h-6gfc-h4m8
   const kv::range_request from_there{make_range_query({"shop/", ""})};
-  EXPECT_EQ(authorize(from_there, ann), errc::not_authorised);
+  EXPECT_EQ(authorize(from_there, ann), errc::permission_denied);
   EXPECT_EQ(execute(single_step_txn(kv::erase_step{{"box", ""}, false}), ann),
-            errc::not_authorised);
+            errc::permission_denied);
   grant_permission("shop", mode::read, {"shop0", ""});
   EXPECT_EQ(authorize(from_there, ann), errc::none);
 }
@@ -72,7 +73,7 @@ TEST_F(authorizer_test, checks_the_whole_of_an_unbounded_range) { // GHSA-xg4h-6
 TEST_F(authorizer_test, refuses_a_write_after_an_earlier_entry_revoked_its_permission) {
   ASSERT_EQ(write(kv::put{"shop/a", "1", {}}, ann), errc::none);
   apply({operation::revoke_role, "ann", "shop"});
-  EXPECT_EQ(write(kv::put{"shop/a", "2", {}}, ann), errc::not_authorised);
+  EXPECT_EQ(write(kv::put{"shop/a", "2", {}}, ann), errc::permission_denied);
   base::set_mutant(base::mutant::rights_judged_before_the_log_only);
   EXPECT_EQ(write(kv::put{"shop/a", "2", {}}, ann), errc::none)
     << "this test finds the planted bug";
@@ -96,7 +97,7 @@ TEST_F(authorizer_test, invalidates_logins_on_password_change_and_jwts_on_any_ch
   EXPECT_EQ(authorize(status, by_password), errc::none);
   apply({operation::set_password, "ann", {}, "another"});
   EXPECT_EQ(authorize(status, by_password), errc::invalid_token);
-  EXPECT_EQ(authorize(status, {proof::none, {}, 0, false}), errc::no_user);
+  EXPECT_EQ(authorize(status, {proof::none, {}, 0, false}), errc::unauthenticated);
 }
 
 TEST_F(authorizer_test, invalidates_tokens_on_expiry_and_when_auth_is_disabled) {
@@ -106,7 +107,7 @@ TEST_F(authorizer_test, invalidates_tokens_on_expiry_and_when_auth_is_disabled) 
   const auto holder = query_auth(query_kind::token, "t", 1'499).token_owner;
   EXPECT_EQ(holder.user, "ann");
   EXPECT_EQ(query_auth(query_kind::token, "t", 1'500).token_owner.by, proof::invalid);
-  EXPECT_EQ(apply({operation::disable}, ann), errc::not_authorised);
+  EXPECT_EQ(apply({operation::disable}, ann), errc::permission_denied);
   apply({operation::disable});
   EXPECT_EQ(authorize(kv::store_status_request{}, {proof::password, "ann", holder.revision, true}),
             errc::invalid_token);

@@ -48,34 +48,34 @@ TEST_F(client_certificate_test, acts_as_its_certificate_user_and_cannot_imperson
   auto billing = outside.client();
   EXPECT_TRUE(billing.put("other", "while rights are off"));
   EXPECT_EQ(access_control{billing}.grant_role("billing", "root").error().code,
-            errc::not_authorised);
+            errc::permission_denied);
   grant_to_billing_role({{access_mode::read_write, prefix("bills/")}});
   ASSERT_TRUE(access.enable());
   EXPECT_TRUE(billing.put("bills/1", "x"));
-  EXPECT_EQ(billing.get("other").error().code, errc::not_authorised);
-  EXPECT_EQ(billing.on_behalf_of({}).put("other", "x").error().code, errc::not_authorised);
+  EXPECT_EQ(billing.get("other").error().code, errc::permission_denied);
+  EXPECT_EQ(billing.on_behalf_of({}).put("other", "x").error().code, errc::permission_denied);
   auto as_root = billing.on_behalf_of({proof::certificate, "root", 0, false});
   EXPECT_EQ(as_root.put("bills/1", "y").error().code, errc::invalid_token);
   EXPECT_EQ(as_root.watch(only("other")).error().code, errc::invalid_token);
-  EXPECT_EQ(connect("stranger").client().put("bills/1", "y").error().code, errc::not_authorised);
+  EXPECT_EQ(connect("stranger").client().put("bills/1", "y").error().code, errc::permission_denied);
 }
 
 TEST_F(client_certificate_test, can_call_shards_only_with_read_permission) {
   grant_to_billing_role(permissions_for_shards("carts"));
   ASSERT_TRUE(access.enable());
   shard_callbacks callbacks;
-  callbacks.on_call = [](incoming_call x) { x.answer("for " + std::string{x.caller()}); };
+  callbacks.on_call = [](incoming_call x) { x.reply("for " + std::string{x.caller()}); };
   const auto owner = shards::join(member.client(), "carts", callbacks).value();
   auto outside = connect("billing");
   shards_options only_calls;
   only_calls.weight = 0;
   const auto carts = shards::join(outside.client(), "carts", {}, only_calls).value();
   EXPECT_EQ(carts.call("k", "").value(), "for billing");
-  EXPECT_EQ(shards::join(outside.client(), "others", {}).error().code, errc::not_authorised);
+  EXPECT_EQ(shards::join(outside.client(), "others", {}).error().code, errc::permission_denied);
   ASSERT_TRUE(access.revoke_role("billing", "billing"));
   EXPECT_TRUE(wait_until([&] {
     const auto answer = carts.call("k", ""); // The shard's owner may not know of the change yet.
-    return !answer && answer.error().code == errc::not_authorised;
+    return !answer && answer.error().code == errc::permission_denied;
   }));
   ASSERT_TRUE(access.grant_role("billing", "billing"));
   EXPECT_TRUE(wait_until([&] { return static_cast<bool>(carts.call("k", "")); }));
@@ -93,7 +93,7 @@ TEST_F(client_certificate_test, uses_the_queue_that_it_was_granted) {
                          .value();
   EXPECT_TRUE(wait_until([&] { return mails.list(job_state::done).value().jobs.size() == 1; }));
   EXPECT_EQ((queue{outside.client(), "mails2"}.add("first", "x").error().code),
-            errc::not_authorised);
+            errc::permission_denied);
 }
 
 TEST_F(client_certificate_test, sees_status_and_members_but_no_more) {
@@ -102,7 +102,7 @@ TEST_F(client_certificate_test, sees_status_and_members_but_no_more) {
   EXPECT_EQ(outside.membership().nodes().value().rows.size(), 1U);
   EXPECT_TRUE(outside.membership().find_nodes({}));
   EXPECT_TRUE(outside.membership().plan());
-  EXPECT_EQ(outside.membership().history().error().code, errc::not_authorised);
+  EXPECT_EQ(outside.membership().history().error().code, errc::permission_denied);
 }
 
 /// The users `billing` and `shop` each have the permissions for one job queue.
@@ -142,19 +142,19 @@ TEST_F(two_restricted_users_test, change_only_their_own_presence_entries) {
   auto shop = outside.client();
   const auto lease = shop.grant(std::chrono::minutes{1}).value().id;
 
-  EXPECT_EQ(shop.put(presence_prefix + "b1", "forged").error().code, errc::not_authorised);
-  EXPECT_EQ(shop.erase(presence_prefix + "b1").error().code, errc::not_authorised);
-  EXPECT_EQ(shop.revoke(lease_of_billing).error().code, errc::not_authorised);
+  EXPECT_EQ(shop.put(presence_prefix + "b1", "forged").error().code, errc::permission_denied);
+  EXPECT_EQ(shop.erase(presence_prefix + "b1").error().code, errc::permission_denied);
+  EXPECT_EQ(shop.revoke(lease_of_billing).error().code, errc::permission_denied);
   for (const char* name : {"b1", "n1", "billing"}) // A process, a node, and another user.
-    EXPECT_EQ(shop.run(make_presence_put_txn(name, lease)).error().code, errc::not_authorised)
+    EXPECT_EQ(shop.run(make_presence_put_txn(name, lease)).error().code, errc::permission_denied)
       << name;
   for (const char* key : {"b1/announced", "n1/announced", "s2/other"})
-    EXPECT_EQ(shop.run(make_presence_put_txn(key, lease)).error().code, errc::not_authorised)
+    EXPECT_EQ(shop.run(make_presence_put_txn(key, lease)).error().code, errc::permission_denied)
       << key;
-  EXPECT_EQ(shop.run(make_presence_put_txn("s2", {})).error().code, errc::not_authorised)
+  EXPECT_EQ(shop.run(make_presence_put_txn("s2", {})).error().code, errc::permission_denied)
     << "without a lease";
   EXPECT_EQ(shop.run(make_presence_put_txn("s2", lease_of_billing)).error().code,
-            errc::not_authorised);
+            errc::permission_denied);
   EXPECT_TRUE(shop.run(make_presence_put_txn("s2", lease)));
   EXPECT_TRUE(shop.run(make_presence_put_txn("s2", lease)));
   EXPECT_TRUE(shop.revoke(lease));
@@ -185,7 +185,7 @@ TEST_F(two_restricted_users_test, repair_entries_that_a_wider_role_has_damaged) 
 TEST(auth_without_tls, leaves_remote_clients_without_a_user) {
   auto nodes = joined_nodes(1);
   shard_callbacks callbacks;
-  callbacks.on_call = [](incoming_call x) { x.answer("answered"); };
+  callbacks.on_call = [](incoming_call x) { x.reply("answered"); };
   const auto owner = shards::join(nodes[0].client(), "carts", callbacks).value();
   auto outside = remote_cluster::connect(remote_to({nodes[0].address()})).value();
   shards_options only_calls;
@@ -195,9 +195,9 @@ TEST(auth_without_tls, leaves_remote_clients_without_a_user) {
 
   const access_control access{outside.client()};
   ASSERT_TRUE(access.add_user("root") && access.grant_role("root", "root") && access.enable());
-  EXPECT_EQ(outside.client().get("k").error().code, errc::no_user);
+  EXPECT_EQ(outside.client().get("k").error().code, errc::unauthenticated);
   EXPECT_EQ(outside.client().on_behalf_of({proof::certificate, "root"}).get("k").error().code,
-            errc::no_user);
+            errc::unauthenticated);
   EXPECT_TRUE(wait_until([&] { return !carts.call("k", ""); }));
   EXPECT_TRUE(nodes[0].client().get("k"));
 }

@@ -53,22 +53,23 @@ TEST(errors, are_listed_in_ascending_order) {
 TEST(errors, have_a_sentence_each) {
   std::set<std::string_view> sentences;
   for (auto code : all_errcs()) {
-    EXPECT_EQ(sentence(code).back(), '.') << to_string(code);
-    EXPECT_TRUE(sentences.insert(sentence(code)).second) << sentence(code);
+    EXPECT_EQ(message_of(code).back(), '.') << to_string(code);
+    EXPECT_TRUE(sentences.insert(message_of(code)).second) << message_of(code);
   }
 }
 
 TEST(errors, of_a_newer_release_have_a_text_too) {
   EXPECT_EQ(to_string(errc{9'999}), "unknown");
-  EXPECT_FALSE(sentence(errc{9'999}).empty());
+  EXPECT_FALSE(message_of(errc{9'999}).empty());
   EXPECT_EQ(kind_of(errc{9'999}), error_kind::refusal);
 }
 
 TEST(errors, say_what_may_have_happened) {
   for (const auto code : all_errcs()) {
     const auto kind = kind_of(code);
-    EXPECT_EQ(kind == error_kind::undecided, code == errc::outcome_unknown) << to_string(code);
-    EXPECT_EQ(kind == error_kind::unanswered, code == errc::answer_forgotten) << to_string(code);
+    EXPECT_EQ(kind == error_kind::outcome_unknown, code == errc::outcome_unknown)
+      << to_string(code);
+    EXPECT_EQ(kind == error_kind::response_lost, code == errc::response_lost) << to_string(code);
   }
 }
 

@@ -314,7 +314,7 @@ TEST_F(caller_of_three_nodes, does_not_guess_if_the_session_ended_after_an_earli
 /// What a repeated transaction is told whose first answer wasn't kept.
 reply_content forgotten(bool succeeded, kv::txn_step_result step) {
   kv::change_result out;
-  out.outcome = errc::answer_forgotten;
+  out.outcome = errc::response_lost;
   out.at_revision = revision{9};
   out.results.blocks.push_back({succeeded, {std::move(step)}});
   return kv::store_reply{out};
@@ -341,7 +341,7 @@ TEST_F(caller_of_three_nodes, does_a_transaction_anew_that_only_read_and_whose_a
   EXPECT_EQ(number_of(anew), 2U);
   reply(anew, forgotten(true, kv::put_done{}));
   const auto done = std::get<kv::store_reply>(only_answer().content);
-  EXPECT_EQ(std::get<kv::change_result>(done).outcome, errc::answer_forgotten) << "it has put";
+  EXPECT_EQ(std::get<kv::change_result>(done).outcome, errc::response_lost) << "it has put";
 }
 
 TEST_F(caller_of_three_nodes, keeps_more_writes_waiting_than_a_session_remembers) {

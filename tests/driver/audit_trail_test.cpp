@@ -11,7 +11,7 @@ namespace {
 
 TEST(audit_trail, limits_the_rate_of_denials_and_counts_the_rest) {
   audit_trail trail;
-  const reply_body denial = kv::reply{make_error(errc::not_authorised)};
+  const reply_body denial = kv::reply{make_error(errc::permission_denied)};
   trail.record_if_auditable(request_class::write, "app", kv::reply{make_error(errc::not_leader)});
   for (int i = 0; i < 100; ++i)
     trail.record_if_auditable(request_class::write, "app", denial);

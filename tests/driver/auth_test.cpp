@@ -87,7 +87,7 @@ TEST_F(leader_authorization_test, denies_a_write_ordered_after_a_revocation) {
   send_auth_change({operation::revoke_role, "ann", "writers"});
   const auto& after = put_as_ann("k");
   EXPECT_EQ(outcome_of(before), errc::none);
-  EXPECT_EQ(outcome_of(after), errc::not_authorised);
+  EXPECT_EQ(outcome_of(after), errc::permission_denied);
   EXPECT_EQ(user_of_last_entry(), "ann");
 }
 
@@ -96,14 +96,14 @@ TEST_F(leader_authorization_test, denies_a_write_ordered_after_auth_is_enabled) 
   send_auth_change({operation::enable});
   const auto& after = put_as_ann("other");
   EXPECT_EQ(outcome_of(before), errc::none);
-  EXPECT_EQ(outcome_of(after), errc::not_authorised);
+  EXPECT_EQ(outcome_of(after), errc::permission_denied);
 }
 
 TEST_F(leader_authorization_test, omits_the_user_from_the_entry_if_the_decision_is_final) {
   wait_for_reply(send_auth_change({operation::enable}));
   EXPECT_EQ(outcome_of(put_as_ann("k")), errc::none);
   EXPECT_EQ(user_of_last_entry(), "");
-  EXPECT_EQ(outcome_of(put_as_ann("other")), errc::not_authorised);
+  EXPECT_EQ(outcome_of(put_as_ann("other")), errc::permission_denied);
 }
 
 } // namespace

@@ -222,7 +222,7 @@ TEST_F(durable_types, converts_messages_and_replies_between_releases) {
   EXPECT_EQ(host.request("k", next::pay{0, "JPY"})->currency, "JPY");
   EXPECT_EQ(host.request("k", pay{})->items.at(0).count, 5);
   // A caller of release 0.4.0 sends no layouts, and reads only the original fields.
-  const auto reply = host.processes().call(
+  const auto reply = host.sharding().call(
     "k", durable::write_record(durable::request_record{{}, fields::write_tagged(pay{}).value()}));
   EXPECT_EQ(durable::read_record<durable::reply_record>(reply.value())->content,
             fields::write_tagged(cart{5, {{5}}}).value());

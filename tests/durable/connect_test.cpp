@@ -43,7 +43,7 @@ protected:
 TEST_F(callers, adopt_the_count_of_running_hosts) {
   const auto host = join_as_host(128).value();
   const auto caller = durable_entities::connect(cluster.client(), "set").value();
-  EXPECT_EQ(caller.processes().of("key"), host.processes().of("key"));
+  EXPECT_EQ(caller.sharding().shard_of("key"), host.sharding().shard_of("key"));
   increment_all(caller, 1);
 }
 
@@ -58,7 +58,7 @@ TEST_F(callers, follow_each_change_of_the_count_with_their_waiting_requests) {
     ASSERT_TRUE(host) << to_string(host.error());
     EXPECT_EQ(reply->get_future().get().value_or(0), ++total);
     increment_all(caller, total);
-    EXPECT_TRUE(wait_until([&] { return static_cast<bool>(caller.processes().takes_part()); }));
+    EXPECT_TRUE(wait_until([&] { return static_cast<bool>(caller.sharding().check_joined()); }));
   }
 }
 
@@ -71,7 +71,7 @@ TEST_F(callers, with_a_fixed_count_fail_with_the_count_of_the_hosts) {
   ASSERT_TRUE(host) << to_string(host.error());
   EXPECT_FALSE(waiting.get());
   ASSERT_TRUE(wait_until([&] {
-    const auto member = caller.takes_part();
+    const auto member = caller.check_joined();
     return !member && member.error().code == errc::invalid_argument;
   }));
   EXPECT_THAT(caller.call("key", "").error().message, testing::HasSubstr("share 8 shards"));

@@ -118,7 +118,7 @@ TEST_F(durable_delivery, runs_a_suspect_only_when_no_other_crash_is_counted_in_a
   restart_with_suspects("a", "b");
   while (order.empty())
     commit();
-  settle(keys.owner(0), errc::not_authorised);
+  settle(keys.owner(0), errc::permission_denied);
   pass(options.store_retry_ms);
   EXPECT_EQ(order, "ab");
 }

@@ -126,7 +126,7 @@ TEST_F(durable_api, keeps_the_order_of_requests_while_shards_move) {
   std::string expected;
   for (int round = 0; round < 4; ++round) {
     const auto visitor = join();
-    ASSERT_TRUE(wait_until([&] { return visitor.processes().mine().size() == 4; }));
+    ASSERT_TRUE(wait_until([&] { return visitor.sharding().owned().size() == 4; }));
     for (char letter = 'a'; letter < 'z'; ++letter) {
       expected += letter;
       for (int key = 0; key < 8; ++key)
@@ -199,7 +199,7 @@ TEST_F(durable_api, accepts_input_up_to_the_limits) {
   EXPECT_EQ(code_of(notes.request(key + 'x', append{})), errc::invalid_argument);
   EXPECT_EQ(code_of(notes.request("", append{})), errc::invalid_argument);
   EXPECT_EQ(code_of(notes.request("k", unhandled{})), errc::malformed);
-  EXPECT_EQ(code_of(notes.processes().call("k", "plain")), errc::malformed);
+  EXPECT_EQ(code_of(notes.sharding().call("k", "plain")), errc::malformed);
   EXPECT_EQ(checked(notes.request(key, append{})).size(), large.text.size());
 }
 
@@ -263,13 +263,13 @@ TEST_F(durable_api, needs_permissions_for_each_set_that_it_reads_or_writes) {
     self.send("others", "k", append{});
   };
   EXPECT_EQ(code_of(durable_entities::join(client_of("caller"), "notes", behavior, options)),
-            errc::not_authorised);
+            errc::permission_denied);
   const auto notes = checked(durable_entities::join(client_of("host"), "notes", behavior, options));
-  EXPECT_EQ(code_of(notes.request("k", run_script{})), errc::not_authorised);
+  EXPECT_EQ(code_of(notes.request("k", run_script{})), errc::permission_denied);
   EXPECT_EQ(checked(notes.request("k", append{"a"}, {"id"})), "a");
   EXPECT_TRUE(list_durable_items(client_of("host"), "notes", durable_item_kind::state));
   EXPECT_EQ(code_of(list_durable_items(client_of("caller"), "notes", durable_item_kind::state)),
-            errc::not_authorised);
+            errc::permission_denied);
 }
 
 TEST_F(durable_api, fails_requests_after_its_cluster_has_stopped) {

@@ -253,7 +253,7 @@ TEST_F(durable_engine, counts_a_refusal_as_an_attempt_unless_the_store_is_full) 
   settle("FORBIDDEN", errc::memory_full);
   EXPECT_EQ(keys_in(folder::dead), 0U);
   advance(options.store_retry_ms);
-  settle("FORBIDDEN", errc::not_authorised);
+  settle("FORBIDDEN", errc::permission_denied);
   EXPECT_EQ(keys_in(folder::dead), 1U);
   EXPECT_EQ(keys_in(folder::reminders), 0U);
   EXPECT_EQ(state_of("k"), "s");

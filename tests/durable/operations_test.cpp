@@ -277,7 +277,7 @@ TEST_F(durable_operations, need_only_the_permissions_of_their_set) {
   EXPECT_TRUE(pause_durable_set(tom, "s"));
   EXPECT_TRUE(retry_dead_letters(tom, "s", ""));
   EXPECT_TRUE(remove_durable_entity(tom, "s", "a"));
-  EXPECT_EQ(failure_of(pause_durable_set(tom, "other")), errc::not_authorised);
+  EXPECT_EQ(failure_of(pause_durable_set(tom, "other")), errc::permission_denied);
 }
 
 } // namespace

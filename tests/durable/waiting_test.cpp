@@ -275,7 +275,7 @@ TEST_F(durable_waiting, goes_on_after_the_store_has_refused_an_erasure) {
   change("x");
   const auto waiter = wait();
   request("k", "erase");
-  reply_to_write(make_error(errc::not_authorised));
+  reply_to_write(make_error(errc::permission_denied));
   change("!");
   EXPECT_EQ(replies.at(waiter), "x!w");
 }
@@ -351,7 +351,7 @@ TEST_F(durable_waiting, ends_a_question_after_the_store_has_refused_its_reply_fo
       withdraw_all();
     replace_engine();
     for (std::uint32_t round = 0; round < 2 * options.attempts_max; ++round) {
-      settle(keys.key(folder::inbox, asker, {}), errc::not_authorised);
+      settle(keys.key(folder::inbox, asker, {}), errc::permission_denied);
       advance(hour_ms);
     }
     EXPECT_THAT(problems, testing::HasSubstr("The store refused a write"));

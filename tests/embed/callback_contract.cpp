@@ -170,7 +170,7 @@ const std::vector<async_method> async_methods = {
                                                           return job_completion{};
                                                         }))),
   METHOD("shards join", p.keep(shards::join(p.store, x.name, {listener, listener}))),
-  METHOD("shards call", p.set.holder(0), p.set.call(x.name, x.value, 100ms, done())),
+  METHOD("shards call", p.set.owner(0), p.set.call(x.name, x.value, 100ms, done())),
   METHOD("durable request", p.durable.request(x.name, echo{x.value}, {"", 100ms}, done()),
          p.durable.request(x.name, echo{x.value}, {"idempotency key", 100ms}, done())),
   METHOD("durable request", p.durable.request(echoes[x.name], echo{x.value}, {"", 100ms}, done())),

@@ -79,7 +79,7 @@ void client_objects_do_not_leak() {
   });
   expect_no_leak("a look at the node", 2'000, [&] {
     unwrap(n.status());
-    unwrap(n.troubles());
+    unwrap(n.diagnostics());
     EXPECT(n.wait_until_joined(1h));
   });
 }

@@ -153,8 +153,8 @@ void nodes_report_foreign_cluster() {
     EXPECT(reason.code == errc::foreign_cluster);
     EXPECT(reason.message.find("empty storage") != std::string::npos);
   }
-  EXPECT(unwrap(other.troubles()).other_cluster.code == errc::foreign_cluster);
-  EXPECT(unwrap(first_node.troubles()).other_cluster.code == errc::foreign_cluster);
+  EXPECT(unwrap(other.diagnostics()).other_cluster.code == errc::foreign_cluster);
+  EXPECT(unwrap(first_node.diagnostics()).other_cluster.code == errc::foreign_cluster);
 }
 
 void transitions_list_moved_nodes() {

@@ -91,7 +91,7 @@ TEST(entities, lose_no_messages_while_shards_move) {
     auto b = std::make_optional(app.join());
     EXPECT_TRUE(wait_until_balanced(*a, *b));
     a.reset(); // Shuts down gracefully.
-    EXPECT_TRUE(wait_until([&] { return b->processes().mine().size() == 8; }));
+    EXPECT_TRUE(wait_until([&] { return b->sharding().owned().size() == 8; }));
     a = std::move(b);
   }
   should_stop = true;

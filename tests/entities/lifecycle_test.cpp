@@ -61,7 +61,7 @@ protected:
       return service_.host().spawn<scripted_entity>(me, script);
     };
     auto set = service_.join_with_custom_actor("scripted", spawn, options_);
-    EXPECT_TRUE(wait_until([&] { return !set.processes().mine().empty(); }));
+    EXPECT_TRUE(wait_until([&] { return !set.sharding().owned().empty(); }));
     return set;
   }
   static caf::result<int> echo(scripted_entity&, int x) {

@@ -30,7 +30,7 @@ TEST(a_sharded_process, keeps_receiving_calls_after_a_refused_second_join) {
   entity_test_service app;
   const auto store = app.store();
   shard_callbacks callbacks;
-  callbacks.on_call = [](incoming_call call) { call.answer(std::string{"here"}); };
+  callbacks.on_call = [](incoming_call call) { call.reply(std::string{"here"}); };
   const auto first = shards::join(store, "carts", callbacks);
   EXPECT_FALSE(shards::join(store, "carts", callbacks));
   EXPECT_TRUE(shards::join(app.store(), "carts", {}, {64, 0}).value().call("ada", ""));
@@ -44,7 +44,7 @@ TEST(a_sharded_process, runs_a_bounded_number_of_handlers) {
   callbacks.on_call = [&, released = release.get_future().share()](incoming_call call) {
     ++entered;
     released.wait();
-    call.answer(std::string{});
+    call.reply(std::string{});
   };
   shards_options options;
   options.handler_threads_max = 2;
@@ -71,9 +71,9 @@ TEST(a_sharded_process, runs_nested_calls_while_two_processes_wait_for_each_othe
         EXPECT_TRUE(wait_until([&] { return entered >= 2; }));
       }
       if (call.input().empty())
-        return call.answer(std::string{"done"});
+        return call.reply(std::string{"done"});
       const std::string rest{call.input().substr(1)};
-      call.answer(other[i]->async_call(std::string{call.key()} + '.', rest).get());
+      call.reply(other[i]->async_call(std::string{call.key()} + '.', rest).get());
     };
     shards_options options;
     options.handler_threads_max = 1;
@@ -118,7 +118,7 @@ TEST(a_sharded_process, stops_after_an_on_end_that_outlasts_the_request_timeout)
     has_written = static_cast<bool>(store.put("state", "saved"));
   };
   const auto set = shards::join(self.client(), "slow", callbacks, {1}).value();
-  ASSERT_TRUE(wait_until([&] { return !set.mine().empty(); }));
+  ASSERT_TRUE(wait_until([&] { return !set.owned().empty(); }));
   EXPECT_TRUE(self.stop());
   EXPECT_TRUE(has_written);
 }
@@ -129,7 +129,7 @@ TEST(a_sharded_process, reports_an_on_end_that_times_out_when_it_stops) {
   shard_callbacks callbacks;
   callbacks.on_end = [released = release.get_future().share()](const shard&) { released.wait(); };
   const auto set = shards::join(self.client(), "stuck", callbacks, {1, 1, "", 1s}).value();
-  EXPECT_TRUE(wait_until([&] { return !set.mine().empty(); }));
+  EXPECT_TRUE(wait_until([&] { return !set.owned().empty(); }));
   const auto stopped = self.stop();
   release.set_value();
   ASSERT_FALSE(stopped);

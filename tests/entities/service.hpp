@@ -211,7 +211,7 @@ inline entities_options sender_only_options() {
 /// Waits until each process owns four of the eight shards.
 inline bool wait_until_balanced(const entities& a, const entities& b) {
   return wait_until(
-    [&] { return a.processes().mine().size() == 4 && b.processes().mine().size() == 4; });
+    [&] { return a.sharding().owned().size() == 4 && b.sharding().owned().size() == 4; });
 }
 
 } // namespace quorate::entity_tests

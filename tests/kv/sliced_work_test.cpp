@@ -127,7 +127,7 @@ TEST_F(a_txn_that_enlarges_its_reads, builds_a_bounded_response) {
   base::take_measured_work();
   const auto done = execute(127);
   EXPECT_LT(base::take_measured_work().bytes, 4 * limits::txn_reply_bytes_max);
-  EXPECT_EQ(done.outcome, errc::answer_forgotten);
+  EXPECT_EQ(done.outcome, errc::response_lost);
   EXPECT_EQ(done.at_revision, store_.current_revision());
   EXPECT_EQ(store_.size(), 8U);
   EXPECT_EQ(base::encode(execute(127)), base::encode(done)) << "a retry gets the same reply";

@@ -74,8 +74,9 @@ int hold_leases(quorate::client client, std::size_t count, seconds ttl) {
     const auto found = client.range(quorate::prefix("held/"), options);
     if (!found)
       return report_failure("range", found.error());
-    const auto alive = std::count_if(leases.begin(), leases.end(),
-                                     [](const quorate::lease& x) { return x.left().count() > 0; });
+    const auto alive = std::count_if(leases.begin(), leases.end(), [](const quorate::lease& x) {
+      return x.remaining().count() > 0;
+    });
     print_line("alive " + std::to_string(alive) + ", keys " + std::to_string(found->count));
   }
   std::_Exit(0); // Exit without revoking the leases.

@@ -83,7 +83,7 @@ TEST_F(lease_and_lock_api_test, keeps_attached_keys_while_the_lease_object_lives
     ASSERT_TRUE(store->put(put_request{"here", "x", held->id()}));
     for (const auto until = std::chrono::steady_clock::now() + 5s;
          std::chrono::steady_clock::now() < until; std::this_thread::sleep_for(100ms)) {
-      ASSERT_GT(held->left(), 0ms);
+      ASSERT_GT(held->remaining(), 0ms);
       ASSERT_TRUE(key_exists("here"));
     }
   }
@@ -149,12 +149,12 @@ TEST_F(lease_and_lock_api_test, calls_on_lost_when_a_lease_is_lost) {
   ASSERT_TRUE(held);
   ASSERT_TRUE(store->revoke(held->id()));
   EXPECT_EQ(lost.wait_for(0), errc::lease_unknown);
-  EXPECT_EQ(held->left(), 0ms);
+  EXPECT_EQ(held->remaining(), 0ms);
   auto other = store->lease(1h, [&](const error& why) { lost.add(why.code); });
   ASSERT_TRUE(other);
   cluster.reset();
   EXPECT_EQ(lost.wait_for(1), errc::shutting_down);
-  EXPECT_EQ(other->left(), 0ms);
+  EXPECT_EQ(other->remaining(), 0ms);
 }
 
 // -- locks ----------------------------------------------------------------------------------------

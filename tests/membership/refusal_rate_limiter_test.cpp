@@ -25,7 +25,7 @@ TEST(refusal_gate, reports_the_first_refusal_in_full) {
   EXPECT_EQ(reported.front().suppressed_count, 0U);
   EXPECT_EQ(reported.front().record.code, errc::below_min_members);
   EXPECT_EQ(reported.front().record.event, lifecycle_event::park);
-  EXPECT_EQ(reported.front().record.sentence, sentence(errc::below_min_members));
+  EXPECT_EQ(reported.front().record.sentence, message_of(errc::below_min_members));
 }
 
 TEST(refusal_gate, limits_reports_per_second_and_counts_the_rest) {

@@ -156,7 +156,7 @@ std::string refusals_of(transition_table_view table) {
     text += "| " + code(to_string(g)) + " | "
             + (is_structural_guard(g) ? "on the config" : "by the leader") + " | "
             + code(to_string(refusal)) + " (" + std::to_string(static_cast<int>(refusal)) + ") | "
-            + std::string{sentence(refusal)} + " | " + joined(names, ", ") + " |\n";
+            + std::string{message_of(refusal)} + " | " + joined(names, ", ") + " |\n";
   }
   return text;
 }

@@ -23,8 +23,8 @@ shards join_shards(const client& store, const std::string& name, std::uint32_t w
   shard_callbacks callbacks;
   if (weight > 0)
     callbacks.on_call = [name](incoming_call x) {
-      x.answer(name + " hears " + std::string{x.caller()} + " say "
-               + std::to_string(x.input().size()));
+      x.reply(name + " hears " + std::string{x.caller()} + " say "
+              + std::to_string(x.input().size()));
     };
   auto joined = shards::join(store, "work", std::move(callbacks), options);
   EXPECT_TRUE(joined) << (joined ? "" : to_string(joined.error()));
@@ -55,7 +55,7 @@ TEST(a_call, reaches_the_owner_from_another_node_and_from_a_remote_client) {
 TEST(a_call, completes_under_heavy_traffic_in_both_directions) {
   auto nodes = joined_nodes(2);
   shard_callbacks echo;
-  echo.on_call = [](incoming_call x) { x.answer(std::string{x.input()}); };
+  echo.on_call = [](incoming_call x) { x.reply(std::string{x.input()}); };
   const auto owner = shards::join(nodes[0].client(), "echo", std::move(echo));
   ASSERT_TRUE(owner);
   shards_options caller_only;

@@ -44,7 +44,7 @@ certificate_files::certificate_files(std::string cluster_name)
   std::string name = std::filesystem::temp_directory_path() / "quorate_tls_XXXXXX";
   EXPECT_NE(::mkdtemp(name.data()), nullptr);
   directory_ = name;
-  authority_ = must(make_authority(cluster_name_, {now_s() - 60 * day_s, 3'650}));
+  authority_ = must(make_ca(cluster_name_, {now_s() - 60 * day_s, 3'650}));
   write_file(directory_ + "/ca.pem", authority_.certificate, 0644);
 }
 

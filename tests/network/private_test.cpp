@@ -91,13 +91,13 @@ TEST(a_client_certificate, does_not_change_membership) {
   ASSERT_TRUE(cluster);
   auto change = cluster->membership().set_target(5);
   ASSERT_FALSE(change);
-  EXPECT_EQ(change.error().code, errc::not_authorised) << to_string(change.error());
-  EXPECT_EQ(cluster->provision(first.address()).error().code, errc::not_authorised);
+  EXPECT_EQ(change.error().code, errc::permission_denied) << to_string(change.error());
+  EXPECT_EQ(cluster->provision(first.address()).error().code, errc::permission_denied);
   EXPECT_TRUE(cluster->status());
   EXPECT_TRUE(cluster->client().put("a", "b")) << "and goes on with what it may";
   auto status = first.status();
   ASSERT_TRUE(status);
-  EXPECT_EQ(counted(*status, "connections_refused_total", "not_authorised"), 2u);
+  EXPECT_EQ(counted(*status, "connections_refused_total", "permission_denied"), 2u);
 }
 
 TEST(an_operator_certificate, changes_membership) {

@@ -87,7 +87,7 @@ TEST(three_nodes, tell_how_they_are_though_the_time_of_all_calls_ends_before_one
   all.erase(all.begin() + static_cast<std::ptrdiff_t>((leader + 1) % 3));
   auto operators = cluster->membership();
   ASSERT_TRUE(operators.nodes());
-  cluster->end_calls_by(std::chrono::steady_clock::now() + std::chrono::seconds{1});
+  cluster->set_deadline(std::chrono::steady_clock::now() + std::chrono::seconds{1});
   const auto health = operators.check_health(std::chrono::minutes{1});
   ASSERT_TRUE(health) << to_string(health.error());
   EXPECT_EQ(std::count_if(health->nodes.begin(), health->nodes.end(),

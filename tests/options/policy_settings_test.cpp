@@ -11,7 +11,7 @@ namespace {
 /// Applies one setting, and returns the error message, or an empty string on success.
 std::string try_apply_setting(policy_change& change, const std::string& setting,
                               const std::string& value) {
-  const auto applied = turn(change, setting, value);
+  const auto applied = set_policy_value(change, setting, value);
   return applied ? "" : applied.error().message;
 }
 
@@ -46,13 +46,13 @@ TEST(policy_settings, stay_unchanged_unless_named) {
 TEST(policy_settings, round_trip_through_text) {
   const membership_policy policy{7, true, 3, 4, 1'500, 6'000, 0, 8, 9, 60'000, 11, 12'000};
   policy_change change;
-  for (const auto& setting : knobs_of(policy))
+  for (const auto& setting : settings_of(policy))
     EXPECT_EQ(try_apply_setting(change, std::string{setting.name}, setting.text), "");
   EXPECT_EQ(change.applied_to({}), policy);
 }
 
 TEST(policy_settings, expose_the_member_names_and_values) {
-  const auto settings = knobs_of({});
+  const auto settings = settings_of({});
   ASSERT_EQ(settings.size(), 12U);
   EXPECT_EQ(settings[6].name, "replace_after");
   EXPECT_EQ(settings[6].member, "replace_after_ms");

@@ -35,7 +35,7 @@ quorate::result<std::string> fail(quorate::procedure_call& call) {
 
 int main(int argc, char** argv) {
   const auto wait = [](quorate::service::application& self) {
-    self.wait_for_end();
+    self.wait_for_shutdown();
     return quorate::result<void>{};
   };
   return quorate::service::run_application(

@@ -174,7 +174,7 @@ std::vector<failure_case> limit_violations() {
          // nop
        }
      }),
-     "answer_too_long: A procedure reads"},
+     "response_too_large: A procedure reads"},
     {make_procedure([large](auto& call) { call.put("a", large + 'x'); }), "value_too_large"},
     {make_procedure([](auto& call) { call.range(prefix(""), 1'001); }), "invalid_argument"},
     {make_procedure([](auto& call) {
@@ -185,7 +185,7 @@ std::vector<failure_case> limit_violations() {
        }
      }),
      "key_empty"},
-    {[](procedure_call&) { return std::string((16 << 10) + 1, 'x'); }, "answer_too_long"},
+    {[](procedure_call&) { return std::string((16 << 10) + 1, 'x'); }, "response_too_large"},
   };
 }
 
@@ -236,7 +236,7 @@ TEST(a_procedure, that_is_slow_appears_in_diagnostics_and_metrics) {
   auto alone = node::start(options).value();
   ASSERT_TRUE(alone.provision());
   EXPECT_EQ(result_or_error_text(alone.client().call("nap", "")), "done");
-  const auto slow = alone.troubles()->slow_procedures;
+  const auto slow = alone.diagnostics()->slow_procedures;
   ASSERT_EQ(slow.size(), 1U);
   EXPECT_EQ(slow[0].name, "nap");
   EXPECT_GE(slow[0].longest_ms, 60U);

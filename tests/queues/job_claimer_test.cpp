@@ -159,9 +159,9 @@ TEST(job_claimer, fails_with_the_refusal_of_its_poll_and_revokes_its_lease) {
   job_claimer claimer{{}, {lease_id{1}, 1'000}, 5'000};
   const auto next_request = [&] { return claimer.take_effects(1).requests.at(0).first; };
   claimer.on_reply(next_request(), kv::store_reply{kv::change_result{}}, 1);
-  claimer.on_reply(next_request(), make_error(errc::not_authorised), 1);
+  claimer.on_reply(next_request(), make_error(errc::permission_denied), 1);
   const auto last = claimer.take_effects(1);
-  EXPECT_EQ(last.outcome.value().error().code, errc::not_authorised);
+  EXPECT_EQ(last.outcome.value().error().code, errc::permission_denied);
   EXPECT_TRUE(std::holds_alternative<kv::lease_revocation>(
     std::get<kv::change>(last.requests.at(0).second.content)));
 }

@@ -114,12 +114,12 @@ int run_history_checker(quorate::client store, const std::string& file,
 int run_until_signal(const quorate::client& store, const std::string& name,
                      const po::variables_map& line) {
   std::atomic<bool> stopping{false};
-  const auto wait_for_end = [&] {
+  const auto wait_for_shutdown = [&] {
     cluster_process::wait_for_sigterm();
     stopping = true;
   };
   if (line.count("witness") > 0) {
-    std::thread waits{wait_for_end};
+    std::thread waits{wait_for_shutdown};
     const auto result = run_history_checker(store, line["adds-while"].as<std::string>(), stopping);
     if (!stopping)
       std::_Exit(result);
@@ -144,7 +144,7 @@ int run_until_signal(const quorate::client& store, const std::string& name,
   print_report_line("works " + std::to_string(::getpid()));
   std::thread adds{
     [&] { add_jobs(jobs, name + '.' + std::to_string(::getpid()), line, stopping); }};
-  wait_for_end();
+  wait_for_shutdown();
   adds.join();
   if (workers)
     workers->drain();

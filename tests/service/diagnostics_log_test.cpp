@@ -19,7 +19,7 @@ using testing::IsEmpty;
 struct diagnostics_log_test : testing::Test {
   diagnostics_log log_under_test{std::chrono::hours{1}};
   diagnostics_log::clock::time_point now;
-  node_troubles diagnostics;
+  node_diagnostics diagnostics;
 
   std::vector<std::string> advance_and_collect_lines() {
     std::vector<std::string> texts;

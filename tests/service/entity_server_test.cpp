@@ -299,7 +299,7 @@ TEST_F(entity_http, follows_the_permissions_of_the_user) {
   EXPECT_TRUE(becomes(401));
   EXPECT_EQ(send("GET", "/openapi.json").status, 401);
   login = "web:secret";
-  EXPECT_THAT(post("k/add", ""), HasSubstr("403 not_authorised never"));
+  EXPECT_THAT(post("k/add", ""), HasSubstr("403 permission_denied never"));
   const auto needed = permissions_for_shards("totals").back();
   ASSERT_TRUE(auth.grant("web", read_only({needed}).front()));
   EXPECT_EQ(send("POST", "/totals/k/add").status, 403);

@@ -253,9 +253,9 @@ TEST_F(application_facts_of_a_cluster, are_unknown_to_a_user_without_permissions
   ASSERT_TRUE(auth.add_user("ann") && auth.enable());
   const auto facts = read_application_facts(store.on_behalf_of({proof::certificate, "ann"}),
                                             timeout);
-  EXPECT_EQ(facts.shard_sets.failure.code, errc::not_authorised);
-  EXPECT_EQ(facts.queues.failure.code, errc::not_authorised);
-  EXPECT_EQ(facts.durable_sets.failure.code, errc::not_authorised);
+  EXPECT_EQ(facts.shard_sets.failure.code, errc::permission_denied);
+  EXPECT_EQ(facts.queues.failure.code, errc::permission_denied);
+  EXPECT_EQ(facts.durable_sets.failure.code, errc::permission_denied);
 }
 
 // -- rendering ------------------------------------------------------------------------------------

@@ -69,7 +69,7 @@ TEST_F(wait_logging, rate_limits_repeated_waits) {
 struct slow_request_logging : testing::Test {
   slow_request_log_filter filter;
   slow_request_log_filter::clock::time_point now;
-  node_troubles diagnostics;
+  node_diagnostics diagnostics;
 
   void add_slow_request(std::uint64_t took_ms) {
     slow_request request;

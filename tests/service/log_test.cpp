@@ -101,7 +101,7 @@ TEST(log, says_the_names_of_nodes_once_it_has_seen_the_table) {
 TEST(log, warns_of_a_cluster_that_was_founded_on_empty_disks_and_not_at_a_restart) {
   auto table = good_table();
   table.version = config_version{1};
-  node_troubles now;
+  node_diagnostics now;
   const auto start = [&](service_log& x) {
     x.event(table);
     x.looked(now);
@@ -139,7 +139,7 @@ TEST(log, names_a_few_of_many_nodes) {
 }
 
 TEST(log, says_for_what_a_node_waits_and_what_took_long) {
-  node_troubles x;
+  node_diagnostics x;
   x.waits_for = make_error(errc::name_taken, "Another live node has this name.");
   slow_request one;
   one.number = 1;
@@ -156,7 +156,7 @@ TEST(log, says_for_what_a_node_waits_and_what_took_long) {
                 [&](service_log& to) {
                   to.looked(x);
                   to.looked(x);
-                  to.looked(node_troubles{});
+                  to.looked(node_diagnostics{});
                 },
                 at_once),
               ElementsAre("level=warning event=waiting code=name_taken why=\"Another live node has "

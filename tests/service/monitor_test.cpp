@@ -300,9 +300,9 @@ TEST(a_monitor, shows_for_what_the_node_waits) {
   node.say(status);
   auto sources = node.sources();
   sources.troubles = [] {
-    node_troubles out;
+    node_diagnostics out;
     out.waits_for = make_error(errc::no_leader, "n2:7400: Connection refused.");
-    return result<node_troubles>{out};
+    return result<node_diagnostics>{out};
   };
   const auto watch = monitor::start(options_of_test(), std::move(sources));
   ASSERT_TRUE(watch);

@@ -47,11 +47,11 @@ void call_load::handle_chain(quorate::incoming_call call) const {
   const auto steps = call.input();
   std::this_thread::sleep_for(steps.front() == 'l' ? 2s : steps.front() == 'm' ? 300ms : 20ms);
   if (steps.size() == 1)
-    return call.answer(std::string{});
+    return call.reply(std::string{});
   while (shard_set_ == nullptr) // A call can arrive before `join` has returned.
     std::this_thread::yield();
-  call.answer(shard_set_.load()->call(std::string{call.key()} + call.key().back(),
-                                      std::string{steps.substr(1)}));
+  call.reply(shard_set_.load()->call(std::string{call.key()} + call.key().back(),
+                                     std::string{steps.substr(1)}));
 }
 
 void call_load::run_chains(const quorate::shards& set, std::size_t lane) const {
@@ -67,11 +67,11 @@ void call_load::handle_call(quorate::incoming_call call) const {
   if (call.key().substr(0, 6) == "chain/")
     return handle_chain(std::move(call));
   const std::string name{call.input()};
-  write_line("handled " + name + ' ' + std::to_string(call.held().token.value));
+  write_line("handled " + name + ' ' + std::to_string(call.owned_shard().token.value));
   if (const auto* all = shard_set_.load();
       all != nullptr && (call.key() == "ping" || call.key() == "pong")) {
     const std::string other = call.key() == "ping" ? "pong" : "ping";
-    return call.answer(all->call(other, other + " asks 1", 1h));
+    return call.reply(all->call(other, other + " asks 1", 1h));
   }
   switch (name.back() % 3) {
   case 0:
@@ -80,10 +80,10 @@ void call_load::handle_call(quorate::incoming_call call) const {
     std::this_thread::sleep_for(2ms);
     break;
   default:
-    call.let_next_begin();
+    call.allow_next_call();
     std::this_thread::sleep_for(5ms);
   }
-  call.answer(name);
+  call.reply(name);
 }
 
 void call_load::start(const quorate::shards& all, bool has_chains) {

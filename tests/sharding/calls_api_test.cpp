@@ -55,7 +55,7 @@ protected:
 
 std::function<void(incoming_call)> make_named_echo_handler(const std::string& name) {
   return [name](incoming_call x) {
-    x.answer(name + " has " + std::string{x.key()} + ": " + std::string{x.input()});
+    x.reply(name + " has " + std::string{x.key()} + ": " + std::string{x.input()});
   };
 }
 
@@ -71,14 +71,14 @@ TEST_F(shard_call_api, keeps_the_timeout_of_a_call_that_delays_no_hand_off) {
   std::future<result<std::string>> nested;
   const auto forward = [&](incoming_call call) {
     nested = to_slow->async_call("key", "");
-    call.answer(std::string{});
+    call.reply(std::string{});
   };
   auto front = shards::join(process, "front", {{}, {}, forward});
   ASSERT_TRUE(slow && to_slow && front && front->call("key", ""));
   auto pending = received.get_future().get();
   front->drain();
   EXPECT_EQ(nested.wait_for(1500ms), std::future_status::timeout);
-  pending.answer(std::string{"late"});
+  pending.reply(std::string{"late"});
   EXPECT_EQ(nested.get().value_or(""), "late");
 }
 
@@ -125,7 +125,7 @@ TEST_F(shard_call_api, handles_calls_for_one_key_in_order) {
       seen += call.input();
     }
     std::this_thread::sleep_for(1ms);
-    call.answer("");
+    call.reply("");
   });
   const auto sender = join_as_caller();
   std::vector<std::future<result<std::string>>> all;
@@ -143,7 +143,7 @@ TEST_F(shard_call_api, allows_a_deferred_error_reply) {
   const auto sender = join_as_caller();
   auto reply = sender.async_call("a", "");
   auto call = kept.get_future().get();
-  call.answer(make_error(errc::precondition_failed, "not today"));
+  call.reply(make_error(errc::precondition_failed, "not today"));
   const auto outcome = reply.get();
   ASSERT_FALSE(outcome);
   EXPECT_EQ(to_string(outcome.error()), "precondition_failed: not today");
@@ -168,7 +168,7 @@ TEST_F(shard_call_api, times_out_calls_that_wait_for_each_other) {
   const shards* self = nullptr;
   const auto holder = join([&](incoming_call x) {
     const auto other = x.key() == "a" ? "b" : "a";
-    x.answer(self->call(other, "", 300ms));
+    x.reply(self->call(other, "", 300ms));
   });
   self = &holder;
   const auto reply = join_as_caller().call("a", "", 5s);

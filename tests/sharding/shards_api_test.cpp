@@ -110,28 +110,28 @@ TEST_F(sharded_processes, rebalance_shards_on_join_and_leave) {
   {
     auto second = join(2);
     ASSERT_TRUE(ownership_checker_.wait_for_shard_counts({{1, 6}, {2, 6}}));
-    EXPECT_EQ(second.mine().size(), 6U);
-    EXPECT_TRUE(second.takes_part());
+    EXPECT_EQ(second.owned().size(), 6U);
+    EXPECT_TRUE(second.check_joined());
   }
   ASSERT_TRUE(ownership_checker_.wait_for_shard_counts({{1, 12}}));
   first.drain();
   EXPECT_TRUE(ownership_checker_.wait_for_shard_counts({}));
-  EXPECT_EQ(first.mine().size(), 0U);
+  EXPECT_EQ(first.owned().size(), 0U);
   EXPECT_EQ(ownership_checker_.violations(), std::vector<std::string>{});
 }
 
 TEST_F(sharded_processes, know_the_owner_of_a_key) {
   auto first = join(1);
   ASSERT_TRUE(ownership_checker_.wait_for_shard_counts({{1, 12}}));
-  const auto number = first.of("customer/17");
-  std::optional<shard_holder> has;
+  const auto number = first.shard_of("customer/17");
+  std::optional<shard_owner> has;
   for (int i = 0; i < 100 && !has; ++i) {
-    has = first.holder(number);
+    has = first.owner(number);
     std::this_thread::sleep_for(10ms);
   }
   ASSERT_TRUE(has);
   EXPECT_EQ(has->value, "at 1");
-  EXPECT_EQ(has->token, first.mine().at(number).token);
+  EXPECT_EQ(has->token, first.owned().at(number).token);
 }
 
 TEST_F(sharded_processes, are_fenced_after_releasing_a_shard) {
@@ -140,7 +140,7 @@ TEST_F(sharded_processes, are_fenced_after_releasing_a_shard) {
   {
     auto first = join(1);
     ASSERT_TRUE(ownership_checker_.wait_for_shard_counts({{1, 12}}));
-    kept = first.mine().front();
+    kept = first.owned().front();
     EXPECT_TRUE(client.run({{kept->still_held}, {put_request{"report", "one"}}, {}})->succeeded);
   }
   EXPECT_FALSE(client.run({{kept->still_held}, {put_request{"report", "two"}}, {}})->succeeded);

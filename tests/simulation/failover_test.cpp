@@ -79,15 +79,15 @@ private:
     const std::string input{call.input()};
     if (key == "ping" || key == "pong") {
       cycle_handlers[key] = name;
-      return call.answer(set->call(key == "ping" ? "pong" : "ping", "", 1h));
+      return call.reply(set->call(key == "ping" ? "pong" : "ping", "", 1h));
     }
     EXPECT_TRUE(handled_.insert(input).second) << "A call was handled twice.";
-    auto& last = last_handled_[{key, std::string{call.caller()}, call.held().token.value}];
+    auto& last = last_handled_[{key, std::string{call.caller()}, call.owned_shard().token.value}];
     EXPECT_LT(std::exchange(last, std::stoi(input)), std::stoi(input)) << "Calls were reordered.";
     if (world_.random(3) == 0)
-      call.let_next_begin();
+      call.allow_next_call();
     sleep_for(1ms * world_.random(5));
-    call.answer(input);
+    call.reply(input);
   }
 
   void call_twice(const shards& set, const std::string& name, const std::string& key) {

@@ -41,7 +41,7 @@ private:
     if (is_slow_)
       sleep_for(25ms);
     if (me_.key() != "hangs")
-      store_.run(txn{{me_.held().still_held}, {put_request{"saved/" + me_.key(), ""}}, {}},
+      store_.run(txn{{me_.owned_shard().still_held}, {put_request{"saved/" + me_.key(), ""}}, {}},
                  await_in(this, [this](const result<txn_result>&) { quit(); }));
   }
 

@@ -131,7 +131,7 @@ struct reporting_process {
     const auto written = store.put(put_request{key, "", granted->id()});
     if (!written)
       return;
-    hold("lease::left", {key, written->at.value}, [&] { return granted->left() > 0ms; });
+    hold("lease::remaining", {key, written->at.value}, [&] { return granted->remaining() > 0ms; });
     give_up_twice("lease::revoke", {key, written->at.value}, [&] { return granted->revoke(); });
   }
 
@@ -151,7 +151,7 @@ struct reporting_process {
     const background_load shard_checks{100ms, [&] {
                                          audit.check_ownership("shards::mine", [&] {
                                            std::vector<stored_key> out;
-                                           for (const auto& owned : set->mine())
+                                           for (const auto& owned : set->owned())
                                              out.push_back(key_of(owned.still_held));
                                            return out;
                                          });
@@ -219,9 +219,9 @@ TEST(reports, of_membership_in_a_shard_set_end_with_the_lease) {
         auto cluster = connect_with_short_timeouts(world, "app");
         const auto set = shards::join(cluster.client(), "set", {}, {1});
         while (set) {
-          world.eventually([&] { return static_cast<bool>(set->takes_part()); }, "No join.");
+          world.eventually([&] { return static_cast<bool>(set->check_joined()); }, "No join.");
           world.pause("app", 6s); // Also suspends this thread.
-          EXPECT_FALSE(set->takes_part());
+          EXPECT_FALSE(set->check_joined());
           ++checks;
         }
       });

@@ -124,7 +124,7 @@ private:
   void cancel_a_charge() {
     call_limits limits;
     limits.each = 500ms;
-    queue payments{world_.client().within(limits), "payments"};
+    queue payments{world_.client().with_limits(limits), "payments"};
     for (const auto& each : payments.list(job_state::waiting).value_or(job_page{}).jobs)
       if (each.name.rfind("charge/", 0) == 0)
         return static_cast<void>(payments.cancel(each.name));

@@ -41,7 +41,7 @@ void start_owner(simulation& world, const std::string& name) {
     options.role = "worker";
     with_client(world, options, false, [&](const client& store) {
       shard_callbacks callbacks;
-      callbacks.on_call = [&](incoming_call call) { call.answer(options.name); };
+      callbacks.on_call = [&](incoming_call call) { call.reply(options.name); };
       const auto set = shards::join(store, "set", callbacks, {1}).value();
       world.wait_for_stop();
     });
@@ -126,7 +126,7 @@ void use_everything(simulation& world, client store, bool has_node,
   shard_callbacks callbacks;
   if (has_node)
     callbacks.on_call = [&](incoming_call call) {
-      call.answer(store.put("key", "") ? "saved" : "failed");
+      call.reply(store.put("key", "") ? "saved" : "failed");
     };
   const auto set = shards::join(store, "set", callbacks, {4, has_node ? 1U : 0U});
   queue jobs{store, "jobs"};

@@ -114,10 +114,10 @@ TEST(stack, shard_calls_run_at_most_once_at_the_owner) {
       callbacks.on_end = [&](const shard& x) { EXPECT_EQ(owned.erase(x.number), 1U); };
       callbacks.on_call = [&](incoming_call call) {
         const std::string id{call.input()};
-        EXPECT_EQ(owned.count(call.held().number), 1U) << name << " handles call " << id;
+        EXPECT_EQ(owned.count(call.owned_shard().number), 1U) << name << " handles call " << id;
         EXPECT_TRUE(handled.insert(id).second && refused.count(id) == 0) << id;
-        static_cast<void>(store.run({{call.held().still_held}, {put_request{"call", id}}}));
-        call.answer(id);
+        static_cast<void>(store.run({{call.owned_shard().still_held}, {put_request{"call", id}}}));
+        call.reply(id);
       };
       const auto set = name == "remote" ? shards::join(store, "set", {}, {8, 0})
                                         : shards::join(store, "set", callbacks, {8});

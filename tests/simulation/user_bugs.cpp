@@ -73,7 +73,7 @@ bool unfenced_write(simulation& world, bool is_fixed) {
     if (!counters)
       return;
     trial.repeat([&](const std::string&) {
-      for (const auto& owned : counters->mine()) {
+      for (const auto& owned : counters->owned()) {
         const auto key = "count/" + std::to_string(owned.number);
         const auto before = store.get(key);
         if (!before)
@@ -138,8 +138,8 @@ bool early_acknowledgement(simulation& world, bool is_fixed) {
     callbacks.on_call = [&](incoming_call call) {
       auto saved = store.async_put(std::string{call.key()}, "text");
       if (is_fixed && !saved.get())
-        return call.answer(make_error(errc::outcome_unknown));
-      call.answer("saved");
+        return call.reply(make_error(errc::outcome_unknown));
+      call.reply("saved");
     };
     const auto notes = shards::join(store, "notes", callbacks, {3});
     if (notes)

@@ -62,8 +62,9 @@ TEST(a_forwarded_request, is_handled_like_a_direct_request) {
 TEST(a_forwarded_request, is_authorized_by_the_role_of_its_caller) {
   EXPECT_EQ(send_forwarded_request(peer_role::client, make_read_request()), errc::none);
   EXPECT_EQ(send_forwarded_request(peer_role::client, make_reconfigure_request()),
-            errc::not_authorised);
-  EXPECT_EQ(send_forwarded_request(peer_role::client, make_backup_request()), errc::not_authorised);
+            errc::permission_denied);
+  EXPECT_EQ(send_forwarded_request(peer_role::client, make_backup_request()),
+            errc::permission_denied);
   EXPECT_EQ(send_forwarded_request(peer_role::operator_, make_reconfigure_request()), errc::none);
   EXPECT_EQ(send_forwarded_request(peer_role::operator_, make_backup_request()), errc::none);
 }
@@ -73,7 +74,7 @@ TEST(a_forwarded_request, comes_from_nodes_only) {
     auto x = greeted(role);
     ASSERT_TRUE(x.dialer.send(
       call<forwarded_request>{call_id{5}, {peer_role::operator_, "jo", make_read_request()}}));
-    EXPECT_EQ(deliver_and_get_refusal(x), errc::not_authorised);
+    EXPECT_EQ(deliver_and_get_refusal(x), errc::permission_denied);
   }
 }
 
@@ -89,7 +90,7 @@ TEST(a_forwarded_request, that_is_malformed_leaves_the_connection_open) {
 TEST(a_node, forwards_only_requests_that_the_caller_may_send) {
   EXPECT_EQ(send_forward_request(peer_role::client, make_read_request()), errc::none);
   EXPECT_EQ(send_forward_request(peer_role::client, make_reconfigure_request()),
-            errc::not_authorised);
+            errc::permission_denied);
   EXPECT_EQ(send_forward_request(peer_role::operator_, make_reconfigure_request()), errc::none);
   auto provision = make_read_request();
   provision.kind = static_cast<std::uint8_t>(kind::provision_request);

@@ -118,7 +118,7 @@ TEST(a_link, carries_only_mail_between_a_cluster_and_the_one_that_was_recovered_
     EXPECT_EQ(x.answerer.take_messages().size(), 1u);
     const auto got = x.dialer.take_messages();
     ASSERT_EQ(got.size(), 1u);
-    EXPECT_EQ(std::get<call_refused>(got[0]).why.code, errc::not_authorised);
+    EXPECT_EQ(std::get<call_refused>(got[0]).why.code, errc::permission_denied);
   }
   auto client = somebody(peer_role::client);
   client.cluster = old.cluster;
@@ -188,7 +188,7 @@ TEST(a_client, may_use_the_store_and_nothing_else) {
   const auto got = x.dialer.take_messages();
   ASSERT_EQ(got.size(), 1u);
   EXPECT_EQ(std::get<call_refused>(got[0]).id, call_id{2});
-  EXPECT_EQ(std::get<call_refused>(got[0]).why.code, errc::not_authorised);
+  EXPECT_EQ(std::get<call_refused>(got[0]).why.code, errc::permission_denied);
   EXPECT_EQ(x.answerer.phase(), link_phase::open);
 }
 
@@ -203,7 +203,7 @@ TEST(a_client, does_not_copy_the_whole_state_and_an_operator_does) {
     const auto got = x.dialer.take_messages();
     ASSERT_EQ(got.size(), may ? 0u : 1u);
     if (!may) {
-      EXPECT_EQ(std::get<call_refused>(got[0]).why.code, errc::not_authorised);
+      EXPECT_EQ(std::get<call_refused>(got[0]).why.code, errc::permission_denied);
     }
     EXPECT_EQ(x.answerer.phase(), link_phase::open);
   }
@@ -214,7 +214,7 @@ TEST(a_client, and_an_operator_speak_no_consensus) {
     auto x = greeted(role);
     ASSERT_TRUE(x.dialer.send(mail_from("a")));
     x.settle();
-    EXPECT_EQ(x.answerer.close_reason().code, errc::not_authorised);
+    EXPECT_EQ(x.answerer.close_reason().code, errc::permission_denied);
   }
 }
 
@@ -222,7 +222,7 @@ TEST(whoever_was_connected_to, answers_and_asks_nothing) {
   auto x = greeted();
   ASSERT_TRUE(x.answerer.send(call<kv::request>{call_id{1}, kv::open_session_request{}}));
   x.settle();
-  EXPECT_EQ(x.dialer.close_reason().code, errc::not_authorised);
+  EXPECT_EQ(x.dialer.close_reason().code, errc::permission_denied);
 }
 
 TEST(a_link, takes_no_other_frame_before_the_greeting) {

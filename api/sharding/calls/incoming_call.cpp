@@ -38,15 +38,15 @@ std::string_view incoming_call::caller() const noexcept {
   return state_->caller();
 }
 
-const shard& incoming_call::held() const noexcept {
+const shard& incoming_call::owned_shard() const noexcept {
   return state_->owned_shard();
 }
 
-void incoming_call::answer(result<std::string> outcome) {
+void incoming_call::reply(result<std::string> outcome) {
   state_->reply(std::move(outcome));
 }
 
-void incoming_call::let_next_begin() {
+void incoming_call::allow_next_call() {
   state_->unblock_key();
 }
 

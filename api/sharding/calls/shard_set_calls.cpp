@@ -294,9 +294,9 @@ void shard_set_calls::run_handlers() {
 void shard_set_calls::complete_call(calls::started_call_id id, result<std::string> reply,
                                     std::uint64_t handler_started_ms) {
   if (reply && reply->size() > limits::shard_call_bytes_max)
-    reply = make_error(errc::answer_too_long, "The call was handled, but its reply has "
-                                                + std::to_string(reply->size())
-                                                + " bytes; the limit is 4 MiB.");
+    reply = make_error(errc::response_too_large, "The call was handled, but its reply has "
+                                                   + std::to_string(reply->size())
+                                                   + " bytes; the limit is 4 MiB.");
   auto content = reply ? calls::reply{shared_bytes{std::move(*reply)}}
                        : calls::reply{reply.error()};
   update_state_machine([&](auto& state, std::uint64_t now) {

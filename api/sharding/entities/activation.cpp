@@ -76,7 +76,7 @@ private:
       auto bytes = encode_reply(*context_->shard_state->message_types, content);
       if (bytes || bytes.error().code != errc::value_too_large)
         return bytes;
-      return make_error(errc::answer_too_long,
+      return make_error(errc::response_too_large,
                         "The entity handled the message, but its reply exceeds 4 MiB.");
     }
     if (!failure)

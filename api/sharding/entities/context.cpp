@@ -8,7 +8,7 @@
 
 namespace quorate {
 
-const shard& entity::held() const noexcept {
+const shard& entity::owned_shard() const noexcept {
   return context_->shard_state->owned_shard;
 }
 

@@ -233,7 +233,7 @@ caf::actor entities::at(std::string key) const {
   return state_->make_entity_handle(std::move(key));
 }
 
-const shards& entities::processes() const noexcept {
+const shards& entities::sharding() const noexcept {
   return state_->public_shards();
 }
 

@@ -29,7 +29,7 @@ public:
   virtual result<membership_change> provision(const std::string& address,
                                               const membership_policy& policy, bool force) = 0;
   /// All calls that begin from now on end by then; the maximum: each has its own deadline.
-  virtual void end_calls_by(std::chrono::steady_clock::time_point /* end */) {
+  virtual void set_deadline(std::chrono::steady_clock::time_point /* end */) {
     // A cluster in this process has none in common.
   }
 };

@@ -105,11 +105,11 @@ result<cluster_access*> call::cluster(const std::string& at) {
 }
 
 void call::end_calls_in(std::chrono::milliseconds time) {
-  cluster_->end_calls_by(std::chrono::steady_clock::now() + time);
+  cluster_->set_deadline(std::chrono::steady_clock::now() + time);
 }
 
 void call::take_any_time() {
-  cluster_->end_calls_by(std::chrono::steady_clock::time_point::max());
+  cluster_->set_deadline(std::chrono::steady_clock::time_point::max());
 }
 
 std::string call::connection_words() const {

@@ -8,19 +8,19 @@ int exit_code_of(errc code) noexcept {
   switch (kind_of(code)) {
   case error_kind::success:
     return exit_ok;
-  case error_kind::misuse:
+  case error_kind::invalid_request:
     return exit_usage;
   case error_kind::refusal:
     return exit_refused;
-  case error_kind::undecided:
+  case error_kind::outcome_unknown:
     return exit_unknown;
   case error_kind::unreachable:
     return exit_unreachable;
-  case error_kind::stranger:
+  case error_kind::foreign_peer:
     return exit_identity;
   case error_kind::unauthorised:
     return exit_unauthorised;
-  case error_kind::unanswered:
+  case error_kind::response_lost:
     return exit_unwritten;
   }
   return exit_refused;

@@ -337,7 +337,7 @@ std::string errors_markdown() {
       text += "\n## " + std::string{error_groups[group].title}
               + "\n\n| Code | Number | Cause | What to do | Exit |\n|---|---|---|---|---|\n";
     text += "| " + error_code_cell(code) + " | " + std::to_string(number) + " | "
-            + in_cell(std::string{sentence(code)}) + " | "
+            + in_cell(std::string{message_of(code)}) + " | "
             + in_cell(with_code_spans(std::string{advice_for(code)})) + " | "
             + std::to_string(exit_code_of(code)) + " |\n";
   }

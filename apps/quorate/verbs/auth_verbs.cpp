@@ -77,7 +77,8 @@ result<std::map<std::string, std::vector<permission>>> permissions_by_role(
   const auto roles = auth.roles();
   std::map<std::string, std::vector<permission>> out;
   if (!roles)
-    return roles.error().code == errc::not_authorised ? result<decltype(out)>{out} : roles.error();
+    return roles.error().code == errc::permission_denied ? result<decltype(out)>{out}
+                                                         : roles.error();
   for (const auto& role : *roles) {
     auto permissions = auth.permissions_of(role);
     if (!permissions && permissions.error().code != errc::unknown_role)

@@ -155,7 +155,7 @@ int carry_out(call& in, const intent& wanted) {
   auto membership = (*reached)->membership();
   if (in.given().has("dry-run"))
     return show_preview(in, membership, wanted);
-  const auto op = options->op ? options->op : membership.draw_op();
+  const auto op = options->op ? options->op : membership.new_op_id();
   const auto patience = patience_of(*options, wanted);
   auto change = ask_until_caught_up(in, membership, wanted, op, patience.value_or(milliseconds{0}));
   if (!change)

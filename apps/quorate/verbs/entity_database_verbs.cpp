@@ -205,7 +205,7 @@ int fail_bulk_operation(call& context, const error& reason) {
       reason, reason.message.find("database") != std::string::npos && !names_database(context)
                 ? "Give the database with --postgres URL."
                 : "See 'quorate help " + context.given().which->path + "'.");
-  if (reason.code == errc::not_authorised)
+  if (reason.code == errc::permission_denied)
     return context.fail_with_advice(reason, "A role gets the permission by --entities SET.");
   return context.fail_with_advice(
     reason, "The command is safe to repeat. 'quorate shard ls SET' lists the set's hosts.");

@@ -22,7 +22,8 @@ result<policy_change> change_from(const std::vector<std::string>& assignments) {
       return make_error(errc::invalid_argument,
                         "'" + printable(each)
                           + "' isn't SETTING=VALUE, such as replace_after=10m.");
-    if (auto turned = turn(change, each.substr(0, equals), each.substr(equals + 1)); !turned)
+    if (auto turned = set_policy_value(change, each.substr(0, equals), each.substr(equals + 1));
+        !turned)
       return turned.error();
   }
   return change;
@@ -31,7 +32,7 @@ result<policy_change> change_from(const std::vector<std::string>& assignments) {
 /// A line for each knob: its name, its value, and what it is for.
 std::vector<std::vector<std::string>> knob_rows(const membership_policy& policy) {
   std::vector<std::vector<std::string>> rows;
-  for (const auto& each : knobs_of(policy))
+  for (const auto& each : settings_of(policy))
     rows.push_back({std::string{each.name}, each.text, std::string{each.help}});
   return rows;
 }

@@ -102,8 +102,9 @@ public:
   void warn(const error& problem) {
     const std::lock_guard guard{mutex_};
     context_.around().err << "quorate queue work: "
-                          << printable(problem.message.empty() ? std::string{sentence(problem.code)}
-                                                               : problem.message)
+                          << printable(problem.message.empty()
+                                         ? std::string{message_of(problem.code)}
+                                         : problem.message)
                           << std::endl;
   }
   /// Returns the error that prevents the command from being executed, if any.

@@ -56,11 +56,11 @@ std::string format_shard_sets_table(const std::vector<shard_set>& sets) {
   std::vector<std::vector<std::string>> rows{
     {"NAME", "SHARDS", "SETTLED", "MOVING", "WAITING", "PROCESSES"}};
   for (const auto& set : sets) {
-    const auto count = [&set](bool (shard_place::*is)() const noexcept) {
+    const auto count = [&set](bool (shard_placement::*is)() const noexcept) {
       return std::count_if(set.shards.begin(), set.shards.end(), std::mem_fn(is));
     };
-    const auto moving = count(&shard_place::moves);
-    const auto waiting = count(&shard_place::waits);
+    const auto moving = count(&shard_placement::moves);
+    const auto waiting = count(&shard_placement::waits);
     const auto all_shards = static_cast<std::ptrdiff_t>(set.shards.size());
     rows.push_back({quote_last_field(set.name), std::to_string(all_shards),
                     std::to_string(all_shards - moving - waiting), std::to_string(moving),

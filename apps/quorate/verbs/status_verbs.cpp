@@ -59,7 +59,7 @@ result<nodes_page> query_nodes(call& context, cluster_access& cluster,
     const auto survivor = cluster.status("");
     retries = !survivor || !has_lost_quorum(*survivor);
   }
-  cluster.end_calls_by(deadline);
+  cluster.set_deadline(deadline);
   return retries ? all_pages(membership, filter) : page;
 }
 

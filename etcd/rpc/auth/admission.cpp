@@ -58,9 +58,9 @@ void rpc_service::authorize(principal requester, access_check needed, bool is_op
   // release would run the request with this node's privileges.
   if (requester.needs_rights && (requester.by == proof::none || requester.by == proof::invalid)) {
     rpc_service anonymous{state_, requester};
-    return on_admitted(
-      outcome_of(make_error(requester.by == proof::none ? errc::no_user : errc::invalid_token)),
-      anonymous);
+    return on_admitted(outcome_of(make_error(requester.by == proof::none ? errc::unauthenticated
+                                                                         : errc::invalid_token)),
+                       anonymous);
   }
   const bool is_refused_while_off = needed == access_check::root_or_operator && !is_operator;
   if (needed == access_check::token_checked_per_watch || needed == access_check::token_checked_once)
@@ -159,9 +159,10 @@ void rpc_service::admit_member_list_rpc(const principal& requester, admitted_cal
                               [shared = state_, requester, on_admitted = std::move(on_admitted)](
                                 const result<access_status>& auth) mutable {
                                 rpc_service authorized{std::move(shared), requester};
-                                on_admitted(!auth           ? outcome_of(auth.error())
-                                            : auth->enabled ? outcome{}
-                                                            : outcome_of(make_error(errc::no_user)),
+                                on_admitted(!auth ? outcome_of(auth.error())
+                                            : auth->enabled
+                                              ? outcome{}
+                                              : outcome_of(make_error(errc::unauthenticated)),
                                             authorized);
                               });
 }

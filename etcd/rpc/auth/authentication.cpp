@@ -30,7 +30,7 @@ outcome log_in(rpc_context& context, const pb::AuthenticateRequest& request,
   auto token = holder ? context.tokens->issue(*holder) : holder.error();
   if (!token) {
     const auto kind = kind_of(token.error().code);
-    return kind == error_kind::unreachable || kind == error_kind::undecided
+    return kind == error_kind::unreachable || kind == error_kind::outcome_unknown
              ? retryable_login_error(std::string{to_string(token.error().code)})
              : outcome_of(token.error());
   }

@@ -32,7 +32,7 @@ void authenticate_stream(const access_control& access, const principal& requeste
 }
 
 bool needs_login(const error& failure) noexcept {
-  return failure.code == errc::no_user || failure.code == errc::invalid_token
+  return failure.code == errc::unauthenticated || failure.code == errc::invalid_token
          || failure.code == errc::outdated_token;
 }
 

@@ -102,7 +102,7 @@ void tokens::renew(const std::string& token, const principal& holder) {
         return;
       found->second.is_renewing = false;
       found->second.is_revoked = done.error().code == errc::wrong_password;
-      if (done.error().code == errc::rights_disabled)
+      if (done.error().code == errc::auth_disabled)
         self->cache_.erase(found);
     });
 }

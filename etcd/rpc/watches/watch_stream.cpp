@@ -273,7 +273,7 @@ private:
   }
 
   void perform(const request_progress& action, const store_watch_ptr& source) {
-    source->report_at(action.target);
+    source->request_progress(action.target);
   }
 
   void perform(const query_newest_revision& action, const store_watch_ptr&) {

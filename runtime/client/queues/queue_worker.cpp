@@ -27,7 +27,7 @@ constexpr std::uint64_t result_batching_delay_ms = 3;
 std::string marked_cause_of(const error& failure) {
   if (failure.code == errc::refused)
     return std::string{refusal_mark} + failure.message;
-  auto cause = failure.message.empty() ? std::string{sentence(failure.code)} : failure.message;
+  auto cause = failure.message.empty() ? std::string{message_of(failure.code)} : failure.message;
   if (base::has_trait(failure.code, base::out_of_space))
     return std::string{postponement_mark} + cause;
   if (has_mark(cause, refusal_mark)

@@ -15,7 +15,7 @@ constexpr std::uint64_t commit_request_flag = std::uint64_t{1} << 63;
 
 /// Unlike in a poll's reply, `lease_unknown` is permanent: it refers to the handler's writes.
 bool needs_another_request(errc failure) noexcept {
-  return failure == errc::answer_forgotten
+  return failure == errc::response_lost
          || (sharding::is_transient(failure) && failure != errc::lease_unknown);
 }
 

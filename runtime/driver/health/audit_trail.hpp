@@ -1,7 +1,7 @@
 // Collects a node's audit records until its process has logged them.
 #pragma once
 
-#include "quorate/node_troubles.hpp"
+#include "quorate/node_diagnostics.hpp"
 #include "runtime/driver/effects.hpp"
 
 #include <cstddef>

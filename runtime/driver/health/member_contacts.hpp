@@ -1,7 +1,7 @@
 // Determines which members respond to this node, for the log, the metrics and the dashboard.
 #pragma once
 
-#include "quorate/node_troubles.hpp"
+#include "quorate/node_diagnostics.hpp"
 #include "runtime/driver/driver.hpp"
 #include "runtime/driver/health/wait_reason.hpp"
 

@@ -5,7 +5,7 @@
 // little more than a timestamp.
 #pragma once
 
-#include "quorate/node_troubles.hpp"
+#include "quorate/node_diagnostics.hpp"
 #include "messages/kv.hpp"
 #include "messages/store.hpp"
 #include "runtime/raft/core.hpp"

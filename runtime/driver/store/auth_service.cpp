@@ -55,8 +55,9 @@ result<auth_service::approval> auth_service::authorize_write(const std::optional
 error auth_service::check_operator(const principal& caller) const {
   if (is_trusted(caller) || !node_.has_log() || !node_.state().auth_registry().enabled())
     return {};
-  return make_error(errc::no_user, "Auth is enabled, and a client without TLS has no user. Change "
-                                   "members with etcdctl as root, or disable auth first.");
+  return make_error(errc::unauthenticated,
+                    "Auth is enabled, and a client without TLS has no user. Change "
+                    "members with etcdctl as root, or disable auth first.");
 }
 
 // -- auth changes ---------------------------------------------------------------------------------

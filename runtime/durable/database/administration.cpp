@@ -166,7 +166,7 @@ result<void> database_administrator::check_own_database(const database_reply& fo
   const auto marker = read_records(
     {txns::keys_only_query(kv::single_key(std::string{kv::copy_marker_key}))});
   // The roles of earlier releases may lack access to the marker.
-  if (!marker && marker.error().code != errc::not_authorised)
+  if (!marker && marker.error().code != errc::permission_denied)
     return marker.error();
   if (!marker || marker->empty())
     return {};

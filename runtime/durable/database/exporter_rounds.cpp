@@ -308,7 +308,7 @@ void exporter::fail_round(const error& reason) {
   const auto taken = batch_size();
   if (reason.code != errc::none)
     batch_limit_.on_failure(taken);
-  const bool needs_smaller_batch = taken > 1 && reason.code == errc::answer_too_long;
+  const bool needs_smaller_batch = taken > 1 && reason.code == errc::response_too_large;
   if (reason.code != errc::none && !needs_smaller_batch) {
     backoff_.record_failure(context_.now_ms());
     if (reason.code == errc::database_unavailable || !sharding::is_transient(reason.code))

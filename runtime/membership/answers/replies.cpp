@@ -344,7 +344,7 @@ refusal_record to_refusal_record(const refused& refusal) {
   out.node = refusal.node;
   out.who = refusal.who;
   out.code = refusal.why.code;
-  out.sentence = refusal.why.message.empty() ? std::string{sentence(refusal.why.code)}
+  out.sentence = refusal.why.message.empty() ? std::string{message_of(refusal.why.code)}
                                              : refusal.why.message;
   return out;
 }

@@ -278,7 +278,7 @@ void add_guard_result(transition_report& report, guard_report entry) {
 
 /// Reports that the table has no enabled rule for the move, so no guards are evaluated.
 void report_missing_rule(transition_report& to, const move& subject, errc refusal) {
-  add_guard_result(to, {"row", false, refusal, subject.id, std::string{sentence(refusal)}});
+  add_guard_result(to, {"row", false, refusal, subject.id, std::string{message_of(refusal)}});
 }
 
 void report_guards_of_move(transition_report& report, const move& subject,

@@ -28,12 +28,12 @@ constexpr std::size_t growth_per_write_bytes_max = 1'500;
 
 struct etcd_server_memory : testing::Test {
   std::vector<node> nodes = network::joined_nodes(1);
-  result<front> etcd_server = start_etcd_server();
+  result<server> etcd_server = start_etcd_server();
 
-  result<front> start_etcd_server() {
-    front_options options;
+  result<server> start_etcd_server() {
+    server_options options;
     options.listen = "127.0.0.1:0";
-    return front::start(nodes[0], options);
+    return server::start(nodes[0], options);
   }
 
   /// Runs `use` on new connections, then on one shared connection. The second run stays below 500

@@ -1,4 +1,4 @@
-// Tests the validation of `front_options`.
+// Tests the validation of `server_options`.
 #include "etcd/front.hpp"
 
 #include <gtest/gtest.h>
@@ -10,7 +10,7 @@ namespace {
 
 std::string validation_error(const std::string& listen, const std::string& advertise,
                              tls_options tls = {}) {
-  front_options x;
+  server_options x;
   x.listen = listen;
   x.advertise = advertise;
   x.tls = std::move(tls);
@@ -19,21 +19,21 @@ std::string validation_error(const std::string& listen, const std::string& adver
   return valid ? "" : valid.error().message;
 }
 
-TEST(front_options, name_a_host_that_clients_can_connect_to) {
+TEST(server_options, name_a_host_that_clients_can_connect_to) {
   EXPECT_EQ(validation_error("127.0.0.1:0", ""), "");
   EXPECT_EQ(validation_error(":2379", "n1:0"), "");
   EXPECT_EQ(validation_error(":2379", ""),
-            "front_options.advertise: ':2379' names no host that clients could connect to.");
+            "server_options.advertise: ':2379' names no host that clients could connect to.");
   EXPECT_EQ(validation_error("127.0.0.1:2379", "0.0.0.0:1"),
-            "front_options.advertise: '0.0.0.0:1' names no host that clients could connect to.");
-  EXPECT_EQ(validation_error("n1", "").rfind("front_options.listen: ", 0), 0U);
-  EXPECT_EQ(validation_error("n1:1", "n1").rfind("front_options.advertise: ", 0), 0U);
+            "server_options.advertise: '0.0.0.0:1' names no host that clients could connect to.");
+  EXPECT_EQ(validation_error("n1", "").rfind("server_options.listen: ", 0), 0U);
+  EXPECT_EQ(validation_error("n1:1", "n1").rfind("server_options.advertise: ", 0), 0U);
 }
 
-TEST(front_options, have_all_files_of_tls_or_none) {
+TEST(server_options, have_all_files_of_tls_or_none) {
   EXPECT_EQ(validation_error("n1:1", "", {"ca.pem", "n1.pem", "n1.key"}), "");
   EXPECT_EQ(validation_error("n1:1", "", {"ca.pem", "", "n1.key"}),
-            "front_options.tls: all three files are required, or none of them.");
+            "server_options.tls: all three files are required, or none of them.");
 }
 
 } // namespace

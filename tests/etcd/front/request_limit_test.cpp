@@ -1,4 +1,4 @@
-// Tests `front_options::request_bytes_max` with a real node.
+// Tests `server_options::request_bytes_max` with a real node.
 #include "quorate/node.hpp"
 #include "etcd/front.hpp"
 #include "etcd/proto/rpc.pb.h"
@@ -16,10 +16,10 @@ namespace {
 /// Returns whether a transaction with `count` values of `value_bytes` each is written.
 bool writes_values(node& server, std::size_t request_bytes_max, int count,
                    std::size_t value_bytes) {
-  front_options options;
+  server_options options;
   options.listen = "127.0.0.1:0";
   options.request_bytes_max = request_bytes_max;
-  const auto port = front::start(server, options);
+  const auto port = server::start(server, options);
   EXPECT_TRUE(port);
   ::etcdserverpb::TxnRequest request;
   for (int i = 0; i < count; ++i) {
@@ -37,7 +37,7 @@ TEST(etcd_request_limit, applies_up_to_the_limits_of_the_store) {
   auto nodes = network::joined_nodes(1);
   EXPECT_TRUE(writes_values(nodes[0], 1'000, 1, 900));
   EXPECT_FALSE(writes_values(nodes[0], 1'000, 1, 1'000));
-  EXPECT_FALSE(writes_values(nodes[0], front_options{}.request_bytes_max, 1, 1'900'000));
+  EXPECT_FALSE(writes_values(nodes[0], server_options{}.request_bytes_max, 1, 1'900'000));
   EXPECT_TRUE(writes_values(nodes[0], 15 * mib, 1, 2 * mib));
   EXPECT_FALSE(writes_values(nodes[0], 15 * mib, 1, 2 * mib + 1));
   EXPECT_TRUE(writes_values(nodes[0], 15 * mib, 8, 15 * mib / 8 - 100));

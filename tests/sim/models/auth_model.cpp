@@ -23,7 +23,7 @@ std::optional<principal> writer_of(std::string_view value) {
 }
 
 bool is_access_denial(errc code) noexcept {
-  return code == errc::not_authorised || code == errc::no_user;
+  return code == errc::permission_denied || code == errc::unauthenticated;
 }
 
 void auth_model::apply(log_index index, revision store, const auth::change& change) {

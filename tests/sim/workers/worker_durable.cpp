@@ -341,7 +341,7 @@ void worker_durable::submit(const sharding::request& request, const store_callba
     post_after(rng_.below(200), [then, code] { then(make_error(code)); });
   };
   if (rng_.chance(workload_.refused_percent))
-    return fail(rng_.chance(50) ? errc::memory_full : errc::not_authorised);
+    return fail(rng_.chance(50) ? errc::memory_full : errc::permission_denied);
   if (rng_.chance(workload_.late_percent)) {
     post_after(rng_.chance(50) ? 0 : rng_.below(1'000),
                [this, request] { host_.submit(request, [](const durable::store_response&) {}); });

@@ -87,7 +87,7 @@ struct audit_record {
 };
 
 /// The result of `node::diagnostics`. Thread safety: plain values.
-struct node_troubles {
+struct node_diagnostics {
   /// Set if the node is unregistered, has no leader, or has halted and is retrying. Describes what
   /// the node tried and how that failed. The code is `none` if the node isn't waiting.
   error waits_for{};
@@ -129,6 +129,5 @@ struct node_troubles {
   /// How often the node has found its snapshot or its log damaged, and has started a new snapshot.
   std::uint64_t storage_damage_count = 0;
 };
-using node_diagnostics = node_troubles;
 
 } // namespace quorate
