@@ -23,6 +23,4 @@ set(DOXYGEN_PREDEFINED "QUORATE_EXPORT=" "QUORATE_LOCAL=")
 set(DOXYGEN_GENERATE_TREEVIEW YES)
 set(DOXYGEN_HAVE_DOT NO)
 set(DOXYGEN_QUIET YES)
-doxygen_add_docs(api_reference include/quorate service/application.hpp service/durable_service.hpp service/entity_request.hpp
-                 service/node_service.hpp etcd/front.hpp
-                 WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}" COMMENT "Generating api/html/index.html")
+doxygen_add_docs(api_reference include/quorate WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}" COMMENT "Generating api/html/index.html")

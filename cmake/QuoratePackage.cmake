@@ -71,10 +71,10 @@ function(quorate_install)
   install(FILES "${PROJECT_SOURCE_DIR}/cmake/FindCAF.cmake" "${PROJECT_SOURCE_DIR}/cmake/Findcctz.cmake"
                 "${PROJECT_SOURCE_DIR}/cmake/FindRocksDB.cmake" DESTINATION "${package_dir}/modules")
   if(TARGET quorate_with_service)
-    quorate_install_service("${package_dir}")
+    quorate_install_component(service "${package_dir}")
   endif()
   if(TARGET quorate_with_etcd)
-    quorate_install_etcd("${package_dir}")
+    quorate_install_component(etcd "${package_dir}")
   endif()
   if(TARGET quorate_simulation AND NOT QUORATE_SANITIZE)
     install(TARGETS quorate_simulation EXPORT quorate-targets)
@@ -118,30 +118,10 @@ function(quorate_install_command)
   quorate_install_output(quorate "${CMAKE_INSTALL_DATADIR}/bash-completion/completions" completion bash)
 endfunction()
 
-# Health, metrics and logs: what a service includes of them, as it does in quorate's own tree.
-function(quorate_install_service package_dir)
-  set(headers "${CMAKE_INSTALL_INCLUDEDIR}/quorate-service")
-  install(
-    FILES "${PROJECT_SOURCE_DIR}/service/application.hpp" "${PROJECT_SOURCE_DIR}/service/http_server.hpp"
-          "${PROJECT_SOURCE_DIR}/service/durable_service.hpp" "${PROJECT_SOURCE_DIR}/service/entity_request.hpp"
-          "${PROJECT_SOURCE_DIR}/service/log.hpp" "${PROJECT_SOURCE_DIR}/service/running_service.hpp"
-          "${PROJECT_SOURCE_DIR}/service/service_client.hpp"
-          "${PROJECT_SOURCE_DIR}/service/monitor.hpp" "${PROJECT_SOURCE_DIR}/service/node_service.hpp"
-          "${PROJECT_SOURCE_DIR}/service/sources.hpp"
-    DESTINATION "${headers}/service")
-  install(FILES "${PROJECT_SOURCE_DIR}/web/http_types.hpp" DESTINATION "${headers}/web")
-  install(TARGETS quorate_service quorate_with_service EXPORT quorate-service-targets
-          INCLUDES DESTINATION "${headers}")
-  install(EXPORT quorate-service-targets NAMESPACE quorate:: DESTINATION "${package_dir}")
-endfunction()
-
-# etcd's protocol in front of a node: what a service includes of it.
-function(quorate_install_etcd package_dir)
-  set(headers "${CMAKE_INSTALL_INCLUDEDIR}/quorate-etcd")
-  install(FILES "${PROJECT_SOURCE_DIR}/etcd/front.hpp" DESTINATION "${headers}/etcd")
-  install(TARGETS quorate_etcd quorate_with_etcd EXPORT quorate-etcd-targets
-          INCLUDES DESTINATION "${headers}")
-  install(EXPORT quorate-etcd-targets NAMESPACE quorate:: DESTINATION "${package_dir}")
+# Installs the optional component `service` or `etcd`, whose targets have a file of their own.
+function(quorate_install_component name package_dir)
+  install(TARGETS quorate_${name} quorate_with_${name} EXPORT quorate-${name}-targets)
+  install(EXPORT quorate-${name}-targets NAMESPACE quorate:: DESTINATION "${package_dir}")
 endfunction()
 
 function(quorate_write_package package_dir)

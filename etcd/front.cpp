@@ -1,5 +1,3 @@
-#include "etcd/front.hpp"
-
 #include "etcd/gateway/gateway.hpp"
 #include "etcd/gateway/json.hpp"
 #include "etcd/grpc/connection.hpp"
@@ -15,6 +13,7 @@
 #include "web/server.hpp"
 
 #include <quorate/endpoint.hpp>
+#include <quorate/etcd.hpp>
 #include <quorate/node_options.hpp>
 #include <quorate/secure_server.hpp>
 

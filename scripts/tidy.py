@@ -25,6 +25,8 @@ from pathlib import Path
 # Since version 22, clang-tidy doesn't search system headers, which took most of its time.
 CLANG_TIDY = "clang-tidy-22"
 ALWAYS_LINTED = ("include/quorate/", "messages/", "runtime/", "storage/")
+# The headers of the service are linted by their age, as its sources are.
+LINTED_BY_AGE = "include/quorate/service/"
 SETTINGS = "^(CLANG_TIDY|ALWAYS_LINTED) ="
 # This example compiles only with CAF 1.x, which Debian doesn't have. It is linted in a build that has CAF 1.x.
 NEEDS_CAF_1 = "examples/embedding/caf_main.cpp"
@@ -67,7 +69,8 @@ def linted_files(baseline: str) -> set[Path]:
     patterns = ("--", "*.cpp", "*.hpp")
     names = git("diff", "-z", "--name-only", "--diff-filter=A", "--find-renames=40%", "-l0", baseline, *patterns)
     names += git("ls-files", "-z", "--others", "--exclude-standard", *patterns)
-    names += [name for name in git("ls-files", "-z", *patterns) if name.startswith(ALWAYS_LINTED)]
+    names += [name for name in git("ls-files", "-z", *patterns)
+              if name.startswith(ALWAYS_LINTED) and not name.startswith(LINTED_BY_AGE)]
     return {ROOT / name for name in names if (ROOT / name).exists()}
 
 

@@ -1,4 +1,4 @@
-#include "service/application.hpp"
+#include "quorate/service/application.hpp"
 
 #include "service/application_options.hpp"
 #include "service/config_check.hpp"

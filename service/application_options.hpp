@@ -1,11 +1,10 @@
 // Reads the options of a service that embeds a node from arguments, environment and file.
 #pragma once
 
-#include "service/application.hpp"
-
 #include <quorate/node_options.hpp>
 #include <quorate/option_list.hpp>
 #include <quorate/result.hpp>
+#include <quorate/service/application.hpp>
 
 #include <map>
 #include <string>

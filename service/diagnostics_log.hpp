@@ -2,10 +2,10 @@
 #pragma once
 
 #include "service/json.hpp"
-#include "service/log.hpp"
 #include "service/log_filters.hpp"
 
 #include <quorate/node_diagnostics.hpp>
+#include <quorate/service/log.hpp>
 
 #include <cstdint>
 #include <map>

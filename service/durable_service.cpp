@@ -1,4 +1,4 @@
-#include "service/durable_service.hpp"
+#include "quorate/service/durable_service.hpp"
 
 #include "platform/termination_signals.hpp"
 #include "service/config_check.hpp"

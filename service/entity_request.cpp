@@ -1,4 +1,4 @@
-#include "service/entity_request.hpp"
+#include "quorate/service/entity_request.hpp"
 
 #include "web/ascii.hpp"
 #include "web/exchange.hpp"

@@ -3,9 +3,9 @@
 #pragma once
 
 #include "service/sampler.hpp"
-#include "service/sources.hpp"
 
 #include <quorate/health.hpp>
+#include <quorate/service/sources.hpp>
 
 #include <chrono>
 #include <memory>

@@ -1,4 +1,4 @@
-#include "service/http_server.hpp"
+#include "quorate/service/http_server.hpp"
 
 #include "platform/task_thread.hpp"
 #include "service/render.hpp"

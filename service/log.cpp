@@ -1,4 +1,4 @@
-#include "service/log.hpp"
+#include "quorate/service/log.hpp"
 
 #include "platform/signal_blocker.hpp"
 #include "service/diagnostics_log.hpp"

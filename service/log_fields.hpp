@@ -4,7 +4,8 @@
 #pragma once
 
 #include "service/json.hpp"
-#include "service/log.hpp"
+
+#include <quorate/service/log.hpp>
 
 #include <cstddef>
 #include <string>

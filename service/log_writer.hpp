@@ -1,7 +1,7 @@
 // Writes log lines on a dedicated thread, so that a slow log consumer never blocks callers.
 #pragma once
 
-#include "service/log.hpp"
+#include <quorate/service/log.hpp>
 
 #include <atomic>
 #include <chrono>

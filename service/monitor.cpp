@@ -1,4 +1,4 @@
-#include "service/monitor.hpp"
+#include "quorate/service/monitor.hpp"
 
 #include "platform/signal_blocker.hpp"
 #include "platform/sockets.hpp"

@@ -2,11 +2,11 @@
 // servers.
 #pragma once
 
-#include "service/node_service.hpp"
 #include "service/shutdown_request.hpp"
 
 #include <quorate/node.hpp>
 #include <quorate/result.hpp>
+#include <quorate/service/node_service.hpp>
 
 #include <functional>
 #include <memory>

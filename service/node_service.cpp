@@ -1,4 +1,4 @@
-#include "service/node_service.hpp"
+#include "quorate/service/node_service.hpp"
 
 #include "service/serving_state.hpp"
 #include "web/http_authorizer.hpp"

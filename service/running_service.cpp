@@ -1,4 +1,4 @@
-#include "service/running_service.hpp"
+#include "quorate/service/running_service.hpp"
 
 #include "service/durable/lifecycle.hpp"
 #include "service/durable/shutdown.hpp"

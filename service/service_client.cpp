@@ -1,4 +1,4 @@
-#include "service/service_client.hpp"
+#include "quorate/service/service_client.hpp"
 
 #include "service/durable/client_state.hpp"
 

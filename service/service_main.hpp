@@ -1,9 +1,10 @@
 // The part of `run_application` that follows the options and the signals.
 #pragma once
 
-#include "service/application.hpp"
 #include "service/application_options.hpp"
 #include "service/shutdown_request.hpp"
+
+#include <quorate/service/application.hpp>
 
 #include <functional>
 

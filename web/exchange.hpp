@@ -2,8 +2,9 @@
 #pragma once
 
 #include "platform/byte_budget.hpp"
-#include "web/http_types.hpp"
 #include "web/identity.hpp"
+
+#include <quorate/service/http_types.hpp>
 
 #include <atomic>
 #include <chrono>

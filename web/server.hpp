@@ -11,10 +11,10 @@
 #pragma once
 
 #include "web/exchange.hpp"
-#include "web/http_types.hpp"
 
 #include <quorate/certificates.hpp>
 #include <quorate/result.hpp>
+#include <quorate/service/http_types.hpp>
 #include <quorate/tls.hpp>
 
 #include <chrono>

@@ -5,10 +5,9 @@
 // `quorate serve --etcd` execs the variant.
 #pragma once
 
-#include "service/node_service.hpp"
-
 #include <quorate/node.hpp>
 #include <quorate/result.hpp>
+#include <quorate/service/node_service.hpp>
 
 #include <functional>
 #include <memory>

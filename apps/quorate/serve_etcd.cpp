@@ -1,5 +1,4 @@
 // The executable that `quorate serve --etcd` execs: a node with the etcd-compatible server.
-#include "etcd/front.hpp"
 #include "etcd/rpc/rpc_service.hpp"
 #include "service/serving_state.hpp"
 #include "apps/quorate/etcd_config/etcd_command.hpp"
@@ -9,6 +8,7 @@
 
 #include <quorate/certificates.hpp>
 #include <quorate/endpoint.hpp>
+#include <quorate/etcd.hpp>
 
 #include <string>
 #include <utility>

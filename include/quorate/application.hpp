@@ -2,9 +2,5 @@
 // `quorate::service`.
 #pragma once
 
-#if !__has_include("service/application.hpp")
-#error "This header needs the CMake target quorate::service, or pkg-config's quorate-service."
-#endif
-
-#include "service/application.hpp"
-#include "service/durable_service.hpp"
+#include <quorate/service/application.hpp>
+#include <quorate/service/durable_service.hpp>

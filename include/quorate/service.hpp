@@ -2,9 +2,5 @@
 // server. Link `quorate::service`.
 #pragma once
 
-#if !__has_include("service/http_server.hpp")
-#error "This header needs the CMake target quorate::service, or pkg-config's quorate-service."
-#endif
-
-#include "service/http_server.hpp"
-#include "service/node_service.hpp"
+#include <quorate/service/http_server.hpp>
+#include <quorate/service/node_service.hpp>

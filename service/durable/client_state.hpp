@@ -2,7 +2,8 @@
 #pragma once
 
 #include "service/durable/open_waits.hpp"
-#include "service/service_client.hpp"
+
+#include <quorate/service/service_client.hpp>
 
 #include <atomic>
 #include <cstdint>

@@ -1,8 +1,9 @@
 #include "service/durable/event_text.hpp"
 
 #include "platform/json_text.hpp"
-#include "service/service_client.hpp"
 #include "web/ascii.hpp"
+
+#include <quorate/service/service_client.hpp>
 
 #include <algorithm>
 #include <charconv>

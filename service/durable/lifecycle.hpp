@@ -4,7 +4,8 @@
 #include "platform/task_thread.hpp"
 #include "service/application_options.hpp"
 #include "service/node_process.hpp"
-#include "service/running_service.hpp"
+
+#include <quorate/service/running_service.hpp>
 
 #include <atomic>
 #include <chrono>

@@ -1,11 +1,11 @@
 // The graceful shutdown of a durable service, which hung user code can't block.
 #pragma once
 
-#include "service/application.hpp"
 #include "service/durable/entity_server.hpp"
 
 #include <quorate/durable.hpp>
 #include <quorate/queue.hpp>
+#include <quorate/service/application.hpp>
 
 #include <algorithm>
 #include <chrono>

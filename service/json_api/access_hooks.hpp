@@ -3,8 +3,9 @@
 // Thread safety: immutable. The hooks are called on several threads at a time.
 #pragma once
 
-#include "service/entity_request.hpp"
 #include "service/json_api/json_call.hpp"
+
+#include <quorate/service/entity_request.hpp>
 
 #include <optional>
 

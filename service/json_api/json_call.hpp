@@ -3,12 +3,12 @@
 
 #include "service/json_api/callback_gate.hpp"
 #include "service/json_api/responses.hpp"
-#include "service/log.hpp"
 #include "service/serving_state.hpp"
 #include "web/exchange.hpp"
 
 #include <quorate/principal.hpp>
 #include <quorate/result.hpp>
+#include <quorate/service/log.hpp>
 
 #include <chrono>
 #include <cstdint>

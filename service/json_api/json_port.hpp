@@ -5,11 +5,11 @@
 
 #include "platform/task_thread.hpp"
 #include "service/json_api/json_router.hpp"
-#include "service/node_service.hpp"
 #include "web/server.hpp"
 
 #include <quorate/node_options.hpp>
 #include <quorate/result.hpp>
+#include <quorate/service/node_service.hpp>
 
 #include <chrono>
 #include <cstddef>

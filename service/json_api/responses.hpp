@@ -3,9 +3,8 @@
 // Thread safety: functions without shared state.
 #pragma once
 
-#include "web/http_types.hpp"
-
 #include <quorate/result.hpp>
+#include <quorate/service/http_types.hpp>
 
 #include <cstdint>
 #include <string>

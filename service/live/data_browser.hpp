@@ -3,10 +3,10 @@
 #pragma once
 
 #include "service/json_api/json_router.hpp"
-#include "service/log.hpp"
 #include "service/serving_state.hpp"
 
 #include <quorate/client.hpp>
+#include <quorate/service/log.hpp>
 
 namespace quorate::service {
 

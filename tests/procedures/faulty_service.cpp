@@ -1,8 +1,7 @@
 // A test service whose procedure `fail` aborts, overflows the stack, is killed or hangs, depending
 // on its input.
-#include "service/application.hpp"
-
 #include <quorate/quorate.hpp>
+#include <quorate/service/application.hpp>
 #include <unistd.h>
 
 #include <csignal>

@@ -137,6 +137,8 @@ std::string without_directives(std::string text) {
 findings check_exports(const std::string& path, std::string_view text) {
   if (path.rfind("include/quorate/", 0) != 0 || path.rfind("include/quorate/testing/", 0) == 0)
     return {}; // What is for tests is compiled with them.
+  if (path.rfind("include/quorate/service/", 0) == 0 || path == "include/quorate/etcd.hpp")
+    return {}; // These components are always static libraries.
   findings result;
   for (const auto& x : declarations{without_directives(without_comments(text))}.found)
     result.push_back({path, x.line, "isn't marked QUORATE_EXPORT: " + x.statement});

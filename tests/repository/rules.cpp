@@ -109,9 +109,13 @@ const std::map<std::string, names> runtime_modules_seen_by{
     "queues"}},
 };
 
-/// The public names of the headers of the optional components.
-const names forwarding_headers{"include/quorate/application.hpp", "include/quorate/etcd.hpp",
-                               "include/quorate/service.hpp"};
+/// The modules that may include the headers of the optional component `service` directly.
+const names service_users{"web", "service", "etcd", "apps", "tests"};
+
+bool is_service_header(const std::string& path) {
+  return starts_with(path, "include/quorate/service/") || path == "include/quorate/service.hpp"
+         || path == "include/quorate/application.hpp";
+}
 
 const names thread_headers{"thread", "mutex", "shared_mutex", "condition_variable", "future"};
 
@@ -163,7 +167,7 @@ bool may_include_library(const std::string& path, std::string_view header) {
   }
   if (starts_with(path, "include/quorate/testing/"))
     return starts_with(header, "gtest/");
-  // Embedders include the others, and needn't have what is behind them.
+  // The command and the tests include the others, and needn't have what is behind them.
   if (module == "service" && is_header(path))
     return path == "service/json.hpp";
   // Header only, for those who link Boost themselves.
@@ -191,8 +195,9 @@ std::optional<std::string> wrong_module(const std::string& path, const std::stri
           && (starts_with(path, "tests/simulation/") || starts_with(path, "tests/http/")
               || starts_with(path, "tests/apps/"))))
     return std::nullopt;
-  if (forwarding_headers.count(path) != 0 && (to == "service" || to == "etcd"))
-    return std::nullopt;
+  if (starts_with(header, "quorate/service/") && service_users.count(from) == 0
+      && !is_service_header(path))
+    return from + "/ may not include quorate/service/";
   // A shared library exports nothing else of api/.
   if (starts_with(path, "simulation/") && header == "api/simulation_hooks.hpp")
     return std::nullopt;

@@ -128,10 +128,10 @@ TEST(wrong_includes, of_the_service_are_found) {
                 {"service/monitor.cpp", "\"actors/system.hpp\""},
                 {"service/monitor.cpp", "\"apps/quorate/table.hpp\""},
                 {"service/monitor.cpp", "<caf/all.hpp>"},
-                {"service/http_server.hpp", "<httplib.h>"},
-                {"service/log.hpp", "<spdlog/spdlog.h>"},
-                {"actors/node_actor.cpp", "\"service/monitor.hpp\""},
-                {"include/quorate/node.hpp", "\"service/monitor.hpp\""}});
+                {"include/quorate/service/http_server.hpp", "<httplib.h>"},
+                {"service/log_writer.hpp", "<spdlog/spdlog.h>"},
+                {"actors/node_actor.cpp", "\"quorate/service/monitor.hpp\""},
+                {"include/quorate/node.hpp", "\"quorate/service/monitor.hpp\""}});
 }
 
 TEST(wrong_includes, of_the_platform_are_found) {
@@ -178,8 +178,8 @@ TEST(right_includes, are_left_alone) {
     {"service/http_server.cpp", "\"web/server.hpp\""},
     {"web/server.cpp", "<boost/asio/io_context.hpp>"},
     {"service/json.hpp", "<nlohmann/json.hpp>"},
-    {"apps/quorate/serve_command.cpp", "\"service/monitor.hpp\""},
-    {"tests/service/monitor_test.cpp", "\"service/monitor.hpp\""},
+    {"apps/quorate/serve_command.cpp", "\"quorate/service/monitor.hpp\""},
+    {"tests/service/monitor_test.cpp", "\"quorate/service/monitor.hpp\""},
     {"apps/quorate/main.cpp", "<boost/program_options.hpp>"},
     {"bench/kv_load.cpp", "\"actors/system.hpp\""},
     {"examples/hello.cpp", "\"quorate/quorate.hpp\""},

@@ -1,7 +1,7 @@
 // Tests that the monitoring endpoints leak no memory.
 #include "tests/web/growth.hpp"
 
-#include "service/monitor.hpp"
+#include "quorate/service/monitor.hpp"
 #include "tests/service/situations.hpp"
 #include "tests/support/http_client.hpp"
 

@@ -1,5 +1,5 @@
 // The HTTP server and clients that are slow, silent, greedy or speak something else.
-#include "service/http_server.hpp"
+#include "quorate/service/http_server.hpp"
 #include "tests/network/raw_peer.hpp"
 #include "tests/service/situations.hpp"
 

@@ -1,5 +1,5 @@
 // The HTTP server over loopback, with clients as they should be.
-#include "service/http_server.hpp"
+#include "quorate/service/http_server.hpp"
 
 #include "tests/service/situations.hpp"
 #include "tests/support/http_client.hpp"

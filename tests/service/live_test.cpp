@@ -1,8 +1,8 @@
 // Tests the live dashboard's JSON state and its HTTP endpoints.
+#include "quorate/service/monitor.hpp"
 #include "service/live/dashboard_address_cache.hpp"
 #include "service/live/live_json.hpp"
 #include "service/live/sample_history.hpp"
-#include "service/monitor.hpp"
 #include "tests/service/situations.hpp"
 #include "tests/support/http_client.hpp"
 #include "tests/support/json_schema.hpp"

@@ -1,5 +1,5 @@
 // What is written, when, and that no value can forge a line.
-#include "service/log.hpp"
+#include "quorate/service/log.hpp"
 
 #include "tests/service/situations.hpp"
 

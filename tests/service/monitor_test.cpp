@@ -1,5 +1,5 @@
 // HTTP about a node that says whatever the test lets it say.
-#include "service/monitor.hpp"
+#include "quorate/service/monitor.hpp"
 
 #include "tests/service/situations.hpp"
 #include "tests/support/http_client.hpp"

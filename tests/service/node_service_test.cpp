@@ -1,5 +1,5 @@
 // Everything together, about real nodes.
-#include "service/node_service.hpp"
+#include "quorate/service/node_service.hpp"
 
 #include "quorate/durable.hpp"
 #include "quorate/local_cluster.hpp"

@@ -5,9 +5,8 @@
 //
 // The actions are `read`, `erase`, `write`, and three writes with outputs: `send`, `remind` and
 // `enqueue`. An entity that doesn't exist has version 0.
-#include "service/application.hpp"
-
 #include <quorate/durable.hpp>
+#include <quorate/service/application.hpp>
 
 #include <chrono>
 #include <cstdint>

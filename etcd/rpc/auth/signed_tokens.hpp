@@ -2,9 +2,8 @@
 // `exp`, using libjwt.
 #pragma once
 
-#include "etcd/front.hpp"
-
 #include <quorate/access_control.hpp>
+#include <quorate/etcd.hpp>
 #include <quorate/result.hpp>
 
 #include <chrono>

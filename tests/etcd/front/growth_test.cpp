@@ -1,8 +1,8 @@
 // Checks that short-lived etcd clients leak no memory in the node.
 #include "tests/web/growth.hpp"
 
+#include "quorate/etcd.hpp"
 #include "quorate/node.hpp"
-#include "etcd/front.hpp"
 #include "etcd/proto/rpc.pb.h"
 #include "tests/etcd/front/grpc_client.hpp"
 #include "tests/network/network.hpp"

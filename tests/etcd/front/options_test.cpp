@@ -1,5 +1,5 @@
 // Tests the validation of `server_options`.
-#include "etcd/front.hpp"
+#include "quorate/etcd.hpp"
 
 #include <gtest/gtest.h>
 

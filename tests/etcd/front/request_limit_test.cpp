@@ -1,6 +1,6 @@
 // Tests `server_options::request_bytes_max` with a real node.
+#include "quorate/etcd.hpp"
 #include "quorate/node.hpp"
-#include "etcd/front.hpp"
 #include "etcd/proto/rpc.pb.h"
 #include "tests/etcd/front/grpc_client.hpp"
 #include "tests/network/network.hpp"

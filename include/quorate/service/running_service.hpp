@@ -8,12 +8,11 @@
 // examples/grpc is a complete program.
 #pragma once
 
-#include "service/log.hpp"
-#include "service/service_client.hpp"
-
 #include <quorate/node.hpp>
 #include <quorate/node_options.hpp>
 #include <quorate/result.hpp>
+#include <quorate/service/log.hpp>
+#include <quorate/service/service_client.hpp>
 
 #include <chrono>
 #include <memory>

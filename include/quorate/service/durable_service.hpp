@@ -11,11 +11,10 @@
 // A program that keeps its own `main` calls `start` instead of `run`.
 #pragma once
 
-#include "service/application.hpp"
-#include "service/entity_request.hpp"
-#include "service/running_service.hpp"
-
 #include <quorate/durable.hpp>
+#include <quorate/service/application.hpp>
+#include <quorate/service/entity_request.hpp>
+#include <quorate/service/running_service.hpp>
 
 #include <cstddef>
 #include <functional>

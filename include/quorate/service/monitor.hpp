@@ -15,11 +15,10 @@
 // All but the last are JSON (docs/schemas); docs/monitoring.md has more of them.
 #pragma once
 
-#include "service/http_server.hpp"
-#include "service/log.hpp"
-#include "service/sources.hpp"
-
 #include <quorate/result.hpp>
+#include <quorate/service/http_server.hpp>
+#include <quorate/service/log.hpp>
+#include <quorate/service/sources.hpp>
 
 #include <chrono>
 #include <cstdint>

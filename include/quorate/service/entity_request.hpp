@@ -1,9 +1,8 @@
 // The hooks by which a service authenticates and authorizes HTTP requests to its entities.
 #pragma once
 
-#include "web/http_types.hpp"
-
 #include <quorate/result.hpp>
+#include <quorate/service/http_types.hpp>
 
 #include <functional>
 #include <string>

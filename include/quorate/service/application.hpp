@@ -16,13 +16,12 @@
 // its health and metrics. When the function returns, the node shuts down gracefully.
 #pragma once
 
-#include "service/node_service.hpp"
-
 #include <quorate/actor_system.hpp>
 #include <quorate/client.hpp>
 #include <quorate/node.hpp>
 #include <quorate/procedure.hpp>
 #include <quorate/result.hpp>
+#include <quorate/service/node_service.hpp>
 
 #include <functional>
 #include <map>

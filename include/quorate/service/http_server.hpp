@@ -5,9 +5,8 @@
 // answered once and closed. No answer depends on a header, and bodies aren't read.
 #pragma once
 
-#include "web/http_types.hpp"
-
 #include <quorate/result.hpp>
+#include <quorate/service/http_types.hpp>
 
 #include <chrono>
 #include <cstddef>

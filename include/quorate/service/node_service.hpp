@@ -7,11 +7,10 @@
 //   beside->log().stopped(node->stop());
 #pragma once
 
-#include "service/log.hpp"
-#include "service/monitor.hpp"
-
 #include <quorate/node.hpp>
 #include <quorate/result.hpp>
+#include <quorate/service/log.hpp>
+#include <quorate/service/monitor.hpp>
 
 #include <memory>
 #include <string>
