@@ -33,9 +33,6 @@ QUORATE_EXPORT error_kind kind_of(errc code) noexcept;
 /// only for `none`.
 QUORATE_EXPORT std::string_view advice_for(errc code) noexcept;
 
-/// Returns the code's name in C++. For a renamed code, `to_string` returns the released name.
-QUORATE_EXPORT std::string_view enumerator_of(errc code) noexcept;
-
 /// Returns whether `error::at` holds a revision for errors with this code.
 QUORATE_EXPORT bool names_revision(errc code) noexcept;
 

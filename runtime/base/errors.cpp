@@ -26,10 +26,6 @@ std::string_view advice_for(errc code) noexcept {
   return base::properties_of(code).advice;
 }
 
-std::string_view enumerator_of(errc code) noexcept {
-  return base::properties_of(code).enumerator;
-}
-
 bool names_revision(errc code) noexcept {
   return base::has_trait(code, base::has_revision);
 }

@@ -28,10 +28,6 @@ std::map<int, std::string> declared_codes() {
     char comma = 0;
     if (words >> name >> equals >> number >> comma && equals == "=" && comma == ',')
       result[number] = name;
-    // A line like `  released = standard,` has the name that is printed.
-    for (auto& [code, printed] : result)
-      if (line == "  " + name + " = " + printed + ',')
-        printed = name;
   }
   return result;
 }

@@ -169,14 +169,6 @@ constexpr std::array error_groups{
   error_group{1, "Availability and storage"}, error_group{50, "Requests"},
   error_group{100, "Identity and authentication"}, error_group{150, "Membership"}};
 
-/// Returns the code's enumerator, and its printed name if that differs.
-std::string error_code_cell(errc code) {
-  auto cell = '`' + std::string{enumerator_of(code)} + '`';
-  if (enumerator_of(code) != to_string(code))
-    cell += ", printed as `" + std::string{to_string(code)} + '`';
-  return cell;
-}
-
 /// Commands are in quotes on a terminal.
 std::string with_code_spans(std::string text) {
   for (std::size_t at = 0; (at = text.find("'quorate ", at)) != std::string::npos; ++at) {
@@ -336,7 +328,7 @@ std::string errors_markdown() {
     for (; group < error_groups.size() && number >= error_groups[group].first; ++group)
       text += "\n## " + std::string{error_groups[group].title}
               + "\n\n| Code | Number | Cause | What to do | Exit |\n|---|---|---|---|---|\n";
-    text += "| " + error_code_cell(code) + " | " + std::to_string(number) + " | "
+    text += "| `" + std::string{to_string(code)} + "` | " + std::to_string(number) + " | "
             + in_cell(std::string{message_of(code)}) + " | "
             + in_cell(with_code_spans(std::string{advice_for(code)})) + " | "
             + std::to_string(exit_code_of(code)) + " |\n";

@@ -35,7 +35,6 @@ struct error_properties {
   std::uint8_t traits; ///< Bit set of `error_trait`.
   std::string_view message;
   std::string_view advice;
-  std::string_view enumerator = name; ///< Differs if the code was renamed after a release.
 };
 
 /// Returns the row for `code`. A code from a newer release has the name `unknown` and no traits.
