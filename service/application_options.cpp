@@ -48,7 +48,7 @@ error unknown_option_error(const std::string& name,
   names.insert(names.begin(), {"check-config", "config", "dev", "help"});
   for (const auto* all : {&option_list<node_options>::all(), &option_list<process_options>::all()})
     for (const auto& each : *all)
-      names.push_back(each.standard_name);
+      names.push_back(each.name);
   const auto nearest = nearest_option(name, names);
   return make_error(errc::invalid_argument,
                     "There is no option '--" + name + "'"
@@ -65,15 +65,10 @@ bool is_custom_option(const std::string& name,
 /// The service keeps that name, and `option` keeps its default.
 bool is_replaced(const option_info& option, const std::vector<application_option>& custom_options) {
   return (option.name == "shutdown-delay" || option.name == "console"
-          || option.name.rfind("call-", 0) == 0 || option.name.rfind("queue-http-", 0) == 0)
+          || option.name == "max-connections" || option.name == "process-ttl"
+          || option.name == "request-timeout" || option.name.rfind("call-", 0) == 0
+          || option.name.rfind("queue-http-", 0) == 0)
          && is_custom_option(option.name, custom_options);
-}
-
-/// Returns whether the service has its own option with the standard name of `option`, such as
-/// `max-connections`. Such a service predates that name, and keeps it.
-bool is_shadowed(const option_info& option, const std::vector<application_option>& custom_options) {
-  return option.standard_name != option.name
-         && is_custom_option(option.standard_name, custom_options);
 }
 
 bool needs_value(const std::string& name, const std::vector<application_option>& custom_options) {
@@ -89,18 +84,18 @@ result<Options> resolve_option_values(const std::vector<parsed_argument>& given,
                                       Options presets, const environment_lookup& lookup,
                                       const std::vector<application_option>& custom_options) {
   option_list<Options> list{std::move(presets)};
-  std::set<std::string> shadowed_variables;
+  std::set<std::string> own_variables;
+  for (const auto& each : custom_options)
+    if (!find_option(each.name)) // The list refuses a few names that it no longer reads.
+      own_variables.insert(env_variable_name(each.name));
   for (const auto& known : option_list<Options>::all()) {
     if (is_replaced(known, custom_options)) {
-      shadowed_variables.insert(known.environment);
+      own_variables.insert(known.environment);
       continue;
     }
-    const bool has_alias = !known.alias.empty() && !is_shadowed(known, custom_options);
-    if (is_shadowed(known, custom_options))
-      shadowed_variables.insert(known.standard_environment);
     std::vector<std::string> values;
     for (const auto& each : given)
-      if (each.name == known.name || (has_alias && each.name == known.alias))
+      if (each.name == known.name || (!known.alias.empty() && each.name == known.alias))
         values.push_back(each.value.value_or("true"));
     if (values.empty())
       continue;
@@ -108,7 +103,7 @@ result<Options> resolve_option_values(const std::vector<parsed_argument>& given,
       return set.error();
   }
   const auto visible = [&](const std::string& variable) {
-    return shadowed_variables.count(variable) == 0 ? lookup(variable) : std::nullopt;
+    return own_variables.count(variable) == 0 ? lookup(variable) : std::nullopt;
   };
   if (auto read = list.read_environment(visible); !read)
     return read.error();
@@ -226,10 +221,8 @@ std::string describe_application_options(const std::vector<application_option>& 
     add("dev", dev_help);
   for (const auto* all : {&option_list<node_options>::all(), &option_list<process_options>::all()})
     for (const auto& each : *all)
-      if (is_shadowed(each, custom_options))
+      if (!is_replaced(each, custom_options))
         add(each.name, each.help + " [" + each.environment + ']');
-      else if (!is_replaced(each, custom_options))
-        add(each.standard_name, each.help + " [" + each.standard_environment + ']');
   return out;
 }
 

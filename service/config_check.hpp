@@ -37,7 +37,7 @@ void print_changed_options(const Options& options, std::ostream& out,
   for (const auto& option : option_list<Options>::all())
     if (const auto text = actual.text(option.name);
         text != defaults.text(option.name) || option.name == always)
-      out << option.standard_name << " = " << text << '\n';
+      out << option.name << " = " << text << '\n';
 }
 
 /// Prints the checked options that differ from their defaults to `out`, as a configuration file,

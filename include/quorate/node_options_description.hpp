@@ -15,7 +15,6 @@
 #include <boost/program_options.hpp>
 #include <quorate/option_list.hpp>
 
-#include <algorithm>
 #include <sstream>
 #include <string>
 #include <type_traits>
@@ -34,7 +33,7 @@ inline std::string help_of(const option_info& x) {
     out += " Required.";
   else if (!x.preset.empty() && x.kind != option_kind::flag)
     out += " Default: " + x.preset + '.';
-  return out + " [" + x.standard_environment + ']';
+  return out + " [" + x.environment + ']';
 }
 
 /// All options of `Options`, under `caption`. Their values stay text until `read_options`.
@@ -58,25 +57,11 @@ boost::program_options::options_description describe_options(const std::string& 
   return out;
 }
 
-/// Returns the help text of `known`, with the standard name of each option. Printing `known` itself
-/// shows the released spelling of a few names, which Boost also uses as the key of their values.
+/// Returns the help text of `known`.
 inline std::string format_help(const boost::program_options::options_description& known) {
   std::ostringstream printed;
   printed << known;
-  auto out = printed.str();
-  for (const auto* all : {&option_list<node_options>::all(), &option_list<remote_options>::all()})
-    for (const auto& x : *all) {
-      const auto released = "\n  --" + x.name + ' ' + x.placeholder;
-      auto standard = "\n  --" + x.standard_name + ' ' + x.placeholder;
-      const auto at = out.find(released);
-      if (at == std::string::npos || x.name == x.standard_name)
-        continue;
-      const auto width = std::min(out.find_first_not_of(' ', at + released.size()), out.size())
-                         - at;
-      standard.resize(std::max(width, standard.size() + 1), ' ');
-      out.replace(at, width, standard);
-    }
-  return out;
+  return printed.str();
 }
 
 /// Options of a node, and `--config FILE`, from which more of them are read.

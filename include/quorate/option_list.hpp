@@ -53,10 +53,6 @@ struct option_info {
   std::string preset{};      ///< The default as `set` takes it; empty: none.
   bool required = false;     ///< There is no default, and it has to be given.
   std::string help{};        ///< One sentence.
-  /// The name and the variable to show to users. For a few options these are the alias and its
-  /// variable, because `name` keeps its released spelling (docs/compatibility.md).
-  std::string standard_name{};
-  std::string standard_environment{};
 };
 
 /// Where a value comes from. A later source wins, whatever order they are read in.

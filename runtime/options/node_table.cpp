@@ -127,10 +127,9 @@ node_option_specs timing_option_specs() {
 node_option_specs connection_option_specs() {
   return {
     option<&node_options::connections_max>(
-      {"connections-max", "connections_max",
+      {"max-connections", "connections_max",
        "The maximum number of client connections; lower if the limit of open files "
-       "requires it.",
-       "max-connections", true},
+       "requires it."},
       count_range_rule(16, 65'536)),
     handshake_timeout_option<node_options>("The timeout of the connection handshake."),
     link_heartbeat_option<node_options>(),

@@ -56,9 +56,6 @@ option_info make_option_info(const option_spec<Options>& r) {
   out.preset = options::format_value(out.kind, preset);
   out.required = options::validation_error(r.validation_rule, preset).has_value();
   out.help = r.labels.help;
-  out.standard_name = r.labels.standard_name();
-  out.standard_environment = environment_variable_of(options::environment_prefix<Options>,
-                                                     out.standard_name);
   return out;
 }
 
@@ -223,6 +220,38 @@ std::string duration_text(std::chrono::milliseconds x) {
 
 namespace {
 
+struct removed_variable {
+  std::string_view name;
+  std::string_view successor;
+};
+
+constexpr removed_variable removed_node_variables[] = {
+  {"QUORATE_CONNECTIONS_MAX", "QUORATE_MAX_CONNECTIONS"},
+  {"QUORATE_DEADLINE", "QUORATE_REQUEST_TIMEOUT"},
+  {"QUORATE_WORK_LEASE", "QUORATE_PROCESS_TTL"},
+  {"QUORATE_WORK_NAME", "QUORATE_CLIENT_PROCESS_NAME"}};
+
+constexpr removed_variable removed_client_variables[] = {
+  {"QUORATE_CLIENT_CONNECTIONS_MAX", "QUORATE_MAX_CONNECTIONS"},
+  {"QUORATE_CLIENT_DEADLINE", "QUORATE_CLIENT_REQUEST_TIMEOUT"},
+  {"QUORATE_CLIENT_WORK_LEASE", "QUORATE_CLIENT_PROCESS_TTL"},
+  {"QUORATE_CLIENT_WORK_NAME", "QUORATE_CLIENT_PROCESS_NAME"}};
+
+/// Unknown variables are ignored, so a removed variable would silently yield the default.
+template <class Options>
+result<void> refuse_removed_variables([[maybe_unused]] const environment_lookup& lookup) {
+  constexpr bool is_node = std::is_same_v<Options, node_options>;
+  if constexpr (is_node || std::is_same_v<Options, remote_options>)
+    for (const auto& each : is_node ? removed_node_variables : removed_client_variables) {
+      const std::string name{each.name};
+      const auto value = lookup(name);
+      if (value && !options::trimmed(*value).empty())
+        return make_error(errc::invalid_argument, name + " is no longer read; set "
+                                                    + std::string{each.successor} + " instead.");
+    }
+  return {};
+}
+
 /// The raw values from one source, such as a file, keyed by the option's index in the table.
 using raw_values_by_option = std::map<std::size_t, std::vector<raw_value>>;
 
@@ -292,15 +321,13 @@ result<void> option_list<Options>::set(std::string_view name, std::string_view v
 template <class Options>
 result<void> option_list<Options>::set_from_command_line(std::string_view name,
                                                          const std::vector<std::string>& values) {
-  // The caller passes the values of both spellings under one name, so errors use the standard name.
-  const auto position = find_option_index<Options>(name);
-  const bool is_renamed = position != not_found && table<Options>()[position].labels.prefers_alias;
-  return set_from(option_source::command_line, name, values,
-                  flag_name_of(is_renamed ? all()[position].standard_name : name));
+  return set_from(option_source::command_line, name, values, flag_name_of(name));
 }
 
 template <class Options>
 result<void> option_list<Options>::read_environment(const environment_lookup& lookup) {
+  if (auto checked = refuse_removed_variables<Options>(lookup); !checked)
+    return checked;
   raw_values_by_option found;
   const auto& rows = table<Options>();
   for (std::size_t i = 0; i < rows.size(); ++i)

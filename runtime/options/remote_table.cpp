@@ -49,9 +49,8 @@ remote_option_specs remote_timing_options() {
       count_range_rule(1, limits::worker_threads_max)),
     work_lease_option<remote_options>(),
     option<&remote_options::work_name>(
-      {"work-name", "work_name",
-       "This process's name in shard sets and queues; by default a new random name at each start.",
-       "process-name", true},
+      {"process-name", "work_name",
+       "This process's name in shard sets and queues; by default a new random name at each start."},
       text_length_rule(0, limits::name_bytes_max)),
   };
 }

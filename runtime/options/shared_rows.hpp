@@ -89,7 +89,7 @@ option_spec<Options> memory_limit_option() {
 template <class Options>
 option_spec<Options> deadline_option(std::string_view help) {
   using std::chrono::milliseconds;
-  return option<&Options::deadline>({"deadline", "deadline", help, "request-timeout", true},
+  return option<&Options::deadline>({"request-timeout", "deadline", help},
                                     duration_range_rule(milliseconds{1}, std::chrono::hours{1}));
 }
 
@@ -121,10 +121,9 @@ option_spec<Options> link_timeout_option() {
 template <class Options>
 option_spec<Options> work_lease_option() {
   return option<&Options::work_lease>(
-    {"work-lease", "work_lease",
+    {"process-ttl", "work_lease",
      "The TTL of the process's lease: how long after a crash other processes take over its "
-     "plain shards and jobs.",
-     "process-ttl", true},
+     "plain shards and jobs."},
     duration_range_rule(std::chrono::seconds{1}, std::chrono::hours{1}));
 }
 

@@ -25,12 +25,6 @@ struct option_labels {
   std::string_view member_path; ///< The C++ member path, such as `tls.ca_file`.
   std::string_view help;
   std::string_view alias = {};
-  /// If true, users are shown the alias, and `name` is a released spelling that programs rely on.
-  bool prefers_alias = false;
-
-  std::string_view standard_name() const noexcept {
-    return prefers_alias ? alias : name;
-  }
 };
 
 template <class Options>

@@ -18,7 +18,7 @@ namespace {
 /// Further nodes are only counted.
 constexpr std::size_t idle_nodes_shown_max = 24;
 constexpr std::size_t next_transitions_shown_max = 2;
-/// The maximum number of shard sets shown. `quorate shards` lists all of them.
+/// The maximum number of shard sets shown. `quorate shard ls` lists all of them.
 constexpr std::size_t shard_sets_shown_max = 16;
 constexpr std::size_t processes_shown_max = 64;
 /// The maximum number of queues shown on the dashboard. `quorate queue ls` lists all of them.

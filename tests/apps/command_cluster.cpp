@@ -143,7 +143,7 @@ command_cluster::command_cluster(std::size_t count, const cluster_shape& shape) 
     if (!shape.found)
       continue;
     if (i == 0) {
-      const auto founded = run({"provision", "alpha"});
+      const auto founded = run({"bootstrap", "alpha"});
       EXPECT_EQ(founded.code, exit_ok) << founded;
     }
     // One after the other, so that ids are in the order of the names, and the first are members.

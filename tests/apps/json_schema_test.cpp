@@ -18,7 +18,7 @@ using testing::IsEmpty;
 const char* const folder = "docs/schemas";
 
 TEST(json_schema, reports_a_wrong_value_also_behind_a_reference) {
-  const auto valid = json::parse(R"({"schema":"cli-kv-erasure/1","verb":"kv erase","ok":true,
+  const auto valid = json::parse(R"({"schema":"cli-kv-erasure/1","verb":"kv del","ok":true,
     "exit":0,"count":0,"previous":[],"revision":2})");
   EXPECT_THAT(violations(valid, folder), IsEmpty());
   const auto with = [&valid](const char* patch) {

@@ -25,7 +25,7 @@ public:
       run({"kv", "put", "job/1", "a b", "--json"}).object().value("revision", std::uint64_t{0}));
     run({"kv", "put", "job/1", "c"});
     run({"kv", "put", "other", "x"});
-    run({"kv", "erase", "job/1"});
+    run({"kv", "del", "job/1"});
   }
 
   std::string first_revision;

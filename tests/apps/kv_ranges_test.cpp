@@ -88,17 +88,16 @@ TEST(kv_ranges, read_past_revisions_until_compaction) {
 TEST(kv_ranges, erase_all_keys_only_with_confirmation) {
   command_cluster quorate{1};
   put_all(quorate, {{"a/1", "x"}, {"a/2", "y"}, {"b", "z"}});
-  const auto erased = quorate.run({"kv", "erase", "a/", "--prefix", "--previous", "--json"})
-                        .object();
+  const auto erased = quorate.run({"kv", "del", "a/", "--prefix", "--previous", "--json"}).object();
   EXPECT_EQ(erased["count"], 2);
   EXPECT_EQ(erased["previous"][1]["value"], "y");
   EXPECT_EQ(quorate.run({"kv", "ls"}).out, "b\n");
-  for (const auto& args : {std::vector<std::string>{"kv", "erase", "", "--prefix"},
-                           std::vector<std::string>{"kv", "erase", "", "--to", ""},
-                           std::vector<std::string>{"kv", "erase", ""}})
+  for (const auto& args : {std::vector<std::string>{"kv", "del", "", "--prefix"},
+                           std::vector<std::string>{"kv", "del", "", "--to", ""},
+                           std::vector<std::string>{"kv", "del", ""}})
     EXPECT_EQ(quorate.run(args).code, exit_usage);
   EXPECT_EQ(quorate.run({"kv", "ls"}).out, "b\n");
-  EXPECT_THAT(quorate.run({"kv", "erase", "", "--prefix", "--all"}).out, HasSubstr("1 key erased"));
+  EXPECT_THAT(quorate.run({"kv", "del", "", "--prefix", "--all"}).out, HasSubstr("1 key erased"));
   EXPECT_EQ(quorate.run({"kv", "ls", "--count-only"}).out, "0\n");
 }
 
@@ -120,7 +119,7 @@ TEST(kv_ranges, reject_invalid_arguments_without_connecting) {
   refused({"kv", "put", "a", "b", "--lease", "xyz"},
           "--lease: a lease id has up to 16 hexadecimal");
   refused({"kv", "put", "a", "b", "--lease", "1", "--keep-lease"}, "are mutually exclusive");
-  refused({"kv", "erase", "a", "--prefix", "--cas", "7"}, "--cas applies to one key");
+  refused({"kv", "del", "a", "--prefix", "--cas", "7"}, "--cas applies to one key");
   refused({"kv", "compact", "0"}, "REVISION: expected a number from 1");
   refused({"kv", "limit-history", "64"}, "SIZE: '64' has no unit");
   refused({"kv", "watch", "a", "--events", "0"}, "--events: expected a number from 1");

@@ -81,7 +81,7 @@ TEST(txn_lines, report_syntax_errors) {
   refused("\nget a --local\n", "--local isn't allowed in a step");
   refused("\nget a --address b\n", "--address isn't allowed in a step");
   refused("\nget --help\n", "'quorate kv get --help'");
-  refused("\nerase '' --prefix\n", "add --all to confirm");
+  refused("\ndel '' --prefix\n", "add --all to confirm");
   refused("\nput a \"b\n", "a quote isn't closed");
   refused("\n\n\nget a\n", "has three parts");
 }
@@ -108,7 +108,7 @@ TEST(kv_txn, prints_previous_values) {
   command_cluster quorate{1};
   quorate.run({"kv", "put", "a", "1"});
   quorate.run({"kv", "put", "b", "2"});
-  const auto done = quorate.run({"kv", "txn"}, "\nput a 3 --previous\nerase b --previous\n");
+  const auto done = quorate.run({"kv", "txn"}, "\nput a 3 --previous\ndel b --previous\n");
   EXPECT_THAT(done.out, HasSubstr("\nwas a 1\n1 erased\nwas b 2\n")) << done;
   const auto twice = quorate.run({"kv", "txn", "--json"}, "\nput a 4\nput a 5\n");
   EXPECT_EQ(twice.code, exit_usage) << twice;
@@ -136,10 +136,10 @@ TEST(kv_txn, refuses_steps_that_can_never_run_and_takes_indented_comments) {
 TEST(kv_txn, allows_a_put_within_an_open_ended_delete) {
   command_cluster quorate{1};
   quorate.run({"kv", "txn"}, "\nput x 1\nput y 1\n");
-  const auto replaced = quorate.run({"kv", "txn"}, "\nerase '' --prefix --all\nput y 2\n");
+  const auto replaced = quorate.run({"kv", "txn"}, "\ndel '' --prefix --all\nput y 2\n");
   EXPECT_EQ(replaced.code, exit_ok) << replaced;
   EXPECT_EQ(quorate.run({"kv", "get", "", "--prefix"}).out, "y 2\n");
-  EXPECT_THAT(quorate.run({"kv", "txn"}, "\nerase y --prefix\nput y 3\n").err,
+  EXPECT_THAT(quorate.run({"kv", "txn"}, "\ndel y --prefix\nput y 3\n").err,
               HasSubstr("duplicate_key"));
 }
 

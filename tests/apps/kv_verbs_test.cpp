@@ -48,11 +48,10 @@ TEST(kv, writes_on_conditions) {
   EXPECT_EQ(refused.object()["error"]["code"], "precondition_failed");
   EXPECT_EQ(refused.object()["error"]["revision"], revision);
   EXPECT_EQ(quorate.run({"kv", "put", "k", "b", "--cas", std::to_string(revision)}).code, exit_ok);
-  EXPECT_EQ(quorate.run({"kv", "erase", "k", "--cas", std::to_string(revision)}).code,
-            exit_refused);
+  EXPECT_EQ(quorate.run({"kv", "del", "k", "--cas", std::to_string(revision)}).code, exit_refused);
   EXPECT_EQ(quorate.run({"kv", "get", "k"}).out, "b");
-  EXPECT_EQ(quorate.run({"kv", "erase", "k", "--json"}).code, exit_ok);
-  EXPECT_EQ(quorate.run({"kv", "erase", "k"}).code, exit_ok);
+  EXPECT_EQ(quorate.run({"kv", "del", "k", "--json"}).code, exit_ok);
+  EXPECT_EQ(quorate.run({"kv", "del", "k"}).code, exit_ok);
   EXPECT_EQ(quorate.run({"kv", "get", "k"}).code, exit_failed);
 }
 

@@ -15,20 +15,20 @@ using testing::StartsWith;
 
 TEST(provision, founds_a_cluster_once) {
   command_cluster quorate{2, {false}};
-  const auto dry = quorate.run({"provision", "alpha", "--dry-run", "--json"});
+  const auto dry = quorate.run({"bootstrap", "alpha", "--dry-run", "--json"});
   EXPECT_EQ(dry.object()["changed"], true) << dry;
   EXPECT_EQ(dry.object()["cluster"], nullptr);
-  const auto first = quorate.run({"provision", "alpha", "--json"});
+  const auto first = quorate.run({"bootstrap", "alpha", "--json"});
   ASSERT_EQ(first.code, exit_ok) << first;
   EXPECT_EQ(first.object()["changed"], true);
   EXPECT_EQ(first.object()["fingerprint"].get<std::string>().size(), 32U);
-  const auto again = quorate.run({"provision", "alpha", "--json"});
+  const auto again = quorate.run({"bootstrap", "alpha", "--json"});
   EXPECT_EQ(again.code, exit_ok) << again;
   EXPECT_EQ(again.object()["changed"], false);
   EXPECT_EQ(again.object()["fingerprint"], first.object()["fingerprint"]);
-  EXPECT_EQ(quorate.run({"provision", "alpha", "--dry-run", "--json"}).object()["changed"], false);
-  EXPECT_THAT(quorate.run({"provision", "alpha"}).out, HasSubstr("already bootstrapped"));
-  EXPECT_EQ(quorate.run({"provision", "nobody"}).code, exit_refused);
+  EXPECT_EQ(quorate.run({"bootstrap", "alpha", "--dry-run", "--json"}).object()["changed"], false);
+  EXPECT_THAT(quorate.run({"bootstrap", "alpha"}).out, HasSubstr("already bootstrapped"));
+  EXPECT_EQ(quorate.run({"bootstrap", "nobody"}).code, exit_refused);
 }
 
 TEST(park, makes_a_node_standby_once) {

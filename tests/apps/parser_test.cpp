@@ -68,14 +68,14 @@ TEST(aliases, resolve_to_the_standard_command) {
   const auto resolved = [&table](const words_list& typed) {
     return resolve_aliases(table, typed).arguments;
   };
-  EXPECT_THAT(resolved({"kv", "erase", "list"}), ElementsAre("kv", "del", "list"));
+  EXPECT_THAT(resolved({"kv", "rm", "list"}), ElementsAre("kv", "del", "list"));
   EXPECT_THAT(resolved({"put", "del", "v"}), ElementsAre("kv", "put", "del", "v"));
   EXPECT_THAT(resolved({"lease", "list"}), ElementsAre("kv", "lease", "ls"));
   EXPECT_THAT(resolved({"member", "list"}), ElementsAre("node", "ls"));
   EXPECT_THAT(resolved({"user", "delete", "ann"}), ElementsAre("user", "rm", "ann"));
   EXPECT_THAT(resolved({"node", "rm", "n3"}), ElementsAre("node", "remove", "n3"));
   EXPECT_THAT(resolved({"status"}), ElementsAre("status"));
-  EXPECT_THAT(resolved({"shards", "list"}), ElementsAre("shard", "ls", "list"));
+  EXPECT_THAT(resolved({"shard", "list", "list"}), ElementsAre("shard", "ls", "list"));
   EXPECT_THAT(resolved({"--endpoints", "a:1", "--json", "get", "--", "-k"}),
               ElementsAre("kv", "get", "--endpoints", "a:1", "--json", "--", "-k"));
 }
@@ -92,7 +92,7 @@ TEST(aliases, for_help_and_version_print_the_same) {
 
 TEST(aliases, of_options_set_the_standard_option) {
   const auto table = all_verbs({});
-  const auto read = parse(table, {"queue", "work", "q", "--at-a-time=4", "--endpoints=a:1", "x"});
+  const auto read = parse(table, {"queue", "work", "q", "--concurrency=4", "--endpoints=a:1", "x"});
   ASSERT_TRUE(read) << read.error().message;
   EXPECT_EQ(read->value("concurrency"), "4");
   EXPECT_EQ(read->value("address"), "a:1");
@@ -108,10 +108,10 @@ TEST(addresses, may_be_urls_but_https_needs_tls) {
   };
   quorate.run({"status", "--endpoints", "http://a:1/,b:2"});
   EXPECT_THAT(addresses, ElementsAre("a:1", "b:2"));
-  quorate.run({"provision", "http://c:3"});
+  quorate.run({"bootstrap", "http://c:3"});
   EXPECT_THAT(addresses, ElementsAre("c:3"));
   expect_refused({"status", "--address", "https://a:1"}, "an https address needs TLS");
-  expect_refused({"provision", "https://a:1"}, "an https address needs TLS");
+  expect_refused({"bootstrap", "https://a:1"}, "an https address needs TLS");
   expect_refused({"status", "--address", "http://a:1/v3"}, "contains a '/'");
 }
 
@@ -152,7 +152,7 @@ TEST(usage, of_values_that_no_cluster_is_needed_to_refuse) {
   expect_refused({"op", "show", "7"}, "an op id has 32 hexadecimal digits");
   expect_refused({"policy", "set", "replace_aftr=1m"}, "did you mean 'replace_after'?");
   expect_refused({"kv", "put", "k", "v", "--cas", "maybe"}, "--cas must be 'absent' or a revision");
-  expect_refused({"kv", "erase", "k", "--cas", "0"}, "--cas must be 'absent' or a revision");
+  expect_refused({"kv", "del", "k", "--cas", "0"}, "--cas must be 'absent' or a revision");
   expect_refused({"controller", "pause", "--for", "long"}, "--for: 'long' isn't a duration");
   expect_refused({"node", "replace", "a", "b", "--old-becomes", "x"},
                  "--old-becomes must be standby");
@@ -281,21 +281,28 @@ TEST(connection, is_where_options_and_environment_say) {
   quorate.run({"node", "status", "e:5"});
   EXPECT_THAT(seen.addresses, ElementsAre("a:1", "b:2"));
   // What changes one node alone goes to that one.
-  quorate.run({"provision", "f:6"});
+  quorate.run({"bootstrap", "f:6"});
   EXPECT_THAT(seen.addresses, ElementsAre("f:6"));
   seen = {};
-  EXPECT_EQ(quorate.run({"provision"}).code, exit_usage);
+  EXPECT_EQ(quorate.run({"bootstrap"}).code, exit_usage);
   EXPECT_THAT(seen.addresses, IsEmpty());
   quorate.environment["QUORATE_ADDRESS"] = std::string(300, ',');
   EXPECT_EQ(quorate.run({"status"}).code, exit_usage);
 }
 
+TEST(removed_spellings, are_usage_errors) {
+  for (const auto& typed : {words_list{"kv", "erase", "k"}, words_list{"provision", "a:1"},
+                            words_list{"shards"}, words_list{"status", "--deadline", "1s"},
+                            words_list{"queue", "work", "q", "--attempts", "1", "true"}})
+    EXPECT_EQ(recorded{}.run(typed).code, exit_usage) << typed.front();
+}
+
 TEST(connection, goes_by_a_clients_own_variables_before_others) {
   recorded quorate;
-  quorate.environment = {{"QUORATE_CLIENT_ADDRESSES", "a:1"},   {"QUORATE_ADDRESS", "b:2"},
-                         {"QUORATE_CLIENT_CLUSTER_NAME", ""},   {"QUORATE_CLUSTER", "shop"},
-                         {"QUORATE_CLIENT_DEADLINE", "4s"},     {"QUORATE_TIMEOUT", "never"},
-                         {"QUORATE_CLIENT_LINK_TIMEOUT", "5s"}, {"QUORATE_NAME", "n1"}};
+  quorate.environment = {{"QUORATE_CLIENT_ADDRESSES", "a:1"},      {"QUORATE_ADDRESS", "b:2"},
+                         {"QUORATE_CLIENT_CLUSTER_NAME", ""},      {"QUORATE_CLUSTER", "shop"},
+                         {"QUORATE_CLIENT_REQUEST_TIMEOUT", "4s"}, {"QUORATE_TIMEOUT", "never"},
+                         {"QUORATE_CLIENT_LINK_TIMEOUT", "5s"},    {"QUORATE_NAME", "n1"}};
   quorate.run({"status"});
   EXPECT_THAT(quorate.seen.addresses, ElementsAre("a:1"));
   EXPECT_EQ(quorate.seen.cluster_name, "shop"); // An empty variable counts as not set.
@@ -306,13 +313,14 @@ TEST(connection, goes_by_a_clients_own_variables_before_others) {
 
 TEST(connection, is_told_by_the_names_of_the_options_page_too) {
   recorded quorate;
-  quorate.run({"status", "--addresses", "a:1,b:2", "--cluster-name=shop", "--deadline", "4s",
+  quorate.run({"status", "--addresses", "a:1,b:2", "--cluster-name=shop", "--request-timeout", "4s",
                "--worker-threads", "2"});
   EXPECT_THAT(quorate.seen.addresses, ElementsAre("a:1", "b:2"));
   EXPECT_EQ(quorate.seen.cluster_name, "shop");
   EXPECT_EQ(quorate.seen.deadline, std::chrono::seconds{4});
   EXPECT_EQ(quorate.seen.worker_threads, 2U);
-  expect_refused({"status", "--timeout", "1s", "--deadline", "2s"}, "--deadline is given twice");
+  expect_refused({"status", "--timeout", "1s", "--request-timeout", "2s"},
+                 "--request-timeout is given twice");
 }
 
 TEST(connection, takes_addresses_with_a_comma_too_many_from_its_older_variable) {

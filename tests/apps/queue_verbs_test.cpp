@@ -143,7 +143,7 @@ TEST(queue_verbs, add_show_and_cancel_jobs) {
          {"queue", "add", "mails", "x", "y", "--priority", "high"},
          {"queue", "add", "mails", "x", "y", "--delay", "soon"},
          {"queue", "add", "mails", "", "y"},
-         {"queue", "work", "mails", "--at-a-time", "0", "true"},
+         {"queue", "work", "mails", "--concurrency", "0", "true"},
          {"schedule", "add", "mails", "x", "every day", "y"}})
     EXPECT_EQ(quorate.run(wrong).code, exit_usage) << wrong[1];
 }
@@ -201,8 +201,8 @@ TEST(queue_work, gives_each_job_to_a_command_and_records_what_it_prints) {
   command_cluster quorate{1};
   auto jobs = queue{quorate.nodes().client(), "mails"};
   ASSERT_TRUE(jobs.add("good", "some value") && jobs.add("bad", "x"));
-  const auto worked = quorate.run({"queue", "work", "mails", "--once", "--attempts", "1",
-                                   "--at-a-time", "2", "--", "sh", "-c",
+  const auto worked = quorate.run({"queue", "work", "mails", "--once", "--max-attempts", "1",
+                                   "--concurrency", "2", "--", "sh", "-c",
                                    "test $QUORATE_JOB = good || { echo \"no $QUORATE_JOB\" >&2; "
                                    "exit 7; }; test $QUORATE_TOKEN -gt 1 || exit 1; "
                                    "echo \"$QUORATE_ATTEMPT $(cat)\""});
@@ -250,8 +250,9 @@ TEST(queue_work, fails_a_job_by_its_timeout_or_permanently_by_its_exit_code) {
   command_cluster quorate{1};
   ASSERT_EQ(quorate.run({"queue", "add", "slow", "job", "x", "--job-timeout", "200ms"}).code,
             exit_ok);
-  EXPECT_EQ(quorate.run({"queue", "work", "slow", "--once", "--attempts", "1", "sleep", "60"}).out,
-            "failed job: The job timed out after 200 ms.\n");
+  EXPECT_EQ(
+    quorate.run({"queue", "work", "slow", "--once", "--max-attempts", "1", "sleep", "60"}).out,
+    "failed job: The job timed out after 200 ms.\n");
   ASSERT_EQ(quorate.run({"kv", "txn"}, "\nput order 1\nenqueue bad job x\n").code, exit_ok);
   const auto worked = quorate.run(
     {"queue", "work", "bad", "--once", "--permanent-exit-code", "65", "--", "sh", "-c", "exit 65"});

@@ -1,4 +1,4 @@
-// Tests the `shards` and `shard` subcommands.
+// Tests the `shard` subcommands.
 #include "quorate/shards.hpp"
 #include "tests/apps/command_cluster.hpp"
 
@@ -17,8 +17,9 @@ using testing::HasSubstr;
 
 TEST(shards_verb, shows_the_owner_of_each_shard) {
   command_cluster quorate{1};
-  EXPECT_EQ(quorate.run({"shards"}).out, "NAME  SHARDS  SETTLED  MOVING  WAITING  PROCESSES\n");
-  EXPECT_EQ(quorate.run({"shards", "feeds"}).code, exit_refused);
+  EXPECT_EQ(quorate.run({"shard", "ls"}).out,
+            "NAME  SHARDS  SETTLED  MOVING  WAITING  PROCESSES\n");
+  EXPECT_EQ(quorate.run({"shard", "ls", "feeds"}).code, exit_refused);
   shards_options options;
   options.count = 8;
   options.value = "10.0.0.1:80";
@@ -26,12 +27,12 @@ TEST(shards_verb, shows_the_owner_of_each_shard) {
   ASSERT_TRUE(feeds);
   while (feeds->owned().size() < 8)
     std::this_thread::sleep_for(1ms);
-  EXPECT_THAT(quorate.run({"shards"}).out,
+  EXPECT_THAT(quorate.run({"shard", "ls"}).out,
               HasSubstr("feeds  8       8        0       0        1\n"));
   const auto process = feeds->owner(0)->process;
-  const auto shown = quorate.run({"shards", "feeds"});
+  const auto shown = quorate.run({"shard", "ls", "feeds"});
   EXPECT_THAT(shown.out, HasSubstr(process + "  1       0       0-7    10.0.0.1:80\n"));
-  const auto object = quorate.run({"shards", "--json"}).object();
+  const auto object = quorate.run({"shard", "ls", "--json"}).object();
   EXPECT_EQ(object["sets"][0]["shards"][7]["holder"], process);
 }
 
@@ -59,7 +60,7 @@ TEST(shard_verbs, locate_a_key_and_evict_its_owner) {
   ASSERT_TRUE(second);
   EXPECT_EQ(quorate.run({"shard", "evict", "feeds", process, "--json"}).object()["evicted"], true);
   wait_for_shards(*second, 8);
-  EXPECT_THAT(quorate.run({"shards", "feeds"}).out, HasSubstr(process + " is evicted."));
+  EXPECT_THAT(quorate.run({"shard", "ls", "feeds"}).out, HasSubstr(process + " is evicted."));
   EXPECT_EQ(quorate.run({"shard", "readmit", "feeds", process}).out, "readmitted.\n");
   wait_for_shards(*first, 4);
   EXPECT_EQ(quorate.run({"shard", "readmit", "feeds", process}).code, exit_refused);

@@ -190,13 +190,13 @@ TEST(provision, by_somebody_who_may_not_ends_with_7_and_of_another_cluster_with_
   quorate.connect = [&](const remote_options&) -> result<std::unique_ptr<cluster_access>> {
     return std::unique_ptr<cluster_access>{std::make_unique<refusing_access>(quorate.nodes(), why)};
   };
-  const auto unauthorised = quorate.run({"provision", "a:1"});
+  const auto unauthorised = quorate.run({"bootstrap", "a:1"});
   EXPECT_EQ(unauthorised.code, exit_unauthorised) << unauthorised;
   EXPECT_THAT(unauthorised.err, HasSubstr("an operator certificate with --tls-cert"));
   why = errc::foreign_cluster;
   EXPECT_EQ(quorate.run({"node", "status", "a:1"}).code, exit_identity);
   why = errc::peer_has_cluster;
-  EXPECT_EQ(quorate.run({"provision", "a:1"}).code, exit_refused);
+  EXPECT_EQ(quorate.run({"bootstrap", "a:1"}).code, exit_refused);
   // What is asked for beside the table may be missing: then the node is silent.
   why = errc::unreachable;
   EXPECT_EQ(quorate.run({"status", "--check", "--json"}).code, exit_degraded);
@@ -242,7 +242,7 @@ TEST(provision, takes_the_policy_from_options_and_variables) {
                          {"QUORATE_POLICY_WARM_SPARES", "2"},
                          {"QUORATE_POLICY_LEASE", ""}};
   const auto ended = quorate.run(
-    {"provision", "db1:7400", "--target", "6", "--allow-even", "--set", "warm_spares=3"});
+    {"bootstrap", "db1:7400", "--target", "6", "--allow-even", "--set", "warm_spares=3"});
   EXPECT_EQ(ended.code, exit_ok) << ended;
   membership_policy wanted;
   wanted.target_members = 6;
@@ -250,7 +250,7 @@ TEST(provision, takes_the_policy_from_options_and_variables) {
   wanted.replace_after_ms = 600'000;
   wanted.warm_spares = 3;
   EXPECT_EQ(policy, wanted);
-  EXPECT_EQ(quorate.run({"provision", "db1:7400", "--lease", "2h"}).code, exit_usage);
+  EXPECT_EQ(quorate.run({"bootstrap", "db1:7400", "--lease", "2h"}).code, exit_usage);
 }
 
 TEST(provision, founds_on_the_named_node_with_the_knobs_that_are_set) {
@@ -262,7 +262,7 @@ TEST(provision, founds_on_the_named_node_with_the_knobs_that_are_set) {
       std::make_unique<recording_access>(quorate.nodes(), address, policy)};
   };
   const auto ended = quorate.run(
-    {"provision", "db1:7400", "--set", "target_members=5", "--set", "lease=2s", "--json"});
+    {"bootstrap", "db1:7400", "--set", "target_members=5", "--set", "lease=2s", "--json"});
   EXPECT_EQ(ended.code, exit_ok) << ended;
   EXPECT_EQ(ended.object()["fingerprint"], nullptr); // The node doesn't say.
   EXPECT_EQ(address, "db1:7400");

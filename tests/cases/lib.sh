@@ -101,7 +101,7 @@ cluster() {
 found() {
   QUORATE_ADDRESS=$(address 1),$(address 2),$(address 3)
   export QUORATE_ADDRESS
-  within 20 "$quorate" provision "$(address 1)" --set stabilization=0s --set pairing_wait=1s "$@" --timeout 2s \
+  within 20 "$quorate" bootstrap "$(address 1)" --set stabilization=0s --set pairing_wait=1s "$@" --timeout 2s \
     || wrong "no cluster can be founded"
   within 20 "$quorate" status --check --timeout 2s || wrong "the cluster doesn't become healthy"
 }

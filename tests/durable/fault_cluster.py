@@ -86,7 +86,7 @@ class Cluster:
     def spawn(self, *nodes: int) -> None:
         for node in nodes:  # Release 0.4.0 lacks the name --process-ttl.
             self.spawn_command(node, [self.program, *member_arguments(node, NODES, NODE_PORT, self.directory, **PORTS),
-                                      f"--work-lease={LEASE_SECONDS}s", *self.arguments])
+                                      f"--process-ttl={LEASE_SECONDS}s", *self.arguments])
 
     def start(self, *nodes: int) -> None:
         self.spawn(*nodes)

@@ -51,17 +51,13 @@ TEST(command_lines, take_every_option_by_its_name) {
     ASSERT_TRUE(line) << line.error().message;
     EXPECT_EQ(line->count(x.option), 1U);
     const auto refused = error_of({"--name=n1", "--" + x.option, "\n"});
-    const auto& all = option_list<node_options>::all();
-    const auto shown = std::find_if(all.begin(), all.end(), [&](const option_info& info) {
-                         return info.name == x.option;
-                       })->standard_name;
-    EXPECT_EQ(refused.substr(0, shown.size() + 3), "--" + shown + ":") << refused;
+    EXPECT_EQ(refused.substr(0, x.option.size() + 3), "--" + x.option + ":") << refused;
   }
 }
 
 TEST(command_lines, win_over_the_environment_and_that_over_a_file) {
   const auto file = testing::TempDir() + "quorate_command_line_test.conf";
-  std::ofstream{file} << "name = file\ntick = 1ms\nheartbeat = 1ms\ndeadline = 1ms\n";
+  std::ofstream{file} << "name = file\ntick = 1ms\nheartbeat = 1ms\nrequest-timeout = 1ms\n";
   const assignments variables{{"QUORATE_TICK", "2ms"}, {"QUORATE_HEARTBEAT", "2ms"}};
   auto found = read({"--config", file, "--tick", "3ms"}, variables);
   ASSERT_TRUE(found) << found.error().message;
@@ -124,24 +120,32 @@ TEST(command_lines, of_operators_have_the_connection_and_the_policy_side_by_side
   EXPECT_TRUE(policy->allow_even);
 }
 
-TEST(command_lines, accept_standard_names_and_keep_the_released_key) {
-  for (const auto* name : {"--process-ttl", "--work-lease"}) {
-    const auto line = parse_command_line({name, "3s"}, node_options_description());
-    ASSERT_TRUE(line) << line.error();
-    EXPECT_EQ((*line)["work-lease"].as<words>(), words{"3s"});
+TEST(environments, refuse_a_removed_variable_and_name_its_successor) {
+  EXPECT_EQ(error_of({"--name=n1"}, {{"QUORATE_WORK_LEASE", "2s"}}),
+            "QUORATE_WORK_LEASE is no longer read; set QUORATE_PROCESS_TTL instead.");
+  const auto refusal = [](auto list, const std::string& variable, const std::string& value) {
+    const auto read = list.read_environment([&](const std::string& name) {
+      return name == variable ? std::optional{value} : std::nullopt;
+    });
+    return read ? std::string{} : read.error().message;
+  };
+  const std::pair<std::string, std::string> renamed[] = {{"CONNECTIONS_MAX", "MAX_CONNECTIONS"},
+                                                         {"DEADLINE", "REQUEST_TIMEOUT"},
+                                                         {"WORK_LEASE", "PROCESS_TTL"},
+                                                         {"WORK_NAME", "PROCESS_NAME"}};
+  for (const auto& [removed, successor] : renamed) {
+    const option_list<node_options> node;
+    const option_list<remote_options> remote;
+    EXPECT_NE(refusal(node, "QUORATE_" + removed, "2").find(successor), std::string::npos);
+    EXPECT_NE(refusal(remote, "QUORATE_CLIENT_" + removed, "2").find(successor), std::string::npos);
+    EXPECT_EQ(refusal(node, "QUORATE_" + removed, ""), "");
+    EXPECT_EQ(refusal(remote, "QUORATE_" + removed, "2"), "");
   }
-  EXPECT_EQ(error_of({"--name=n1", "--max-connections=1"}, {}),
-            "--max-connections: '1' is out of range; allowed is 16 to 65,536.");
-  EXPECT_EQ(
-    error_of({"--name=n1"}, {{"QUORATE_REQUEST_TIMEOUT", "2s"}, {"QUORATE_DEADLINE", "3s"}}),
-    "QUORATE_REQUEST_TIMEOUT: it is given more than once, and only lists may be.");
 }
 
-TEST(helps, show_no_released_spelling) {
-  const auto text = format_help(node_options_description())
-                    + format_help(remote_options_description());
-  for (const auto* released : {"--deadline", "--work-", "--connections-max", "WORK_", "DEADLINE"})
-    EXPECT_EQ(text.find(released), std::string::npos) << released;
+TEST(command_lines, refuse_removed_options) {
+  for (const auto* name : {"--deadline", "--work-lease", "--connections-max"})
+    EXPECT_FALSE(parse_command_line({name, "30"}, node_options_description())) << name;
 }
 
 TEST(helps, say_what_is_allowed_and_what_holds_otherwise) {
@@ -163,8 +167,8 @@ TEST(helps, say_what_is_allowed_and_what_holds_otherwise) {
 TEST(helps, name_every_option_and_its_variable) {
   const auto out = format_help(node_options_description());
   for (const auto& x : option_list<node_options>::all()) {
-    EXPECT_NE(out.find("--" + x.standard_name), std::string::npos) << x.name;
-    EXPECT_NE(out.find("[" + x.standard_environment + "]"), std::string::npos) << x.environment;
+    EXPECT_NE(out.find("--" + x.name), std::string::npos) << x.name;
+    EXPECT_NE(out.find("[" + x.environment + "]"), std::string::npos) << x.environment;
   }
   EXPECT_NE(out.find("--config FILE"), std::string::npos);
 }

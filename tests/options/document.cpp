@@ -15,10 +15,9 @@ std::string code(const std::string& text) {
 
 std::string line_of(const option_info& x) {
   const auto preset = x.required ? "required" : code(x.preset);
-  const auto alias = x.alias.empty() || x.alias == x.standard_name ? ""
-                                                                   : ", " + code("--" + x.alias);
-  return "| " + code("--" + x.standard_name) + alias + " | " + code(x.standard_environment) + " | "
-         + x.range + " | " + preset + " | " + x.help + " |\n";
+  const auto alias = x.alias.empty() ? "" : ", " + code("--" + x.alias);
+  return "| " + code("--" + x.name) + alias + " | " + code(x.environment) + " | " + x.range + " | "
+         + preset + " | " + x.help + " |\n";
 }
 
 template <class Options>

@@ -266,8 +266,8 @@ TEST(errors, name_where_the_value_is_from) {
     "--tick: 'x' isn't a duration such as 250ms, 1.5s, 1m30s, 1h or 30d; allowed is 1 ms to 1 s.");
   EXPECT_EQ(try_apply_setting(list.set("disk-reserve", "2TiB")),
             "disk-reserve: '2TiB' is out of range; allowed is 0 B to 1 TiB.");
-  EXPECT_EQ(try_apply_setting(list.set("deadline", "99999999999999999999d")),
-            "deadline: '99999999999999999999d' is out of range; allowed is 1 ms to 1 h.");
+  EXPECT_EQ(try_apply_setting(list.set("request-timeout", "99999999999999999999d")),
+            "request-timeout: '99999999999999999999d' is out of range; allowed is 1 ms to 1 h.");
   EXPECT_EQ(try_apply_setting(list.set("seeds", addresses_of(65))),
             "seeds: a list of 65 is out of range; allowed is 0 to 64 addresses, host:port or "
             "[ipv6]:port.");

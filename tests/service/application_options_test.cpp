@@ -38,7 +38,7 @@ protected:
 };
 
 TEST_F(application_options, combine_with_node_options) {
-  const auto settings = read({"--name", "n1", "--web=:80", "--work-lease", "3s", "--insecure"});
+  const auto settings = read({"--name", "n1", "--web=:80", "--process-ttl", "3s", "--insecure"});
   ASSERT_TRUE(settings) << to_string(settings.error());
   EXPECT_EQ(settings->node.name, "n1");
   EXPECT_EQ(settings->node.work_lease, std::chrono::seconds{3});
@@ -71,7 +71,7 @@ TEST_F(application_options, run_one_node_for_development) {
   EXPECT_TRUE(shadowed->node.initial_nodes.empty());
 }
 
-TEST_F(application_options, accept_standard_names) {
+TEST_F(application_options, set_the_members_of_other_names) {
   environment_ = {{"QUORATE_MAX_CONNECTIONS", "100"}};
   const auto settings = read({"--name", "n1", "--process-ttl", "3s", "--request-timeout", "4s"});
   ASSERT_TRUE(settings) << settings.error();
@@ -80,19 +80,29 @@ TEST_F(application_options, accept_standard_names) {
   EXPECT_EQ(settings->node.connections_max, 100U);
 }
 
-TEST(application_option, keeps_a_name_that_has_become_a_standard_name) {
+TEST(application_option, keeps_a_name_that_a_node_option_also_has) {
   const std::vector<application_option> own{{"max-connections", "8", "The web server's limit."},
                                             {"request-timeout", "1", "In seconds."}};
   const auto settings = read_application_options(
-    {"--name=n1", "--max-connections=2", "--connections-max=99"}, own, [](const std::string& name) {
+    {"--name=n1", "--max-connections=2"}, own, [](const std::string& name) {
       return name == "QUORATE_REQUEST_TIMEOUT" ? std::optional<std::string>{"5"} : std::nullopt;
     });
   ASSERT_TRUE(settings) << settings.error();
   EXPECT_EQ(settings->custom_option_values.at("max-connections"), "2");
   EXPECT_EQ(settings->custom_option_values.at("request-timeout"), "5");
-  EXPECT_EQ(settings->node.connections_max, 99U);
+  EXPECT_EQ(settings->node.connections_max, node_options{}.connections_max);
   EXPECT_EQ(settings->node.deadline, node_options{}.deadline);
-  EXPECT_NE(describe_application_options(own).find("--connections-max"), std::string::npos);
+}
+
+TEST(application_option, may_have_the_name_of_a_removed_variable) {
+  const auto lookup = [](const std::string& name) {
+    return name == "QUORATE_DEADLINE" ? std::optional<std::string>{"friday"} : std::nullopt;
+  };
+  EXPECT_FALSE(read_application_options({"--name=n1"}, {}, lookup));
+  const auto settings = read_application_options({"--name=n1"}, {{"deadline", "none", "A day."}},
+                                                 lookup);
+  ASSERT_TRUE(settings) << settings.error();
+  EXPECT_EQ(settings->custom_option_values.at("deadline"), "friday");
 }
 
 TEST_F(application_options, prefer_arguments_to_variables_to_files) {

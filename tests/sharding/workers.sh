@@ -3,7 +3,7 @@ worker=$(realpath "$2")
 declare -A workers=() former_lines=()
 
 # work NAME option...: starts a worker for the cluster at $QUORATE_ADDRESS. Its output is appended to NAME.said.
-work() { work_within "$1" --cluster "$QUORATE_ADDRESS" --work-lease 2s "${@:2}"; }
+work() { work_within "$1" --cluster "$QUORATE_ADDRESS" --process-ttl 2s "${@:2}"; }
 
 # work_within NAME option...: like `work`, with an embedded node.
 work_within() {

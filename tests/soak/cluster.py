@@ -78,7 +78,7 @@ class Node:
         self.command = [
             "prlimit", f"--data={4 * caps.memory}", "--core=0", *command, "--name", self.name,
             "--listen", f"127.0.0.1:{NODE_PORT + number}", "--http", f"127.0.0.1:{HTTP_PORT + number}",
-            "--memory-limit", f"{caps.memory_limit}B", "--work-lease", "5s"]
+            "--memory-limit", f"{caps.memory_limit}B", "--process-ttl", "5s"]
         self.process: Optional[Process] = None
         self.port_allowance = 0  # The memory that the manual grants to a busy port, in addition to the cap.
 

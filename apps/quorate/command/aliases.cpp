@@ -28,10 +28,6 @@ constexpr synonym subcommand_synonyms[] = {{"list", "ls"},           {"set", "pu
                                            {"member", "node"},       {"snapshot", "backup"},
                                            {"compaction", "compact"}};
 
-/// The released spellings of subcommands. They are aliases, and stay the field `verb` in JSON.
-constexpr synonym released_subcommands[] = {
-  {"kv erase", "kv del"}, {"provision", "bootstrap"}, {"shards", "shard ls"}};
-
 constexpr synonym option_synonyms[] = {
   // The names of etcdctl.
   {"endpoints", "address"},
@@ -42,13 +38,7 @@ constexpr synonym option_synonyms[] = {
   {"command-timeout", "timeout"},
   {"prev-kv", "previous"},
   // The name of `quorate serve`.
-  {"request-timeout", "timeout"},
-  // Released spellings.
-  {"all-missed", "catch-up"},
-  {"at-a-time", "concurrency"},
-  {"attempts", "max-attempts"},
-  {"crashes", "max-crashes"},
-  {"nothing-followed", "keep-revision"}};
+  {"request-timeout", "timeout"}};
 
 bool is_subcommand_or_group(const verb_table& table, const std::string& path) {
   return !path.empty()
@@ -66,10 +56,6 @@ std::string resolve_subcommand_in_group(const verb_table& table, const std::stri
     return {};
   if (is_subcommand_or_group(table, prefix + typed))
     return prefix + typed;
-  for (const auto& each : released_subcommands)
-    if (auto path = std::string{each.canonical};
-        each.alias == prefix + typed && is_subcommand_or_group(table, path))
-      return path;
   for (const auto& each : subcommand_synonyms)
     if (auto path = prefix + std::string{each.canonical};
         each.alias == typed && is_subcommand_or_group(table, path))
@@ -105,13 +91,6 @@ argument_list split_subcommand_path(const std::string& path) {
 }
 
 } // namespace
-
-std::string released_name_of(const std::string& subcommand) {
-  for (const auto& each : released_subcommands)
-    if (each.canonical == subcommand)
-      return std::string{each.alias};
-  return subcommand;
-}
 
 const option* find_option(const verb& subcommand, const std::string& name) {
   const auto named = [&subcommand](std::string_view wanted) -> const option* {

@@ -21,9 +21,6 @@ struct canonical_command {
 /// options after the subcommand. Whatever isn't recognized stays, so that the parser reports it.
 canonical_command resolve_aliases(const verb_table& table, std::vector<std::string> arguments);
 
-/// Returns the name under which a subcommand was released, which JSON output keeps.
-std::string released_name_of(const std::string& subcommand);
-
 /// Returns the option of `subcommand` with this name or alias, or null. `name` has no dashes.
 const option* find_option(const verb& subcommand, const std::string& name);
 

@@ -2,7 +2,6 @@
 
 #include "quorate/endpoint.hpp"
 #include "quorate/error_kind.hpp"
-#include "apps/quorate/command/aliases.hpp"
 #include "apps/quorate/command/options.hpp"
 #include "apps/quorate/command/words.hpp"
 
@@ -22,7 +21,7 @@ std::string line_of_json(const json_object& x) {
 json_object head(const std::string& schema, const std::string& path) {
   json_object x;
   x["schema"] = schema + "/1";
-  x["verb"] = released_name_of(path);
+  x["verb"] = path;
   return x;
 }
 

@@ -28,14 +28,14 @@ constexpr std::array<own_name, 7> own_names{
    {"tls-cert", "tls-cert", "QUORATE_TLS_CERT"},
    {"tls-key", "tls-key", "QUORATE_TLS_KEY"},
    {"tls-secret", "tls-secret", "QUORATE_TLS_SECRET"},
-   {"deadline", "timeout", "QUORATE_TIMEOUT",
+   {"request-timeout", "timeout", "QUORATE_TIMEOUT",
     "The timeout of the whole command, including connecting."}}};
 
 own_name own_name_of(const option_info& option) {
   for (const auto& x : own_names)
     if (x.option == option.name)
       return x;
-  return {option.name, option.standard_name, ""};
+  return {option.name, option.name, ""};
 }
 
 remote_options preset_connection() {
@@ -73,7 +73,7 @@ std::vector<option> options_of(const Options& presets) {
                           phrase_of(info, values.text(info.name)));
     if (own.typed != info.name)
       one.alias = info.name;
-    one.environment = info.standard_environment
+    one.environment = info.environment
                       + (own.variable.empty() ? "" : " or " + std::string{own.variable});
     one.seldom = std::is_same_v<Options, remote_options> && own.variable.empty();
     one.repeatable = info.kind == option_kind::list;

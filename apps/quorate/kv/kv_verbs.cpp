@@ -1,4 +1,4 @@
-// `kv get`, `kv ls`, `kv put` and `kv erase`.
+// `kv get`, `kv ls`, `kv put` and `kv del`.
 #include "apps/quorate/command/call.hpp"
 #include "apps/quorate/command/options.hpp"
 #include "apps/quorate/command/words.hpp"

@@ -147,8 +147,6 @@ result<txn_step> parse_txn_step(line_reader in, const verb_table& table,
   }
   if (args[1] == "enqueue")
     return parse_enqueue_step(args, earlier);
-  if (args[1] == "erase") // The released spelling.
-    args[1] = "del";
   if (args[1] != "put" && args[1] != "get" && args[1] != "del")
     return txn_syntax_error("a step must be put, get, del or enqueue, not '" + printable(args[1])
                             + "'.");

@@ -1,4 +1,4 @@
-// `policy …` and `provision`: what the cluster wants of its membership, and its founding.
+// `policy …` and `bootstrap`: what the cluster wants of its membership, and its founding.
 #include "quorate/endpoint.hpp"
 #include "quorate/option_list.hpp"
 #include "apps/quorate/command/options.hpp"

@@ -1,4 +1,4 @@
-// The `shards` and `shard` subcommands: show shard ownership, and evict processes.
+// The `shard` subcommands: show shard ownership, and evict processes.
 #include "quorate/shards.hpp"
 #include "apps/quorate/command/call.hpp"
 #include "apps/quorate/command/options.hpp"

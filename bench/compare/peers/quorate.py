@@ -170,7 +170,7 @@ class Quorate(_Loaded):
     def _founded(self, members):
         policy = [*_POLICY, f"target_members={members}"]
         settings = [word for knob in policy for word in ("--set", knob)]
-        return self._command("provision", self._addresses[0], *settings)
+        return self._command("bootstrap", self._addresses[0], *settings)
 
     def _wait_for_voters(self, count):
         wait_for(f"{count} members of quorate", lambda: self._voters() == count, pause=0.003)
