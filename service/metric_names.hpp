@@ -1,5 +1,4 @@
-// The standard names of the metrics whose released names don't follow Prometheus's conventions.
-// Each such metric is exported under both names.
+// The metrics whose names or units differ from those of their counters in `node_status`.
 #pragma once
 
 #include <array>
@@ -8,10 +7,10 @@
 namespace quorate::service {
 
 struct renamed_metric {
-  std::string_view released;
-  std::string_view standard;
-  double divisor = 1;      ///< Converts a value to the unit of the standard name.
-  std::string_view help{}; ///< Empty: the text of the released metric.
+  std::string_view counter; ///< The counter's name, with the prefix of all metrics.
+  std::string_view exported;
+  double divisor = 1;      ///< Converts a value to the unit of the exported name.
+  std::string_view help{}; ///< Empty: the text of the counter.
 };
 
 inline constexpr std::array<renamed_metric, 16> renamed_metrics{{

@@ -109,7 +109,7 @@ void add_histogram(families& out, std::string_view name, std::string_view help,
   family(out, name, help, MetricType::Histogram).metric.push_back(std::move(metric));
 }
 
-/// Splits the label SET/MESSAGE. These counters have no released name in milliseconds.
+/// Splits the label SET/MESSAGE. Converts times to seconds.
 void add_message_counters(families& out, const counter_info& info,
                           const std::vector<const counter*>& group) {
   const auto unit = info.name.rfind("_ms_total");
@@ -153,27 +153,23 @@ void add_counters(families& out, const std::vector<counter>& counters) {
   }
 }
 
-/// Copies each family that has a standard name under that name, with times in seconds. The
-/// released name stays for existing queries, and its help text names the successor.
-void add_standard_names(families& out) {
+/// Gives the counters' families their exported names, with times in seconds.
+void rename_counters(families& out) {
   for (const auto& renamed : renamed_metrics) {
-    const auto released = std::find_if(
-      out.begin(), out.end(), [&](const MetricFamily& x) { return x.name == renamed.released; });
-    if (released == out.end())
+    const auto found = std::find_if(
+      out.begin(), out.end(), [&](const MetricFamily& x) { return x.name == renamed.counter; });
+    if (found == out.end())
       continue;
-    auto copy = *released;
-    copy.name = renamed.standard;
+    found->name = renamed.exported;
     if (!renamed.help.empty())
-      copy.help = renamed.help;
-    for (auto& series : copy.metric) {
+      found->help = renamed.help;
+    for (auto& series : found->metric) {
       series.counter.value /= renamed.divisor;
       series.gauge.value /= renamed.divisor;
       series.histogram.sample_sum /= renamed.divisor;
       for (auto& bucket : series.histogram.bucket)
         bucket.upper_bound /= renamed.divisor;
     }
-    released->help = "Deprecated: use " + copy.name + ". " + released->help;
-    out.push_back(std::move(copy));
   }
 }
 
@@ -405,7 +401,7 @@ std::string metrics_text(const node_status* status, const nodes_view* nodes,
   if (status != nullptr) {
     add_status(out, *status);
     add_counters(out, status->counters);
-    add_standard_names(out);
+    rename_counters(out);
     add_join_refusals(out, status->counters);
     add_certificates(out, *status);
   }

@@ -86,7 +86,7 @@ class Cluster(AbstractContextManager["Cluster"]):
             self.directory = self.cleanup.enter_context(tempfile.TemporaryDirectory())
             for node in self.nodes:
                 self.start(node)
-            wait_until(lambda: all(metric(x, "shards_held") >= 21 * sets for x in self.nodes), "shards are balanced")
+            wait_until(lambda: all(metric(x, "shards_owned") >= 21 * sets for x in self.nodes), "shards are balanced")
             self.leader: int = wait_until(lambda: [x for x in self.nodes if metric(x, "is_leader")], "a node leads")[0]
             self.follower = next(x for x in self.nodes if x != self.leader)
             self.cleanup = self.cleanup.pop_all()

@@ -97,11 +97,7 @@ groups:
           summary: A disk is stuck
           description: "Check the disk; leadership has already moved."
       - alert: QuorateCertificateExpiring
-        # The second part covers releases before 0.5.0, which export only the node's own certificate.
-        expr: >-
-          quorate_certificate_expiry_timestamp_seconds - time() < 14 * 86400
-          or (quorate_certificate_expires_seconds < 14 * 86400
-          unless on (job, instance) quorate_certificate_expiry_timestamp_seconds)
+        expr: quorate_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels:
           severity: warning
         annotations:

@@ -8,7 +8,7 @@ from http_cluster import HttpCluster, call, main
 
 def launch_balanced(cluster: HttpCluster) -> None:
     def is_balanced() -> bool:
-        held = [cluster.metric("shards_held", x) for x in NODES]
+        held = [cluster.metric("shards_owned", x) for x in NODES]
         return sum(held) == 2 * 64 and min(held) >= 2 * 21
 
     cluster.launch([cluster.saga] * 3)

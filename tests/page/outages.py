@@ -109,7 +109,8 @@ def play(views: Views) -> None:
     views.check()
     expect(lambda: views.command("node", "ls"), "ZONE\n", " z3\n")
     expect(lambda: views.command("kv", "put", "key", "value") + views.command("kv", "get", "key"), "value")
-    expect(views.metrics, "\nquorate_kv_write_us_count [1-9]", "\nquorate_kv_read_us_count [1-9]")
+    expect(views.metrics, "\nquorate_kv_write_duration_seconds_count [1-9]",
+           "\nquorate_kv_read_duration_seconds_count [1-9]")
     expect(views.dashboard, r"version \d", "Keys 1 ", "Data size 8 B", "10 min")
 
     print("A follower is paused, and resumes.")

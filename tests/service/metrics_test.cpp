@@ -2,7 +2,6 @@
 #include "service/metrics.hpp"
 
 #include "quorate/counter_info.hpp"
-#include "service/metric_names.hpp"
 #include "tests/service/situations.hpp"
 
 #include <gmock/gmock.h>
@@ -69,14 +68,6 @@ std::map<std::string, std::string> described(const std::string& text) {
   return out;
 }
 
-/// Like `described`, for the whole page without the released spellings.
-std::map<std::string, std::string> standard_metrics() {
-  auto out = described(whole_page());
-  for (const auto& each : renamed_metrics)
-    EXPECT_EQ(out.erase(std::string{each.released}), 1U) << each.released;
-  return out;
-}
-
 /// The same from the rows of the table in docs/metrics.md.
 std::map<std::string, std::string> documented() {
   std::ifstream in{"docs/metrics.md"};
@@ -101,7 +92,7 @@ std::map<std::string, std::string> documented() {
 }
 
 TEST(metrics, are_all_in_the_documentation_and_nothing_else_is) {
-  const auto shown = standard_metrics();
+  const auto shown = described(whole_page());
   auto table = documented();
   for (const auto& [name, what] : shown)
     EXPECT_EQ(table[name], what) << name;
@@ -118,7 +109,7 @@ std::vector<std::string> matches_in(const char* path, const char* pattern) {
 }
 
 TEST(metrics, include_all_that_the_alerts_and_the_grafana_dashboard_use) {
-  const auto shown = standard_metrics();
+  const auto shown = described(whole_page());
   const std::regex suffix{"_(bucket|count)$"};
   for (const auto* path : {"deploy/monitoring/alerts.yml", "deploy/monitoring/grafana.json"}) {
     const auto used = matches_in(path, "quorate_[a-z_]+");
@@ -128,34 +119,18 @@ TEST(metrics, include_all_that_the_alerts_and_the_grafana_dashboard_use) {
   }
 }
 
-TEST(metrics, name_the_successor_of_a_released_name) {
-  const auto shown = described(whole_page());
-  for (const auto& each : renamed_metrics)
-    EXPECT_THAT(shown.at(std::string{each.released}),
-                HasSubstr("Deprecated: use " + std::string{each.standard}));
-}
-
-TEST(metrics, have_no_standard_name_with_a_unit_other_than_seconds) {
+TEST(metrics, have_no_name_with_a_unit_other_than_seconds) {
   const std::regex unit{"_(ns|us|ms)(_|$)"};
-  for (const auto& [name, description] : standard_metrics())
+  for (const auto& [name, description] : described(whole_page()))
     EXPECT_FALSE(std::regex_search(name, unit)) << name;
 }
 
-TEST(metrics, have_their_released_spellings_on_the_compatibility_page) {
-  const auto listed = matches_in("docs/compatibility.md", "quorate_[a-z_]+");
-  for (const auto& each : renamed_metrics) {
-    EXPECT_THAT(listed, Contains(std::string{each.released}));
-    EXPECT_THAT(listed, Contains(std::string{each.standard}));
-  }
-}
-
-TEST(metrics, convert_times_to_seconds_beside_the_released_series) {
+TEST(metrics, convert_times_to_seconds) {
   auto status = good_status();
   status.counters.push_back({"queue_oldest_ready_ms", "mails", 1'500});
   status.counters.push_back({"procedure_us_total", "reserve", 250'000});
   status.counters.push_back({"shards_held", "carts", 7});
   const auto lines = lines_of(page(status));
-  EXPECT_THAT(lines, Contains("quorate_queue_oldest_ready_ms{queue=\"mails\"} 1500"));
   EXPECT_THAT(lines, Contains("quorate_queue_oldest_ready_seconds{queue=\"mails\"} 1.5"));
   EXPECT_THAT(lines, Contains("quorate_procedure_run_seconds_total{procedure=\"reserve\"} 0.25"));
   EXPECT_THAT(lines, Contains("quorate_shards_owned{shards=\"carts\"} 7"));
@@ -222,11 +197,13 @@ TEST(metrics, say_what_the_table_says) {
 
 TEST(metrics, have_a_histogram_of_the_disk) {
   const auto lines = lines_of(page(good_status()));
-  EXPECT_THAT(lines, Contains("# TYPE quorate_storage_sync_us histogram"));
-  EXPECT_THAT(lines, Contains("quorate_storage_sync_us_count 6"));
-  EXPECT_THAT(lines, Contains("quorate_storage_sync_us_sum 900"));
-  EXPECT_THAT(lines, Contains("quorate_storage_sync_us_bucket{le=\"100\"} 4"));
-  EXPECT_THAT(lines, Contains("quorate_storage_sync_us_bucket{le=\"+Inf\"} 6"));
+  EXPECT_THAT(lines, Contains("# TYPE quorate_storage_sync_duration_seconds histogram"));
+  EXPECT_THAT(lines, Contains("quorate_storage_sync_duration_seconds_count 6"));
+  const std::string sum = "quorate_storage_sync_duration_seconds_sum ";
+  const auto found = std::find_if(lines.begin(), lines.end(),
+                                  [&](const std::string& x) { return x.rfind(sum, 0) == 0; });
+  ASSERT_NE(found, lines.end());
+  EXPECT_DOUBLE_EQ(std::stod(found->substr(sum.size())), 0.0009);
 }
 
 TEST(metrics, say_when_the_certificate_expires_if_there_is_one) {

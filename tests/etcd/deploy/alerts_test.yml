@@ -81,23 +81,19 @@ tests:
               description: quorate status names the host (docs/troubleshooting.md#a-host-keeps-crashing).
       - {eval_time: 2m, alertname: QuorateEntitiesOverloaded, exp_alerts: []}
       - {eval_time: 2m, alertname: QuorateDeliveriesOverdue, exp_alerts: []}
-  - name: an expiring certificate is reported once, also by an older release
+  - name: an expiring certificate is reported once
     interval: 1m
     input_series:
-      - {series: 'quorate_certificate_expiry_timestamp_seconds{job="quorate", instance="new", kind="ca"}', values: 86400+0x5}
-      - {series: 'quorate_certificate_expiry_timestamp_seconds{job="quorate", instance="new", kind="leaf"}', values: 9000000+0x5}
-      - {series: 'quorate_certificate_expires_seconds{job="quorate", instance="new"}', values: 86400+0x5}
-      - {series: 'quorate_certificate_expires_seconds{job="quorate", instance="old"}', values: 86400+0x5}
+      - {series: 'quorate_certificate_expiry_timestamp_seconds{job="quorate", instance="a", kind="ca"}', values: 86400+0x5}
+      - {series: 'quorate_certificate_expiry_timestamp_seconds{job="quorate", instance="a", kind="leaf"}', values: 9000000+0x5}
     alert_rule_test:
       - eval_time: 2m
         alertname: QuorateCertificateExpiring
         exp_alerts:
-          - exp_labels: {job: quorate, instance: new, kind: ca, severity: warning}
-            exp_annotations: &expiring
+          - exp_labels: {job: quorate, instance: a, kind: ca, severity: warning}
+            exp_annotations:
               summary: A certificate expires soon
               description: Renew it (docs/security.md#renew-a-certificate).
-          - exp_labels: {job: quorate, instance: old, severity: warning}
-            exp_annotations: *expiring
   - name: a lasting export lag is reported once per set, and a brief lag isn't
     interval: 1m
     input_series:
