@@ -52,7 +52,7 @@ entity_server::entity_server(json_api api, const client& store, const port_reach
                              const access_hooks& hooks)
   : waits_(std::make_shared<open_waits>(
     open_waits_max, api.serving != nullptr ? &api.serving->open_waits : nullptr)),
-    directory_(store, sets, api.log),
+    directory_(store, sets),
     router_(std::move(api), store, entity_thread_limits, hooks) {
   for (const auto* set : sets.hosted)
     for (const auto& each : set->exposed_messages())
@@ -115,8 +115,7 @@ void entity_server::send(const json_call_ptr& call, served_set set, const std::s
     call->exchange()->discard_request_body();
     wait->slot->on_wait(std::move(stop_waiting));
   };
-  auto on_reply = [this, gate = router_.gate(), call, set, wait,
-                   preferred](result<json_reply> reply) {
+  auto on_reply = [this, gate = router_.gate(), call, set, wait](result<json_reply> reply) {
     if (reply && reply->failure.code != errc::none)
       return call->respond(handler_error_response(reply->failure));
     if (reply)
@@ -124,10 +123,7 @@ void entity_server::send(const json_call_ptr& call, served_set set, const std::s
     const auto failure = wait->is_refused ? too_many_waits_error() : reply.error();
     if (failure.code == errc::malformed || failure.code == errc::invalid_argument)
       return gate->pass([&] { explain_failure(call, *set.entities, failure); });
-    auto response = failure_response(failure, repetition::needs_key);
-    if (failure.code == errc::not_ready)
-      response.status = preferred.timeout_status;
-    call->respond(std::move(response));
+    call->respond(failure_response(failure, repetition::needs_key));
   };
   set.entities->request_json(call->key, message, request.body, options, std::move(on_reply));
 }

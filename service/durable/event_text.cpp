@@ -37,8 +37,6 @@ request_preferences read_preferences(std::string_view header) {
     const auto number = whole_number_in(preference);
     if (number && !out.timeout && web::equals_ignoring_case(name, "wait"))
       out.timeout = std::chrono::seconds{std::min(*number, preferred_wait_seconds_max)};
-    else if (number == 412U && web::equals_ignoring_case(name, "timeout-status"))
-      out.timeout_status = 412;
     else if (preference.empty() && web::equals_ignoring_case(name, "allow-stale"))
       out.allows_stale = true;
   }

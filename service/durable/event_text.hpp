@@ -17,9 +17,7 @@ namespace quorate::service {
 
 struct request_preferences {
   std::optional<std::chrono::seconds> timeout; ///< From `wait`, up to a minute.
-  /// From `timeout-status=412`. Browsers repeat a request that gets 408.
-  int timeout_status = 408;
-  bool allows_stale = false; ///< From `allow-stale`.
+  bool allows_stale = false;                   ///< From `allow-stale`.
 };
 
 /// Reads a header `Prefer` (RFC 7240). An invalid preference is ignored.

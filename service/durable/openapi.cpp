@@ -22,8 +22,8 @@ constexpr const char* entity_parameters = R"({
     "description": "Requests to one entity with this key take effect once."
   },
   "prefer": {
-    "name": "Prefer", "in": "header", "schema": {"type": "string", "example": "wait=30, timeout-status=412"},
-    "description": "How many seconds the request may wait for a change of the entity, up to 60. It then gets the status 408, which browsers repeat, or with timeout-status=412 that status. With allow-stale, a read needs no quorum, and may miss the latest changes."
+    "name": "Prefer", "in": "header", "schema": {"type": "string", "example": "wait=30"},
+    "description": "How many seconds the request may wait for a change of the entity, up to 60. It then gets the status 412. With allow-stale, a read needs no quorum, and may miss the latest changes."
   }
 })";
 

@@ -47,8 +47,9 @@ web::response failure_response(const error& failure, repetition rule) {
   if (rule == repetition::needs_key) {
     if (kind_of(code) == error_kind::outcome_unknown)
       return make_json_error(504, error_object(failure), retry_with_key);
-    if (code == errc::not_ready) // A status of 500 and above would count as an outage.
-      return make_json_error(408, error_object(failure), retry_safe);
+    // A status of 500 and above would count as an outage, and browsers repeat a request after 408.
+    if (code == errc::not_ready)
+      return make_json_error(412, error_object(failure), retry_safe);
     if (code == errc::response_lost || code == errc::response_too_large)
       return make_json_error(500, failure);
     if (code == errc::malformed) // The entity's owner runs another release.

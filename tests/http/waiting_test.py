@@ -33,10 +33,10 @@ def a_request_waits_for_the_outcome_as_long_as_it_prefers(cluster: HttpCluster) 
     for seconds in (0, 1):
         response = call(ENTITIES, "/orders/o1/outcome", {}, {"Prefer": f"wait={seconds}"})
         error = json.loads(response.text)["error"]
-        assert (response.status, error["code"], error["retry"]) == (408, "not_ready", "safe"), response
+        assert (response.status, error["code"], error["retry"]) == (412, "not_ready", "safe"), response
     with closing(connect(ENTITIES)) as connection:
         connection.putrequest("POST", "/orders/o1/outcome")
-        for header in ("Content-Type", "application/json"), ("Prefer", "timeout-status=412"), ("Prefer", "wait=0"):
+        for header in ("Content-Type", "application/json"), ("Prefer", "timeout-status=408"), ("Prefer", "wait=0"):
             connection.putheader(*header)
         connection.endheaders()
         response = receive(connection)
@@ -139,7 +139,7 @@ def idle_streams_need_no_threads_and_delay_no_shutdown(cluster: HttpCluster) -> 
     assert {x.next_text() for x in streams[7::100]} == {("1", "hello")}
     cluster.stop(1, signal.SIGTERM)
     assert {x.next_text() for x in streams} == {("failure", "shutting_down")}
-    assert [x.status for x in posts.await_responses()] == [408]
+    assert [x.status for x in posts.await_responses()] == [412]
 
 
 def a_development_node_keeps_its_rows_in_a_backup(cluster: HttpCluster) -> None:

@@ -14,8 +14,6 @@ TEST(event_text, reads_the_preferred_wait_among_other_preferences) {
   for (const auto* ignored : {"", "wait", "wait=-1", "wait=5s", "await=5", "x; wait=5"})
     EXPECT_FALSE(read_preferences(ignored).timeout) << ignored;
   EXPECT_EQ(read_preferences("wait=1,timeout-status=412,wait=2").timeout, seconds{1});
-  EXPECT_EQ(read_preferences("wait=1,timeout-status=412").timeout_status, 412);
-  EXPECT_EQ(read_preferences("timeout-status=200").timeout_status, 408);
   EXPECT_TRUE(read_preferences("wait=1, Allow-Stale").allows_stale);
   EXPECT_FALSE(read_preferences("wait=1, allow-stale=false").allows_stale);
 }

@@ -53,7 +53,7 @@ const sources = Array.from({ length: 10 }, (_, i) => new EventSource(`/orders/1/
 const all = (type) => Promise.all(sources.map((x) => new Promise((done) => x.addEventListener(type, done))));
 const events = all("message");
 all("open").then(async () => arguments[0]([
-  (await post("/orders/1/outcome", { Prefer: "wait=1, timeout-status=412" })).status,
+  (await post("/orders/1/outcome", { Prefer: "wait=1" })).status,
   (await post("/orders/1/place", {}, '{"wanted": {"tea": 1}, "cents": 5}')).status,
   (await events).length]));
 """
