@@ -82,14 +82,14 @@ result<void> call_setter(const durable_service::option_handler& apply, const std
   }
 }
 
-/// Without `named` sets, the port serves the `hosted` sets, and any other set if `may_serve_all`.
+/// Without `named` sets, the port serves the `hosted` sets.
 port_reach reach_of(const std::deque<durable_entities>& hosted,
-                    std::optional<std::set<std::string>> named, bool may_serve_all) {
+                    std::optional<std::set<std::string>> named) {
   port_reach out;
   for (const auto& set : hosted)
     if (!named || named->erase(set.name()) != 0)
       out.hosted.push_back(&set);
-  out.others = named || may_serve_all ? std::move(named) : std::set<std::string>{};
+  out.others = std::move(named).value_or(std::set<std::string>{});
   return out;
 }
 
@@ -258,9 +258,8 @@ result<void> durable_service::serve_until_shutdown(
   if (port.address != "off") {
     const auto options = make_port_options("entity_http", port, app.settings(), app.node(),
                                            app.services());
-    auto started = entity_server::start(
-      options, app.client(), reach_of(sets, served_sets_, !is_embedded && !authenticator_),
-      {authenticator_, authorizer_}, pages_);
+    auto started = entity_server::start(options, app.client(), reach_of(sets, served_sets_),
+                                        {authenticator_, authorizer_}, pages_);
     if (!started)
       return started.error();
     server = std::move(*started);

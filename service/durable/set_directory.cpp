@@ -6,31 +6,25 @@
 
 namespace quorate::service {
 
-set_directory::set_directory(client store, port_reach reach, service_log* log)
-  : store_(std::move(store)),
-    serves_all_(!reach.others),
-    log_(log) {
+set_directory::set_directory(client store, const port_reach& reach) : store_(std::move(store)) {
   for (const auto* set : reach.hosted)
     sets_.emplace(set->name(), served_set{set, true});
-  for (const auto& name : std::move(reach.others).value_or(std::set<std::string>{}))
+  for (const auto& name : reach.others)
     sets_.emplace(name, served_set{});
 }
 
 result<served_set> set_directory::find(std::string_view path) {
   const auto asked_at = std::chrono::steady_clock::now();
   const std::lock_guard guard{mutex_};
-  auto found = find_name(path);
-  const bool needs_listing = found == sets_.end() ? serves_all_
-                                                  : found->second.entities == nullptr
-                                                      && existing_.count(found->first) == 0;
-  // Concurrent requests share a listing that has started after them.
-  if (needs_listing && names_read_at_ < asked_at) {
-    if (const auto refreshed = refresh_names(); !refreshed)
-      return refreshed.error();
-    found = find_name(path);
-  }
+  const auto found = find_name(path);
   if (found == sets_.end())
     return served_set{};
+  const bool needs_listing = found->second.entities == nullptr
+                             && existing_.count(found->first) == 0;
+  // Concurrent requests share a listing that has started after them.
+  if (needs_listing && names_read_at_ < asked_at)
+    if (const auto refreshed = refresh_names(); !refreshed)
+      return refreshed.error();
   if (found->second.entities == nullptr)
     if (const auto connected = connect(found->first, found->second); !connected)
       return connected.error();
@@ -45,11 +39,6 @@ result<void> set_directory::connect(const std::string& name, served_set& set) {
   if (!connected)
     return connected.error();
   set.entities = &connected_.emplace_back(std::move(*connected));
-  if (serves_all_ && log_ != nullptr)
-    log_->setting(
-      "serve_sets",
-      "The entities' port serves the set '" + name
-        + "' of another service. Name the sets that it may serve with durable_service::serve_sets.");
   return {};
 }
 
@@ -68,9 +57,6 @@ result<void> set_directory::refresh_names() {
   if (!names)
     return names.error();
   existing_.insert(names->begin(), names->end());
-  if (serves_all_)
-    for (const auto& name : *names)
-      sets_.emplace(name, served_set{});
   names_read_at_ = started_at;
   return {};
 }

@@ -12,7 +12,6 @@
 #include <functional>
 #include <map>
 #include <mutex>
-#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -23,15 +22,13 @@ namespace quorate::service {
 /// The sets that a port serves.
 struct port_reach {
   std::vector<const durable_entities*> hosted{}; ///< Must outlive the port.
-  /// The sets of other services. Unset: all sets, with a warning for each.
-  std::optional<std::set<std::string>> others{};
+  std::set<std::string> others{};                ///< The sets of other services.
 };
 
 /// Thread safety: `find` may be called from any thread.
 class set_directory {
 public:
-  /// `log` may be null.
-  set_directory(client store, port_reach reach, service_log* log);
+  set_directory(client store, const port_reach& reach);
 
   /// Returns the served set with the longest name for which `path` starts with `/SET/`, or a set
   /// without entities. Connects to a set at its first use. Blocks.
@@ -45,8 +42,6 @@ private:
   result<void> connect(const std::string& name, served_set& set);
 
   const client store_;
-  const bool serves_all_;
-  service_log* const log_;
   std::mutex mutex_; ///< Guards the following members.
   set_map sets_;     ///< Without entities until the set is connected.
   std::set<std::string> existing_;

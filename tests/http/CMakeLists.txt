@@ -56,7 +56,8 @@ quorate_http_tests("${Python3_EXECUTABLE}" idle_workers_test.py
                    polls_that_time_out_leave_no_lease
                    UNSANITIZED two_thousand_idle_workers_are_served_without_threads)
 quorate_http_tests("${Python3_EXECUTABLE}" routing_test.py
-                   a_gateway_accepts_any_set_and_the_examples_only_their_own
+                   a_gateway_accepts_named_sets_and_the_examples_only_their_own
+                   a_port_that_names_no_sets_serves_only_its_hosted_sets
                    a_mistyped_path_creates_no_set_and_no_label)
 quorate_http_tests("${Python3_EXECUTABLE}" waiting_test.py
                    a_request_waits_for_the_outcome_as_long_as_it_prefers

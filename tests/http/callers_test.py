@@ -12,11 +12,12 @@ from fault_cluster import API_PORT, wait_until
 from http_cluster import (ENTITIES, QUEUES, HttpCluster, OpenRequests, Stream, call, connect, credentials, log_events,
                           main, probe_service, receive)
 
+SERVES_ALL = "--serves=plain,authorized,authenticated,closed,gateway"
 SERVICES = {
-    "plain": [],  # This service and the next are written for release 0.6.0.
-    "authorized": ["--hook=authorize"],
+    "plain": [SERVES_ALL],
+    "authorized": ["--hook=authorize", SERVES_ALL],
     "authenticated": ["--hook=authenticate"],
-    "closed": ["--accepts=none", "--serves=plain,authorized,authenticated,closed,gateway"],
+    "closed": ["--accepts=none", SERVES_ALL],
     "gateway": ["--accepts=with_credentials", "--hook=authenticate", "--serves=plain,authorized,closed,gateway"],
 }
 PORTS = {name: API_PORT + node for node, name in enumerate(SERVICES, 1)}
@@ -55,11 +56,6 @@ def each_port_reaches_only_the_sets_that_both_sides_allow(cluster: HttpCluster) 
                         **with_hooks})
     check_reach(credentials("eve"), {"plain": [403] * 5, "closed": [403] * 5})
     check_reach({}, {name: [401] * 5 for name in SERVICES})
-
-    for node, name in enumerate(SERVICES, 1):
-        cluster.stop(node, signal.SIGKILL)
-        warned = [x["why"].split("'")[2] for x in log_events(f"n{node}.log", "setting") if x["name"] == "serve_sets"]
-        assert warned == [x for x in SERVICES if x != name and name in ("plain", "authorized")], (name, warned)
 
 
 def check_stored_replies(ann: dict[str, str], others: list[dict[str, str]]) -> None:

@@ -1,4 +1,4 @@
-"""Tests a cluster of a ledger, a saga, and a gateway that names no sets."""
+"""Tests a cluster of a ledger, a saga, and a gateway that names their sets."""
 
 import re
 
@@ -8,8 +8,20 @@ from http_cluster import HttpCluster, call, main, probe_service
 LEDGER, SAGA, GATEWAY = API_PORT + 1, API_PORT + 2, API_PORT + 3
 
 
-def a_gateway_accepts_any_set_and_the_examples_only_their_own(cluster: HttpCluster) -> None:
-    cluster.launch([cluster.ledger, cluster.saga, probe_service()])
+def launch_with_gateway(cluster: HttpCluster) -> None:
+    cluster.launch_each([[cluster.ledger], [cluster.saga], [probe_service(), "--serves=accounts,orders,stock"]])
+
+
+def a_port_that_names_no_sets_serves_only_its_hosted_sets(cluster: HttpCluster) -> None:
+    cluster.launch([cluster.saga, probe_service()])
+    saga, probes = API_PORT + 1, API_PORT + 2
+    assert call(saga, "/orders/17/show", {}).status == 200
+    assert call(probes, "/probes/k/visit", {}).status == 200
+    assert call(probes, "/orders/17/show", {}).status == 404
+
+
+def a_gateway_accepts_named_sets_and_the_examples_only_their_own(cluster: HttpCluster) -> None:
+    launch_with_gateway(cluster)
     for port in GATEWAY, LEDGER, GATEWAY:  # The repetitions take no effect, whichever process receives them.
         account = call(port, "/accounts/a%2Fb/order", {"kind": "deposit", "amount": 5}, {"Idempotency-Key": "1"})
         assert account.json()["balance"] == "5", account
@@ -28,7 +40,7 @@ def a_gateway_accepts_any_set_and_the_examples_only_their_own(cluster: HttpClust
 
 
 def a_mistyped_path_creates_no_set_and_no_label(cluster: HttpCluster) -> None:
-    cluster.launch([cluster.ledger, cluster.saga, probe_service()])
+    launch_with_gateway(cluster)
     paths = ["/typo/ada/order", "/accountstypo/ada/order", "/accounts/ada/typo", "/stock/tea/typo", "/typo/a/b/typo",
              "/stock/tea/settle", "/orders/17/expire",  # These messages exist, but aren't exposed.
              "/accounts/typo", "/stock/tea/", "//tea/restock", "/typo"]

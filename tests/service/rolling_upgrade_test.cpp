@@ -48,7 +48,7 @@ protected:
   }
   static std::unique_ptr<entity_server> serve(const client& process,
                                               const std::vector<const durable_entities*>& sets) {
-    return entity_server::start({"127.0.0.1:0"}, process, {sets}).value();
+    return entity_server::start({"127.0.0.1:0"}, process, port_reach{sets, {"carts"}}).value();
   }
 
   local_cluster cluster = start_single_node();

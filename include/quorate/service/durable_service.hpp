@@ -54,8 +54,7 @@ public:
   }
 
   /// Names the sets whose exposed messages the HTTP port serves, as `entity_set`s or as strings.
-  /// They may belong to other services. Without this call, the port serves the hosted sets after
-  /// `authenticate` or `start`, and **otherwise every set of the cluster**.
+  /// They may belong to other services. Without this call, the port serves the hosted sets.
   template <class... Sets>
   durable_service& serve_sets(const Sets&... sets) {
     if (!served_sets_)
