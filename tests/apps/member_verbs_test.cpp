@@ -196,6 +196,7 @@ TEST(policy, is_shown_and_set_knob_by_knob) {
   EXPECT_EQ(shown.object()["policy"]["replace_after_ms"], 600'000) << shown;
   EXPECT_EQ(shown.object()["policy"]["warm_spares"], 2);
   EXPECT_THAT(quorate.run({"policy", "show"}).out, HasSubstr("replace_after       10m"));
+  EXPECT_THAT(quorate.run({"policy", "show"}).out, HasSubstr("SETTING  "));
   const auto again = quorate.run({"policy", "set", "warm_spares=2", "--json"});
   EXPECT_EQ(again.object()["changed"], false) << again;
   EXPECT_EQ(

@@ -31,7 +31,8 @@ TEST(shards_verb, shows_the_owner_of_each_shard) {
               HasSubstr("feeds  8       8        0       0        1\n"));
   const auto process = feeds->owner(0)->process;
   const auto shown = quorate.run({"shard", "ls", "feeds"});
-  EXPECT_THAT(shown.out, HasSubstr(process + "  1       0       0-7    10.0.0.1:80\n"));
+  EXPECT_THAT(shown.out, HasSubstr("  WEIGHT  CRASHES  SHARDS  VALUE\n"));
+  EXPECT_THAT(shown.out, HasSubstr(process + "  1       0        0-7     10.0.0.1:80\n"));
   const auto object = quorate.run({"shard", "ls", "--json"}).object();
   EXPECT_EQ(object["sets"][0]["shards"][7]["holder"], process);
 }

@@ -13,7 +13,7 @@ namespace quorate::app {
 
 namespace {
 
-/// Of `KNOB=VALUE`, as people write them.
+/// Of `SETTING=VALUE`, as people write them.
 result<policy_change> change_from(const std::vector<std::string>& assignments) {
   policy_change change;
   for (const auto& each : assignments) {
@@ -46,7 +46,7 @@ int show(call& in) {
   if (!view)
     return in.fail(view.error());
   auto rows = knob_rows(view->policy);
-  rows.insert(rows.begin(), {"KNOB", "VALUE", "MEANING"});
+  rows.insert(rows.begin(), {"SETTING", "VALUE", "MEANING"});
   return in.answer(
     "cli-policy",
     {{"version", view->version.value}, {"policy", service::policy_object(view->policy)}},
@@ -149,7 +149,7 @@ void add_policy_verbs(verb_table& table) {
                    0,
                    "show the membership policy",
                    "",
-                   {{"policy show", "all knobs"}},
+                   {{"policy show", "all settings"}},
                    with_connection(),
                    show});
   table.push_back(

@@ -89,7 +89,7 @@ std::string format_process_faults(const shard_set& set) {
 
 /// Formats one line per process, and one per shard that is moving or has no owner.
 std::string format_shard_set_details(const shard_set& set) {
-  std::vector<std::vector<std::string>> rows{{"PROCESS", "WEIGHT", "DEATHS", "HOLDS", "VALUE"}};
+  std::vector<std::vector<std::string>> rows{{"PROCESS", "WEIGHT", "CRASHES", "SHARDS", "VALUE"}};
   for (const auto& member : set.members) {
     std::vector<std::size_t> held;
     for (std::size_t number = 0; number < set.shards.size(); ++number)
