@@ -16,8 +16,8 @@ std::string code(const std::string& text) {
 std::string line_of(const option_info& x) {
   const auto preset = x.required ? "required" : code(x.preset);
   const auto alias = x.alias.empty() ? "" : ", " + code("--" + x.alias);
-  return "| " + code("--" + x.name) + alias + " | " + code(x.environment) + " | " + x.range + " | "
-         + preset + " | " + x.help + " |\n";
+  return "| " + code("--" + x.name) + alias + " | " + code(x.environment) + " | " + code(x.member)
+         + " | " + x.range + " | " + preset + " | " + x.help + " |\n";
 }
 
 template <class Options>
@@ -28,8 +28,8 @@ std::string tables_of() {
     if (x.group != group) {
       group = x.group;
       out += "\n### " + group
-             + "\n\n| Option | Variable | Allowed | Default | Meaning |\n"
-               "|---|---|---|---|---|\n";
+             + "\n\n| Option | Variable | C++ member | Allowed | Default | Meaning |\n"
+               "|---|---|---|---|---|---|\n";
     }
     out += line_of(x);
   }
