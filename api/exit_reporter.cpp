@@ -1,5 +1,6 @@
 #include "api/exit_reporter.hpp"
 
+#include "quorate/internal/node_health.hpp"
 #include "actors/process_exit.hpp"
 #include "api/process/single_line.hpp"
 #include "api/simulation_hooks.hpp"

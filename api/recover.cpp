@@ -2,6 +2,7 @@
 // replays in a child process.
 #include "quorate/recover.hpp"
 
+#include "quorate/internal/recover.hpp"
 #include "api/backup/output_file.hpp"
 #include "api/process/directory_copy.hpp"
 #include "api/process/seed.hpp"

@@ -1,4 +1,4 @@
-#include "quorate/secure_server.hpp"
+#include "quorate/internal/secure_server.hpp"
 
 #include "quorate/errc.hpp"
 #include "network/tls_files.hpp"

@@ -1,5 +1,6 @@
 #include "quorate/trace.hpp"
 
+#include "quorate/internal/trace.hpp"
 #include "api/process/seed.hpp"
 #include "runtime/base/random.hpp"
 #include "runtime/kv/key_names.hpp"

@@ -14,6 +14,7 @@ set(DOXYGEN_PROJECT_BRIEF "A fault-tolerant key-value store and cluster runtime"
 set(DOXYGEN_STRIP_FROM_PATH "${PROJECT_SOURCE_DIR}/include" "${PROJECT_SOURCE_DIR}")
 set(DOXYGEN_STRIP_FROM_INC_PATH ${DOXYGEN_STRIP_FROM_PATH})
 set(DOXYGEN_EXTRACT_ALL YES)
+set(DOXYGEN_EXCLUDE "${PROJECT_SOURCE_DIR}/include/quorate/internal")
 set(DOXYGEN_EXCLUDE_SYMBOLS caf quorate::fields quorate::testing::detail "*::state" "*::context")
 set(DOXYGEN_JAVADOC_AUTOBRIEF YES)
 set(DOXYGEN_SORT_MEMBER_DOCS NO)

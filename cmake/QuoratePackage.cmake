@@ -61,7 +61,7 @@ function(quorate_install)
   set(package_dir "${CMAKE_INSTALL_LIBDIR}/cmake/quorate")
   set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME development) # QuorateDebian.cmake has them all.
   install(DIRECTORY "${PROJECT_SOURCE_DIR}/include/quorate" DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}"
-          FILES_MATCHING PATTERN "*.hpp")
+          FILES_MATCHING PATTERN "*.hpp" PATTERN internal EXCLUDE)
   install(TARGETS quorate quorate_protobuf EXPORT quorate-targets INCLUDES DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}")
   install(EXPORT quorate-targets NAMESPACE quorate:: DESTINATION "${package_dir}")
   # Apart, because it needs CAF's headers even where the library is shared.

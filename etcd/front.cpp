@@ -14,8 +14,9 @@
 
 #include <quorate/endpoint.hpp>
 #include <quorate/etcd.hpp>
+#include <quorate/internal/addresses.hpp>
+#include <quorate/internal/secure_server.hpp>
 #include <quorate/node_options.hpp>
-#include <quorate/secure_server.hpp>
 
 #include <algorithm>
 #include <chrono>

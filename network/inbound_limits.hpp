@@ -1,7 +1,7 @@
 // Limits on inbound connections.
 #pragma once
 
-#include "quorate/port_places.hpp"
+#include "quorate/internal/port_places.hpp"
 #include "network/port_budgets.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/wire/connection_quota.hpp"

@@ -1,6 +1,6 @@
 #include "platform/sockets.hpp"
 
-#include "quorate/port_places.hpp"
+#include "quorate/internal/port_places.hpp"
 
 #include <netdb.h>
 #include <netinet/in.h>

@@ -1,5 +1,6 @@
 #include "postgres/schema.hpp"
 
+#include "quorate/internal/postgres.hpp"
 #include "quorate/postgres.hpp"
 
 #include "postgres/sql_fragments.hpp"

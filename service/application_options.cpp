@@ -3,6 +3,8 @@
 #include "service/arguments.hpp"
 #include "service/config_check.hpp"
 
+#include <quorate/internal/options.hpp>
+
 #include <algorithm>
 #include <cctype>
 #include <cstddef>
@@ -49,7 +51,7 @@ error unknown_option_error(const std::string& name,
   for (const auto* all : {&option_list<node_options>::all(), &option_list<process_options>::all()})
     for (const auto& each : *all)
       names.push_back(each.name);
-  const auto nearest = nearest_option(name, names);
+  const auto nearest = detail::nearest_option(name, names);
   return make_error(errc::invalid_argument,
                     "There is no option '--" + name + "'"
                       + (nearest.empty() ? "." : "; did you mean '--" + nearest + "'?"));

@@ -1,5 +1,7 @@
 #include "service/durable_json.hpp"
 
+#include <quorate/internal/durable.hpp>
+
 namespace quorate::service {
 
 namespace {

@@ -1,5 +1,8 @@
 #include "service/health_monitor.hpp"
 
+#include <quorate/internal/health_facts.hpp>
+#include <quorate/internal/node_health.hpp>
+
 #include <ctime>
 #include <future>
 #include <utility>

@@ -1,5 +1,7 @@
 #include "quorate/service/log.hpp"
 
+#include "quorate/internal/addresses.hpp"
+#include "quorate/internal/node_health.hpp"
 #include "platform/signal_blocker.hpp"
 #include "service/diagnostics_log.hpp"
 #include "service/log_fields.hpp"

@@ -1,5 +1,6 @@
 #include "quorate/service/monitor.hpp"
 
+#include "quorate/internal/addresses.hpp"
 #include "platform/signal_blocker.hpp"
 #include "platform/sockets.hpp"
 #include "service/health_monitor.hpp"

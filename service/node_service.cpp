@@ -1,5 +1,6 @@
 #include "quorate/service/node_service.hpp"
 
+#include "quorate/internal/addresses.hpp"
 #include "service/serving_state.hpp"
 #include "web/http_authorizer.hpp"
 

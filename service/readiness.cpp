@@ -1,6 +1,7 @@
 #include "service/readiness.hpp"
 
 #include <quorate/errc.hpp>
+#include <quorate/internal/node_health.hpp>
 
 #include <algorithm>
 #include <string_view>

@@ -5,8 +5,8 @@
 #include "platform/byte_budget.hpp"
 #include "web/transfer_progress.hpp"
 
+#include <quorate/internal/secure_server.hpp>
 #include <quorate/result.hpp>
-#include <quorate/secure_server.hpp>
 
 #include <chrono>
 #include <cstddef>

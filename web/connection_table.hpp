@@ -3,7 +3,7 @@
 
 #include "web/transfer_progress.hpp"
 
-#include <quorate/port_places.hpp>
+#include <quorate/internal/port_places.hpp>
 
 #include <array>
 #include <chrono>

@@ -11,7 +11,7 @@
 #include <boost/asio/post.hpp>
 #include <quorate/endpoint.hpp>
 #include <quorate/errc.hpp>
-#include <quorate/secure_server.hpp>
+#include <quorate/internal/secure_server.hpp>
 
 #include <list>
 #include <mutex>

@@ -1,5 +1,6 @@
 #include "api/durable/call_tracer.hpp"
 
+#include "quorate/internal/trace.hpp"
 #include "runtime/durable/handler_monitor.hpp"
 
 #include <algorithm>

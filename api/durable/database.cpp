@@ -156,16 +156,8 @@ result<reconcile_outcome> reconcile_durable_set(const client& store, const std::
   return administrator ? administrator->reconcile(options) : administrator.error();
 }
 
-result<adoption_outcome> adopt_durable_set(const client& store, const std::string& set,
-                                           entity_database& database, bool accept_loss) {
-  const auto report = adopt_durable_set_with_report(store, set, database, accept_loss);
-  if (!report)
-    return report.error();
-  return static_cast<const adoption_outcome&>(*report);
-}
-
-result<adoption_report> adopt_durable_set_with_report(const client& store, const std::string& set,
-                                                      entity_database& database, bool accept_loss) {
+result<adoption_report> adopt_durable_set(const client& store, const std::string& set,
+                                          entity_database& database, bool accept_loss) {
   const auto administrator = administrator_of(store, set, database);
   return administrator ? administrator->adopt(accept_loss) : administrator.error();
 }

@@ -1,5 +1,6 @@
 #include "quorate/durable/inspection.hpp"
 
+#include "quorate/internal/durable.hpp"
 #include "api/durable/database.hpp"
 #include "api/durable/items.hpp"
 #include "api/durable/type_registry.hpp"

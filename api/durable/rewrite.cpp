@@ -2,6 +2,7 @@
 #include "quorate/durable/rewrite.hpp"
 
 #include "quorate/durable.hpp"
+#include "quorate/internal/durable.hpp"
 #include "api/durable/database.hpp"
 #include "api/durable/operator_client.hpp"
 #include "api/queues/queue_requests.hpp"

@@ -1,5 +1,6 @@
 #include "api/leases/lock.hpp"
 
+#include "quorate/internal/locks.hpp"
 #include "api/leases/lease.hpp"
 #include "api/records.hpp"
 #include "api/replies.hpp"

@@ -1,5 +1,6 @@
 #include "api/node/node_state.hpp"
 
+#include "quorate/internal/addresses.hpp"
 #include "actors/join_wait_actor.hpp"
 #include "api/node/network_setup.hpp"
 #include "api/node/procedure_watchdog.hpp"

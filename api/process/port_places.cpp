@@ -1,4 +1,4 @@
-#include "quorate/port_places.hpp"
+#include "quorate/internal/port_places.hpp"
 
 #include "api/process/open_files.hpp"
 #include "runtime/wire/connection_budget.hpp"

@@ -1,5 +1,7 @@
 #include "apps/quorate/dev.hpp"
 
+#include "quorate/internal/options.hpp"
+
 #include <chrono>
 #include <ostream>
 #include <string>

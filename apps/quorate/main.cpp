@@ -1,4 +1,5 @@
 // The command `quorate`: what it has from outside, and which verbs run something in this process.
+#include "quorate/internal/postgres.hpp"
 #include "quorate/postgres.hpp"
 #include "apps/quorate/command/command.hpp"
 #include "apps/quorate/connection.hpp"

@@ -1,3 +1,4 @@
+#include "quorate/internal/recover.hpp"
 #include "quorate/node_options_description.hpp"
 #include "quorate/recover.hpp"
 #include "apps/quorate/demo/demo.hpp"

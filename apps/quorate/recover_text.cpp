@@ -1,5 +1,6 @@
 #include "apps/quorate/recover_text.hpp"
 
+#include "quorate/internal/recover.hpp"
 #include "platform/shell_quoted.hpp"
 
 #include <nlohmann/json.hpp>

@@ -1,6 +1,7 @@
 // What `quorate recover` says, for people and for programs. Pure.
 #pragma once
 
+#include "quorate/internal/recover.hpp"
 #include "quorate/recover.hpp"
 
 #include <string>

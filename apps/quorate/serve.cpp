@@ -2,6 +2,8 @@
 
 #include "quorate/endpoint.hpp"
 #include "quorate/error_kind.hpp"
+#include "quorate/internal/addresses.hpp"
+#include "quorate/internal/options.hpp"
 #include "quorate/node.hpp"
 #include "quorate/node_options_description.hpp"
 #include "service/config_check.hpp"

@@ -9,6 +9,7 @@
 #include <quorate/certificates.hpp>
 #include <quorate/endpoint.hpp>
 #include <quorate/etcd.hpp>
+#include <quorate/internal/certificates.hpp>
 
 #include <string>
 #include <utility>

@@ -1,6 +1,7 @@
 // Derives etcd's member status fields from a node's status.
 #pragma once
 
+#include <quorate/internal/node_health.hpp>
 #include <quorate/status.hpp>
 
 #include <algorithm>

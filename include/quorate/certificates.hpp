@@ -89,9 +89,4 @@ QUORATE_EXPORT result<certificate_pem> issue_certificate(
 /// quorate's.
 QUORATE_EXPORT result<certificate_description> describe_certificate(const std::string& pem);
 
-/// Whether the first certificate in a PEM text stands for `host`: a name of DNS, wildcards
-/// included, or an IP address. quorate's own connections don't ask for that; curl and clients of
-/// etcd do. Errors: `malformed`.
-QUORATE_EXPORT result<bool> certificate_is_for(const std::string& pem, const std::string& host);
-
 } // namespace quorate

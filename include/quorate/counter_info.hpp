@@ -27,9 +27,6 @@ struct counter_info {
   std::string_view help{};  ///< A one-sentence description of the counter.
 };
 
-/// Returns every counter of this release, sorted by name.
-QUORATE_EXPORT const std::vector<counter_info>& all_counters();
-
 /// Returns a counter's metadata. For a counter of a newer release, the type is guessed from the
 /// name's suffix, and the rest is empty.
 QUORATE_EXPORT counter_info info_of_counter(std::string_view name) noexcept;

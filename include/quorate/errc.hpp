@@ -162,7 +162,4 @@ QUORATE_EXPORT std::string_view to_string(errc code) noexcept;
 /// Returns the default message of a code.
 QUORATE_EXPORT std::string_view message_of(errc code) noexcept;
 
-/// Every code, in ascending order: for documentation and tests.
-QUORATE_EXPORT const std::vector<errc>& all_errcs();
-
 } // namespace quorate

@@ -33,7 +33,4 @@ QUORATE_EXPORT error_kind kind_of(errc code) noexcept;
 /// only for `none`.
 QUORATE_EXPORT std::string_view advice_for(errc code) noexcept;
 
-/// Returns whether `error::at` holds a revision for errors with this code.
-QUORATE_EXPORT bool names_revision(errc code) noexcept;
-
 } // namespace quorate

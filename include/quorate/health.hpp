@@ -173,9 +173,6 @@ struct health_facts {
   std::int64_t now_s = 0; ///< Unix time.
 };
 
-/// Returns the facts of a cluster whose leader can't be queried.
-QUORATE_EXPORT health_facts unknown_health_facts(const error& cause);
-
 // -- findings -------------------------------------------------------------------------------------
 
 inline constexpr std::int64_t certificate_warning_s = std::int64_t{14} * 86'400;

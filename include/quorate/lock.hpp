@@ -37,9 +37,6 @@ struct lock_options {
   lease_id lease{};
 };
 
-/// Returns whether `key` belongs to a holder or waiter of the lock `name`.
-QUORATE_EXPORT bool is_key_of_lock(std::string_view key, std::string_view name);
-
 /// Called once, when the lock is acquired or can't be acquired. May block.
 using on_lock_held = std::function<void(result<fencing_token>)>;
 

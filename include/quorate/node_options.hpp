@@ -225,10 +225,6 @@ struct process_options {
   QUORATE_EXPORT result<void> validate() const;
 };
 
-/// What is preset for the process of such a node. Initial nodes may share a host, and the file that
-/// has their options; then each has an `http` port of its own, from 7401 on.
-QUORATE_EXPORT process_options presets_beside(const node_options& node);
-
 /// Options of `remote_cluster`.
 struct remote_options {
   /// Addresses of nodes of the cluster, at least one, 64 at most. Any will do: the first that

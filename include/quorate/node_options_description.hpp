@@ -111,7 +111,7 @@ inline result<boost::program_options::variables_map> parse_command_line(
     std::vector<std::string> names;
     for (const auto& option : known.options())
       names.push_back(option->canonical_display_name(po::command_line_style::allow_long));
-    const auto nearest = nearest_option(unknown.get_option_name(), names);
+    const auto nearest = detail::nearest_option(unknown.get_option_name(), names);
     return make_error(errc::invalid_argument,
                       "There is no option '" + unknown.get_option_name() + "'"
                         + (nearest.empty() ? "." : "; did you mean '" + nearest + "'?"));

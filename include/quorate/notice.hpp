@@ -39,9 +39,6 @@ struct notice {
   disk_room room = disk_room::enough;
 };
 
-/// Returns whether the notice needs an operator's attention. A lost leader alone doesn't.
-QUORATE_EXPORT bool is_trouble(const notice& event) noexcept;
-
 /// Formats the notice as a log line, without a newline.
 QUORATE_EXPORT std::string to_string(const notice& event);
 

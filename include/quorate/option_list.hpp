@@ -21,7 +21,6 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -71,27 +70,15 @@ QUORATE_EXPORT result<std::chrono::milliseconds> parse_duration(std::string_view
 QUORATE_EXPORT result<std::chrono::milliseconds> parse_duration(std::string_view text,
                                                                 std::chrono::milliseconds longest);
 
-/// As `parse_duration` reads it, in the largest unit that leaves no rest: `90s`.
-QUORATE_EXPORT std::string duration_text(std::chrono::milliseconds x);
+/// @cond
+namespace detail {
 
 /// The one of `names` that `name` most probably should have been; empty: none is near.
 QUORATE_EXPORT std::string nearest_option(std::string_view name,
                                           const std::vector<std::string>& names);
 
-/// A configuration file that also has options of the program itself.
-struct configuration_file {
-  /// The program's options that the file sets, by name. The last line of a name wins.
-  std::map<std::string, std::string> own_values{};
-  /// The text for `option_list::read_text`. The program's lines are blank, which keeps the line
-  /// numbers of errors.
-  std::string other_lines{};
-};
-
-/// Reads a file, and separates the lines of the options `own_names`. In their values, only a `#`
-/// that stands alone starts a comment, so `#general` is a value. Errors: `invalid_argument` if the
-/// file is unreadable or exceeds 1 MiB.
-QUORATE_EXPORT result<configuration_file> read_configuration_file(
-  const std::string& path, const std::vector<std::string>& own_names);
+} // namespace detail
+/// @endcond
 
 /// Values for all options of `Options`, which is `node_options` or `process_options` (variables
 /// begin with `QUORATE_`), `remote_options` (`QUORATE_CLIENT_`) or `membership_policy`

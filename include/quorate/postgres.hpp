@@ -19,8 +19,4 @@ namespace quorate::postgres {
 /// Errors: `invalid_argument` if the URL is invalid, or libpq isn't installed.
 QUORATE_EXPORT result<std::shared_ptr<entity_database>> open(const std::string& url);
 
-/// Returns the SQL script that creates the tables in the current schema, or migrates them. Hosts do
-/// the same if their role may.
-QUORATE_EXPORT std::string ddl();
-
 } // namespace quorate::postgres

@@ -37,7 +37,6 @@
 #include <quorate/notice.hpp>
 #include <quorate/option_list.hpp>
 #include <quorate/options.hpp>
-#include <quorate/port_places.hpp>
 #include <quorate/presence.hpp>
 #include <quorate/principal.hpp>
 #include <quorate/procedure.hpp>
@@ -47,7 +46,6 @@
 #include <quorate/remote_cluster.hpp>
 #include <quorate/result.hpp>
 #include <quorate/rollout.hpp>
-#include <quorate/secure_server.hpp>
 #include <quorate/shards.hpp>
 #include <quorate/status.hpp>
 #include <quorate/tls.hpp>

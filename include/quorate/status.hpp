@@ -74,11 +74,6 @@ struct node_status {
   std::vector<served_protocol> serves{};
 };
 
-/// Whether its disk was given something to write, and has neither done it nor failed for two
-/// election timeouts. By its counters: `storage_hangs_total` is ahead of
-/// `storage_hangs_ended_total`.
-QUORATE_EXPORT bool disk_hangs(const node_status& x) noexcept;
-
 /// `node_status::waits_for`. Of a status without it, what release 0.2.0 has instead: the counter
 /// `waits_for`, whose value is the code, and whose label is the sentence.
 QUORATE_EXPORT error waits_for(const node_status& x);
@@ -88,14 +83,6 @@ QUORATE_EXPORT error waits_for(const node_status& x);
 /// and the place.
 QUORATE_EXPORT std::string served_at(const node_status& x, std::string_view protocol);
 
-/// How much of the memory that a node's data may take is taken; 1: all of it, and if the node
-/// leads, it refuses with `memory_full` what would add to it. Zero: there is no limit, or the node
-/// has no data. By its counters `memory_bytes` and `memory_limit_bytes`.
-QUORATE_EXPORT double memory_taken(const node_status& x) noexcept;
-
-/// From here on it is time to erase keys, or to let the data have more.
-inline constexpr double memory_taken_alarm = 0.8;
-
 /// Whether a member or learner can do its job. Health, readiness, the membership guards and the
 /// choice of a leader count only replicas that are `ready`.
 enum class replica_condition : std::uint8_t {
@@ -104,9 +91,6 @@ enum class replica_condition : std::uint8_t {
   diverged = 3,  ///< The replica's data differs from the data of a majority of the voters.
   slow_disk = 4, ///< The replica's disk is stuck, or much slower than the disks of a quorum.
 };
-
-/// Returns `ready` also for a node without a log.
-QUORATE_EXPORT replica_condition condition_of(const node_status& x) noexcept;
 
 /// One row of the nodes table.
 struct node_row {

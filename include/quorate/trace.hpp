@@ -70,10 +70,6 @@ inline std::string_view span_id_of(std::string_view traceparent) noexcept {
   return traceparent.size() == traceparent_size ? traceparent.substr(36, 16) : std::string_view{};
 }
 
-/// Returns a `traceparent` with a random span id, in the trace of `parent`. If `parent` is empty or
-/// invalid, starts a new, sampled trace.
-QUORATE_EXPORT std::string make_traceparent(std::string_view parent = {});
-
 /// A valid `traceparent`, or none. Unlike a string, it may be part of a `constexpr` value.
 class stored_traceparent {
 public:

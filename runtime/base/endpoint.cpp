@@ -1,5 +1,7 @@
 #include "quorate/endpoint.hpp"
 
+#include "quorate/internal/addresses.hpp"
+
 #include <algorithm>
 #include <array>
 #include <cstddef>

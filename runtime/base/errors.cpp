@@ -1,4 +1,6 @@
 // Looks up the properties of error codes, and formats errors as text.
+#include "quorate/internal/errors.hpp"
+
 #include "quorate/result.hpp"
 #include "runtime/base/handler_scope.hpp"
 #include "runtime/base/tables/error_table.hpp"

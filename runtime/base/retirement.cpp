@@ -1,5 +1,7 @@
 #include "runtime/base/retirement.hpp"
 
+#include "quorate/internal/errors.hpp"
+
 #include <algorithm>
 
 namespace quorate::base {

@@ -1,5 +1,6 @@
 #include "runtime/driver/counters.hpp"
 
+#include "quorate/internal/node_health.hpp"
 #include "runtime/base/tables/metrics.hpp"
 
 #include <string>

@@ -1,4 +1,5 @@
 #include "quorate/health.hpp"
+#include "quorate/internal/health_facts.hpp"
 #include "runtime/health/readings.hpp"
 
 #include <algorithm>

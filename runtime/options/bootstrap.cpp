@@ -1,5 +1,6 @@
 // Parses and validates the options with which several nodes bootstrap a cluster together.
 #include "quorate/endpoint.hpp"
+#include "quorate/internal/options.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/options/table.hpp"

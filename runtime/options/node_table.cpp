@@ -1,5 +1,6 @@
 // The option table of a node, and the checks across its options.
 #include "quorate/endpoint.hpp"
+#include "quorate/internal/addresses.hpp"
 #include "messages/membership.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/options/shared_rows.hpp"

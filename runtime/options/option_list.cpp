@@ -2,6 +2,7 @@
 // the environment or the command line.
 #include "quorate/option_list.hpp"
 
+#include "quorate/internal/options.hpp"
 #include "runtime/options/file_lines.hpp"
 #include "runtime/options/table.hpp"
 
@@ -100,7 +101,7 @@ error unknown_option_error(std::string_view name, const std::string& location) {
   append_option_names<Options>(names);
   if (!location.empty() && !std::is_same_v<options_in_same_file<Options>, Options>)
     append_option_names<options_in_same_file<Options>>(names);
-  const auto nearest = nearest_option(name, names);
+  const auto nearest = detail::nearest_option(name, names);
   return make_error(
     errc::invalid_argument,
     location + "there is no option " + quote_for_message(name)
@@ -180,7 +181,7 @@ result<configuration_file> read_configuration_file(const std::string& path,
   return options::separate_own_options(*content, own_names);
 }
 
-std::string nearest_option(std::string_view name, const std::vector<std::string>& names) {
+std::string detail::nearest_option(std::string_view name, const std::vector<std::string>& names) {
   if (name.empty() || name.size() > edit_distance_input_max)
     return {};
   std::string best;

@@ -119,7 +119,7 @@ result<void> set_policy_value(policy_change& change, std::string_view setting,
     });
     return {};
   }
-  const auto nearest = nearest_option(setting, names);
+  const auto nearest = quorate::detail::nearest_option(setting, names);
   return make_error(
     errc::invalid_argument,
     "there is no setting " + options::quote_for_message(setting)

@@ -1,6 +1,7 @@
 // The option table of a node's process.
 #include "quorate/durable/history.hpp"
 #include "quorate/endpoint.hpp"
+#include "quorate/internal/addresses.hpp"
 #include "runtime/options/table.hpp"
 
 namespace quorate {

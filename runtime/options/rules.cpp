@@ -1,6 +1,7 @@
 #include "runtime/options/rules.hpp"
 
 #include "quorate/endpoint.hpp"
+#include "quorate/internal/addresses.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/options/table.hpp"

@@ -1,5 +1,6 @@
 #include "runtime/queues/cron_syntax.hpp"
 
+#include "quorate/internal/options.hpp"
 #include "quorate/option_list.hpp"
 
 #include <algorithm>

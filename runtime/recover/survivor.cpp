@@ -1,5 +1,6 @@
 #include "runtime/recover/survivor.hpp"
 
+#include "quorate/internal/recover.hpp"
 #include "runtime/base/codec.hpp"
 #include "runtime/base/retirement.hpp"
 #include "runtime/kv/commands.hpp"

@@ -6,6 +6,7 @@
 // bug, as on a node.
 #pragma once
 
+#include "quorate/internal/recover.hpp"
 #include "quorate/recover.hpp"
 #include "quorate/storage.hpp"
 #include "runtime/recover/stored_log.hpp"

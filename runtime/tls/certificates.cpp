@@ -1,6 +1,7 @@
 // Implements the public certificate API on top of the tls module.
 #include "quorate/certificates.hpp"
 
+#include "quorate/internal/certificates.hpp"
 #include "runtime/tls/authority.hpp"
 #include "runtime/tls/certificate.hpp"
 #include "runtime/tls/identity.hpp"

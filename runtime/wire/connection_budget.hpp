@@ -1,7 +1,7 @@
 // Limits the inbound connections across all ports of a process.
 #pragma once
 
-#include "quorate/port_places.hpp"
+#include "quorate/internal/port_places.hpp"
 
 #include <algorithm>
 #include <cstddef>

@@ -1,5 +1,6 @@
 #include "service/json_api/json_call.hpp"
 
+#include <quorate/internal/trace.hpp>
 #include <quorate/trace.hpp>
 
 #include <utility>

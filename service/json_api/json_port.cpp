@@ -3,7 +3,8 @@
 #include "service/serving_state.hpp"
 
 #include <quorate/endpoint.hpp>
-#include <quorate/secure_server.hpp>
+#include <quorate/internal/addresses.hpp>
+#include <quorate/internal/secure_server.hpp>
 
 #include <utility>
 

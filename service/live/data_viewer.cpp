@@ -1,5 +1,7 @@
 #include "service/live/data_viewer.hpp"
 
+#include <quorate/internal/durable.hpp>
+
 #include <map>
 
 namespace quorate::service {

@@ -3,6 +3,7 @@
 #include "service/metrics.hpp"
 
 #include <quorate/errc.hpp>
+#include <quorate/internal/node_health.hpp>
 
 #include <algorithm>
 #include <cstddef>

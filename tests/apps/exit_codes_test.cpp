@@ -1,6 +1,7 @@
 #include "apps/quorate/command/exit_codes.hpp"
 
 #include "quorate/error_kind.hpp"
+#include "quorate/internal/errors.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,6 +1,7 @@
 // Hosts and ports as people write them, and everything that isn't one.
 #include "quorate/endpoint.hpp"
 
+#include "quorate/internal/addresses.hpp"
 #include "runtime/base/random.hpp"
 
 #include <gtest/gtest.h>

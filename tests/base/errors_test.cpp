@@ -1,4 +1,6 @@
 // The texts of errors and names, compared with the headers that declare them.
+#include "quorate/internal/errors.hpp"
+
 #include "quorate/errc.hpp"
 #include "quorate/error_kind.hpp"
 #include "quorate/membership.hpp"

@@ -1,4 +1,5 @@
 // Tests a store at its memory limit: writes that add data are refused, and deletions free space.
+#include "quorate/internal/node_health.hpp"
 #include "runtime/durable/keys.hpp"
 #include "runtime/kv/commands.hpp"
 #include "tests/driver/cluster.hpp"

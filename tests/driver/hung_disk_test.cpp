@@ -1,4 +1,5 @@
 // Tests stalled disks, which neither complete nor fail a write.
+#include "quorate/internal/node_health.hpp"
 #include "tests/driver/cluster.hpp"
 
 #include <gtest/gtest.h>

@@ -1,6 +1,7 @@
 // Tests the notices that a service gets from its node, and startup on another cluster's storage.
 #include "runtime/driver/health/notices.hpp"
 
+#include "quorate/internal/node_health.hpp"
 #include "runtime/storage/memory_store.hpp"
 #include "tests/sim/cluster/world.hpp"
 #include "tests/sim/faults/swarm.hpp"

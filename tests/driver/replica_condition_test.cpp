@@ -1,5 +1,6 @@
 // A member that loads its data, or whose data has diverged, counts neither as healthy nor as a
 // successor.
+#include "quorate/internal/node_health.hpp"
 #include "tests/driver/cluster_fixture.hpp"
 
 #include <gmock/gmock.h>

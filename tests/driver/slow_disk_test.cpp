@@ -1,5 +1,6 @@
 // A member whose disk is much slower than a quorum serves no clients, doesn't lead, and is
 // replaced.
+#include "quorate/internal/node_health.hpp"
 #include "tests/driver/cluster.hpp"
 
 #include <gtest/gtest.h>

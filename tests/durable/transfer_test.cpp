@@ -1,4 +1,5 @@
 // The export and the import of entities through the public interface.
+#include "quorate/internal/durable.hpp"
 #include "quorate/quorate.hpp"
 #include "quorate/testing/memory_database.hpp"
 #include "tests/durable/single_node.hpp"

@@ -1,4 +1,5 @@
 // Tests the errors and notices that an embedder gets when nodes start, join or halt.
+#include "quorate/internal/node_health.hpp"
 #include "tests/embed/program.hpp"
 
 #include <algorithm>

@@ -1,6 +1,7 @@
 // Tests the serialization of messages to entities, and of their replies.
 #include "api/sharding/entities/encoding.hpp"
 
+#include "quorate/internal/errors.hpp"
 #include "runtime/base/random.hpp"
 #include "tests/entities/messages.hpp"
 

@@ -1,5 +1,6 @@
 // Tests the public API of leases, locks and elections on an in-process cluster.
 #include "quorate/election.hpp"
+#include "quorate/internal/locks.hpp"
 #include "quorate/local_cluster.hpp"
 #include "tests/support/wait_until.hpp"
 

@@ -1,4 +1,5 @@
 // Tests the options with which several nodes bootstrap a cluster together.
+#include "quorate/internal/options.hpp"
 #include "runtime/options/table.hpp"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,5 @@
 // Options by name: what there is, how it is set, and which source wins.
+#include "quorate/internal/options.hpp"
 #include "quorate/option_list.hpp"
 #include "tests/options/cases.hpp"
 

@@ -1,5 +1,7 @@
 #include "platform/sockets.hpp"
 
+#include "quorate/internal/addresses.hpp"
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <netinet/in.h>

@@ -1,4 +1,5 @@
 // `quorate::postgres` while an administrator works on its tables.
+#include "quorate/internal/postgres.hpp"
 #include "tests/postgres/real_postgres.hpp"
 
 #include <iostream>

@@ -1,4 +1,5 @@
 // A real directory whose log has an entry that aborts every process that applies it.
+#include "quorate/internal/recover.hpp"
 #include "quorate/quorate.hpp"
 #include "runtime/kv/commands.hpp"
 #include "storage/rocksdb/store.hpp"

@@ -1,6 +1,7 @@
 // What one disk tells of its cluster.
 #include "runtime/recover/survivor.hpp"
 
+#include "quorate/internal/recover.hpp"
 #include "runtime/base/codec.hpp"
 #include "runtime/base/retirement.hpp"
 #include "tests/recover/left_disk.hpp"

@@ -195,6 +195,9 @@ std::optional<std::string> wrong_module(const std::string& path, const std::stri
           && (starts_with(path, "tests/simulation/") || starts_with(path, "tests/http/")
               || starts_with(path, "tests/apps/"))))
     return std::nullopt;
+  if (starts_with(header, "quorate/internal/") && (from == "include" || from == "examples")
+      && !starts_with(path, "include/quorate/internal/"))
+    return header + " isn't installed";
   if (starts_with(header, "quorate/service/") && service_users.count(from) == 0
       && !is_service_header(path))
     return from + "/ may not include quorate/service/";

@@ -123,6 +123,12 @@ TEST(wrong_includes, of_actors_and_programs_are_found) {
                 {"tests/actors/node_test.cpp", "\"bench/kv_load/run.hpp\""}});
 }
 
+TEST(wrong_includes, of_internal_headers_are_found_in_what_users_compile) {
+  expect_found({{"include/quorate/node.hpp", "<quorate/internal/options.hpp>"},
+                {"include/quorate/service/log.hpp", "<quorate/internal/options.hpp>"},
+                {"examples/counter.cpp", "<quorate/internal/options.hpp>"}});
+}
+
 TEST(wrong_includes, of_the_service_are_found) {
   expect_found({{"service/monitor.cpp", "\"runtime/driver/driver.hpp\""},
                 {"service/monitor.cpp", "\"actors/system.hpp\""},

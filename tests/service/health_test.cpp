@@ -2,6 +2,7 @@
 #include "quorate/health.hpp"
 
 #include "quorate/access_control.hpp"
+#include "quorate/internal/health_facts.hpp"
 #include "quorate/local_cluster.hpp"
 #include "quorate/queue.hpp"
 #include "runtime/durable/entity_reports.hpp"

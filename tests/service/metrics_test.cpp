@@ -2,6 +2,7 @@
 #include "service/metrics.hpp"
 
 #include "quorate/counter_info.hpp"
+#include "quorate/internal/node_health.hpp"
 #include "tests/service/situations.hpp"
 
 #include <gmock/gmock.h>

@@ -2,6 +2,7 @@
 #include "quorate/service/node_service.hpp"
 
 #include "quorate/durable.hpp"
+#include "quorate/internal/trace.hpp"
 #include "quorate/local_cluster.hpp"
 #include "quorate/storage.hpp"
 #include "runtime/storage/memory_store.hpp"

@@ -1,5 +1,6 @@
 #include "tests/sim/rollout_simulation.hpp"
 
+#include "quorate/internal/node_health.hpp"
 #include "quorate/rollout.hpp"
 #include "service/readiness.hpp"
 #include "tests/sim/checks/violation.hpp"

@@ -2,6 +2,7 @@
 #include "runtime/tls/authority.hpp"
 
 #include "quorate/certificates.hpp"
+#include "quorate/internal/certificates.hpp"
 #include "runtime/tls/certificate.hpp"
 #include "runtime/tls/credentials.hpp"
 #include "runtime/tls/openssl.hpp"

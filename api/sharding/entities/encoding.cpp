@@ -1,6 +1,7 @@
 #include "api/sharding/entities/encoding.hpp"
 
 #include "quorate/entities.hpp"
+#include "quorate/internal/errors.hpp"
 #include "runtime/base/limits.hpp"
 
 #include <caf/sec.hpp>

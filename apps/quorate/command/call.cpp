@@ -2,6 +2,8 @@
 
 #include "quorate/endpoint.hpp"
 #include "quorate/error_kind.hpp"
+#include "quorate/internal/addresses.hpp"
+#include "quorate/internal/errors.hpp"
 #include "apps/quorate/command/options.hpp"
 #include "apps/quorate/command/words.hpp"
 

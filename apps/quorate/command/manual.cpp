@@ -1,6 +1,7 @@
 #include "apps/quorate/command/manual.hpp"
 
 #include "quorate/error_kind.hpp"
+#include "quorate/internal/errors.hpp"
 #include "apps/quorate/command/exit_codes.hpp"
 #include "apps/quorate/command/table.hpp"
 

@@ -18,7 +18,7 @@ quorate::error misuse(const std::string& sentence) {
 }
 
 std::string did_you_mean(const std::string& typed, const words_list& candidates) {
-  const auto close = nearest_option(typed, candidates);
+  const auto close = detail::nearest_option(typed, candidates);
   return close.empty() ? "" : " Did you mean '" + close + "'?";
 }
 

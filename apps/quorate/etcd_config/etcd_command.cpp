@@ -6,6 +6,7 @@
 #include "apps/quorate/etcd_config/translation.hpp"
 #include "apps/quorate/restored_name.hpp"
 
+#include <quorate/internal/recover.hpp>
 #include <quorate/node_options_description.hpp>
 
 #include <algorithm>

@@ -35,7 +35,7 @@ error unknown_flag_error(const std::string& name) {
   std::vector<std::string> names;
   for (const auto& entry : all_flags())
     names.push_back(entry.first);
-  const auto nearest = nearest_option(name, names);
+  const auto nearest = detail::nearest_option(name, names);
   return make_error(errc::invalid_argument,
                     "There is no flag '--" + name + "'"
                       + (nearest.empty() ? "." : "; did you mean '--" + nearest + "'?"));
@@ -85,7 +85,7 @@ void settings::check_unknown_name(const std::string& name, const std::string& or
   // Old configurations still have `ca-file`, which etcd has dropped.
   if (name == "ca-file" || name == "peer-ca-file")
     return;
-  const auto meant = nearest_option(
+  const auto meant = detail::nearest_option(
     name, {"peer-cert-allowed-cn", "peer-cert-allowed-hostname", "peer-crl-file", "peer-allowed-cn",
            "peer-allowed-hostname", "allowed-cn", "allowed-hostname", "crl-file"});
   if (!meant.empty())

@@ -3,6 +3,7 @@
 
 #include "apps/quorate/etcd_config/settings.hpp"
 
+#include <quorate/internal/recover.hpp>
 #include <quorate/recover.hpp>
 
 #include <functional>

@@ -2,6 +2,8 @@
 #include "apps/quorate/etcd_config/translation.hpp"
 
 #include <quorate/endpoint.hpp>
+#include <quorate/internal/addresses.hpp>
+#include <quorate/internal/recover.hpp>
 
 #include <algorithm>
 #include <map>

@@ -1,4 +1,5 @@
 // The `kv lease` subcommands.
+#include "quorate/internal/options.hpp"
 #include "quorate/option_list.hpp"
 #include "apps/quorate/command/call.hpp"
 #include "apps/quorate/command/options.hpp"

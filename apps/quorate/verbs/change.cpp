@@ -1,5 +1,6 @@
 #include "apps/quorate/verbs/change.hpp"
 
+#include "quorate/internal/options.hpp"
 #include "apps/quorate/command/text.hpp"
 #include "apps/quorate/command/words.hpp"
 #include "apps/quorate/verbs/objects.hpp"

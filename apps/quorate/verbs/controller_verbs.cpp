@@ -1,4 +1,5 @@
 // `controller …`: what automation does.
+#include "quorate/internal/options.hpp"
 #include "apps/quorate/command/options.hpp"
 #include "apps/quorate/command/text.hpp"
 #include "apps/quorate/command/words.hpp"

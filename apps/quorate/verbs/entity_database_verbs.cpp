@@ -2,6 +2,7 @@
 
 #include "quorate/durable/database.hpp"
 #include "quorate/durable/rewrite.hpp"
+#include "quorate/internal/durable.hpp"
 #include "apps/quorate/command/options.hpp"
 #include "apps/quorate/command/text.hpp"
 #include "apps/quorate/command/words.hpp"
@@ -119,7 +120,7 @@ result<std::string> reconcile_set(const invocation& given, const client& store,
 
 result<std::string> adopt_set(const invocation& given, const client& store, const std::string& set,
                               const std::shared_ptr<entity_database>& database, json_object& body) {
-  const auto done = adopt_durable_set_with_report(store, set, *database, given.has("accept-loss"));
+  const auto done = adopt_durable_set(store, set, *database, given.has("accept-loss"));
   if (!done)
     return done.error();
   body["changed"] = done->changed;

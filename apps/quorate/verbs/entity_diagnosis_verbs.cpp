@@ -1,6 +1,7 @@
 #include "apps/quorate/verbs/entity_diagnosis_verbs.hpp"
 
 #include "quorate/durable/inspection.hpp"
+#include "quorate/internal/durable.hpp"
 #include "service/durable_json.hpp"
 #include "apps/quorate/command/call.hpp"
 #include "apps/quorate/command/options.hpp"

@@ -1,5 +1,6 @@
 #include "apps/quorate/verbs/health.hpp"
 
+#include "quorate/internal/node_health.hpp"
 #include "apps/quorate/verbs/nodes.hpp"
 
 #include <algorithm>

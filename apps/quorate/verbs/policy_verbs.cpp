@@ -1,5 +1,6 @@
 // `policy …` and `bootstrap`: what the cluster wants of its membership, and its founding.
 #include "quorate/endpoint.hpp"
+#include "quorate/internal/addresses.hpp"
 #include "quorate/option_list.hpp"
 #include "apps/quorate/command/options.hpp"
 #include "apps/quorate/command/text.hpp"

@@ -1,5 +1,6 @@
 #include "apps/quorate/verbs/queue_text.hpp"
 
+#include "quorate/internal/options.hpp"
 #include "service/json.hpp"
 #include "apps/quorate/command/table.hpp"
 #include "apps/quorate/command/text.hpp"

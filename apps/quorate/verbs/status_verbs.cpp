@@ -2,6 +2,8 @@
 #include "quorate/backup.hpp"
 #include "quorate/endpoint.hpp"
 #include "quorate/error_kind.hpp"
+#include "quorate/internal/addresses.hpp"
+#include "quorate/internal/node_health.hpp"
 #include "apps/quorate/command/call.hpp"
 #include "apps/quorate/command/options.hpp"
 #include "apps/quorate/command/text.hpp"

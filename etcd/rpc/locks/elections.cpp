@@ -4,6 +4,8 @@
 #include "etcd/rpc/ranges.hpp"
 #include "etcd/rpc/state.hpp"
 
+#include <quorate/internal/locks.hpp>
+
 #include <algorithm>
 #include <optional>
 

@@ -63,17 +63,13 @@ QUORATE_EXPORT result<reconcile_outcome> reconcile_durable_set(
   const reconcile_options& options = {});
 
 /// The result of `adopt_durable_set`.
-struct adoption_outcome {
+struct adoption_report {
   bool changed = false; ///< False if the database already matched the store, or had nothing to
                         ///< adopt.
   std::uint64_t states = 0;
   std::uint64_t replaced_states = 0;  ///< The states in the store that a row has replaced.
   std::uint32_t lossy_partitions = 0; ///< The partitions in which the database is older than the
                                       ///< store.
-};
-
-/// The result of `adopt_durable_set_with_report`.
-struct adoption_report : adoption_outcome {
   /// The store's keys of entities that have changed or were erased since the backup.
   std::uint64_t deleted_rows = 0;
   std::uint64_t deleted_reminders = 0; ///< Omits the reminders that newer reminders replace.
@@ -95,16 +91,10 @@ struct adoption_report : adoption_outcome {
 /// Makes a new or restored store continue from the database's states. Errors: `precondition_failed`
 /// without `accept_loss`, with a message that says what would be lost; also if another cluster is
 /// using the database.
-QUORATE_EXPORT result<adoption_outcome> adopt_durable_set(const client& store,
-                                                          const std::string& set,
-                                                          entity_database& database,
-                                                          bool accept_loss);
-
-/// Like `adopt_durable_set`, and also reports what happened to rows, reminders and messages.
-QUORATE_EXPORT result<adoption_report> adopt_durable_set_with_report(const client& store,
-                                                                     const std::string& set,
-                                                                     entity_database& database,
-                                                                     bool accept_loss);
+QUORATE_EXPORT result<adoption_report> adopt_durable_set(const client& store,
+                                                         const std::string& set,
+                                                         entity_database& database,
+                                                         bool accept_loss);
 
 /// Copies the evicted states and reminders into the store, after which hosts need no database. The
 /// rows stay. Errors: `key_absent` as above; `memory_full` if the states don't fit, and the set

@@ -97,7 +97,5 @@ QUORATE_EXPORT std::string_view to_string(call_output_kind kind) noexcept;
 QUORATE_EXPORT std::string_view to_string(history_start start) noexcept;
 /// Describes a call, without its time and its trace id. The text may contain any bytes.
 QUORATE_EXPORT std::string to_string(const recorded_call& call);
-/// Returns a sentence that explains `history.start`.
-QUORATE_EXPORT std::string describe_start(const entity_history& history);
 
 } // namespace quorate

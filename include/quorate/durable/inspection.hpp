@@ -38,11 +38,6 @@ struct durable_set_info {
 /// Returns all sets. The leader counts their keys, in O(keys).
 QUORATE_EXPORT result<std::vector<durable_set_info>> list_durable_sets(client store);
 
-/// Returns the names of those sets. They include a mistyped set that has only messages.
-QUORATE_EXPORT result<std::vector<std::string>> list_stored_durable_sets(const client& store);
-/// Counts the keys of one set, which needs no permission for the other sets.
-QUORATE_EXPORT result<durable_set_info> describe_durable_set(client store, const std::string& set);
-
 /// Returns the names of the sets that a host has ever joined, without counting their keys.
 QUORATE_EXPORT result<std::vector<std::string>> list_durable_set_names(const client& store);
 

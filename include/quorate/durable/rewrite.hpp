@@ -53,12 +53,4 @@ QUORATE_EXPORT result<rewrite_outcome> rewrite_durable_set(const client& store,
                                                            const durable_entities& set,
                                                            const rewrite_options& options = {});
 
-/// Lets a set whose database was attached by an earlier release evict reminders with their states
-/// (docs/postgres.md), and rewrites the entities that have reminders. Needs `options.database`, and
-/// a running host. Afterwards, no process of release 0.6.0 can join the set. Further errors:
-/// `feature_level_too_low`; `precondition_failed` while such a process has joined.
-QUORATE_EXPORT result<rewrite_outcome> evict_durable_reminders(const client& store,
-                                                               const std::string& set,
-                                                               const rewrite_options& options);
-
 } // namespace quorate

@@ -1,5 +1,7 @@
 #include "runtime/base/tables/error_table.hpp"
 
+#include "quorate/internal/errors.hpp"
+
 #include <algorithm>
 #include <iterator>
 

@@ -1,5 +1,7 @@
 #include "runtime/base/tables/metrics.hpp"
 
+#include "quorate/internal/node_health.hpp"
+
 #include <algorithm>
 #include <cstddef>
 #include <iterator>

@@ -1,5 +1,7 @@
 #include "runtime/driver/health/notices.hpp"
 
+#include "quorate/internal/node_health.hpp"
+
 #include <algorithm>
 #include <utility>
 

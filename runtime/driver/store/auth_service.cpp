@@ -1,6 +1,7 @@
 #include "runtime/driver/store/auth_service.hpp"
 
 #include "quorate/endpoint.hpp"
+#include "quorate/internal/addresses.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/membership/feature_levels.hpp"
 

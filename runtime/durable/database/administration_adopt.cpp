@@ -67,7 +67,7 @@ result<adoption_report> database_administrator::adopt(bool accepts_loss) const {
   const auto common = is_repetition ? adopted_revision
                       : is_related  ? common_revision(current)
                                     : revision{};
-  adoption_run run{current, common, accepts_loss, {{true, rows->states}}};
+  adoption_run run{current, common, accepts_loss, {true, rows->states}};
   auto& out = run.counts;
   out.lossy_partitions = static_cast<std::uint32_t>(
     partitions_of(missing_marks(current.marks, rows->marks)).size());

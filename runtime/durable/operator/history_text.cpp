@@ -1,5 +1,6 @@
 // The names and sentences of quorate/durable/history.hpp.
 #include "quorate/durable/history.hpp"
+#include "quorate/internal/durable.hpp"
 
 namespace quorate {
 

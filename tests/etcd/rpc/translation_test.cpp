@@ -1,5 +1,6 @@
 // Tests the conversion between etcd messages and store types, without a store.
 #include "quorate/error_kind.hpp"
+#include "quorate/internal/errors.hpp"
 #include "etcd/rpc/headers.hpp"
 #include "etcd/rpc/members.hpp"
 #include "etcd/rpc/ranges.hpp"

@@ -1,8 +1,6 @@
 // Connection slots of this process's listening ports. All ports share one limit of open files, so
 // each port counts its connections here. Clients of one port then can't exhaust another port's
 // slots, or the files that nodes need for their data (docs/operating.md).
-//
-// Used by quorate's own servers; a service that embeds a node doesn't need it.
 #pragma once
 
 #include <quorate/export.hpp>
