@@ -131,9 +131,8 @@ int durable_service::run(int argc, const char* const* argv) const {
     std::map<std::string, std::string> values;
     for (const auto& each : options)
       values[each.name] = app.option(each.name);
-    const auto port = api_port_of(values);
     const auto applied = configured.apply_options(values);
-    return applied ? configured.serve(app, port.address, port.own_tls) : applied;
+    return applied ? configured.serve(app, api_port_of(values)) : applied;
   };
   return run_application(argc, argv, options, service_main, {}, hooks);
 }
@@ -168,15 +167,10 @@ result<void> durable_service::apply_database_options(
   return {};
 }
 
-result<void> durable_service::serve(application& app, const std::string& address,
-                                    const tls_options& own_tls) const {
+result<void> durable_service::serve(application& app, const port_settings& port) const {
   app.set_ready(false);
-  const port_settings port{"--api", address, own_tls};
   if (auto secure = check_port_security(port, app.settings()); !secure)
     return secure;
-  if (open_database_ || !options_.empty())
-    app.log().setting("durable_service",
-                      "serve ignores `database` and `option`; call run instead.");
   // The jobs inherit this mask. `shutdown_request` still receives the signals.
   std::optional<platform::termination_signals::unblocker> unblocked;
   if (!workers_.empty())

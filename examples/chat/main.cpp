@@ -20,7 +20,7 @@ constexpr const char* page_script =
 
 int main(int argc, char** argv) {
   chat::room_settings settings;
-  const auto set_history = [&settings](const std::string& text) -> quorate::result<void> {
+  const auto set_history = [&settings](const std::string& text, auto&) -> quorate::result<void> {
     const auto* end = text.data() + text.size();
     if (std::from_chars(text.data(), end, settings.history).ptr != end || settings.history == 0)
       return quorate::make_error(quorate::errc::invalid_argument, "expected a positive number.");
@@ -41,7 +41,7 @@ int main(int argc, char** argv) {
   return quorate::service::durable_service{}
     .host(chat::rooms, chat::room_behavior(settings))
     .serve_sets(chat::rooms)
-    .option({"history", "10000", "The number of lines that a room keeps.", false}, set_history)
+    .configure({"history", "10000", "The number of lines that a room keeps.", false}, set_history)
     .configure({"logins", "off", "A file with lines NAME TOKEN, or off.", false}, add_logins)
     .page("/", page_html)
     .page("/page.js", page_script, "text/javascript")

@@ -79,8 +79,7 @@ public:
 
   /// Checks and uses an option's value. An error ends the process with that message.
   using option_setter = std::function<result<void>(const std::string& value)>;
-  /// Gives `run` an option, which may also come from the environment or the configuration file.
-  /// `set` is called before any handler or worker runs, and by `--check-config`.
+  /// Like `configure`, for a function that takes only the value.
   durable_service& option(application_option declared, option_setter set) {
     return configure(std::move(declared),
                      [setter = std::move(set)](const std::string& value, durable_service&) {
@@ -96,7 +95,9 @@ public:
   }
 
   using option_handler = std::function<result<void>(const std::string& value, durable_service&)>;
-  /// Like `option`, but `apply` may also add sets, hooks, workers and pages to the service.
+  /// Gives `run` an option, which may also come from the environment or the configuration file.
+  /// `apply` is called before any handler or worker runs, and by `--check-config`. It may add sets,
+  /// hooks, workers and pages to the service.
   durable_service& configure(application_option declared, option_handler apply) {
     options_.emplace_back(std::move(declared), std::move(apply));
     return *this;
@@ -137,23 +138,16 @@ public:
   }
 
   /// Calls `run_application` with the options `--api`, `--api-cert`, `--api-key` and `--api-ca`,
-  /// and returns the exit code.
+  /// and returns the exit code. Joins the sets, starts the workers, turns ready, and serves HTTP
+  /// until shutdown is requested. Then completes the requests in progress, and hands off the
+  /// shards. If a handler then outlasts the sets' `patience`, **the process exits with code 1**.
   int run(int argc, const char* const* argv) const;
 
-  /// Starts the node, and returns without waiting for other nodes. Then does in the background what
-  /// `serve` does. Errors: `invalid_argument`, also after `option` or `database`, which are for
-  /// `run`; those of `node::start`. `running_service::wait_until_ready` returns later errors.
+  /// Starts the node, and returns without waiting for other nodes. Then joins the sets, starts
+  /// the workers and serves HTTP in the background. Errors: `invalid_argument`, also after `option`
+  /// or `database`, which are for `run`; those of `node::start`.
+  /// `running_service::wait_until_ready` returns later errors.
   result<running_service> start(const start_options& options) const;
-
-  /// For a service with its own `run_application`, which should set
-  /// `application_hooks::reports_ready`: joins the sets, starts the workers, turns ready, and
-  /// serves HTTP at `address`, which may be `off`, until shutdown is requested. Then completes the
-  /// requests in progress, and hands off the shards. If a handler then outlasts the sets'
-  /// `patience`, **the process exits with code 1**. The port uses `own_tls`, from any CA, or else
-  /// the node's TLS. Errors: the permanent errors of `durable_entities::join`; `invalid_argument`;
-  /// `address_unusable`.
-  result<void> serve(application& app, const std::string& address,
-                     const tls_options& own_tls = {}) const;
 
 private:
   struct hosted_set {
@@ -185,6 +179,7 @@ private:
 
   using worker_starter = std::function<result<queue_workers>(const service_client&)>;
 
+  result<void> serve(application& app, const port_settings& port) const;
   result<void> serve_until_shutdown(application& app, const port_settings& port,
                                     const std::shared_ptr<service_client::state>& callers,
                                     bool is_embedded) const;
