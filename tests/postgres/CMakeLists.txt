@@ -45,3 +45,12 @@ quorate_add_test(NAME postgres.evicts_reminders_after_an_upgrade FIXED_PORTS
                  COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/reminders_upgrade.py" $<TARGET_FILE:quorate_app>
                          $<TARGET_FILE:quorate_saga> "${PROJECT_SOURCE_DIR}/build/released/0.6.0")
 set_tests_properties(postgres.evicts_reminders_after_an_upgrade PROPERTIES TIMEOUT 600 LABELS long-released)
+
+# The frozen tables and stores of tests/released/data.
+foreach(release 0.5.0 0.6.0 0.7.0)
+  quorate_add_test(NAME postgres.tables_of_${release}_open FIXED_PORTS
+                   COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/server.py" bash
+                           "${PROJECT_SOURCE_DIR}/tests/released/data/opens_postgres_test" $<TARGET_FILE:quorate_app>
+                           $<TARGET_FILE:quorate_saga> ${release})
+  set_tests_properties(postgres.tables_of_${release}_open PROPERTIES TIMEOUT 600)
+endforeach()

@@ -15,24 +15,31 @@ foreach(case IN LISTS cases)
   set_tests_properties(released.${name}_0.4.0 released.${name}_0.5.0 released.${name}_0.6.0 PROPERTIES LABELS long-released)
 endforeach()
 
-# These cases need data or a leader of 0.3.0 specifically.
-foreach(name IN ITEMS oversized_entry_is_replicated old_leader_admits_no_worker workers_of_both_builds_share_a_queue)
+# These cases need a leader or workers of 0.3.0 specifically.
+foreach(name IN ITEMS old_leader_admits_no_worker workers_of_both_builds_share_a_queue)
   quorate_add_test(NAME released.${name}
                    COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/${name}_test" $<TARGET_FILE:quorate_app> 0.3.0)
   set_tests_properties(released.${name} PROPERTIES TIMEOUT 180)
 endforeach()
 
+# The script's arguments are the command and the other arguments.
+function(quorate_data_test name script)
+  quorate_add_test(NAME released.${name} FIXED_PORTS
+                   COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/data/${script}" $<TARGET_FILE:quorate_app> ${ARGN})
+  set_tests_properties(released.${name} PROPERTIES TIMEOUT 600)
+endfunction()
+quorate_data_test(data_of_0.1.0_opens opens_0.1.0_test)
+quorate_data_test(data_of_0.2.0_opens opens_store_test 0.2.0)
+quorate_data_test(data_of_0.3.0_opens opens_store_test 0.3.0)
+quorate_data_test(oversized_entry_is_replicated opens_oversized_test)
+quorate_data_test(old_data_opens_without_a_dead_member dead_member_test)
+
 if(NOT TARGET quorate_saga)
   return()
 endif()
 
-# The other arguments are the examples that host the entities in the release's data.
-function(quorate_data_test release)
-  list(TRANSFORM ARGN REPLACE ".+" "$<TARGET_FILE:quorate_\\0>" OUTPUT_VARIABLE examples)
-  quorate_add_test(NAME released.data_of_${release}_opens FIXED_PORTS
-                   COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/data/opens_${release}_test" $<TARGET_FILE:quorate_app> ${examples})
-  set_tests_properties(released.data_of_${release}_opens PROPERTIES TIMEOUT 600)
-endfunction()
-quorate_data_test(0.4.0 ledger)
-quorate_data_test(0.5.0 saga)
-quorate_data_test(0.6.0 saga chat)
+quorate_data_test(data_of_0.4.0_opens opens_0.4.0_test $<TARGET_FILE:quorate_ledger>)
+quorate_data_test(data_of_0.5.0_opens opens_0.5.0_test $<TARGET_FILE:quorate_saga>)
+foreach(release 0.6.0 0.7.0)
+  quorate_data_test(data_of_${release}_opens opens_entities_test $<TARGET_FILE:quorate_saga> $<TARGET_FILE:quorate_chat> ${release})
+endforeach()
