@@ -42,7 +42,7 @@ postgres           long        code        build       the ledger with PostgreSQ
 leases             long        code        build       leases under 50 leader failures
 etcd-clients       long        all         build       Patroni, Restate, Node.js, migration from etcd, Kubernetes
 long-tests         long        all         build       all other tests with the label `long`
-released           long        code        build       upgrades from the releases that have no committed command
+released           long        code        build       rolling upgrades from the previous release, and rollbacks
 benchmarks         long        code        build       each benchmark builds, and measures for a moment
 mutants            long        simulator   build       the simulator finds the planted bugs; renews the known seeds
 model              long        model       .           the formal model, by Spin
@@ -202,9 +202,7 @@ step_overload() {
 }
 
 step_released() {
-  scripts/build-release 0.4.0
-  scripts/build-release 0.5.0
-  scripts/build-release 0.6.0
+  scripts/build-release 0.7.0
   unity_tests --label-regex long-released
 }
 

@@ -85,7 +85,7 @@ quorate_http_tests("${Python3_EXECUTABLE}" streams_test.py
 quorate_add_test(NAME http.upgrades_and_rolls_back_a_chat_with_open_streams FIXED_PORTS
                  COMMAND env "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/durable" "${Python3_EXECUTABLE}" -B
                          "${CMAKE_CURRENT_SOURCE_DIR}/chat_upgrade.py" $<TARGET_FILE:quorate_app> $<TARGET_FILE:quorate_chat>
-                         "${PROJECT_SOURCE_DIR}/build/released/0.6.0")
+                         "${PROJECT_SOURCE_DIR}/build/released/0.7.0")
 set_tests_properties(http.upgrades_and_rolls_back_a_chat_with_open_streams PROPERTIES TIMEOUT 1200 LABELS long-released)
 # Selenium is a package of the system's Python, as in tests/page.
 quorate_http_tests(/usr/bin/python3 browser_test.py only_pages_of_allowed_origins_call_entities)

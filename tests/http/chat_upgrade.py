@@ -1,6 +1,6 @@
-"""Upgrades examples/chat with open streams from 0.6.0, rolls it back at feature level 7, and upgrades it again.
+"""Upgrades examples/chat with open streams from 0.7.0, rolls it back at feature level 8, and upgrades it again.
 
-Usage: chat_upgrade.py QUORATE CHAT RELEASE, where RELEASE is the output of `scripts/build-release 0.6.0`.
+Usage: chat_upgrade.py QUORATE CHAT RELEASE, where RELEASE is the output of `scripts/build-release 0.7.0`.
 """
 
 import http.client
@@ -18,6 +18,7 @@ from http_cluster import Stream
 
 QUORATE, NEW_CHAT, RELEASE = sys.argv[1:]
 OLD_CHAT = f"{RELEASE}/chat"
+OLD_LEVEL, NEW_LEVEL = 8, 9
 ROOMS = [f"room-{number}" for number in range(20)]
 
 
@@ -78,6 +79,6 @@ class Chat:
 with tempfile.TemporaryDirectory() as directory, Cluster(QUORATE, OLD_CHAT, Path(directory)) as processes:
     processes.start(*NODES)
     chat = Chat(processes)
-    chat.deploy(NEW_CHAT, "--feature-level=7", level=7)
-    chat.deploy(OLD_CHAT, level=7)
-    chat.deploy(NEW_CHAT, level=8)
+    chat.deploy(NEW_CHAT, f"--feature-level={OLD_LEVEL}", level=OLD_LEVEL)
+    chat.deploy(OLD_CHAT, level=OLD_LEVEL)
+    chat.deploy(NEW_CHAT, level=NEW_LEVEL)

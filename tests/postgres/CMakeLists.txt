@@ -19,12 +19,11 @@ if(NOT TARGET quorate_ledger OR NOT TARGET quorate_app OR NOT QUORATE_BUILD_ROCK
 endif()
 set(programs $<TARGET_FILE:quorate_app> $<TARGET_FILE:quorate_ledger>)
 foreach(case attaches_and_detaches_a_running_set refuses_evicted_entities_without_the_right_database restores_both_systems
-             works_through_pgbouncer detects_a_failover_to_a_replica_that_is_behind keeps_old_hosts_out
+             works_through_pgbouncer detects_a_failover_to_a_replica_that_is_behind
              adopts_the_states_after_the_store_is_lost notices_a_store_from_copied_directories moves_to_a_logical_replica
-             protects_the_original_database_from_a_copy upgrades_and_rolls_back_its_hosts)
+             protects_the_original_database_from_a_copy keeps_hosts_without_the_database_out)
   quorate_add_test(NAME postgres.${case} FIXED_PORTS
-                   COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/operations.py" ${programs} ${case}
-                           "${PROJECT_SOURCE_DIR}/build/released")
+                   COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/operations.py" ${programs} ${case})
   set_tests_properties(postgres.${case} PROPERTIES TIMEOUT 600)
 endforeach()
 quorate_add_test(NAME postgres.ledger_survives_twenty_minutes_of_faults FIXED_PORTS
@@ -32,19 +31,12 @@ quorate_add_test(NAME postgres.ledger_survives_twenty_minutes_of_faults FIXED_PO
 set_tests_properties(postgres.ledger_survives_twenty_minutes_of_faults PROPERTIES TIMEOUT 1800 RUN_SERIAL TRUE)
 set_tests_properties(postgres.works_through_pgbouncer postgres.detects_a_failover_to_a_replica_that_is_behind
                      postgres.notices_a_store_from_copied_directories postgres.moves_to_a_logical_replica
-                     postgres.ledger_survives_twenty_minutes_of_faults PROPERTIES LABELS long)
-set_tests_properties(postgres.keeps_old_hosts_out postgres.upgrades_and_rolls_back_its_hosts PROPERTIES LABELS long-released)
-foreach(release 0.5.0 0.6.0)
-  set(name postgres.upgrades_and_rolls_back_a_loaded_saga_${release})
-  quorate_add_test(NAME ${name} FIXED_PORTS
-                   COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/saga_upgrade.py" $<TARGET_FILE:quorate_app>
-                           $<TARGET_FILE:quorate_saga> "${PROJECT_SOURCE_DIR}/build/released/${release}")
-  set_tests_properties(${name} PROPERTIES TIMEOUT 1200 LABELS long-released)
-endforeach()
-quorate_add_test(NAME postgres.evicts_reminders_after_an_upgrade FIXED_PORTS
-                 COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/reminders_upgrade.py" $<TARGET_FILE:quorate_app>
-                         $<TARGET_FILE:quorate_saga> "${PROJECT_SOURCE_DIR}/build/released/0.6.0")
-set_tests_properties(postgres.evicts_reminders_after_an_upgrade PROPERTIES TIMEOUT 600 LABELS long-released)
+                     postgres.keeps_hosts_without_the_database_out postgres.ledger_survives_twenty_minutes_of_faults
+                     PROPERTIES LABELS long)
+quorate_add_test(NAME postgres.upgrades_and_rolls_back_a_loaded_saga FIXED_PORTS
+                 COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/saga_upgrade.py" $<TARGET_FILE:quorate_app>
+                         $<TARGET_FILE:quorate_saga> "${PROJECT_SOURCE_DIR}/build/released/0.7.0")
+set_tests_properties(postgres.upgrades_and_rolls_back_a_loaded_saga PROPERTIES TIMEOUT 1200 LABELS long-released)
 
 # The frozen tables and stores of tests/released/data.
 foreach(release 0.5.0 0.6.0 0.7.0)

@@ -1,4 +1,4 @@
-"""Operates three processes of examples/ledger with PostgreSQL: operations.py QUORATE LEDGER CASE [RELEASES]."""
+"""Operates three processes of examples/ledger with PostgreSQL: operations.py QUORATE LEDGER CASE."""
 
 import json
 import os
@@ -268,26 +268,6 @@ def moves_to_a_logical_replica(case: Case) -> None:
         new.stop()
 
 
-def upgrades_and_rolls_back_its_hosts(case: Case) -> None:
-    cluster, url = case.cluster, case.server.url()
-    new_program, old_program = cluster.program, f"{sys.argv[4]}/0.5.0/ledger"
-    cluster.program = old_program
-    case.start_with_evicted_accounts(url)
-    cluster.arguments = [*cluster.arguments, "--feature-level=6"]
-    for cluster.program in (new_program, old_program, new_program):
-        for node in NODES:
-            case.deposit(1)
-            case.await_eviction()
-            cluster.restart(node)
-    case.require_balances(10)
-    audits = [cluster.command("entity", "reconcile", "accounts", "--postgres", url) for _ in range(2)]
-    require(audits[0]["unaudited_partitions"] > audits[1]["unaudited_partitions"] == 0, f"wrong audits: {audits}")
-    wait_until(lambda: all("/" in line.split()[1] for line in case.quorate(
-        "kv", "get", "_quorate/1/commits/accounts/exported/", "--prefix")[1].splitlines()), "all marks have witnesses")
-    case.restart(lambda: case.server.sql("TRUNCATE quorate_states"))
-    case.require_refusals()
-
-
 def works_through_pgbouncer(case: Case) -> None:
     directory = case.server.directory
     (directory / "users.txt").write_text(f'"app" "{PASSWORD}"\n')
@@ -354,31 +334,22 @@ def detects_a_failover_to_a_replica_that_is_behind(case: Case) -> None:
         replica.stop()
 
 
-def keeps_old_hosts_out(case: Case) -> None:
-    """The old host joins after all other processes have left the set, when it may replace the shard count."""
-    cluster, old_program = case.cluster, f"{sys.argv[4]}/0.4.0/ledger"
-    new_program, cluster.program = cluster.program, old_program
-    cluster.start(*NODES)
-    cluster.program = new_program
-    case.use(case.server.url())
-    for node in NODES:
-        require(not cluster.command("entity", "ls")["sets"][0]["has_database"], "the set is attached beside 0.4.0")
-        cluster.restart(node)
-        time.sleep(3)
-    case.deposit(1)
-    case.await_eviction()
+def keeps_hosts_without_the_database_out(case: Case) -> None:
+    """The host joins after all other processes have left the set, when it may replace the shard count."""
+    cluster = case.cluster
+    case.start_with_evicted_accounts(case.server.url())
     for node in NODES:
         cluster.stop(node, signal.SIGTERM)
         cluster.spawn_command(node, [
             cluster.quorate, "serve", "--name", f"n{node}", "--listen", f"127.0.0.1:{NODE_PORT + node}", "--http",
             "off", "--data-dir", cluster.directory / f"n{node}"])
     wait_until(lambda: not cluster.command("shard", "ls", "accounts")["sets"][0]["members"], "the set is empty")
-    for name, program, advice in (("old", old_program, "hash"), ("plain", new_program, "durable_options::database")):
-        done = subprocess.run(
-            [program, "--name", name, "--listen", f"127.0.0.1:{NODE_PORT + 4}", "--http", "off", "--seeds",
-             f"127.0.0.1:{NODE_PORT + 1}", "--api", f"127.0.0.1:{API_PORT + 4}", "--data-dir",
-             str(cluster.directory / name)], stderr=subprocess.PIPE, text=True, timeout=120, check=False)
-        require(done.returncode != 0 and advice in done.stderr, f"the {name} host isn't refused: {done.stderr}")
+    done = subprocess.run(
+        [cluster.program, "--name", "plain", "--listen", f"127.0.0.1:{NODE_PORT + 4}", "--http", "off", "--seeds",
+         f"127.0.0.1:{NODE_PORT + 1}", "--api", f"127.0.0.1:{API_PORT + 4}", "--data-dir",
+         str(cluster.directory / "plain")], stderr=subprocess.PIPE, text=True, timeout=120, check=False)
+    require(done.returncode != 0 and "durable_options::database" in done.stderr,
+            f"the host isn't refused: {done.stderr}")
 
 
 if __name__ == "__main__":

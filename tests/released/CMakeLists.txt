@@ -1,25 +1,15 @@
-# Clusters that mix a released build with this one, one script per case: see README.md.
-if(NOT TARGET quorate_app OR NOT QUORATE_BUILD_ROCKSDB OR NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+# Clusters that mix the previous release with this build, and the data of all releases: see README.md.
+if(NOT TARGET quorate_app OR NOT QUORATE_BUILD_ROCKSDB)
   return()
 endif()
 
-file(GLOB cases CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*_case")
-foreach(case IN LISTS cases)
-  get_filename_component(name "${case}" NAME)
-  string(REGEX REPLACE "_case$" "" name "${name}")
-  foreach(release 0.1.0 0.2.0 0.3.0 0.4.0 0.5.0 0.6.0)
-    quorate_add_test(NAME released.${name}_${release} COMMAND bash "${case}" $<TARGET_FILE:quorate_app> ${release})
-    set_tests_properties(released.${name}_${release} PROPERTIES TIMEOUT 180)
-  endforeach()
-  # The commands of these releases come from scripts/build-release.
-  set_tests_properties(released.${name}_0.4.0 released.${name}_0.5.0 released.${name}_0.6.0 PROPERTIES LABELS long-released)
-endforeach()
-
-# These cases need a leader or workers of 0.3.0 specifically.
-foreach(name IN ITEMS old_leader_admits_no_worker workers_of_both_builds_share_a_queue)
-  quorate_add_test(NAME released.${name}
-                   COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/${name}_test" $<TARGET_FILE:quorate_app> 0.3.0)
-  set_tests_properties(released.${name} PROPERTIES TIMEOUT 180)
+# The released command comes from scripts/build-release. The timeout exceeds those in the scripts, which say what they waited for.
+file(GLOB scripts CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*_case" "${CMAKE_CURRENT_SOURCE_DIR}/*_test")
+foreach(script IN LISTS scripts)
+  get_filename_component(name "${script}" NAME)
+  string(REGEX REPLACE "_(case|test)$" "" name "${name}")
+  quorate_add_test(NAME released.${name} COMMAND bash "${script}" $<TARGET_FILE:quorate_app>)
+  set_tests_properties(released.${name} PROPERTIES TIMEOUT 600 LABELS long-released)
 endforeach()
 
 # The script's arguments are the command and the other arguments.

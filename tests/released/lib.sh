@@ -1,20 +1,12 @@
 # Helpers for the scripts in this directory, each of which tests an upgrade or a downgrade with real processes.
-# Usage: CASE QUORATE RELEASE, where QUORATE is the new build and RELEASE is the version of the old one.
-# See tests/cases/lib.sh for more helpers.
-released=$(realpath "${0%/*}/../released")/quorate-$2.xz
-built=$(realpath "${0%/*}/../..")/build/released/$2/quorate
+# Usage: CASE QUORATE, where QUORATE is the new build. See tests/cases/lib.sh for more helpers.
+old_release=0.7.0
+old_level=8
+new_level=9
+old=$(realpath "${0%/*}/../..")/build/released/$old_release/quorate
+[[ -x $old ]] || { echo "wrong: $old is missing; run scripts/build-release $old_release" >&2 && exit 1; }
 . "${0%/*}/../cases/lib.sh"
 new=$quorate
-old=$where/quorate-$2
-declare -A levels=([0.1.0]=2 [0.2.0]=3 [0.3.0]=4 [0.4.0]=5 [0.5.0]=6 [0.6.0]=7)
-old_level=${levels[$2]}
-new_level=8
-if [[ -f $released ]]; then
-  xz -dc "$released" >"$old" && chmod +x "$old" || wrong "the released build can't be unpacked"
-else
-  old=$built
-  [[ -x $old ]] || { echo "wrong: $old is missing; run scripts/build-release $2" >&2 && exit 1; }
-fi
 writers=()
 
 # of old|new command...: runs the command with that build.
@@ -22,6 +14,20 @@ of() {
   local -n build=$1
   shift
   quorate=$build "$@"
+}
+
+# await_exit PID NAME: like `wait`, but fails the script if the process hangs.
+await_exit() {
+  within 30 has_exited "$1" 2>/dev/null || wrong "$2 doesn't exit: $(ps -o pid,stat,wchan,args -p "$1" --ppid "$1")"
+  wait "$1" 2>/dev/null
+}
+has_exited() { ! kill -0 "$1"; }
+
+# Replaces the function of tests/cases/lib.sh, so that `stop` and `crash` report a node that hangs.
+end_with() {
+  kill "-$1" "${process[$2]}" 2>/dev/null
+  await_exit "${process[$2]}" "n$2"
+  unset "process[$2]"
 }
 
 # Snapshots are taken often, so that each build reads those of the other.
@@ -42,23 +48,14 @@ begin_load() {
 
 has_load() { (($(cat known-* | wc -l) >= $1)); }
 
-# stored: prints the load's keys that the cluster holds, one key and value per line.
-stored() {
-  if (($(level) >= 3)); then
-    "$new" kv get '' --prefix
-  else
-    cut -d ' ' -f 1 known-* | xargs -P 4 -I{} sh -c 'echo "{} $("$0" kv get {})"' "$old"
-  fi
-}
-
 # end_load: stops the clients, and checks that every acknowledged write is stored.
 end_load() {
-  local all lost
+  local all lost writer
   within 30 has_load 100 || wrong "hardly any write is acknowledged"
   touch enough
-  wait "${writers[@]}"
+  for writer in "${writers[@]}"; do await_exit "$writer" "a writer"; done
   all=$(cat known-* | wc -l)
-  lost=$(comm -23 <(sort known-*) <(stored | sort))
+  lost=$(comm -23 <(sort known-*) <("$new" kv get '' --prefix | sort))
   [[ -z $lost ]] || wrong "of $all acknowledged writes are lost or wrong: ${lost//$'\n'/, }"
 }
 
@@ -67,17 +64,3 @@ level() { "$new" status | sed -n 's/^VERSION.*feature level //p'; }
 has_level() { [[ $(level) == "$1" ]]; }
 
 healthy() { within 20 "$new" status --check --timeout 2s || wrong "the cluster isn't healthy 20 s after $*"; }
-
-# lacks_ranges TEXT: checks that a feature missing from 0.1.0 is refused, eventually with a message containing TEXT. A
-# restarted node is healthy shortly before the node table records its new build.
-lacks_ranges() {
-  local end=$((SECONDS + 10))
-  ((old_level < 3)) || return 0
-  while ! "$new" kv ls 2>said >/dev/null; do
-    grep -q feature_level_too_low said || wrong "a range is refused for another reason: $(<said)"
-    grep feature_level_too_low said | grep -q "$1" && return 0
-    ((SECONDS < end)) || wrong "a range is refused, but not with '$1': $(<said)"
-    sleep 0.1
-  done
-  wrong "ranges are answered at feature level $(level)"
-}

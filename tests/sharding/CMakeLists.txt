@@ -27,10 +27,8 @@ quorate_shards_test(answer_all_calls_of_a_stalled_caller calls_restart_test 3 st
 quorate_shards_test(answer_all_calls_in_20_restarts calls_restart_test 20 chains)
 set_tests_properties(shards.answer_all_calls_in_20_restarts PROPERTIES TIMEOUT 1500)
 quorate_shards_test(answer_each_call_once_when_a_process_is_gone calls_faults_test)
-if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
-  quorate_shards_test(wait_until_0.1.0_is_gone shards_upgrade_test 0.1.0)
-  quorate_shards_test(stay_while_0.2.0_is_upgraded shards_upgrade_test 0.2.0)
-endif()
+quorate_shards_test(stay_during_an_upgrade shards_upgrade_test)
+set_tests_properties(shards.stay_during_an_upgrade PROPERTIES LABELS long-released)
 
 # tests/simulation/failover_test.cpp checks the same for each change, in virtual time.
 set_tests_properties(
