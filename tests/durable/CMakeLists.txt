@@ -59,7 +59,7 @@ foreach(name ledger saga)
   set(${name}_faults "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/${name}_faults.py" $<TARGET_FILE:quorate_app>)
 endforeach()
 quorate_add_test(NAME ledger.survives_a_kill_a_pause_and_restarts FIXED_PORTS
-                 COMMAND ${ledger_faults} $<TARGET_FILE:quorate_ledger> --seconds 0)
+                 COMMAND ${ledger_faults} $<TARGET_FILE:released_ledger> --seconds 0)
 set_tests_properties(ledger.survives_a_kill_a_pause_and_restarts PROPERTIES TIMEOUT 400)
 quorate_add_sanitized_test(saga.survives_a_kill_a_pause_and_restarts ${saga_faults} $<TARGET_FILE:tested_saga> --seconds 0)
 quorate_add_test(NAME saga.survives_twenty_minutes_of_faults FIXED_PORTS

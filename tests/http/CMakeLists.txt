@@ -14,7 +14,7 @@ function(quorate_http_tests python script)
   set(command "${python}" -B "${CMAKE_CURRENT_SOURCE_DIR}/${script}" $<TARGET_FILE:quorate_app>)
   foreach(name IN LISTS arg_UNPARSED_ARGUMENTS arg_UNSANITIZED)
     if(name IN_LIST arg_UNSANITIZED)
-      quorate_add_test(NAME http.${name} FIXED_PORTS COMMAND ${command} $<TARGET_FILE:quorate_ledger>
+      quorate_add_test(NAME http.${name} FIXED_PORTS COMMAND ${command} $<TARGET_FILE:released_ledger>
                                                              $<TARGET_FILE:quorate_saga> $<TARGET_FILE:quorate_chat> ${name})
       set_tests_properties(http.${name} PROPERTIES TIMEOUT 600)
     else()

@@ -17,7 +17,7 @@ set_tests_properties(postgres.executes_all_requests PROPERTIES TIMEOUT 600)
 if(NOT TARGET quorate_ledger OR NOT TARGET quorate_app OR NOT QUORATE_BUILD_ROCKSDB)
   return()
 endif()
-set(programs $<TARGET_FILE:quorate_app> $<TARGET_FILE:quorate_ledger>)
+set(programs $<TARGET_FILE:quorate_app> $<TARGET_FILE:released_ledger>)
 foreach(case attaches_and_detaches_a_running_set refuses_evicted_entities_without_the_right_database restores_both_systems
              works_through_pgbouncer detects_a_failover_to_a_replica_that_is_behind
              adopts_the_states_after_the_store_is_lost notices_a_store_from_copied_directories moves_to_a_logical_replica

@@ -1,4 +1,9 @@
 # Clusters that mix the previous release with this build, and the data of all releases: see README.md.
+if(TARGET quorate_ledger)
+  quorate_executable(NAME released_ledger SOURCES ledger.cpp LIBRARIES quorate::postgres quorate::service)
+  target_include_directories(released_ledger PRIVATE "${PROJECT_SOURCE_DIR}")
+endif()
+
 if(NOT TARGET quorate_app OR NOT QUORATE_BUILD_ROCKSDB)
   return()
 endif()
@@ -28,7 +33,7 @@ if(NOT TARGET quorate_saga)
   return()
 endif()
 
-quorate_data_test(data_of_0.4.0_opens opens_0.4.0_test $<TARGET_FILE:quorate_ledger>)
+quorate_data_test(data_of_0.4.0_opens opens_0.4.0_test $<TARGET_FILE:released_ledger>)
 quorate_data_test(data_of_0.5.0_opens opens_0.5.0_test $<TARGET_FILE:quorate_saga>)
 foreach(release 0.6.0 0.7.0)
   quorate_data_test(data_of_${release}_opens opens_entities_test $<TARGET_FILE:quorate_saga> $<TARGET_FILE:quorate_chat> ${release})

@@ -193,7 +193,7 @@ std::optional<std::string> wrong_module(const std::string& path, const std::stri
   if ((to == "postgres" && starts_with(path, "tests/postgres/"))
       || (to == "examples"
           && (starts_with(path, "tests/simulation/") || starts_with(path, "tests/http/")
-              || starts_with(path, "tests/apps/"))))
+              || starts_with(path, "tests/apps/") || starts_with(path, "tests/released/"))))
     return std::nullopt;
   if (starts_with(header, "quorate/internal/") && (from == "include" || from == "examples")
       && !starts_with(path, "include/quorate/internal/"))

@@ -7,9 +7,12 @@ if(NOT TARGET quorate_saga)
 endif()
 
 set(examples chat ledger saga)
+set(original_chat quorate_chat)
+set(original_ledger released_ledger)
+set(original_saga quorate_saga)
 if(QUORATE_SANITIZE OR NOT QUORATE_CHECKED OR NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   foreach(name IN LISTS examples)
-    add_executable(tested_${name} ALIAS quorate_${name})
+    add_executable(tested_${name} ALIAS ${original_${name}})
   endforeach()
   return()
 endif()
@@ -42,7 +45,7 @@ endforeach()
 
 foreach(name IN LISTS examples)
   add_executable(tested_${name})
-  quorate_compile_with_asan(tested_${name} quorate_${name})
+  quorate_compile_with_asan(tested_${name} ${original_${name}})
   # The linker keeps the first definition of an inline function, so the instrumented objects precede the runtime.
   target_link_libraries(tested_${name} PRIVATE ${modules} quorate_runtime_checked quorate_postgres
                                                $<TARGET_PROPERTY:quorate_service,LINK_LIBRARIES>)

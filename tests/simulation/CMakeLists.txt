@@ -56,7 +56,7 @@ if(TARGET quorate_cart)
   set_tests_properties(simulation.many_entities PROPERTIES LABELS long TIMEOUT 1200)
 endif()
 if(TARGET quorate_ledger)
-  quorate_simulate_example(ledger ledger/main.cpp)
+  quorate_simulate_example(ledger ../tests/released/ledger.cpp)
   target_compile_definitions(simulated_cluster_tests PRIVATE QUORATE_HAS_LEDGER)
   quorate_add_test(NAME simulation.whole_hour COMMAND simulated_cluster_tests --gtest_filter=whole_hour.*
                                                       --gtest_also_run_disabled_tests)

@@ -1,5 +1,5 @@
 // Serves the callers, reminders and inboxes of the ledger's releases 0.4.0 and 0.5.0, which have
-// one message for all operations. A new service doesn't need this file.
+// one message for all operations.
 #pragma once
 
 #include "examples/ledger/account.hpp"
