@@ -1,7 +1,6 @@
 // A node's notices, status and diagnostics.
 #include "actors/node_actor.hpp"
 #include "runtime/base/tables/metrics.hpp"
-#include "runtime/base/tables/status_rows.hpp"
 
 #include <caf/all.hpp>
 
@@ -34,7 +33,6 @@ node_status node_actor::status() const {
     out.serves = setup_.network->protocols->get();
   }
   out.waits_for = waits_for();
-  base::add_legacy_counter_rows(out);
   return out;
 }
 
@@ -71,8 +69,10 @@ error node_actor::waits_for() const {
 node_diagnostics node_actor::troubles() const {
   node_diagnostics out;
   out.waits_for = waits_for();
-  if (setup_.network != nullptr)
+  if (setup_.network != nullptr) {
     out.other_cluster = setup_.network->foreign_clusters->latest_error();
+    out.unsupported_peers = setup_.network->unsupported_peers->distinct_errors();
+  }
   if (const auto& conflict = driver_->duplicate_cluster_warning(); conflict.code != errc::none)
     out.other_cluster = conflict;
   out.slow_total = slow_.total_count();

@@ -121,42 +121,54 @@ private:
                                                ///< first.
 };
 
-/// Records encounters with clusters that have the local cluster's name but a different fingerprint.
+/// Records the peers that were refused with one error code, such as those of another cluster with
+/// the local cluster's name.
 ///
-/// Thread safety: all methods may be called from any thread; set `on_new_conflict` before the first
+/// Thread safety: all methods may be called from any thread; set `on_new_refusal` before the first
 /// call.
-class foreign_cluster_tracker {
+class refused_peer_tracker {
 public:
+  explicit refused_peer_tracker(errc code) : code_(code) {
+    // nop
+  }
+
   /// Called once for each distinct address and error message.
-  std::function<void(const error&)> on_new_conflict;
+  std::function<void(const error&)> on_new_refusal;
 
   void add(const std::string& address, const error& failure) {
-    if (failure.code != errc::foreign_cluster)
+    if (failure.code != code_)
       return;
     {
       const std::lock_guard guard{mutex_};
       latest_error_ = failure;
-      if (reported_conflicts_.size() >= reported_conflicts_max
-          || !reported_conflicts_.emplace(address, failure.message).second)
+      if (reported_.size() >= reported_max || !reported_.emplace(address, failure.message).second)
         return;
+      distinct_errors_.push_back(failure);
     }
-    if (on_new_conflict)
-      on_new_conflict(failure);
+    if (on_new_refusal)
+      on_new_refusal(failure);
   }
 
-  /// Returns the latest error, or `errc::none` if no foreign cluster was seen.
+  /// Returns the latest error, or `errc::none` if no such peer was seen.
   error latest_error() const {
     const std::lock_guard guard{mutex_};
     return latest_error_;
   }
 
-private:
-  static constexpr std::size_t reported_conflicts_max = 64;
+  /// Returns the errors that `on_new_refusal` has received, oldest first.
+  std::vector<error> distinct_errors() const {
+    const std::lock_guard guard{mutex_};
+    return distinct_errors_;
+  }
 
+private:
+  static constexpr std::size_t reported_max = 64;
+
+  const errc code_;
   mutable std::mutex mutex_;
   error latest_error_;
-  std::set<std::pair<std::string, std::string>> reported_conflicts_; ///< Pairs of address and error
-                                                                     ///< message.
+  std::set<std::pair<std::string, std::string>> reported_; ///< Pairs of address and error message.
+  std::vector<error> distinct_errors_;
 };
 
 /// The protocols that this process serves in addition to the native protocol.
@@ -199,8 +211,10 @@ struct shared_peer_state {
   std::shared_ptr<local_hello> own_hello;
   std::shared_ptr<refused_peer_counts> refusal_counts = std::make_shared<refused_peer_counts>();
   std::shared_ptr<link_states> links = std::make_shared<link_states>();
-  std::shared_ptr<foreign_cluster_tracker>
-    foreign_clusters = std::make_shared<foreign_cluster_tracker>();
+  std::shared_ptr<refused_peer_tracker> foreign_clusters = std::make_shared<refused_peer_tracker>(
+    errc::foreign_cluster);
+  std::shared_ptr<refused_peer_tracker> unsupported_peers = std::make_shared<refused_peer_tracker>(
+    errc::protocol_unsupported);
   std::shared_ptr<served_protocol_registry>
     protocols = std::make_shared<served_protocol_registry>();
   /// The local node's current Raft term, which `node::term_source` exposes to other threads.

@@ -63,16 +63,15 @@ public:
     return out;
   }
 
-  /// Returns the first key of the range, or an empty string. A cluster that is too old for range
-  /// reads has no shards, queues or entities.
+  /// Returns the first key of the range, or an empty string.
   result<std::string> first_key(const key_range& keys) {
     range_options options;
     options.limit = 1;
     options.keys_only = true;
     const auto found = read(keys, options);
-    if (!found && found.error().code != errc::feature_level_too_low)
+    if (!found)
       return found.error();
-    return found && !found->entries.empty() ? found->entries.front().key : std::string{};
+    return !found->entries.empty() ? found->entries.front().key : std::string{};
   }
 
   result<std::uint64_t> count(const key_range& keys) {
@@ -231,7 +230,6 @@ result<void> read_queue_facts(fact_reader& reader, std::vector<queue_facts>& out
     auto counts = page->postponed_counts.begin();
     for (auto& queue : page->queues)
       if (const auto postponed = *counts++; queue.ready_jobs + queue.failed_jobs + postponed != 0)
-        // A running job reveals the workers of release 0.3.0, which the leader doesn't count.
         out.push_back({std::move(queue.name), queue.ready_jobs, queue.failed_jobs, queue.is_paused,
                        queue.ready_jobs == 0 || queue.worker_count + queue.running_jobs != 0,
                        postponed});

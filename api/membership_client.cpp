@@ -3,7 +3,6 @@
 
 #include "api/facade.hpp"
 #include "api/user_callbacks.hpp"
-#include "runtime/membership/answers/replies.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -96,19 +95,6 @@ result<nodes_view> query_nodes_and_wait(api::client_handle& handle) {
   return query_nodes(handle).get();
 }
 
-/// Sends a query that needs feature level 3. The contacted node may be older than its leader, so
-/// the leader is first located with a query that every build supports.
-template <class Reply, class T>
-result<T> query_with_leader_fallback(api::client_handle& handle, const ops::question& request,
-                                     T Reply::*field) {
-  auto answer = query_and_wait(handle, request, field);
-  if (answer || answer.error().code != errc::feature_level_too_low)
-    return answer;
-  if (auto found = query_and_wait(handle, ops::plan_request{}, &ops::plan_reply::plan); !found)
-    return found.error();
-  return query_and_wait(handle, request, field);
-}
-
 result<leadership_change> move_leadership(membership_client::state& from, node_id new_leader,
                                           bool dry_run) {
   // The transfer request names the current leader, so a retry has no effect once leadership has
@@ -137,7 +123,7 @@ result<nodes_view> read_nodes_in_pages(api::client_handle& handle) {
     request.filter.parked = request.filter.waiting = true;
     nodes_view out;
     do {
-      auto page = query_with_leader_fallback(handle, request, &ops::page_reply::page);
+      auto page = query_and_wait(handle, request, &ops::page_reply::page);
       if (!page)
         return page.error();
       auto& part = page->nodes;
@@ -275,14 +261,7 @@ result<nodes_view> membership_client::nodes() {
 }
 
 result<nodes_page> membership_client::find_nodes(const nodes_filter& wanted) {
-  auto page = query_with_leader_fallback(state_->handle(), ops::page_request{wanted},
-                                         &ops::page_reply::page);
-  if (page || page.error().code != errc::feature_level_too_low)
-    return page;
-  auto whole = query_nodes_and_wait(state_->handle());
-  if (!whole)
-    return whole.error();
-  return membership::make_nodes_page(std::move(*whole), wanted);
+  return query_and_wait(state_->handle(), ops::page_request{wanted}, &ops::page_reply::page);
 }
 
 /// The leader replies immediately, so the client has to wait for the members itself.
@@ -291,15 +270,14 @@ result<health_report> membership_client::check_health(std::chrono::milliseconds 
   const auto until = steady_clock::now() + clamp_timeout(timeout);
   constexpr std::chrono::milliseconds backoff_max{50};
   std::chrono::milliseconds backoff{2};
-  auto newest = query_with_leader_fallback(state_->handle(), ops::health_request{},
-                                           &ops::health_reply::health);
+  auto newest = query_and_wait(state_->handle(), ops::health_request{}, &ops::health_reply::health);
   while (newest && !all_voters_wrote_health_entry(*newest)
          && steady_clock::now() + backoff < until) {
     std::this_thread::sleep_for(backoff);
     backoff = std::min(2 * backoff, backoff_max);
-    auto next = query_with_leader_fallback(state_->handle(),
-                                           ops::health_request{newest->leader_term, newest->entry},
-                                           &ops::health_reply::health);
+    auto next = query_and_wait(state_->handle(),
+                               ops::health_request{newest->leader_term, newest->entry},
+                               &ops::health_reply::health);
     if (!next && next.error().code != errc::deadline_exceeded)
       return next;
     if (!next)

@@ -1,8 +1,8 @@
 // The shell of runtime/recover: opens directories, draws a fingerprint, makes a copy, and tries
 // replays in a child process.
-#include "quorate/recover.hpp"
 
 #include "quorate/internal/recover.hpp"
+
 #include "api/backup/output_file.hpp"
 #include "api/process/directory_copy.hpp"
 #include "api/process/seed.hpp"
@@ -426,7 +426,7 @@ result<exported_backup> export_backup(const std::string& directory, const std::s
     return from.error();
   if (!from->replayed_state->store().has_history())
     return make_error(errc::feature_level_too_low,
-                      "the cluster was below feature level 3 at that point, which has no backups. "
+                      "the store had no history yet at that point, which a backup needs. "
                       "Use `recover plan` instead.");
   backup::output_file output{file};
   if (auto written = write_state_as_backup(*from->replayed_state, output); !written)

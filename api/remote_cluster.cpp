@@ -116,8 +116,7 @@ public:
       if (status)
         return status;
       // If forwarding failed too, the forwarder's error is the more informative one.
-      const bool about_node = status.error().message.rfind(address, 0) == 0;
-      if (about_node || status.error().code == errc::feature_level_too_low)
+      if (status.error().message.rfind(address, 0) == 0)
         failure = status.error();
     }
     return failure;

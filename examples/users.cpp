@@ -33,7 +33,6 @@ int main() {
 
   quorate::shards_options options;
   options.count = 16; // The count and the hash are the same in every process.
-  options.hash = quorate::shard_hash::mixed;
   auto users = quorate::shards::join(store, "users", callbacks, options);
   if (!users)
     return fail(users.error());

@@ -1,7 +1,5 @@
 // Messages with which a node stores and fetches archived history, on its own disk or from other
 // members.
-//
-// Requires feature level 4.
 #pragma once
 
 #include "quorate/bytes.hpp"

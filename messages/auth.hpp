@@ -1,5 +1,5 @@
-// Messages that change and query users, roles and key permissions. Requires feature level 4. The
-// messages carry only hashes, never passwords or tokens.
+// Messages that change and query users, roles and key permissions. The messages carry only hashes,
+// never passwords or tokens.
 #pragma once
 
 #include "messages/enum_bounds.hpp"
@@ -13,11 +13,6 @@
 #include <vector>
 
 namespace quorate::auth {
-
-inline constexpr std::uint16_t feature_level = 4;
-/// The feature level from which builds also enforce auth on connections without TLS, and report an
-/// exposed port.
-inline constexpr std::uint16_t plaintext_auth_feature_level = 5;
 
 /// The kinds of access that a permission allows, as a bit mask.
 enum class mode : std::uint8_t { read = 1, write = 2, read_write = 3 };

@@ -11,8 +11,6 @@
 
 namespace quorate::calls {
 
-/// The feature level from which a caller reads `wire::closing::received_calls`.
-inline constexpr std::uint16_t closing_handshake_feature_level = 6;
 /// Calls that are nested more deeply count as this deep.
 inline constexpr std::uint32_t depth_max = 16;
 
@@ -38,18 +36,16 @@ struct request {
   std::uint64_t timeout_ms = 0; ///< The time remaining until the caller's deadline.
   std::string key;
   shared_bytes input;
-  /// The number of shards in the set according to the caller. Zero if unknown; release 0.3.0
-  /// doesn't send it.
+  /// The number of shards in the set according to the caller. Zero if unknown.
   std::uint32_t shard_count = 0;
-  /// Describes the input to the layer that handles the call. Releases before 0.5.0 ignore it.
+  /// Describes the input to the layer that handles the call.
   shared_bytes metadata{};
   /// The number of handlers in the chain of calls that led to this call; a call is nested if its
-  /// depth isn't zero. Releases before 0.5.0 neither send nor read it.
+  /// depth isn't zero.
   std::uint32_t depth = 0;
-  /// The receiver passes the call on to the shard's owner. Sent only to fenced hosts, which exist
-  /// since release 0.6.0.
+  /// The receiver passes the call on to the shard's owner. Sent only to fenced hosts.
   bool needs_relay = false;
-  /// With the `tracestate` (runtime/base/trace_context.hpp). Releases before 0.6.0 ignore it.
+  /// With the `tracestate` (runtime/base/trace_context.hpp).
   std::string traceparent{};
   /// Makes this message a notice that the caller of an earlier call to `key` has left. A notice has
   /// no fencing token, so every release answers it with a refusal.
@@ -77,7 +73,7 @@ inspected<Inspector, request> inspect(Inspector& f, request& x) {
                             f.field("input", x.input));
 }
 
-/// Visits the fields that were added after release 0.3.0 (runtime/wire/late_fields.hpp).
+/// See runtime/wire/late_fields.hpp.
 template <class Visitor>
 void late_fields(Visitor& f, request& x) {
   f(1, x.shard_count);

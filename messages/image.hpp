@@ -60,7 +60,7 @@ inspected<Inspector, image_request> inspect(Inspector& f, image_request& x) {
                             f.field("offset", x.offset));
 }
 
-/// Since feature level 7 (runtime/wire/late_fields.hpp).
+/// See runtime/wire/late_fields.hpp.
 template <class Visitor>
 void late_fields(Visitor& f, image_request& x) {
   f(1, x.sends_keep_alives);

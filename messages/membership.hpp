@@ -17,20 +17,14 @@ namespace quorate::membership {
 /// config.
 using digest = strong<struct digest_tag, std::uint64_t>;
 
-/// What this build understands, in logs as on connections.
-/// - Feature level 2: `re_register`, `update`, `set_policy`, and what becomes of members whose disk
-///   is lost.
-/// - Feature level 3: the store has history (messages/store.hpp), nodes answer `health_request` and
-///   `page_request`, and found clusters as equals (messages/bootstrap.hpp).
-/// - Feature level 4: the policy removes outsiders that are gone for good, and they join again if
-///   they come back (`node_forgotten`). Messages on a connection have late fields
-///   (runtime/wire/late_fields.hpp). The log has calls of procedures (messages/procedure.hpp),
-///   users and their rights (messages/auth.hpp).
-/// - Feature level 5: the additions of release 0.4.0 (docs/compatibility.md lists them).
-/// - Feature level 6: the additions of release 0.5.0.
-/// - Feature level 7: the additions of release 0.6.0.
-/// - Feature level 8: the additions after release 0.6.0.
-inline constexpr node_versions this_build{1, 1, 8, 8};
+/// What this build understands, in logs as on connections. Feature level 9 has the additions of
+/// release 0.8.0 (docs/compatibility.md).
+inline constexpr node_versions this_build{1, 1, 9, 9};
+
+/// The level of the preceding release, 0.7.0. It is the lowest level of a peer's build, and the
+/// lowest level at which a replica serves. Older data is raised to it
+/// (runtime/driver/level_gate.hpp).
+inline constexpr std::uint16_t feature_level_min = 8;
 
 // -- what an operator can want --------------------------------------------------------------------
 
@@ -192,7 +186,7 @@ struct cluster_identity {
   std::string name;
 };
 
-/// The format of a `delta` or `nodes_table` that ends with labels. Needs feature level 5.
+/// The format of a `delta` or `nodes_table` that ends with labels.
 inline constexpr std::uint16_t format_with_labels = 2;
 
 /// One change of the nodes config: applies whole or not at all.
@@ -315,7 +309,7 @@ inspected<Inspector, register_request> inspect(Inspector& f, register_request& x
                             f.field("cluster", x.cluster), f.field("parked", x.parked));
 }
 
-/// Since release 0.6.0 (runtime/wire/late_fields.hpp).
+/// See runtime/wire/late_fields.hpp.
 template <class Visitor>
 void late_fields(Visitor& f, register_request& x) {
   f(1, x.predecessor);
@@ -336,7 +330,7 @@ inspected<Inspector, join_request> inspect(Inspector& f, join_request& x) {
                             f.field("wants_join", x.wants_join), f.field("has_log", x.has_log));
 }
 
-/// Since feature level 5 (runtime/wire/late_fields.hpp).
+/// See runtime/wire/late_fields.hpp.
 template <class Visitor>
 void late_fields(Visitor& f, join_request& x) {
   f(1, x.zone);

@@ -86,17 +86,6 @@ using node_message = std::variant<
   storage_in_use, goodbye, membership::founder_word, membership::first_entry, procedure_list,
   kv::archive_message, faulty_call, tls_required, hash_report>;
 
-/// What a build has to know to read the message.
-constexpr std::uint16_t feature_level_of(const node_message& x) noexcept {
-  constexpr std::size_t of_first_level = 9;
-  constexpr std::size_t of_third_level = 11;
-  constexpr std::size_t of_fourth_level = 13;
-  constexpr std::size_t of_fifth_level = 15;
-  if (x.index() < of_third_level)
-    return x.index() < of_first_level ? 1 : 3;
-  return x.index() < of_fourth_level ? 4 : x.index() < of_fifth_level ? 5 : 6;
-}
-
 /// A message on its way from one address to another.
 struct node_mail {
   std::string from;
@@ -168,7 +157,7 @@ inspected<Inspector, node_mail> inspect(Inspector& f, node_mail& x) {
                             f.field("message", x.message));
 }
 
-/// Since feature level 5 (runtime/wire/late_fields.hpp).
+/// See runtime/wire/late_fields.hpp.
 template <class Visitor>
 void late_fields(Visitor& f, node_mail& x) {
   f(200, x.exposed);

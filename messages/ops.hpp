@@ -35,7 +35,7 @@ inspected<Inspector, node_status> inspect(Inspector& f, node_status& x) {
     f.field("counters", x.counters));
 }
 
-/// Since feature level 4 (runtime/wire/late_fields.hpp).
+/// See runtime/wire/late_fields.hpp.
 template <class Visitor>
 void late_fields(Visitor& f, node_status& x) {
   f(1, x.waits_for);
@@ -133,7 +133,7 @@ inspected<Inspector, nodes_reply> inspect(Inspector& f, nodes_reply& x) {
   return f.object(x).fields(f.field("refusal", x.refusal), f.field("nodes", x.nodes));
 }
 
-/// Since feature level 5 (runtime/wire/late_fields.hpp).
+/// See runtime/wire/late_fields.hpp.
 template <class Visitor>
 void late_fields(Visitor& f, nodes_reply& x) {
   f(1, x.nodes.labels);

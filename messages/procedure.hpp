@@ -1,5 +1,5 @@
 // Procedures: service-defined functions that the leader runs as one atomic store operation. A
-// client calls a procedure by name, and the log records its writes. Requires feature level 4.
+// client calls a procedure by name, and the log records its writes.
 #pragma once
 
 #include "messages/inspect.hpp"
@@ -10,11 +10,6 @@
 #include <string>
 
 namespace quorate::kv {
-
-inline constexpr std::uint16_t procedures_feature_level = 4;
-/// The feature level required by procedures that must not be retried after a failover (see
-/// `session_procedure::replaces_provisional_reply`).
-inline constexpr std::uint16_t at_most_once_feature_level = 5;
 
 /// The name of the procedure to run, and its input.
 struct procedure_invocation {

@@ -228,13 +228,6 @@ using question = std::variant<explain_request, plan_request, dry_run_request, op
 using question_reply = std::variant<explain_reply, plan_reply, dry_run_reply, op_reply,
                                     history_reply, refusals_reply, health_reply, page_reply>;
 
-/// Returns the feature level that the query requires. An older peer treats the query as malformed
-/// and closes the connection.
-constexpr std::uint16_t feature_level_of(const question& x) noexcept {
-  constexpr std::size_t level_1_query_count = 6;
-  return x.index() < level_1_query_count ? 1 : 3;
-}
-
 // -- fields ---------------------------------------------------------------------------------------
 
 template <class Inspector>
@@ -317,7 +310,7 @@ inspected<Inspector, page_reply> inspect(Inspector& f, page_reply& x) {
   return f.object(x).fields(f.field("refusal", x.refusal), f.field("page", x.page));
 }
 
-/// Visits the fields that were added at feature levels 5 and 6 (runtime/wire/late_fields.hpp).
+/// See runtime/wire/late_fields.hpp.
 template <class Visitor>
 void late_fields(Visitor& f, page_reply& x) {
   f(1, x.page.nodes.labels);

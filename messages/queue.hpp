@@ -12,11 +12,6 @@
 
 namespace quorate::kv {
 
-inline constexpr std::uint16_t job_dispatch_feature_level = 5;
-/// From this level on, every leader applies a queue's settings, and expires the results that
-/// workers have written together with their own writes.
-inline constexpr std::uint16_t queue_settings_feature_level = 6;
-
 /// Polls with this sequence number or the next one are *single requests*: the heartbeats and
 /// results of `queue::claim`, which any process may send. They don't supersede each other.
 inline constexpr std::uint64_t single_request_sequence = UINT64_MAX - 1;
@@ -40,8 +35,7 @@ struct attempt_result {
   shared_bytes output_or_error; ///< The handler's result, or the cause of the failure.
 };
 
-/// How failed jobs are retried. Workers configure the policy, as in release 0.3.0, and send it with
-/// every poll.
+/// How failed jobs are retried. Workers configure the policy, and send it with every poll.
 struct retry_policy {
   std::uint32_t attempts_max = 10;
   std::uint32_t crashes_max = 5;
@@ -213,13 +207,13 @@ inspected<Inspector, claim_age> inspect(Inspector& f, claim_age& x) {
                             f.field("age_ms", x.age_ms));
 }
 
-/// Visits the fields that were added in release 0.7.0.
+/// See runtime/wire/late_fields.hpp.
 template <class Visitor>
 void late_fields(Visitor& f, queue_list_request& x) {
   f(2, x.oldest_claims_max);
 }
 
-/// Visits the fields that were added from feature level 6 on (runtime/wire/late_fields.hpp).
+/// See runtime/wire/late_fields.hpp.
 template <class Visitor>
 void late_fields(Visitor& f, queue_list_reply& x) {
   f(1, x.feature_level);
@@ -227,7 +221,7 @@ void late_fields(Visitor& f, queue_list_reply& x) {
   f(6, x.oldest_claims);
 }
 
-/// Visits the fields that were added from release 0.6.0 on.
+/// See runtime/wire/late_fields.hpp.
 template <class Visitor>
 void late_fields(Visitor& f, poll_reply& x) {
   f(3, x.traceparents);

@@ -144,7 +144,7 @@ struct sender_state {
   bool watched = false; ///< Somebody watches the store, or may soon: followers tell their leader,
                         ///< and it tells them that it keeps history for that.
 
-  /// One byte. For 0.1.0 it is the room: nobody watches where a member runs that.
+  /// One byte.
   template <class Encoder>
   void save(Encoder& out) const {
     out.value(
@@ -177,7 +177,7 @@ struct envelope {
   body content;
   sender_state state{};
   // The driver sets and reads the remaining members.
-  /// Never `slow_disk`, which release 0.6.0 can't decode.
+  /// Never `slow_disk`, which `has_slow_disk` reports.
   replica_condition sender_condition = replica_condition::ready;
   /// From a leader: the result of comparing the state hashes, if it changes the receiver's
   /// condition.

@@ -1,7 +1,4 @@
 // The store's log commands, and client requests beyond single-key operations.
-//
-// Everything except `open_session` and `session_write` requires cluster feature level 3; older
-// builds can't decode it.
 #pragma once
 
 #include "messages/auth.hpp"
@@ -64,26 +61,24 @@ struct session_change {
   change content;
 };
 
-inline constexpr std::uint16_t full_compaction_feature_level = 7;
-
 /// Compaction and lease expiry, proposed by the leader itself. No client waits for a reply.
 struct housekeeping {
-  /// Zero: nothing is compacted. From `full_compaction_feature_level` on, this may be the next
-  /// revision, which also drops the events of the current revision.
+  /// Zero: nothing is compacted. This may be the next revision, which also drops the events of the
+  /// current revision.
   revision compact_to{};
   std::vector<lease_id> expired_leases;
 };
 
 /// Sets whether history that `housekeeping` compacts stays on the members' disks. Proposed by the
-/// leader itself, from feature level 4 on.
+/// leader itself.
 struct archiving {
   bool enabled = true;
   /// Also deletes archived history before this revision. Zero: deletes nothing.
   revision compact_to{};
 };
 
-/// A log command that the leader's job dispatcher proposes, from feature level 5 on. The
-/// transactions are executed in order, and a refused transaction doesn't affect the others.
+/// A log command that the leader's job dispatcher proposes. The transactions are executed in order,
+/// and a refused transaction doesn't affect the others.
 struct dispatch {
   /// Grants the lease under which the names of completed jobs are retained. Ignored if the lease id
   /// is zero.
@@ -92,12 +87,10 @@ struct dispatch {
 };
 
 /// Closes the longest-idle sessions until the rest fit into the given memory. Proposed by the
-/// leader itself, from feature level 6 on.
+/// leader itself.
 struct session_trim {
   std::uint64_t memory_bytes_max = 0;
 };
-
-inline constexpr std::uint16_t lease_checkpoint_feature_level = 7;
 
 /// Lowers the TTLs of leases that are never renewed to their remaining time, so that the next
 /// leader doesn't start them over. Proposed by the leader itself.
@@ -153,13 +146,6 @@ using store_request = std::variant<range_request, txn_read_request, change_reque
                                    keep_alive_request, lease_request, store_status_request,
                                    image_request, procedure_request, auth::session_change,
                                    auth::question, poll_request, queue_list_request>;
-
-/// Returns the feature level that a build needs to decode the request.
-constexpr std::uint16_t feature_level_of(const store_request& x) noexcept {
-  constexpr std::size_t level_3_end = 7;
-  constexpr std::size_t level_4_end = 10;
-  return x.index() < level_3_end ? 3 : x.index() < level_4_end ? 4 : job_dispatch_feature_level;
-}
 
 /// The reply to a request that was refused and had no effect.
 struct refusal {
@@ -281,7 +267,7 @@ inspected<Inspector, range_request> inspect(Inspector& f, range_request& x) {
   return f.object(x).fields(f.field("what", x.query), f.field("level", x.level));
 }
 
-/// Since release 0.7.0 (runtime/wire/late_fields.hpp).
+/// See runtime/wire/late_fields.hpp.
 template <class Visitor>
 void late_fields(Visitor& f, range_request& x) {
   f(3, x.witness);
@@ -296,7 +282,7 @@ inspected<Inspector, txn_read_request> inspect(Inspector& f, txn_read_request& x
   return f.object(x).fields(f.field("what", x.transaction), f.field("level", x.level));
 }
 
-/// Since release 0.7.0 (runtime/wire/late_fields.hpp).
+/// See runtime/wire/late_fields.hpp.
 template <class Visitor>
 void late_fields(Visitor& f, txn_read_request& x) {
   f(3, x.witness);
@@ -362,7 +348,7 @@ inspected<Inspector, store_state> inspect(Inspector& f, store_state& x) {
     f.field("watches", x.watch_count));
 }
 
-/// Visits the field that was added at feature level 6 (runtime/wire/late_fields.hpp).
+/// See runtime/wire/late_fields.hpp.
 template <class Visitor>
 void late_fields(Visitor& f, store_state& x) {
   f(2, x.memory_percent);

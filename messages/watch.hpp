@@ -130,7 +130,7 @@ inspected<Inspector, watch_request_batch> inspect(Inspector& f, watch_request_ba
   return f.object(x).fields(f.field("all", x.requests));
 }
 
-/// Visits the fields that were added at feature level 4 (runtime/wire/late_fields.hpp).
+/// See runtime/wire/late_fields.hpp.
 template <class Visitor>
 void late_fields(Visitor& f, watch_request_batch& x) {
   f(1, x.principals);

@@ -58,7 +58,7 @@ struct heartbeat {};
 struct closing {
   error why; ///< `none`: it isn't needed any more.
   /// From the end that accepted the connection: how many shard calls it has read. It reads no more,
-  /// so the later calls never started. Releases before 0.5.0 neither send nor read it.
+  /// so the later calls never started.
   std::optional<std::uint64_t> received_calls{};
 };
 
@@ -144,7 +144,7 @@ template <class Content>
 inline constexpr bool
   is_for_store = std::is_same_v<Content, kv::request> || std::is_same_v<Content, kv::store_request>;
 
-/// Since feature level 4 (runtime/wire/late_fields.hpp).
+/// See runtime/wire/late_fields.hpp.
 template <class Visitor, class Content, class = std::enable_if_t<is_for_store<Content>>>
 void late_fields(Visitor& f, call<Content>& x) {
   f(200, x.by);

@@ -172,6 +172,7 @@ void inbound_connection_actor::on_closed(wire::close_cause cause, const error& r
   if (cause == wire::close_cause::closed_locally && reason.code != errc::shutting_down)
     network_->refusal_counts->add(reason.code);
   network_->foreign_clusters->add({}, reason);
+  network_->unsupported_peers->add({}, reason);
   quit();
 }
 
@@ -181,8 +182,7 @@ void inbound_connection_actor::on_message(wire::message& received) {
   if (!node_ || is_over_quota_ || intercept_shard_call(received) || !unwrap_or_forward(received))
     return;
   const auto& peer = link()->peer();
-  wire::resolve_principals(
-    received, {peer.role, peer.name, peer.versions.feature_level, network_->tls != nullptr});
+  wire::resolve_principals(received, {peer.role, peer.name, network_->tls != nullptr});
   std::visit(
     [this](auto& message) {
       using type = std::decay_t<decltype(message)>;

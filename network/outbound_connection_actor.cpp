@@ -347,6 +347,7 @@ void outbound_connection_actor::on_connect_failed(const error& reason) {
   last_failure_ = error_for_callers(reason);
   network_->links->record_result(address_, last_failure_);
   network_->foreign_clusters->add(address_, last_failure_);
+  network_->unsupported_peers->add({}, reason); // The message has the address.
   refuse_queued_requests(last_failure_);
   request_stop_if_unused();
 }

@@ -113,9 +113,8 @@ void outbound_connection_actor::send_watch_requests(const caf::strong_actor_ptr&
     return refuse(reply_to, calls, last_failure_);
   last_used_ms_ = now_ms();
   if (auto sent = link()->send(calls); !sent) {
-    if (sent.error().code != errc::feature_level_too_low)
-      // Close the connection, or the watch would wait forever for the unsent request.
-      link()->close(sent.error());
+    // Close the connection, or the watch would wait forever for the unsent request.
+    link()->close(sent.error());
     return refuse(reply_to, calls, sent.error());
   }
   for (const auto& each : calls.requests)
@@ -159,19 +158,13 @@ void outbound_connection_actor::cancel_watches() {
   }
 }
 
-/// Routes each event to the owner of its watch, and progress notifications to all owners. If an
-/// event arrives for a cancelled watch, repeats the cancellation: a 0.2.0 node ignores a
-/// cancellation that arrives while the node is still setting up the watch with its leader.
+/// Routes each event to the owner of its watch, and progress notifications to all owners.
 void outbound_connection_actor::handle(kv::watch_update_batch& report) {
   std::map<caf::strong_actor_ptr, actors::watch_replies> out;
-  kv::watch_request_batch ended;
   const auto route = [&](kv::watch_id id, kv::watch_notification& update) {
     const auto found = watches_.find(id);
-    if (found == watches_.end()) {
-      if (!std::holds_alternative<kv::watch_ended>(update))
-        ended.requests.emplace_back(kv::watch_end{id});
+    if (found == watches_.end())
       return;
-    }
     const auto reply_to = found->second;
     if (std::holds_alternative<kv::watch_ended>(update))
       watches_.erase(found);
@@ -196,11 +189,6 @@ void outbound_connection_actor::handle(kv::watch_update_batch& report) {
     replies.from = address_;
     send(caf::actor_cast<caf::actor>(reply_to), std::move(replies));
   }
-  if (ended.requests.empty())
-    return;
-  if (auto sent = link()->send(ended); !sent)
-    link()->close(sent.error());
-  flush_soon();
 }
 
 } // namespace quorate::network

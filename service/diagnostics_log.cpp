@@ -144,6 +144,9 @@ void diagnostics_log::log_changed_warnings(const node_diagnostics& diagnostics) 
     write(log_level::err, {{"event", "other_cluster"},
                            {"code", text_of(to_string(diagnostics.other_cluster.code))},
                            {"why", diagnostics.other_cluster.message}});
+  for (const auto& peers = diagnostics.unsupported_peers; logged_peer_count_ < peers.size();)
+    write(log_level::warn,
+          {{"event", "unsupported_peer"}, {"why", peers[logged_peer_count_++].message}});
   if (diagnostics.divergence.message
         != std::exchange(last_divergence_, diagnostics.divergence.message)
       && diagnostics.divergence.code != errc::none)

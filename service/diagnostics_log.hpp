@@ -52,6 +52,7 @@ private:
   std::map<node_id, clock::time_point> unreachable_since_;
   std::uint64_t last_audit_record_number_ = 0;
   std::string last_duplicate_cluster_warning_;
+  std::size_t logged_peer_count_ = 0; ///< The leading `unsupported_peers` that have a line.
   std::string last_divergence_;
   std::uint64_t storage_damage_count_ = 0;
   std::uint64_t bootstrap_node_count_ = 0;

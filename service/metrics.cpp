@@ -294,13 +294,7 @@ void add_findings(families& out, const health_findings& findings) {
   }
 }
 
-void add_spares(families& out, const nodes_view& table, const std::optional<spare_counts>& known) {
-  nodes_page outsiders;
-  outsiders.spares = known;
-  for (const auto& row : table.rows)
-    if (row.role == node_role::outsider)
-      ++(row.record.state == node_state::standby ? outsiders.parked : outsiders.waiting);
-  const auto counts = count_spares(outsiders, table.rows);
+void add_spares(families& out, const spare_counts& counts) {
   auto& spares = family(out, "spares", "Registered servers that aren't members.");
   add(spares, static_cast<double>(counts.warm), {label("state", "warm")});
   add(spares, static_cast<double>(counts.waiting), {label("state", "waiting")});
@@ -322,7 +316,8 @@ void add_table(families& out, const nodes_view& table, const service_numbers& nu
   auto& members = family(out, "members", "Nodes in the table, by state.");
   for (auto state : {node_state::auto_join, node_state::member, node_state::standby})
     add(members, static_cast<double>(by_state[state]), {label("state", to_string(state))});
-  add_spares(out, table, numbers.spares);
+  if (numbers.spares)
+    add_spares(out, *numbers.spares);
   gauge(out, "voters", "Nodes that have a vote.", voters);
   gauge(out, "learners", "Nodes that receive the log and have no vote.", learners);
   gauge(out, "lost_members", "Members that have lost their disk and aren't replaced yet.", lost);

@@ -40,7 +40,7 @@ struct service_numbers {
   /// Which members have just written what their leader sent them; none: nobody was asked.
   std::optional<health_report> health;
   std::optional<health_findings> findings; ///< Unset if the node runs no health checks.
-  std::optional<spare_counts> spares;      ///< The leader's counts. Unset: all rows count.
+  std::optional<spare_counts> spares;      ///< The leader's counts.
   std::vector<request_series> requests{};
   std::uint64_t open_waits = 0;
 };

@@ -91,8 +91,6 @@ result<std::string> fetch_rollout_blocker(membership_client& members, node_id se
   if (page && rollout_blocker(self, page->nodes, {}).empty())
     return std::string{};
   const auto health = page ? members.check_health(timeout) : page.error();
-  if (!health && health.error().code == errc::feature_level_too_low)
-    return std::string{}; // A leader of 0.1.0 doesn't know the request.
   if (!health)
     return health.error();
   page = members.find_nodes(own_row);
@@ -292,8 +290,6 @@ private:
     const auto health = health_->get(options_.table_age_max);
     if (*health)
       return **health;
-    if (health->error().code == errc::feature_level_too_low)
-      return std::nullopt;  // Members of 0.1.0 don't know the request.
     return health_report{}; // No member is known to work.
   }
 
@@ -353,26 +349,13 @@ private:
     return out;
   }
 
-  /// The overview has only the first page of the nodes. If there are more, and the leader is older
-  /// than 0.6.0, the workers are counted in the whole table, which is read less often.
-  result<cluster_overview> overview() {
-    auto out = fetch_overview(*sources_.members, *sources_.store, shards_);
-    if (out && out->node_list.next && !out->node_list.spares && nodes_) {
-      nodes_->get(options_.table_age_max, std::chrono::milliseconds{0});
-      const auto table = nodes_->newest();
-      const auto complete = table && *table ? table : nodes_->get(options_.table_age_max);
-      if (!*complete)
-        return complete->error();
-      out->spares = count_spares(out->node_list, (*complete)->rows);
-    }
-    return out;
-  }
-
   dashboard_data_sources sources_of_page() {
     dashboard_data_sources out;
     out.status = [this] { return status_->get(options_.age_max); };
     if (health_checks_) {
-      out.fetch_cluster_overview = [this] { return overview(); };
+      out.fetch_cluster_overview = [this] {
+        return fetch_overview(*sources_.members, *sources_.store, shards_);
+      };
       out.health = [this](const node_status& local) { return health_checks_->recent(local); };
     }
     out.members = [this] {

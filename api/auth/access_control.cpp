@@ -9,7 +9,6 @@
 #include "api/replies.hpp"
 #include "runtime/auth/failed_login.hpp"
 
-#include <atomic>
 #include <utility>
 
 namespace quorate {
@@ -26,13 +25,6 @@ result<void> to_auth_change_result(client_side::client_reply from) {
   return done->outcome == errc::none ? result<void>{} : make_error(done->outcome);
 }
 
-/// Extracts the result of an auth query. Returns an empty result if the cluster is below feature
-/// level 4, which introduced auth.
-result<auth::report> extract_auth_report(client_side::client_reply from) {
-  auto found = api::extract_reply<auth::report>(std::move(from));
-  return !found && found.error().code == errc::feature_level_too_low ? auth::report{} : found;
-}
-
 result<std::vector<std::string>> extract_names(result<auth::report> found) {
   return found ? result<std::vector<std::string>>{std::move(found->names)} : found.error();
 }
@@ -46,11 +38,6 @@ auth::change make_store_token_change(std::string_view token, const principal& ho
           {},
           holder.revision,
           static_cast<std::uint64_t>(ttl.count())};
-}
-
-bool is_auth_denial(errc code) {
-  return code == errc::permission_denied || code == errc::unauthenticated
-         || code == errc::invalid_token || code == errc::outdated_token;
 }
 
 } // namespace
@@ -78,7 +65,7 @@ public:
     return api::call_and_wait<auth::report>([&](callback<auth::report> done) {
       client::state::handle_of(store_client)
         .submit(kv::store_request{auth::question{about, std::move(name), api::to_message(level)}},
-                api::make_reply_callback(std::move(done), extract_auth_report));
+                api::make_reply_callback(std::move(done), api::extract_reply<auth::report>));
     });
   }
 
@@ -93,27 +80,8 @@ public:
       timeout_ms);
   }
 
-  /// Converts the reply to an `admit` query into an access decision.
-  result<access_status> to_access_decision(const result<auth::report>& found,
-                                           const principal& requester) {
-    if (found) {
-      auth_was_enabled_ = found->enabled;
-      return access_status{found->enabled, found->revision};
-    }
-    const auto code = found.error().code;
-    if (is_auth_denial(code) && !requester.needs_rights)
-      auth_was_enabled_ = true;
-    // A cluster below feature level 4 has no auth. After any other error, auth may be enabled.
-    return code == errc::feature_level_too_low && !auth_was_enabled_ && !requester.needs_rights
-             ? result<access_status>{access_status{}}
-             : found.error();
-  }
-
   const client store_client;
   const std::shared_ptr<api::call_permits> permits;
-
-private:
-  std::atomic<bool> auth_was_enabled_{false};
 };
 
 access_control::access_control(client store) : state_(std::make_shared<state>(std::move(store))) {
@@ -131,8 +99,7 @@ result<void> access_control::enable() const {
 }
 
 result<void> access_control::disable() const {
-  auto done = state_->submit_auth_change({operation::disable});
-  return !done && done.error().code == errc::feature_level_too_low ? result<void>{} : done;
+  return state_->submit_auth_change({operation::disable});
 }
 
 // -- users and roles ------------------------------------------------------------------------------
@@ -238,7 +205,7 @@ void access_control::prolong_token(std::string_view token, const principal& hold
 
 void access_control::find_token(std::string_view token, callback<token_state> done) const {
   const auto to_state = [](client_side::client_reply from) -> result<token_state> {
-    auto found = extract_auth_report(std::move(from));
+    auto found = api::extract_reply<auth::report>(std::move(from));
     if (!found)
       return found.error();
     return token_state{std::move(found->token_owner),
@@ -257,10 +224,13 @@ void access_control::admit(principal requester, clearance needed, read_level lev
                                                        : query_kind::check_authenticated,
                              {},
                              api::to_message(level)};
-  api::client_handle handle{client::state::handle_of(state_->store_client), requester, {}};
-  const auto to_verdict = [self = state_,
-                           identity = std::move(requester)](client_side::client_reply from) {
-    return self->to_access_decision(api::extract_reply<auth::report>(std::move(from)), identity);
+  api::client_handle handle{
+    client::state::handle_of(state_->store_client), std::move(requester), {}};
+  const auto to_verdict = [](client_side::client_reply from) -> result<access_status> {
+    const auto found = api::extract_reply<auth::report>(std::move(from));
+    if (!found)
+      return found.error();
+    return access_status{found->enabled, found->revision};
   };
   handle.submit(kv::store_request{query}, api::make_reply_callback(std::move(done), to_verdict),
                 level == read_level::local ? local_ms_max : actors::never);

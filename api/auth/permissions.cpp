@@ -47,25 +47,6 @@ std::vector<permission> read_only(std::vector<permission> permissions) {
   return permissions;
 }
 
-bool may_read_but_not_call(const std::vector<permission>& role) {
-  const auto sets = prefix(std::string{kv::shard_set_keys});
-  // A queue's permissions include a shard set that takes no calls.
-  auto queue_sets = sharding::shard_keys{queues::legacy_shard_set_name({})}.prefix();
-  queue_sets.pop_back();
-  const auto ends_before = [](const key_range& keys, const std::string& key) {
-    return !keys.to.empty() && keys.to < key;
-  };
-  return std::any_of(role.begin(), role.end(), [&](const permission& reader) {
-    const auto from = std::max(reader.keys.from, sets.from);
-    const auto to = ends_before(reader.keys, sets.to) ? reader.keys.to : sets.to;
-    const auto is_writer = [&](const permission& x) {
-      return x.allows != access_mode::read && x.keys.from <= from && !ends_before(x.keys, to);
-    };
-    return reader.allows == access_mode::read && from < to && from.rfind(queue_sets, 0) != 0
-           && std::none_of(role.begin(), role.end(), is_writer);
-  });
-}
-
 bool is_shared_permission(const permission& granted) {
   const auto shared = permissions_for_shards({});
   return has_same_range(granted, shared[0]) || has_same_range(granted, shared[1]);

@@ -114,9 +114,7 @@ file_header make_backup_header(const machine::machine& state, std::string_view s
   out.source_metadata.cluster_name = node_options{}.cluster_name;
   out.source_metadata.cluster = fingerprint{part(0), part(1)};
   out.source_metadata.state_hash = part(2);
-  out.source_metadata.feature_level = state.auth_registry().revision() != 0
-                                        ? auth::feature_level
-                                        : machine::history_feature_level;
+  out.source_metadata.feature_level = membership::feature_level_min;
   return out;
 }
 

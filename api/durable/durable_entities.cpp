@@ -262,7 +262,6 @@ result<durable_entities> durable_entities::join_program(const client& store,
   });
   (*set)->calls()->set_cancellation_observer(host->cancellation_observer());
   host->schedule_health_report(*set);
-  host->follow_feature_level();
   (*set)->set_drain_callback(host->drain_callback());
   (*set)->declare_fenced();
   if (options.database != nullptr)

@@ -133,23 +133,6 @@ std::function<void(calls::cancelled_call)> durable_host::cancellation_observer()
   });
 }
 
-void durable_host::follow_feature_level() {
-  static constexpr std::chrono::seconds interval{10};
-  store_->handle().submit(
-    client_side::client_request{kv::store_request{feature_level_request()}},
-    posted_updater([this](client_side::client_reply reply) {
-      const auto response = extract_store_reply(std::move(reply));
-      const auto* page = sharding::reply_in<kv::queue_list_reply>(response);
-      if (page != nullptr)
-        engine_.set_feature_level(page->feature_level);
-      if (page == nullptr || page->feature_level < membership::this_build.feature_level)
-        store_->sharding().shard_call_host()->run_after(interval, [weak = weak_from_this()] {
-          if (const auto self = weak.lock())
-            self->follow_feature_level();
-        });
-    }));
-}
-
 void durable_host::close() {
   update([this] { engine_.release_all(); });
   callbacks_->close();

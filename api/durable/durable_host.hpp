@@ -62,8 +62,6 @@ public:
                               health_reports published = {});
   /// Publishes the record for `hosted_messages`, for as long as the process is in the set.
   void publish_exposed_messages(const shard_set_listener& set);
-  /// Keeps telling the engine the cluster's feature level, until that is the highest. Call it once.
-  void follow_feature_level();
   /// Fails the remaining requests, and waits for running handlers. Call it after the hand-off.
   void close();
 

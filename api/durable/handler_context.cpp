@@ -202,10 +202,8 @@ std::string durable_context::add_job(std::string_view queue_name, bool expects_r
   auto name = durable::split_tag(type.tag).type + '/' + *signature + '.' + kv::fixed_hex(host, 16)
               + '-' + std::to_string(call_number) + '-' + std::to_string(output.jobs.size());
   enqueue(queue, name, *value, options);
-  if (!expects_reply || output.failure.code != errc::none || !call_.may_ask(type))
-    return name;
-  // The cluster may yet be upgraded.
-  call_.accept_as(durable::failure_kind::unknown_type, call_.handlers.require_job_replies());
+  if (expects_reply && output.failure.code == errc::none)
+    call_.may_ask(type);
   return name;
 }
 

@@ -202,7 +202,6 @@ result<std::vector<error>> handler_table::use_local_types() {
   for (std::size_t index = 0; index < program_.messages.size(); ++index)
     messages_.add(durable::stored_type{*program_.messages[index]},
                   durable::stored_type{*program_.replies[index]});
-  has_job_replies_ = true;
   return finish_types();
 }
 
@@ -228,8 +227,6 @@ result<std::vector<error>> handler_table::register_types(const client& store) {
   for (const auto* each : versioned_types())
     if (const auto recorded = defaults_.record(store, set_, each->types()); !recorded)
       return recorded.error();
-  if (!program_.questions.empty()) // Usually spares a handler this request.
-    static_cast<void>(require_job_replies());
   auto problems = finish_types();
   for (const auto& name : recorded_tables)
     if (problems && std::none_of(tables_.begin(), tables_.end(), [&](const auto& x) {
@@ -308,15 +305,6 @@ std::optional<std::size_t> handler_table::find_reply_handler(
 std::optional<std::size_t> handler_table::find_question(std::string_view tag) const {
   const auto index = find_reply_handler(tag, detail::reply_handler_kind::with_question);
   return index ? index : find_reply_handler(tag, detail::reply_handler_kind::plain);
-}
-
-result<void> handler_table::require_job_replies() const {
-  if (has_job_replies_)
-    return {};
-  auto supported = require_queue_settings_level(*store_, "Asking a job queue");
-  if (supported)
-    has_job_replies_ = true;
-  return supported;
 }
 
 result<std::string> handler_table::register_job(std::string_view queue,

@@ -87,8 +87,6 @@ public:
                                                 detail::reply_handler_kind kind) const;
   /// Returns the index of a handler for the timely reply to a message.
   std::optional<std::size_t> find_question(std::string_view tag) const;
-  /// Fails unless every leader sends the replies of jobs. Blocks, until it has succeeded once.
-  result<void> require_job_replies() const;
   /// Records the types of a job, and returns its signature. Blocks, until it has succeeded once.
   result<std::string> register_job(std::string_view queue, const detail::type_description& type,
                                    bool expects_reply) const;
@@ -132,7 +130,6 @@ private:
   std::vector<durable::stored_type> questions_;
   json_messages json_;
   std::optional<client> store_;
-  mutable std::atomic<bool> has_job_replies_{false};
   mutable job_registry jobs_;
   mutable reported_problems reported_;
 };

@@ -71,8 +71,6 @@ result<void> find_running_jobs(const client& store, std::size_t limit, oldest_wo
     request.start_name = std::move(page->next_start_name);
   } while (!request.start_name.empty());
   out.running_jobs.count = count;
-  if (count != 0 && limit != 0 && out.running_jobs.oldest.empty())
-    out.omissions.emplace_back("A leader of release 0.6.0 doesn't list the oldest running jobs.");
   for (auto& work : out.running_jobs.oldest)
     describe_running_job(store, work);
   return {};

@@ -243,8 +243,6 @@ result<bool> remove_durable_item(const client& store, const std::string& set,
       item.key, [&](const durable::set_editor& editor, const durable::stored_reminders& stored) {
         return durable::erase_listed_reminder(editor, item.key, stored, item.reminder, item.stamp);
       });
-  if (kind == durable_item_kind::dead_letter)
-    operation.accept_legacy_owners();
   const auto listed = api::folder_of(kind);
   return operation.apply_to_listed(
     durable::set_keys{set}.key(listed, item.key, {}) + item.id, item.stamp,
@@ -280,7 +278,6 @@ result<dead_letter_counts> redeliver_dead_letters(const client& store, const std
                                                   const std::string& key, bool includes_answered) {
   const durable::set_keys keys{set};
   set_operation operation{store, set};
-  operation.accept_legacy_owners();
   auto rest = durable::range_of(keys, durable::folder::dead, key);
   durable::letter_index index; // It also keeps a letter that fails again from being retried twice.
   index.includes_answered = includes_answered;
@@ -305,7 +302,7 @@ result<dead_letter_counts> redeliver_dead_letters(const client& store, const std
       batch = editor.retry(page->records, *lists, index);
       next = batch.examined != 0 ? page->records[batch.examined - 1].key + '\0' : rest.to;
       limit = (limit + 1) / 2; // After a conflict, a smaller batch is more likely to succeed.
-      return durable::edit{batch.transaction, batch.announcement, batch.legacy_token};
+      return durable::edit{batch.transaction, batch.announcement};
     };
     if (const auto written = operation.apply({}, plan); !written)
       return written.error();
@@ -327,7 +324,6 @@ result<bool> retry_dead_letter(const client& store, const std::string& set,
     return valid.error();
   const durable::set_keys keys{set};
   set_operation operation{store, set};
-  operation.accept_legacy_owners();
   const auto plan = [&](const durable::set_editor& editor,
                         const kv::record& stored) -> result<durable::edit> {
     durable::letter_index index;
@@ -345,7 +341,7 @@ result<bool> retry_dead_letter(const client& store, const std::string& set,
     if (edit.kept != 0)
       return make_error(errc::too_many_keys, "The dead letter stays, because its entity's "
                                              "reminders are at their limit or unreadable.");
-    return durable::edit{edit.transaction, edit.announcement, edit.legacy_token};
+    return durable::edit{edit.transaction, edit.announcement};
   };
   return operation.apply_to_listed(keys.key(durable::folder::dead, letter.key, {}) + letter.id,
                                    letter.stamp, plan);
@@ -355,7 +351,6 @@ result<std::uint64_t> discard_dead_letters(client store, const std::string& set,
                                            const std::string& key) {
   const auto range = durable::range_of(durable::set_keys{set}, durable::folder::dead, key);
   set_operation operation{store, set};
-  operation.accept_legacy_owners();
   const auto settled = operation.settle(durable::folder::dead, range);
   const auto erased = settled ? store.erase(erase_request{{range.from, range.to}})
                               : settled.error();

@@ -43,17 +43,7 @@ void operator_client::start(const std::string& key, std::string message,
                             client::callback<std::string> done) const {
   request_options options;
   options.caller = "operator"; // The owner uses the connection's name instead.
-  send_raw_request(*handle_, key, std::move(message), options,
-                   [callback = std::move(done)](result<std::string> reply) {
-                     // An older owner names the unknown message.
-                     if (!reply && reply.error().code == errc::malformed
-                         && reply.error().message.find("no handler for the message '_quorate/")
-                              != std::string::npos)
-                       reply = make_error(
-                         errc::feature_level_too_low,
-                         "A host of the set runs release 0.6.0 or earlier. Upgrade all hosts.");
-                     callback(std::move(reply));
-                   });
+  send_raw_request(*handle_, key, std::move(message), options, std::move(done));
 }
 
 } // namespace api

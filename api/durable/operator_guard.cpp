@@ -14,7 +14,7 @@ result<void> check_operator_access(client store, const std::string& set, operato
   return checked ? result<void>{} : checked.error();
 }
 
-/// A relay of release 0.6.0 drops the `caller_info`, so the request must name a caller.
+/// Fails closed: a request that names no caller might have been relayed.
 result<void> operator_guard::authorize(const client& store, const std::string& set,
                                        const incoming_call& call, const durable::caller_info& from,
                                        operator_access needed) {

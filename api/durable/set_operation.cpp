@@ -21,7 +21,9 @@ result<std::optional<std::uint64_t>> set_operation::apply(
   std::optional<std::uint64_t> erased;
   int refusals = 0;
   const auto done = client_side::retry_conflicts(real_clock(), on_timeout, [&]() -> result<bool> {
-    auto edit = plan_for_owners(std::exchange(announcement, {}), queries, plan);
+    std::vector<kv::record> found;
+    const auto editor = read_editor(std::exchange(announcement, {}), queries, found);
+    auto edit = editor ? plan(*editor, found) : editor.error();
     if (!edit || edit->transaction.blocks.empty())
       return edit ? result<bool>{true} : edit.error();
     announcement = std::move(edit->announcement);
@@ -137,32 +139,6 @@ result<void> set_operation::for_each_page(kv::key_range keys,
   auto query = txns::key_value_query(std::move(keys));
   query.limit = 1'000;
   return read_pages(store_, std::move(query), visit);
-}
-
-result<durable::edit> set_operation::plan_for_owners(kv::txn_block announcement,
-                                                     const std::vector<kv::range_query>& queries,
-                                                     const planner& plan) {
-  constexpr std::uint64_t owner_timeout_ms = 3'000;
-  revision newest_token{};
-  const auto read_and_plan = [&] {
-    std::vector<kv::record> found;
-    const auto editor = read_editor(std::exchange(announcement, {}), queries, found);
-    newest_token = editor ? editor->newest_token() : revision{};
-    return editor ? plan(*editor, found) : editor.error();
-  };
-  const auto has_legacy_owner = [this](const result<durable::edit>& x) {
-    return x && !x->transaction.blocks.empty() && x->legacy_token > accepted_token_;
-  };
-  auto edit = client_side::retry_for(real_clock(), owner_timeout_ms, {50, 50}, read_and_plan,
-                                     has_legacy_owner);
-  if (!has_legacy_owner(edit))
-    return edit;
-  if (!accepts_legacy_owners_)
-    return make_error(errc::feature_level_too_low,
-                      "A host of release 0.4.0 owns an affected shard, and would ignore "
-                      "this change. Upgrade or stop the set's hosts of 0.4.0.");
-  accepted_token_ = newest_token;
-  return edit;
 }
 
 std::uint64_t set_operation::take_results(const kv::txn_result& written) {

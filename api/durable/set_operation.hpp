@@ -24,11 +24,6 @@ public:
     // nop
   }
 
-  /// Lets `apply` write an edit for a host of 0.4.0, after it has waited for an owner record.
-  void accept_legacy_owners() {
-    accepts_legacy_owners_ = true;
-  }
-
   /// Writes the edit that `plan` builds from the records that `queries` find. Returns the number of
   /// deleted keys, or nothing if there was nothing to change.
   result<std::optional<std::uint64_t>> apply(const std::vector<kv::range_query>& queries,
@@ -66,11 +61,6 @@ public:
 private:
   result<void> for_each_page(kv::key_range keys, const client_side::page_visitor& visit) const;
 
-  /// Builds the edit. Waits until the affected owners have shown that they will notice it.
-  result<durable::edit> plan_for_owners(kv::txn_block announcement,
-                                        const std::vector<kv::range_query>& queries,
-                                        const planner& plan);
-
   /// Returns the number of deleted keys. A nested block settles one key.
   std::uint64_t take_results(const kv::txn_result& written);
 
@@ -88,9 +78,7 @@ private:
   const client& store_;
   const std::string& set_;
   std::vector<kv::record> read_by_edit_; ///< The records that the last edit has read.
-  bool accepts_legacy_owners_ = false;
-  revision scanned_{};        ///< The last `settle` has seen all keys up to this revision.
-  revision accepted_token_{}; ///< Owners up to this token have had time to write their records.
+  revision scanned_{}; ///< The last `settle` has seen all keys up to this revision.
 };
 
 } // namespace quorate::api

@@ -29,7 +29,6 @@ public:
       problems.push_back(valid.error());
     store.set_time(now_.wall_ms);
     engine_.set_time(now_);
-    engine_.set_feature_level(membership::this_build.feature_level);
     engine_.acquire(
       0, store.write({{}, {txns::put(sharding::shard_keys{name}.ownership_key(0), "test")}, {}}));
     settle();

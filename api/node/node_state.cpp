@@ -114,13 +114,16 @@ void node::state::start(actors::disk storage, int socket) {
   setup.measures_memory = api::active_simulation == nullptr;
   setup.slow_request_ms = static_cast<std::uint64_t>(options_.slow_request.count());
   setup.on_notice = report_notice_;
-  network_settings_->foreign_clusters->on_new_conflict =
-    [report = report_notice_](const error& reason) {
+  const auto reporter_of = [this](notice_kind kind) {
+    return [kind, report = report_notice_](const error& reason) {
       notice met;
-      met.kind = notice_kind::other_cluster;
+      met.kind = kind;
       met.why = reason;
       report(std::move(met));
     };
+  };
+  network_settings_->foreign_clusters->on_new_refusal = reporter_of(notice_kind::other_cluster);
+  network_settings_->unsupported_peers->on_new_refusal = reporter_of(notice_kind::unsupported_peer);
   node_ = system_.start_node(std::move(setup));
   actors::exit_listeners_of(node_).add(
     [end = exit_reporter_](const caf::error& reason) { end->on_node_exit(reason); });

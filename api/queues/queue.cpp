@@ -69,8 +69,6 @@ result<bool> retry_failed_job(client& store, const queues::queue_keys& keys,
 
 /// Stores a setting, or erases its key if `value` is zero.
 result<void> write_setting(const client& store, const std::string& key, std::uint64_t value) {
-  if (auto supported = api::require_queue_settings_level(store, "A queue's setting"); !supported)
-    return supported;
   const auto step = value != 0 ? queues::put(key, std::to_string(value)) : queues::erase(key);
   const auto written = api::write_and_wait(store, txns::single_block_txn({{}, {step}, {}}));
   return written ? result<void>{} : written.error();

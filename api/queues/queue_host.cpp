@@ -19,9 +19,8 @@ void queue_host::add_worker(join_queue request) {
   const auto number = ++last_worker_number_;
   constexpr int sequence_bits = 40; // Gives each worker enough sequence numbers for decades.
   request.options.first_poll_sequence = number << sequence_bits;
-  workers_[number] = {
-    queue, std::move(request.listener),
-    std::make_unique<queues::queue_worker>(std::move(request.options), rng_.fork(number))};
+  workers_[number] = {queue, std::move(request.listener),
+                      std::make_unique<queues::queue_worker>(std::move(request.options))};
 }
 
 void queue_host::drain(const queue_worker_listener* user) {
@@ -57,7 +56,7 @@ void queue_host::run_effects(const sharding::process_entry& process, const reque
     auto& worker = *hosted.worker;
     worker.set_lease(worker.has_joined() || !has_older_worker(number, hosted.queue) ? lease
                                                                                     : lease_id{});
-    auto effects = worker.take_effects(actors::boottime_ms(), actors::unix_time_ms());
+    auto effects = worker.take_effects(actors::boottime_ms());
     for (auto& [id, request] : std::exchange(effects.requests, {}))
       send(number, id, std::move(request));
     const auto& refusal = lease ? worker.last_poll_error() : process.last_error();
@@ -90,8 +89,7 @@ std::uint64_t queue_host::due_ms() const {
 void queue_host::close() {
   for (auto& [number, hosted] : std::exchange(workers_, {})) {
     hosted.worker->close();
-    hosted.listener->apply_effects(
-      hosted.worker->take_effects(actors::boottime_ms(), actors::unix_time_ms()));
+    hosted.listener->apply_effects(hosted.worker->take_effects(actors::boottime_ms()));
     hosted.listener->on_drained();
   }
 }

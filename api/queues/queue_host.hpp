@@ -63,8 +63,6 @@ public:
   using request_sender = std::function<void(std::uint64_t worker, queues::queue_worker::request_id,
                                             sharding::request)>;
 
-  explicit queue_host(base::random rng) : rng_(rng) {}
-
   void add_worker(join_queue request);
   /// Drains the worker whose listener is `user`, or all workers if `user` is null.
   void drain(const queue_worker_listener* user);
@@ -95,7 +93,6 @@ private:
   /// lease.
   bool has_older_worker(std::uint64_t number, const std::string& queue) const;
 
-  base::random rng_;
   std::map<std::uint64_t, hosted_worker> workers_;
   std::uint64_t last_worker_number_ = 0;
 };

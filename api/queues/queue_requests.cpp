@@ -29,17 +29,6 @@ result<void> check_new_job(const std::string& queue, const std::string& name,
   return {};
 }
 
-result<void> require_queue_settings_level(const client& store, const std::string& operation) {
-  const auto page = request_and_wait<kv::queue_list_reply>(
-    store, kv::store_request{feature_level_request()});
-  if (!page && page.error().code != errc::feature_level_too_low)
-    return page.error();
-  if (!page || page->feature_level < kv::queue_settings_feature_level)
-    return make_error(errc::feature_level_too_low,
-                      operation + " needs feature level 6; upgrade all members to 0.5.0.");
-  return {};
-}
-
 kv::key_range key_range_of(job_state state, const queues::queue_keys& keys) {
   return state == job_state::waiting   ? keys.jobs_and_schedules_range()
          : state == job_state::running ? keys.claims_range()

@@ -31,11 +31,6 @@ result<kv::txn_block> make_enqueue_block(const std::string& queue, const std::st
                                          const std::string& value, const job_options& options,
                                          std::size_t position);
 
-using sharding::feature_level_request;
-/// Fails with `feature_level_too_low`, naming `operation`, below
-/// `kv::queue_settings_feature_level`.
-result<void> require_queue_settings_level(const client& store, const std::string& operation);
-
 /// Returns the keys of the jobs in a state. The range of the waiting jobs includes the schedules.
 kv::key_range key_range_of(job_state state, const queues::queue_keys& keys);
 

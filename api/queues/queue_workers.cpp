@@ -344,7 +344,6 @@ result<queue_workers> queue_workers::state::start(const client& store, const std
   worker.policy = api::retry_policy_of(options);
   worker.default_job_timeout_ms = api::clamp_job_duration_ms(options.timeout);
   worker.long_poll_wait_ms = api::long_poll_wait_ms(owner->sharding().options().request_timeout);
-  worker.time_zones = api::find_time_zone;
   auto started = std::make_shared<state>(owner, queue, concurrency, std::move(handle), options);
   const auto joined = started->join(std::move(worker));
   if (joined)
@@ -370,9 +369,6 @@ result<queue_workers> queue::work(std::size_t concurrency,
 result<queue_workers> queue::work_with_writes(
   std::size_t concurrency, std::function<result<job_completion>(const job&)> handler,
   const work_options& options) {
-  if (auto supported = api::require_queue_settings_level(client_, "queue::work_with_writes");
-      !supported)
-    return supported.error();
   return queue_workers::state::start(client_, name_, concurrency, std::move(handler), options);
 }
 

@@ -14,8 +14,7 @@ namespace quorate {
 
 namespace {
 
-/// The sequence numbers of heartbeats and results. A leader of 0.4.0 lets only a result supersede a
-/// heartbeat.
+/// The sequence numbers of heartbeats and results.
 constexpr std::uint64_t heartbeat_poll_sequence = kv::single_request_sequence;
 constexpr std::uint64_t result_poll_sequence = heartbeat_poll_sequence + 1;
 

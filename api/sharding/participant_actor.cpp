@@ -27,7 +27,6 @@ participant_actor::participant_actor(caf::actor_config& config,
                                      std::function<void()> on_end)
   : actors::event_actor(config),
     participant_(std::move(options), base::random{seed}),
-    queue_host_(base::random{seed}.fork(1)),
     client_(std::move(handle)),
     on_terminated_(std::move(on_end)) {
   // nop

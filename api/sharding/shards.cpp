@@ -1,5 +1,6 @@
 #include "api/sharding/shards.hpp"
 
+#include "api/queues/queue_requests.hpp"
 #include "api/sharding/calls/call_host.hpp"
 #include "api/simulation_hooks.hpp"
 #include "runtime/base/limits.hpp"
@@ -17,12 +18,38 @@ sharding::shard_options to_shard_options(const std::string& name, const shards_o
   sharding::shard_options out;
   out.name = name;
   out.shard_count = options.count;
-  out.hash = options.hash;
+  out.hash = *options.hash;
   out.weight = options.weight;
   out.user_data = options.value;
   out.address = std::move(address);
   out.callback_timeout_ms = static_cast<std::uint64_t>(clamp_timeout(options.patience).count());
   return out;
+}
+
+/// Returns the hash of the set. For a new set, first stores a layout, so that processes that join
+/// while the feature level rises agree on the hash.
+result<shard_hash> settle_hash(client store, const std::string& name, std::uint32_t count) {
+  const auto key = sharding::shard_keys{name}.layout_key();
+  const auto hash_in = [](std::string_view stored) {
+    return sharding::parse_layout(stored).value_or(sharding::shard_layout{}).hash;
+  };
+  const auto existing = store.get(key);
+  if (!existing)
+    return existing.error();
+  if (*existing)
+    return hash_in((*existing)->value);
+  const auto cluster = api::request_and_wait<kv::queue_list_reply>(
+    store, kv::store_request{sharding::feature_level_request()});
+  if (!cluster)
+    return cluster.error();
+  const sharding::shard_layout layout{count, sharding::hash_of_new_set(cluster->feature_level)};
+  const auto created = store.run(txn{
+    {is_absent(key)}, {put_request{key, sharding::to_text(layout)}}, {range_request{only(key)}}});
+  if (!created)
+    return created.error();
+  return created->succeeded
+           ? layout.hash
+           : hash_in(std::get<range_result>(created->steps.at(0)).entries.at(0).value);
 }
 
 /// Runs a shard callback. Returns false if it throws or its queue is closed.
@@ -83,7 +110,12 @@ result<std::shared_ptr<shards::state>> shards::state::make(const client& store,
       "Start a node with `node::start`.");
   if (auto may = api::check_may_block(); !may)
     return may.error();
-  return std::make_shared<state>(process, name, std::move(callbacks), options, has_entities);
+  const auto hash = options.hash ? *options.hash : settle_hash(store, name, options.count);
+  if (!hash)
+    return hash.error();
+  auto settled = options;
+  settled.hash = *hash;
+  return std::make_shared<state>(process, name, std::move(callbacks), settled, has_entities);
 }
 
 shards::state::state(std::shared_ptr<client::state> store, const std::string& name,

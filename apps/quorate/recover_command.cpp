@@ -1,6 +1,5 @@
 #include "quorate/internal/recover.hpp"
 #include "quorate/node_options_description.hpp"
-#include "quorate/recover.hpp"
 #include "apps/quorate/demo/demo.hpp"
 #include "apps/quorate/local_commands.hpp"
 #include "apps/quorate/recover_text.hpp"

@@ -2,7 +2,6 @@
 #pragma once
 
 #include "quorate/internal/recover.hpp"
-#include "quorate/recover.hpp"
 
 #include <string>
 #include <vector>

@@ -31,7 +31,6 @@ entities join_plain(const client& store, caf::actor_system& system, bool writes)
     }};
   };
   entities_options options;
-  options.shards.hash = shard_hash::mixed;
   return value_or_throw(
     entities::join(store, system, writes ? "blocking" : "memory", {}, actor, options));
 }

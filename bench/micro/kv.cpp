@@ -1,4 +1,4 @@
-// What the replicated store costs below feature level 3: a put as it is applied, a read, and an
+// What the replicated store costs without a history: a put as it is applied, a read, and an
 // image of it all.
 #include "messages/kv.hpp"
 

@@ -1,6 +1,5 @@
 // saga_load ADDRESS SECONDS IN_FLIGHT: places orders of one article at the saga example, and works
 // its payments. Each charge starts the next order, and the run ends when all articles are sold.
-// Uses no types, so that it also loads the saga of release 0.5.0.
 #include "bench/queue/adding.hpp"
 
 #include <nlohmann/json.hpp>

@@ -24,8 +24,8 @@ struct stored_roster {
 };
 
 /// Caches the member list, which it reads from the leader together with the client URLs. A node
-/// whose URL the leader has not recorded, as is the case below feature level 5, is queried
-/// directly. While there is no leader, the last known list is served.
+/// whose URL the leader has not recorded yet is queried directly. While there is no leader, the
+/// last known list is served.
 ///
 /// Thread safety: all methods may be called from any thread.
 class member_list {

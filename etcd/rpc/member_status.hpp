@@ -36,7 +36,7 @@ inline std::uint64_t database_bytes(const node_status& status) {
 inline bool knows_of_leader(const node_status& x) {
   return x.leader
          || (!x.has_log && x.cluster && x.halted.code == errc::none
-             && waits_for(x).code == errc::none);
+             && x.waits_for.code == errc::none);
 }
 
 inline bool is_learner(const node_status& status) {

@@ -199,7 +199,7 @@ outcome roster::promote(std::uint64_t member) {
       + '`');
   bool raises_target = false;
   if (row->role == node_role::voter) {
-    if (!as_learner) // Otherwise an older leader or `quorate node replace` has promoted it.
+    if (!as_learner) // Otherwise `quorate node replace` has promoted it.
       return precondition_error(texts::not_a_learner);
   } else if (row->role != node_role::learner) {
     return precondition_error(

@@ -85,7 +85,6 @@ outcome outcome_of(const error& failure) {
   case errc::too_many_leases:
   case errc::too_many_rights:
     return outcome_with_native_message(status_code::resource_exhausted, failure);
-  case errc::feature_level_too_low:
   case errc::tls_needed:
     return outcome_with_native_message(status_code::failed_precondition, failure);
   default:

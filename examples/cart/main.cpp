@@ -171,7 +171,6 @@ quorate::result<void> run(quorate::service::application& self) {
                           .add<items>("items");
   const auto spawn_cart = [&](const quorate::entity& me) { return host.spawn<cart>(me, store); };
   quorate::entities_options options;
-  options.shards.hash = quorate::shard_hash::mixed;
   const auto carts = quorate::entities::join(store, host, "carts", messages, spawn_cart, options);
   if (!carts)
     return carts.error();

@@ -159,7 +159,6 @@ int run(const quorate::node_options& options, const quorate::endpoint& http,
   };
   quorate::shards_options layout;
   layout.count = shard_count;
-  layout.hash = quorate::shard_hash::mixed;
   const auto all = quorate::shards::join(store, "feeds", callbacks, layout);
   if (!feeds || !all)
     return fail(feeds ? all.error() : feeds.error());

@@ -40,9 +40,6 @@ QUORATE_EXPORT std::vector<permission> permissions_for_queue(std::string_view na
 QUORATE_EXPORT std::vector<permission> permissions_for_durable_entities(std::string_view name);
 /// Returns the read-only form of one of those lists. It permits inspection, but no calls.
 QUORATE_EXPORT std::vector<permission> read_only(std::vector<permission> permissions);
-/// Returns whether a role with these permissions may read the keys of a shard set that it may not
-/// write. Up to release 0.5.0, such a role could call that set.
-QUORATE_EXPORT bool may_read_but_not_call(const std::vector<permission>& role);
 /// Returns whether all shard sets and queues share this permission. Keep such a permission when you
 /// revoke access to one set or queue.
 QUORATE_EXPORT bool is_shared_permission(const permission& granted);
@@ -94,7 +91,7 @@ struct token_state {
 /// Thread safety: all methods may be called from any thread. Methods without a callback block.
 ///
 /// Errors: those of `client`; `permission_denied`; `unknown_user`, `unknown_role`;
-/// `too_many_rights`; `feature_level_too_low` for changes while a member runs an older release.
+/// `too_many_rights`.
 class QUORATE_EXPORT access_control {
 public:
   template <class T>

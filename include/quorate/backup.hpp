@@ -34,8 +34,7 @@ struct contents {
   std::uint64_t made_ms = 0; ///< When the backup was saved, in Unix milliseconds.
   std::string cluster_name{};
   fingerprint cluster{};
-  /// The feature level that a build needs to restore the backup: 3, unless the cluster has used
-  /// procedures, auth, zones or etcd endpoints.
+  /// The feature level that a build needs to restore the backup.
   std::uint16_t feature_level = 0;
   revision store{};
   revision readable{}; ///< The oldest readable revision.
@@ -73,8 +72,7 @@ using sink = std::function<result<void>(std::string_view bytes)>;
 /// if it has none or the disk is full.
 ///
 /// Errors: those of the client; `overloaded` while another backup reads from that node;
-/// `feature_level_too_low` below level 3; `permission_denied` without an operator certificate;
-/// those of the sink.
+/// `permission_denied` without an operator certificate; those of the sink.
 QUORATE_EXPORT result<contents> save(const client& store, const sink& output,
                                      const save_options& options = {});
 /// Saves a backup to `file`, which only its owner can read. The file gets its name once it is

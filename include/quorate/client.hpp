@@ -87,8 +87,7 @@ struct call_limits {
 ///
 /// Errors: `deadline_exceeded` and `overloaded` (nothing happened), `outcome_unknown` (a write may
 /// have happened), `precondition_failed`, `key_empty`, `key_too_large`, `value_too_large`,
-/// `shutting_down`. What needs history is refused with `feature_level_too_low` while a member runs
-/// 0.1.0; an earlier revision than there is, with `compacted`.
+/// `shutting_down`. A revision that is no longer retained is refused with `compacted`.
 ///
 /// Limits: keys of 1 byte to 1.5 MiB, values of up to 2 MiB; 128 writes of one client are under way
 /// at a time, more wait.
@@ -129,8 +128,7 @@ public:
   std::future<result<put_result>> async_put(put_request request);
   void put(put_request request, callback<put_result> done);
 
-  /// Deletes a range of any size atomically. With the previous values, or below feature level 4,
-  /// the limit is 100,000 keys.
+  /// Deletes a range of any size atomically. With the previous values, the limit is 100,000 keys.
   result<erase_result> erase(erase_request request);
   std::future<result<erase_result>> async_erase(erase_request request);
   void erase(erase_request request, callback<erase_result> done);
@@ -217,8 +215,7 @@ public:
   std::future<result<lease_state>> async_time_left(lease_id id);
   void time_left(lease_id id, callback<lease_state> done);
 
-  /// All there are, in the order of their ids, without keys. A leader of 0.2.0 doesn't say what is
-  /// left of their time.
+  /// All there are, in the order of their ids, without keys.
   result<std::vector<lease_state>> leases();
   std::future<result<std::vector<lease_state>>> async_leases();
   void leases(callback<std::vector<lease_state>> done);

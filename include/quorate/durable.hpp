@@ -142,7 +142,7 @@ struct exposed_message {
 
 /// The result of `durable_entities::find_exposure`.
 enum class message_exposure : std::uint8_t {
-  unknown, ///< No host has published its messages, as those of release 0.5.0 don't.
+  unknown, ///< No host has published its messages.
   none,
   request,
   stream, ///< Also as a stream.

@@ -150,7 +150,7 @@ QUORATE_EXPORT application_facts read_application_facts(const client& store,
                                                         std::chrono::milliseconds timeout,
                                                         const application_facts& previous = {});
 
-/// Returns the certificates that a node uses on all its ports. Releases before 0.5.0 report none.
+/// Returns the certificates that a node uses on all its ports.
 QUORATE_EXPORT std::vector<certificate_in_use> certificates_of(const node_status& status);
 
 /// The certificates of one node.
@@ -215,11 +215,5 @@ struct health_findings {
 
 /// Decides what the problems are. Pure.
 QUORATE_EXPORT health_findings assess_health(const health_facts& facts);
-
-// -- spares and workers ---------------------------------------------------------------------------
-
-/// Returns `page.spares`. For the page of an older leader, separates the workers from the spares;
-/// `rows` must then have the rows of all workers and learners.
-QUORATE_EXPORT spare_counts count_spares(const nodes_page& page, const std::vector<node_row>& rows);
 
 } // namespace quorate

@@ -78,9 +78,7 @@ QUORATE_EXPORT std::string_view to_string(initiator x) noexcept;
 struct node_versions {
   std::uint16_t protocol_min = 1;
   std::uint16_t protocol_max = 1;
-  std::uint16_t format = 1;        ///< The newest feature level that the build knows, from 3 on; 1:
-                                   ///< it knows none beyond `feature_level`. It has this name and
-                                   ///< place because nodes of release 0.1.0 pass it on as it is.
+  std::uint16_t format = 1; ///< The newest feature level that the node takes part in, if higher.
   std::uint16_t feature_level = 1; ///< Rises to `format` when all members and learners know that.
   node_kind kind = node_kind::durable; ///< Reported with the versions, at every start.
   /// True if the node has a custom storage engine, which needs each snapshot in memory as a whole.
@@ -120,7 +118,7 @@ struct node_record {
   initiator by = initiator::node;
 };
 
-/// The location of a node, as the node last reported it. Replicated from feature level 5 on.
+/// The location of a node, as the node last reported it.
 struct node_labels {
   node_id node{};
   std::string zone{};       ///< `node_options::zone`; empty: unknown.

@@ -60,9 +60,9 @@ public:
   result<membership_change> activate(node_id node, op_id op = {});
   /// Takes a node out for good; its id is never used again.
   result<membership_change> remove(node_id node, bool force = false, op_id op = {});
-  /// Puts a caught-up learner in a member's place, in one change. From feature level 6 on, a
-  /// waiting `new_member` first becomes a learner, if necessary in the place of a warm spare. The
-  /// call fails with `not_caught_up` until that learner has the data; retry it with the same `op`.
+  /// Puts a caught-up learner in a member's place, in one change. A waiting `new_member` first
+  /// becomes a learner, if necessary in the place of a warm spare. The call fails with
+  /// `not_caught_up` until that learner has the data; retry it with the same `op`.
   result<membership_change> replace(node_id old_member, node_id new_member,
                                     replaced_becomes fate = replaced_becomes::standby,
                                     op_id op = {});
@@ -105,8 +105,7 @@ public:
   result<nodes_page> find_nodes(const nodes_filter& wanted = {});
 
   /// Has each member write an entry that does nothing, and tells who did: as soon as all members
-  /// have, or after `timeout`. Nothing that was seen before the question counts. Errors:
-  /// `feature_level_too_low` if the leader is of a build that doesn't know the question.
+  /// have, or after `timeout`. Nothing that was seen before the question counts.
   result<health_report> check_health(std::chrono::milliseconds timeout = std::chrono::seconds{2});
 
   // -- questions ----------------------------------------------------------------------------------

@@ -128,6 +128,9 @@ struct node_diagnostics {
   std::uint64_t refused_nested_calls = 0;
   /// How often the node has found its snapshot or its log damaged, and has started a new snapshot.
   std::uint64_t storage_damage_count = 0;
+  /// The first 64 peers that this process has refused for their release, oldest first. Each message
+  /// names the peer and the upgrade step.
+  std::vector<error> unsupported_peers{};
 };
 
 } // namespace quorate

@@ -92,7 +92,7 @@ struct node_options {
   /// The memory limit for keys, values and sessions, 0 to 1 TiB. At the limit, a leader refuses
   /// writes that add data with `memory_full`. 0: three quarters of the memory that the process may
   /// use, after 96 MiB for the program and its log. The data counts twice, and the limit is capped
-  /// at 8 GiB, while a member or learner has no `data_dir`, or below feature level 6.
+  /// at 8 GiB, while a member or learner has no `data_dir`.
   std::uint64_t memory_limit_bytes = 0;
 
   /// Called for everything that happens to the node, from its start until it is destroyed: that it
@@ -100,10 +100,9 @@ struct node_options {
   /// call after the other; it may take its time. Empty: troubles are written to standard error.
   std::function<void(const notice&)> on_notice{};
 
-  /// The newest feature level that the node takes part in, 2 to 8. The cluster stays at the lowest
-  /// that a member or learner says. At 7, each of its nodes can go back to release 0.6.0; at 6, to
-  /// 0.5.0; at 5, to 0.4.0; at 4, to 0.3.0; at 3, to 0.2.0; at 2, to 0.1.0.
-  std::uint32_t feature_level = 8;
+  /// The newest feature level that the node takes part in, 8 or 9. The cluster stays at the lowest
+  /// level of its members and learners. At 8, each of its nodes can go back to release 0.7.0.
+  std::uint32_t feature_level = 9;
 
   /// The nodes that found the cluster together, `name=host:port` each, 0 to 9; the same in the same
   /// order on all of them. They become one cluster by themselves, whenever they start. After that,

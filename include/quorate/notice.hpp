@@ -25,6 +25,9 @@ enum class notice_kind : std::uint8_t {
   few_files = 6,
   /// This node leads, and the data of a replica differs from its own; `why` names the replicas.
   state_diverged = 7,
+  /// The node has refused a process whose release is too old; `why` names the process and the
+  /// upgrade step. Reported for up to 64 processes.
+  unsupported_peer = 8,
 };
 
 /// An event of this process's node, passed to `node_options::on_notice`.

@@ -21,6 +21,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -69,6 +70,21 @@ QUORATE_EXPORT result<std::chrono::milliseconds> parse_duration(std::string_view
 /// Like `parse_duration(text)`, with the limit `longest` instead of 30 days.
 QUORATE_EXPORT result<std::chrono::milliseconds> parse_duration(std::string_view text,
                                                                 std::chrono::milliseconds longest);
+
+/// A configuration file that also has options of the program itself.
+struct configuration_file {
+  /// The program's options that the file sets, by name. The last line of a name wins.
+  std::map<std::string, std::string> own_values{};
+  /// The text for `option_list::read_text`. The program's lines are blank, which keeps the line
+  /// numbers of errors.
+  std::string other_lines{};
+};
+
+/// Reads a file, and separates the lines of the options `own_names`. In their values, only a `#`
+/// that stands alone starts a comment, so `#general` is a value. Errors: `invalid_argument` if the
+/// file is unreadable or exceeds 1 MiB.
+QUORATE_EXPORT result<configuration_file> read_configuration_file(
+  const std::string& path, const std::vector<std::string>& own_names);
 
 /// @cond
 namespace detail {

@@ -76,7 +76,7 @@ using procedure = std::function<result<std::string>(procedure_call& call)>;
 /// By default a call is retried after a failover, unless the old leader's process could report that
 /// the call crashed or blocked it. A process that is killed, by the OOM killer for example, reports
 /// nothing. With this wrapper, every call that a failover interrupts fails with `procedure_failed`
-/// and has written nothing. Each call takes one more round of consensus. Needs feature level 5.
+/// and has written nothing. Each call takes one more round of consensus.
 struct QUORATE_EXPORT without_retry {
   procedure function;
 

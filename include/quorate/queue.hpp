@@ -222,7 +222,7 @@ struct queue_info {
   std::uint64_t running = 0;
   std::uint64_t failed = 0;
   std::uint64_t schedules = 0;
-  std::uint64_t workers = 0; ///< The number of workers, excluding workers that run release 0.3.0.
+  std::uint64_t workers = 0; ///< The number of workers.
   /// How long the oldest ready job has waited, in whole seconds. For a job without a due time, the
   /// count starts again after a leader election.
   std::chrono::milliseconds oldest_ready{};
@@ -365,19 +365,18 @@ public:
   result<job_page> list(job_state state, const std::string& cursor, std::size_t limit,
                         const std::string& name_prefix);
 
-  /// Stops starting jobs. Running jobs finish, and new jobs are accepted. Workers of 0.3.0 ignore
-  /// the pause. Returns false if the queue was already paused.
+  /// Stops starting jobs. Running jobs finish, and new jobs are accepted. Returns false if the
+  /// queue was already paused.
   result<bool> pause();
   /// Ends a pause. Returns false if the queue wasn't paused.
   result<bool> resume();
 
   /// Returns the queue's settings.
   result<queue_settings> settings();
-  /// Sets `queue_settings::concurrency_limit`. Running jobs continue, and workers of 0.3.0 ignore
-  /// the limit. Needs feature level 6.
+  /// Sets `queue_settings::concurrency_limit`. Running jobs continue.
   result<void> set_concurrency_limit(std::uint64_t jobs);
   /// Sets `queue_settings::result_retention` for the jobs that complete from now on: one second to
-  /// 100 years. Needs feature level 6.
+  /// 100 years.
   result<void> set_result_retention(std::chrono::milliseconds retention);
 
   /// Adds or replaces a schedule. `rule` is `every 15m`, `@daily`, or `30 2 * * 1-5 Europe/Berlin`
@@ -402,12 +401,12 @@ public:
                              const work_options& options = {});
   /// Like `work`, but the handler also returns writes to the store. They commit in one transaction
   /// with the job's completion, so they apply exactly once. If the cluster refuses the writes, the
-  /// attempt fails; a full store only postpones the job. Needs feature level 6.
+  /// attempt fails; a full store only postpones the job.
   result<queue_workers> work_with_writes(std::size_t concurrency,
                                          std::function<result<job_completion>(const job&)> handler,
                                          const work_options& options = {});
 
-  // -- claiming single jobs, for workers with their own loop; needs feature level 5 ---------------
+  // -- claiming single jobs, for workers with their own loop --------------------------------------
 
   /// Claims the ready job with the highest priority under a new lease. Returns `nullopt` if no job
   /// became ready in time.
@@ -455,7 +454,7 @@ QUORATE_EXPORT result<bool> enqueue(procedure_call& call, const std::string& que
                                     const job_options& options = {});
 
 /// Returns the queues that have jobs, schedules or workers, or are paused, by name. With auth, only
-/// the queues that the client may read. Needs feature level 5.
+/// the queues that the client may read.
 QUORATE_EXPORT result<std::vector<queue_info>> list_queues(const client& cluster);
 
 } // namespace quorate

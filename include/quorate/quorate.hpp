@@ -42,7 +42,6 @@
 #include <quorate/procedure.hpp>
 #include <quorate/queue.hpp>
 #include <quorate/range.hpp>
-#include <quorate/recover.hpp>
 #include <quorate/remote_cluster.hpp>
 #include <quorate/result.hpp>
 #include <quorate/rollout.hpp>

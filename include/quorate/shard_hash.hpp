@@ -11,8 +11,7 @@ enum class shard_hash : std::uint8_t {
   /// 64-bit FNV-1a, modulo the shard count. Keys that repeat a part, such as `tenant/17/db/17`, may
   /// reach only half of the shards.
   fnv1a,
-  /// Spreads any set of keys evenly. Recommended for new sets; needs release 0.4.0 in all
-  /// processes.
+  /// Spreads any set of keys evenly.
   mixed,
 };
 

@@ -51,9 +51,10 @@ struct shards_options {
   /// The callback timeout. A callback that exceeds it, or throws, loses its shard to another
   /// process.
   std::chrono::milliseconds patience = std::chrono::seconds{30};
-  /// How keys map to shards. Recorded with `count`, and the same in all processes. Prefer `mixed`
-  /// for a new set.
-  shard_hash hash = shard_hash::fnv1a;
+  /// How keys map to shards. Recorded with `count`, and the same in all processes. Unset: an
+  /// existing set keeps its hash, and a new set gets `mixed`, or `fnv1a` until the cluster has
+  /// feature level 9.
+  std::optional<shard_hash> hash{};
   /// The maximum number of calls or entity messages that wait for one key. More fail with
   /// `overloaded`.
   std::size_t mailbox_max = 65'536;

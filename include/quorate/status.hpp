@@ -74,13 +74,7 @@ struct node_status {
   std::vector<served_protocol> serves{};
 };
 
-/// `node_status::waits_for`. Of a status without it, what release 0.2.0 has instead: the counter
-/// `waits_for`, whose value is the code, and whose label is the sentence.
-QUORATE_EXPORT error waits_for(const node_status& x);
-
-/// Where the node serves that protocol, by `node_status::serves`; empty: it doesn't. Of a status
-/// without it, what release 0.2.0 has instead: the counters `serves`, whose labels are the protocol
-/// and the place.
+/// Where the node serves that protocol, by `node_status::serves`; empty: it doesn't.
 QUORATE_EXPORT std::string served_at(const node_status& x, std::string_view protocol);
 
 /// Whether a member or learner can do its job. Health, readiness, the membership guards and the
@@ -148,9 +142,9 @@ struct nodes_page {
   std::uint64_t parked = 0;  ///< Of the whole table.
   std::uint64_t waiting = 0; ///< Likewise: `auto_join`, without a part in consensus, and alive.
   node_id next{};            ///< There are more behind this id; none: these were the last.
-  /// The `waiting` nodes that aren't workers. Unset if the leader is older than 0.5.0.
+  /// The `waiting` nodes that aren't workers.
   std::optional<std::uint64_t> waiting_servers{};
-  /// The counts for the whole table. Unset if the leader is older than 0.6.0.
+  /// The counts for the whole table. The leader always sets them.
   std::optional<spare_counts> spares{};
 };
 

@@ -34,9 +34,6 @@ constexpr std::size_t tls_overhead_bytes = 256;
 constexpr int reads_per_iteration_max = 4;
 constexpr int writes_per_iteration_max = 16;
 
-/// A caller of release 0.4.0 or earlier can resend only the calls that are refused. Its connection
-/// stays open for as long as its view of the owners may lag in a healthy cluster.
-constexpr std::uint64_t old_caller_grace_ms = 200;
 /// A longer gap between two ticks means that this process was stalled.
 constexpr std::uint64_t stall_ms_min = 1'000;
 
@@ -374,10 +371,8 @@ void call_socket::close(error reason) {
 }
 
 void call_socket::close_gracefully(std::uint64_t now_ms, std::uint64_t timeout_ms) {
-  if (close_link_at_ms_)
+  if (std::exchange(is_closing_gracefully_, true))
     return;
-  const bool is_old = peer().versions.feature_level < calls::closing_handshake_feature_level;
-  close_link_at_ms_ = now_ms + (is_old ? old_caller_grace_ms : 0);
   await_answers_until_ms_ = now_ms + timeout_ms / 2;
   linger_until_ms_ = now_ms + timeout_ms;
   close_link_if_due(now_ms);
@@ -385,7 +380,7 @@ void call_socket::close_gracefully(std::uint64_t now_ms, std::uint64_t timeout_m
 }
 
 void call_socket::close_link_if_due(std::uint64_t now_ms) {
-  if (!close_link_at_ms_ || now_ms < *close_link_at_ms_)
+  if (!is_closing_gracefully_)
     return;
   const std::lock_guard guard{mutex_};
   // A received call may still wait for its authorization. Its caller couldn't resend that call.

@@ -110,9 +110,8 @@ private:
   std::uint64_t last_used_ms_ = 0; ///< When the last message arrived, not counting heartbeats.
   bool handshake_completed_ = false;
   bool is_closed_ = false;
-  /// The earliest time for the `closing` frame of a graceful close, and the latest time for the
-  /// shutdown of the socket.
-  std::optional<std::uint64_t> close_link_at_ms_;
+  bool is_closing_gracefully_ = false;
+  /// The latest time for the shutdown of the socket in a graceful close.
   std::uint64_t linger_until_ms_ = 0;
   /// Until this time, a graceful close waits for the answers to the received calls.
   std::uint64_t await_answers_until_ms_ = 0;

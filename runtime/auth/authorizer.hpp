@@ -33,7 +33,7 @@ namespace quorate::auth {
 /// The state needed to authorize writes to presence entries, the keys that list running processes.
 /// A user with a confined role may write only the presence entries that the same user created.
 struct presence_auth_context {
-  /// Null below feature level 5, where roles are never confined.
+  /// Null for entries without `apply_rules::has_process_owners`, where no role is confined.
   const process_owners* owners = nullptr;
   const kv::store* store = nullptr;
   std::function<bool(const std::string& name)> is_node_name{};

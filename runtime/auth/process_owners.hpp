@@ -21,10 +21,6 @@
 
 namespace quorate::auth {
 
-/// The feature level from which the creator of each presence entry is recorded, and users with a
-/// confined role may write only their own entries.
-inline constexpr std::uint16_t process_owners_feature_level = 5;
-
 class process_owners {
 public:
   /// Returns whether the presence entry is free to be claimed, because its key is absent or has no

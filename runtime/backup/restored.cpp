@@ -4,7 +4,6 @@
 #include "runtime/base/limits.hpp"
 #include "runtime/base/succession.hpp"
 #include "runtime/machine/machine.hpp"
-#include "runtime/membership/feature_levels.hpp"
 #include "runtime/membership/plan.hpp"
 #include "runtime/storage/recovery.hpp"
 
@@ -51,13 +50,12 @@ result<membership::nodes_config> make_nodes_config(const file_header& header,
                                                : node.cluster_name;
   if (node.name.empty() || node.name.size() > limits::name_bytes_max)
     return make_error(errc::invalid_argument, "a node name must have 1 to 255 bytes.");
-  // Start at the backup's feature level. The running node raises the level later, unless an option
-  // pins it.
+  // The running node raises the level later, unless an option pins it.
   auto versions = membership::this_build;
-  versions.feature_level = header.source_metadata.feature_level;
+  versions.format = versions.feature_level = std::max(header.source_metadata.feature_level,
+                                                      membership::feature_level_min);
   const membership::initial_member founder{node.name, node.address, node.storage,
-                                           boot_number{node.boot_count, node.boot_nonce},
-                                           membership::versions_to_report(versions)};
+                                           boot_number{node.boot_count, node.boot_nonce}, versions};
   auto policy = state.nodes().policy();
   if (policy.target_members < node.initial_node_count)
     policy.target_members = node.initial_node_count | (policy.allow_even ? 0U : 1U);

@@ -7,14 +7,10 @@
 namespace quorate::limits {
 
 // -- keys and values: large enough for etcd and ZooKeeper workloads -------------------------------
-/// Maximum key and value sizes at feature level 3 and above. For comparison, etcd accepts requests
-/// of up to 1.5 MiB, and has no separate key limit.
+/// Maximum key and value sizes. For comparison, etcd accepts requests of up to 1.5 MiB, and has no
+/// separate key limit.
 inline constexpr std::size_t key_bytes_max = std::size_t{1536} << 10;
 inline constexpr std::size_t value_bytes_max = std::size_t{2} << 20;
-/// Maximum key and value sizes below feature level 3. Members that run release 0.1.0 abort on
-/// larger sizes.
-inline constexpr std::size_t legacy_key_bytes_max = 1024;
-inline constexpr std::size_t legacy_value_bytes_max = std::size_t{1} << 20;
 /// Maximum payload of a log entry. The entry must fit into a 16 MiB frame together with the other
 /// fields of its append message, which take less than 1 KiB.
 inline constexpr std::size_t entry_bytes_max = (std::size_t{16} << 20) - 1'024;
@@ -292,9 +288,8 @@ inline constexpr std::uint64_t sessions_memory_bytes_max = std::uint64_t{128} <<
 inline constexpr std::uint64_t session_idle_ms_max = 3'600'000;
 
 // -- the wire: connections between processes ------------------------------------------------------
-/// Maximum payload of a frame. Builds before feature level 3 request the node table without
-/// pagination, which takes 7 MB for 10,000 maximum-length rows. A reply above the limit fails with
-/// `response_too_large`.
+/// Maximum payload of a frame. The whole node table takes 7 MB for 10,000 maximum-length rows. A
+/// reply above the limit fails with `response_too_large`.
 inline constexpr std::size_t frame_payload_bytes_max = std::size_t{16} << 20;
 static_assert(entry_bytes_max < frame_payload_bytes_max);
 /// Maximum payload of a frame that carries a message between nodes. Releases up to 0.3.0 appended

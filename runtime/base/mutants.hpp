@@ -141,8 +141,6 @@ enum class mutant : std::uint16_t {
   txn_partly_done,
   range_without_round,
   range_erasure_leaves_one,
-  changes_below_their_level,
-  history_begins_with_an_image,
   lease_kept_without_round,
   lease_age_inherited,
   lease_end_outlives_leadership,

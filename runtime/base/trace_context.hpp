@@ -1,6 +1,6 @@
 // Packs a W3C `tracestate` into a `traceparent`, as the appended field that a later version may
 // have. The library's internal `traceparent` members hold such a context. `parse_traceparent` drops
-// the appended field, also in release 0.6.0, so that release still continues the trace.
+// the appended field.
 //
 // Thread safety: functions without shared state. They accept any text.
 #pragma once

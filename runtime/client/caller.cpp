@@ -218,7 +218,6 @@ void caller::requeue_write(call_id id, pending_call& pending, std::uint64_t now_
 
 void caller::on_session_reply(const reply_content& reply, std::uint64_t now_ms) {
   session_request_.started_ms = 0;
-  session_request_.outdated_forwarder_count = 0;
   session_request_.backoff_ms = options_.backoff_ms_min;
   session_request_.retry_at_ms = 0;
   update_timer(open_session_call_id, session_request_);
@@ -248,10 +247,6 @@ void caller::fail_waiting_writes(const error& reason) {
 bool caller::is_retryable(errc code, const pending_call& pending) const {
   if (code == errc::outcome_unknown) // The session and the op id make a retry safe.
     return !mutated(mutant::client_gives_up_on_unknown);
-  if (code == errc::feature_level_too_low) // A newer node may be able to forward the request.
-    return pending.attempts_in_doubt > 0
-           || (!pending.forwarder.empty()
-               && pending.outdated_forwarder_count < options_.nodes.size());
   // An error that rejects a request before it is proposed is usually permanent. Retry anyway if an
   // earlier attempt may have been applied, to learn that attempt's outcome.
   return base::has_trait(code, base::retryable)

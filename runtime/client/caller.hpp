@@ -160,10 +160,8 @@ private:
     std::uint32_t attempts_in_doubt = 0; ///< Number of attempts that may have taken effect.
     std::string target;                  ///< The node that should handle the request.
     std::string forwarder;               ///< The forwarding node; empty if sent directly.
-    /// Number of attempts that failed because the forwarding node is too old to support forwarding.
-    std::uint32_t outdated_forwarder_count = 0;
-    bool allows_follower = false; ///< True if the target needn't be the leader.
-    std::string last_error;       ///< Why the last attempt was refused, if one was.
+    bool allows_follower = false;        ///< True if the target needn't be the leader.
+    std::string last_error;              ///< Why the last attempt was refused, if one was.
 
     bool was_sent_to(const std::string& address) const noexcept {
       return (forwarder.empty() ? target : forwarder) == address;

@@ -85,12 +85,10 @@ void caller::update_routes(pending_call& pending, const reply_content& reply,
       routes_.on_direct_reply(pending.target);
     return;
   }
-  const bool too_old = failed->code == errc::feature_level_too_low;
   if (pending.forwarder.empty() && failed->code == errc::unreachable)
     routes_.on_connect_failed(pending.target, now_ms);
-  else if (!pending.forwarder.empty() && (too_old || failed->code == errc::unreachable))
+  else if (!pending.forwarder.empty() && failed->code == errc::unreachable)
     routes_.drop_forwarder(pending.forwarder);
-  pending.outdated_forwarder_count += !pending.forwarder.empty() && too_old ? 1 : 0;
 }
 
 /// Returns whether the call was sent directly, but its target now needs a forwarder.

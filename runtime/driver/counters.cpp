@@ -214,13 +214,22 @@ bool disk_hangs(const node_status& x) noexcept {
 }
 
 replica_condition condition_of(const node_status& x) noexcept {
+  const auto level = counter_value(x, metric::feature_level);
   if (counter_value(x, metric::load_remaining_bytes) != 0
-      || counter_value(x, metric::load_remaining_entries) != 0)
+      || counter_value(x, metric::load_remaining_entries) != 0
+      || (level != 0 && level < membership::feature_level_min))
     return replica_condition::loading;
   if (counter_value(x, metric::local_state_diverged) != 0)
     return replica_condition::diverged;
   return counter_value(x, metric::storage_slow) != 0 ? replica_condition::slow_disk
                                                      : replica_condition::ready;
+}
+
+std::string served_at(const node_status& x, std::string_view protocol) {
+  for (const auto& each : x.serves)
+    if (each.protocol == protocol)
+      return each.at;
+  return {};
 }
 
 double memory_taken(const node_status& x) noexcept {

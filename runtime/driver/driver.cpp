@@ -166,6 +166,10 @@ void driver::tick(std::uint64_t now_ms) {
     probe_for_other_clusters();
     if (hashes_.is_transfer_due())
       transfer_leadership(hashes_.start_transfer(node_.successors(false)));
+  } else if (node_.leadership) {
+    leave_joint_config();
+    if (auto raise = node_.tick_level_gate()) // The next tick repeats a proposal that fails.
+      static_cast<void>(propose_membership_change(std::move(*raise)));
   }
   reply_to_join_waiters();
 }

@@ -117,8 +117,6 @@ public:
   // -- requests: each token gets exactly one reply ------------------------------------------------
 
   void request(request_token token, kv::request content, const principal& caller = {});
-  /// Handles a request that needs a store with history. Fails with `feature_level_too_low` until
-  /// all members support it.
   void request(request_token token, kv::store_request content, const principal& caller = {});
   void request(request_token token, membership::reconfigure_request content,
                const principal& caller = {});

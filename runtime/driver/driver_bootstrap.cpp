@@ -2,7 +2,6 @@
 // decisions.
 #include "runtime/base/limits.hpp"
 #include "runtime/driver/driver.hpp"
-#include "runtime/membership/feature_levels.hpp"
 
 #include <utility>
 
@@ -20,7 +19,7 @@ membership::bootstrapper driver::make_group_bootstrap(const storage::recovered& 
   return {
     {node_.settings.cluster_name, node_.settings.initial_nodes, node_.settings.initial_policy},
     {node_.settings.name, node_.settings.address, node_.marker.storage, boot_number_,
-     membership::versions_to_report(node_.settings.versions)},
+     node_.settings.versions},
     disk,
     rng_.fork(3),
     node_.now_ms};

@@ -6,8 +6,6 @@
 #include "runtime/base/succession.hpp"
 #include "runtime/driver/driver.hpp"
 #include "runtime/membership/answers/replies.hpp"
-#include "runtime/membership/feature_levels.hpp"
-#include "runtime/membership/labels.hpp"
 #include "runtime/membership/plan.hpp"
 #include "runtime/membership/registrations.hpp"
 #include "runtime/raft/configurations.hpp"
@@ -102,7 +100,7 @@ void driver::write_first_log_entry() {
                                               solo_bootstrap_->cluster_name()};
   auto batch = solo_bootstrap_->make_first_entry_batch(
     identity, {node_.settings.name, node_.settings.address, node_.marker.storage, boot_number_,
-               membership::versions_to_report(node_.settings.versions)});
+               node_.settings.versions});
   if (!batch)
     return finish_solo_bootstrap({batch.error(), false, {}});
   node_.marker.cluster = identity.cluster;
@@ -134,10 +132,9 @@ void driver::contact_leader() {
   if (in_consensus || solo_bootstrap_ || restored_cluster_
       || node_.bootstrapper.has_undecided_entry())
     return;
-  // Send changed node labels to the leader right away, skipping any backoff left over from the
-  // bootstrap.
-  if (is_own_node_record_outdated() && !has_lost_leader_contact(node_)
-      && membership::updated_labels(node_.replica->state.nodes(), local_node_info()))
+  // Report to the leader right away, without the backoff that the bootstrap or an election has
+  // left.
+  if (is_own_node_record_outdated() && !has_lost_leader_contact(node_))
     if (const auto leader = node_.replica->core.current_status().leader)
       node_.outsider.leader_discovery().on_leader_hint(node_.address_of(leader), node_.now_ms);
   auto target = node_.outsider.leader_discovery().take_target_if_request_due(
@@ -164,9 +161,8 @@ bool driver::is_own_node_record_outdated() const {
 }
 
 membership::node_news driver::local_node_info() const {
-  return {node_.marker.id,        boot_number_,
-          node_.settings.address, membership::versions_to_report(node_.settings.versions),
-          node_.settings.zone,    node_.settings.client_url};
+  return {node_.marker.id,         boot_number_,        node_.settings.address,
+          node_.settings.versions, node_.settings.zone, node_.settings.client_url};
 }
 
 /// The etcd endpoint opens after the node starts and closes before the node stops. The empty URL

@@ -65,7 +65,8 @@ void mark_learners_awaiting_promotion(std::vector<membership::replica_seen>& rep
 } // namespace
 
 /// Tracks the Raft core's role. Leadership starts with the election, and is established once the
-/// node has applied an entry of its own term; only then does the controller run.
+/// node has applied an entry of its own term, at a level that it serves; only then does the
+/// controller run.
 void driver::update_leadership() {
   const auto now = node_.replica->core.current_status();
   const bool elected = now.role == raft::role_kind::leader;
@@ -88,9 +89,8 @@ void driver::update_leadership() {
     procedures_.on_elected();
     housekeeper_.on_elected();
   }
-  if (!is_established_leader()
-      && (node_.replica->state.applied().entry_term == now.current_term
-          || mutated(mutant::change_before_own_term)))
+  if (!is_established_leader() && has_served_level(node_.replica->state.nodes())
+      && (node_.has_applied_own_term() || mutated(mutant::change_before_own_term)))
     establish_leadership();
 }
 
@@ -124,14 +124,15 @@ void driver::end_leadership(membership::leadership_lost reason) {
 
 /// Proposes leaving a committed joint configuration, even if an earlier leader entered it.
 void driver::leave_joint_config() {
-  if (!is_established_leader() || !node_.replica->state.nodes().is_joint())
+  if ((!is_established_leader() && !node_.has_applied_own_term())
+      || !node_.replica->state.nodes().is_joint())
     return;
   const auto now = node_.replica->core.current_status();
   const bool settled = now.joint && now.active_config == node_.replica->state.nodes().version();
   if ((!settled && !mutated(mutant::second_change_in_flight)) || now.is_transferring_leadership)
     return;
-  // The proposal fails only while leadership is being lost or transferred. `report_to_controller`
-  // retries it.
+  // The proposal fails only while leadership is being lost or transferred. A later tick retries
+  // it.
   static_cast<void>(
     propose_membership_change(membership::make_leave_joint_delta(node_.replica->state.nodes())));
 }
@@ -217,6 +218,9 @@ void driver::on(const std::string& from, membership::join_request& m) {
           || raft::has_replica(node_.replica->core.active_config(), m.from)))
     node_.replica->peer_addresses[m.from.id] = from;
   if (!is_established_leader()) {
+    if (node_.leadership && m.cluster == node_.marker.cluster
+        && raft::has_replica(node_.replica->core.active_config(), m.from))
+      node_.leadership->gate().record_report(m.from.id, m.versions);
     membership::join_reply reply;
     reply.refusal = node_.not_leader();
     reply.to = m.from.id;

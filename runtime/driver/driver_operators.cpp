@@ -146,6 +146,8 @@ ops::node_status driver::status() const {
   out.store = state.store().current_revision();
   out.keys = state.store().size();
   out.state_hash = state.state_hash();
+  if (!state.nodes().members().empty())
+    append_counter(out.counters, metric::feature_level, state.nodes().feature_level());
   append_counter(out.counters, metric::load_remaining_entries, node_.replica->entries_to_replay());
   append_counter(out.counters, metric::storage_damage_total, storage_damage_count());
   append_counter(out.counters, metric::rights_enabled, state.auth_registry().enabled() ? 1U : 0U);

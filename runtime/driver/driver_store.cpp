@@ -14,10 +14,8 @@ namespace quorate::driver {
 void driver::request(request_token token, kv::request content, const principal& caller) {
   if (!is_active())
     return outbox_.respond(token, kv::reply{make_error(errc::node_halted)});
-  const auto sizes = !node_.can_serve() || node_.has_history() ? kv::size_limits{}
-                                                               : kv::legacy_size_limits;
   kv::command decoded; // Filled in only for a write.
-  if (auto valid = kv::check_request(content, sizes, &decoded); !valid)
+  if (auto valid = kv::check_request(content, &decoded); !valid)
     return outbox_.respond(token, kv::reply{valid.error()});
   if (!node_.can_serve() || has_announced_shutdown())
     return outbox_.respond(token, kv::reply{node_.not_leader()});
@@ -48,10 +46,7 @@ void driver::request(request_token token, kv::store_request content, const princ
   if (std::holds_alternative<kv::poll_request>(content)
       || std::holds_alternative<kv::queue_list_request>(content))
     return queues_.submit(token, std::move(content), caller);
-  auto* change = std::get_if<kv::change_request>(&content);
-  if (!node_.has_history() && (change == nullptr || !mutated(mutant::changes_below_their_level)))
-    return outbox_.respond(token, kv::reply{context_.no_history_error()});
-  if (change != nullptr) {
+  if (auto* change = std::get_if<kv::change_request>(&content)) {
     const auto id = kv::write_id_of(change->command);
     return disk_writes_.submit(token, id, std::move(change->command), caller, decoded);
   }

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "messages/controller.hpp"
+#include "runtime/driver/level_gate.hpp"
 #include "runtime/membership/nodes_config.hpp"
 
 #include <cstdint>
@@ -25,11 +26,14 @@ public:
   }
 
   /// Marks the leadership as established. Called when the leader has applied an entry of its own
-  /// term, which implies that all earlier committed entries are applied. From then on the leader
-  /// serves requests and runs its controller.
+  /// term, which implies that all earlier committed entries are applied, and has passed the `gate`.
+  /// From then on the leader serves requests and runs its controller.
   void establish(std::uint64_t log_time_ms, std::uint64_t now_ms);
   bool established() const noexcept {
     return established_;
+  }
+  level_gate& gate() noexcept {
+    return gate_;
   }
 
   /// Returns the timestamp for new entries. It continues from the last applied timestamp at the
@@ -84,6 +88,7 @@ public:
 private:
   quorate::term elected_term_{};
   bool established_ = false;
+  level_gate gate_;
   /// Initially the time of the election; `establish` resets it to the current time.
   std::uint64_t leader_since_ms_;
   std::uint64_t log_time_at_start_ms_; ///< The log time at `leader_since_ms_`.

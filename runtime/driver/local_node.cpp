@@ -1,6 +1,7 @@
 #include "runtime/driver/local_node.hpp"
 
 #include "runtime/base/mutants.hpp"
+#include "runtime/membership/feature_levels.hpp"
 
 #include <algorithm>
 #include <tuple>
@@ -14,7 +15,10 @@ local_node::local_node(options config, const base::random& rng, std::uint64_t st
     bootstrapper(membership::bootstrap_config{}, membership::initial_member{}, storage::recovered{},
                  rng, start_ms),
     outsider(settings, rng.fork(2)),
-    last_leader_contact{{}, {}, start_ms} {}
+    last_leader_contact{{}, {}, start_ms} {
+  // A node that is held at a lower level reports the versions of a build of that level.
+  settings.versions.format = settings.versions.feature_level;
+}
 
 const state_loader* local_node::snapshot_loader() const noexcept {
   if (unstarted_log)
@@ -23,7 +27,8 @@ const state_loader* local_node::snapshot_loader() const noexcept {
 }
 
 bool local_node::can_serve() const noexcept {
-  return replica != nullptr && (leadership || replica->condition() == replica_condition::ready);
+  return replica != nullptr && has_served_level(replica->state.nodes())
+         && (leadership || replica->condition() == replica_condition::ready);
 }
 
 std::string local_node::address_of(node_id id) const {
@@ -103,6 +108,24 @@ std::vector<node_id> local_node::successors(bool only_sound_disks) const {
   std::transform(peers.begin(), peers.end(), out.begin(),
                  [](const raft::peer_status& x) { return x.peer.id; });
   return out;
+}
+
+std::optional<membership::delta> local_node::tick_level_gate() {
+  const auto& nodes = replica->state.nodes();
+  const auto log = replica->core.current_status();
+  if (!has_applied_own_term() || !awaits_level_raise(nodes) || nodes.is_joint()
+      || log.active_config != nodes.version() || log.is_transferring_leadership)
+    return std::nullopt;
+  const auto next = leadership->gate().tick(nodes, replica->core.peers(),
+                                            settings.consensus.election_ticks);
+  if (next.raises_level)
+    return membership::make_level_raise_delta(nodes);
+  // A voter of this build reports that it is loading, so only a voter that can serve takes over.
+  for (const auto id : next.held_voters)
+    if (replica->condition_of_peer(id) != replica_condition::loading
+        && replica->core.transfer_leadership(id))
+      break;
+  return std::nullopt;
 }
 
 error local_node::check_disk_space() const {

@@ -35,14 +35,14 @@ struct local_node {
     return {marker.id, marker.storage};
   }
 
-  /// Returns whether the node is the leader and has applied an entry of its own term.
+  /// Returns whether the node is the leader, and has established its leadership.
   bool leads() const noexcept {
     return leadership && leadership->established();
   }
 
-  /// Returns whether the node has a store that supports ranges, transactions, watches and leases.
-  bool has_history() const noexcept {
-    return replica != nullptr && replica->state.store().has_history();
+  /// Returns whether the node is the leader, and has applied an entry of its own term.
+  bool has_applied_own_term() const noexcept {
+    return leadership && replica->state.applied().entry_term == leadership->elected_term();
   }
 
   std::uint64_t election_timeout_ms() const noexcept {
@@ -69,6 +69,10 @@ struct local_node {
   /// stalled nor slow are preferred, then peers with enough free space, then peers with the longest
   /// log. A sound disk has enough free space, and isn't slow.
   std::vector<node_id> successors(bool only_sound_disks) const;
+
+  /// Advances the `level_gate` of a leader whose leadership isn't established. Returns the change
+  /// to propose, if any; may start a leadership transfer.
+  std::optional<membership::delta> tick_level_gate();
 
   /// Returns the error for proposals while disk space is low, or `none`.
   error check_disk_space() const;

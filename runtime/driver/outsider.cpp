@@ -1,8 +1,5 @@
 #include "runtime/driver/outsider.hpp"
 
-#include "runtime/membership/feature_levels.hpp"
-#include "runtime/membership/node_kinds.hpp"
-
 #include <algorithm>
 #include <utility>
 
@@ -76,7 +73,7 @@ membership::register_request outsider::make_register_request(const storage::mark
   out.address = options_.address;
   out.storage = self.storage;
   out.boot = boot;
-  out.versions = membership::versions_to_report(options_.versions);
+  out.versions = options_.versions;
   out.parked = options_.parked && !self.cluster; // Applies to the first registration only.
   out.predecessor = predecessor_;
   return out;
@@ -89,14 +86,8 @@ membership::join_request outsider::make_heartbeat(const storage::marker& self, b
   out.boot = boot;
   out.cluster = self.cluster;
   out.address = options_.address;
-  out.versions = membership::versions_to_report(options_.versions);
-  // A leader of an earlier release doesn't recognize worker nodes and could make this one a
-  // replica. Reporting an outdated view prevents that.
-  const bool hides_view = options_.versions.kind == node_kind::worker
-                          && (!cluster_view_.own
-                              || cluster_view_.own->versions.feature_level
-                                   < membership::worker_role_feature_level);
-  out.known = hides_view ? config_version{} : cluster_view_.version;
+  out.versions = options_.versions;
+  out.known = cluster_view_.version;
   out.wants_join = !cluster_view_.own || cluster_view_.own->state != node_state::standby;
   out.has_log = has_log;
   out.zone = options_.zone;

@@ -1,6 +1,7 @@
 #include "runtime/driver/replica.hpp"
 
 #include "runtime/base/mutants.hpp"
+#include "runtime/driver/level_gate.hpp"
 #include "runtime/machine/memory.hpp"
 #include "runtime/membership/memory_capacity.hpp"
 #include "runtime/raft/configurations.hpp"
@@ -157,7 +158,7 @@ std::uint64_t replica::snapshot_bytes_max() const noexcept {
 // -- conditions -----------------------------------------------------------------------------------
 
 replica_condition replica::condition() const noexcept {
-  if (is_loading())
+  if (is_loading() || awaits_level_raise(state.nodes()))
     return replica_condition::loading;
   if (is_diverged)
     return replica_condition::diverged;

@@ -91,11 +91,8 @@ result<void> check_source(request_source source, other_ports accepted) {
   return {};
 }
 
-bool binds_reply(const caller_name& caller, other_ports accepted, std::uint16_t feature_level) {
-  const bool is_named = caller && !caller->empty();
-  const bool is_guarded = accepted != other_ports::automatic;
-  return feature_level >= bound_reply_feature_level ? is_named || is_guarded
-                                                    : is_named && is_guarded;
+bool binds_reply(const caller_name& caller, other_ports accepted) {
+  return (caller && !caller->empty()) || accepted != other_ports::automatic;
 }
 
 std::string bind_reply(const caller_name& caller, const shared_bytes& reply) {

@@ -15,14 +15,11 @@
 
 namespace quorate::durable {
 
-/// From this level on, every stored reply may record its caller.
-inline constexpr std::uint16_t bound_reply_feature_level = 8;
-
 /// A request's caller. Empty for an anonymous HTTP caller. Unset for a process that names no
 /// caller, which is trusted, because it could name any caller.
 using caller_name = std::optional<std::string>;
 
-/// Accompanies a shard call. Releases before 0.7.0 neither send nor read it.
+/// Accompanies a shard call.
 struct caller_info {
   std::string caller{};
   detail::port_request port{};
@@ -44,9 +41,8 @@ result<void> check_caller(std::string_view name);
 /// Errors: `permission_denied`.
 result<void> check_source(detail::request_source source, other_ports accepted);
 
-/// Returns whether a stored reply records its caller. Release 0.6.0 can't read such a reply, so
-/// below level 8 only a service that has opted in writes it.
-bool binds_reply(const caller_name& caller, other_ports accepted, std::uint16_t feature_level);
+/// Returns whether a stored reply records its caller.
+bool binds_reply(const caller_name& caller, other_ports accepted);
 /// Returns the stored form of an encoded `reply_record` that only `caller` may get.
 std::string bind_reply(const caller_name& caller, const shared_bytes& reply);
 /// Returns the encoded `reply_record` in a stored reply. Errors: `invalid_argument` if the reply

@@ -118,53 +118,28 @@ bool letter_index::has_newer(const kv::record& letter, const std::string& name) 
 std::vector<kv::txn_step> set_editor::queries(const std::string& set) {
   const set_editor editor{set};
   return {txns::key_value_query(kv::single_key(editor.keys_.control())),
-          txns::key_value_query(kv::prefix_range(editor.keys_.owners_prefix())),
-          txns::key_value_query(kv::single_key(editor.shard_keys_.layout_key())),
           txns::keys_only_query(kv::prefix_range(editor.shard_keys_.ownership_prefix()))};
 }
 
 result<set_editor> set_editor::from(const std::string& set,
                                     const std::vector<kv::record>& records) {
   set_editor out{set};
-  std::map<std::string_view, const kv::record*> by_key;
-  for (const auto& record : records)
-    by_key.emplace(record.key, &record);
-  if (const auto stored = by_key.find(out.keys_.control()); stored != by_key.end()) {
-    const auto control = read_record<control_record>(stored->second->value.view());
+  const auto stored = std::find_if(records.begin(), records.end(), [&](const kv::record& x) {
+    return x.key == out.keys_.control();
+  });
+  if (stored != records.end()) {
+    const auto control = read_record<control_record>(stored->value.view());
     if (!control)
       return control.error();
     out.is_paused_ = control->is_paused;
     out.database_ = control->database;
-    out.control_revision_ = stored->second->mod_revision;
+    out.control_revision_ = stored->mod_revision;
   }
-  for (const auto& record : records) {
-    const auto key = out.shard_keys_.parse(record.key);
-    if (key && key->kind == sharding::shard_key_kind::layout)
-      out.layout_ = sharding::parse_layout(record.value.view());
-    if (!key || key->kind != sharding::shard_key_kind::ownership)
-      continue;
-    out.newest_token_ = std::max(out.newest_token_, record.create_revision);
-    const auto stored = by_key.find(out.keys_.owner(key->shard_number));
-    const auto owner = read_record<owner_record>(
-      stored != by_key.end() ? stored->second->value.view() : std::string_view{});
-    if (!owner || owner->token != record.create_revision)
-      out.legacy_tokens_.emplace(key->shard_number, record.create_revision);
-  }
-  if (out.layout_ && out.layout_->hash != shard_hash::mixed)
-    out.legacy_tokens_.clear(); // A plain shard set has this name. Its owners host no entities.
+  for (const auto& record : records)
+    if (const auto key = out.shard_keys_.parse(record.key);
+        key && key->kind == sharding::shard_key_kind::ownership)
+      out.newest_token_ = std::max(out.newest_token_, record.create_revision);
   return out;
-}
-
-/// Considers all shards if `entity` is empty, or if its shard is unknown.
-revision set_editor::legacy_token_of(const std::string& entity) const {
-  if (!entity.empty() && layout_) {
-    const auto found = legacy_tokens_.find(layout_->shard_of(entity));
-    return found != legacy_tokens_.end() ? found->second : revision{};
-  }
-  revision newest{};
-  for (const auto& [shard, token] : legacy_tokens_)
-    newest = std::max(newest, token);
-  return newest;
 }
 
 kv::comparison set_editor::is_control_unchanged() const {
@@ -185,7 +160,7 @@ kv::comparison set_editor::no_new_owner() const {
 
 /// An empty name in `entities` stands for all entities.
 edit set_editor::make_edit(const std::set<std::string>& entities, const kv::txn_block& changes,
-                           revision legacy_token, bool is_removal) const {
+                           bool is_removal) const {
   if (changes.then.empty())
     return {};
   control_record control{is_paused_, {entities.begin(), entities.end()}, false};
@@ -199,7 +174,7 @@ edit set_editor::make_edit(const std::set<std::string>& entities, const kv::txn_
   block.conditions.insert(block.conditions.end(), changes.conditions.begin(),
                           changes.conditions.end());
   block.then.insert(block.then.end(), changes.then.begin(), changes.then.end());
-  return {txns::single_block_txn(std::move(block)), announcement, legacy_token};
+  return {txns::single_block_txn(std::move(block)), announcement};
 }
 
 // -- edits ----------------------------------------------------------------------------------------
@@ -210,8 +185,7 @@ edit set_editor::set_paused(bool is_paused) const {
   auto block = write_control({is_paused, {}, false});
   if (is_paused)
     block.conditions.push_back(no_new_owner());
-  return {
-    txns::single_block_txn(std::move(block)), {}, is_paused ? legacy_token_of({}) : revision{}};
+  return {txns::single_block_txn(std::move(block)), {}};
 }
 
 kv::txn set_editor::set_database(attachment next, const kv::txn_block& changes) const {
@@ -234,7 +208,7 @@ edit set_editor::remove_entity(const std::string& entity, bool leaves_rows) cons
       changes.then.emplace_back(kv::erase_step{{range.from, notice_key}});
     else if (!leaves_rows || range.from != keys_.rows(entity))
       changes.then.emplace_back(kv::erase_step{range});
-  auto out = make_edit({entity}, changes, legacy_token_of(entity), true);
+  auto out = make_edit({entity}, changes, true);
   txns::nest_block(out.transaction, 0,
                    {{txns::key_exists(keys_.asker(entity))},
                     {txns::put(notice_key, write_record(erasure_notice()))},
@@ -246,18 +220,16 @@ edit set_editor::erase(const std::string& entity, const std::vector<kv::key_rang
   kv::txn_block changes;
   for (const auto& range : ranges)
     changes.then.emplace_back(kv::erase_step{range});
-  return make_edit({entity}, changes, legacy_token_of(entity));
+  return make_edit({entity}, changes);
 }
 
 edit set_editor::settle(folder kind, const std::vector<kv::record>& records,
                         bool are_deleted) const {
   auto changes = txns::single_block_txn({});
   std::set<std::string> entities;
-  revision legacy_token{};
   for (const auto& stored : records) {
     const auto entity = keys_.entity_of(kind, stored.key).value_or("");
     entities.insert(entity);
-    legacy_token = std::max(legacy_token, legacy_token_of(entity));
     auto& block = changes.blocks[txns::nest_block(changes, 0, {})];
     if (!are_deleted)
       block = {{txns::create_revision_equals(stored.key, stored.create_revision)},
@@ -274,7 +246,7 @@ edit set_editor::settle(folder kind, const std::vector<kv::record>& records,
       set_keys{content.sender_set}.key(folder::inbox, content.sender, id),
       write_record(seal(reply_envelope(content, set_, entity, error{errc::key_absent, {}})))));
   }
-  auto out = make_edit(entities, changes.blocks.front(), legacy_token);
+  auto out = make_edit(entities, changes.blocks.front());
   out.transaction.blocks.insert(out.transaction.blocks.end(), changes.blocks.begin() + 1,
                                 changes.blocks.end());
   return out;
@@ -323,7 +295,7 @@ result<edit> set_editor::remove_reminder(const std::string& entity, const std::s
   }
   for (const auto& letter_key : letter_keys)
     changes.then.push_back(txns::erase(letter_key));
-  return make_edit({entity}, changes, legacy_token_of(entity));
+  return make_edit({entity}, changes);
 }
 
 retry_edit set_editor::retry(const std::vector<kv::record>& letters,
@@ -334,7 +306,6 @@ retry_edit set_editor::retry(const std::vector<kv::record>& letters,
   std::set<std::string> entities;
   std::map<std::string, result<entity_record>> opened;
   std::set<std::string> extended;
-  revision legacy_token{};
   std::size_t bytes = 0;
   for (; out.examined < std::min(letters.size(), letters_max) && bytes < bytes_target;
        ++out.examined) {
@@ -343,11 +314,9 @@ retry_edit set_editor::retry(const std::vector<kv::record>& letters,
     if (!entity || !index.covers(stored))
       continue;
     const auto letter = read_record<delivery>(stored.value.view()).value_or(delivery{});
-    const auto owner = letter.reminder.empty() ? revision{} : legacy_token_of(*entity);
-    if (letter.reminder.empty() || owner) { // A host of 0.4.0 would overwrite the reminder list.
+    if (letter.reminder.empty()) {
       changes.then.push_back(txns::put(
         keys_.key(folder::inbox, *entity, retried_id(id_in(stored.key))), as_inbox_record(stored)));
-      legacy_token = std::max(legacy_token, owner);
       ++out.retried;
     } else if (!index.has_newer(stored, letter.reminder)) {
       const auto list = lists.find(*entity);
@@ -375,7 +344,7 @@ retry_edit set_editor::retry(const std::vector<kv::record>& letters,
   }
   for (const auto& entity : extended)
     write_reminders(entity, lists.at(entity), *opened.at(entity), changes);
-  static_cast<edit&>(out) = make_edit(entities, changes, legacy_token);
+  static_cast<edit&>(out) = make_edit(entities, changes);
   return out;
 }
 

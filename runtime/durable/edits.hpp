@@ -50,9 +50,6 @@ struct edit {
   /// full store's reserve, after which `transaction` adds no data. It also delays the commits of a
   /// busy entity until its host has reloaded it. Empty if the edit changes no entity.
   kv::txn_block announcement;
-  /// The newest token of an affected owner that has no `owner_record`, or zero. That owner is a
-  /// host of 0.4.0, or has only just acquired its shard. Then only a retry may be written.
-  revision legacy_token{};
 };
 
 struct retry_edit : edit {
@@ -105,11 +102,6 @@ public:
   /// Errors: `malformed` for an unreadable control record.
   static result<set_editor> from(const std::string& set, const std::vector<kv::record>& records);
 
-  /// Returns the token of the most recently acquired shard.
-  revision newest_token() const noexcept {
-    return newest_token_;
-  }
-
   const attachment& database() const noexcept {
     return database_;
   }
@@ -151,7 +143,6 @@ private:
     // nop
   }
 
-  revision legacy_token_of(const std::string& entity) const;
   kv::txn_block write_control(control_record control) const;
   kv::comparison no_new_owner() const;
   void require_unchanged(const std::string& entity, const stored_reminders& stored,
@@ -159,7 +150,7 @@ private:
   void write_reminders(const std::string& entity, const stored_reminders& stored,
                        const entity_record& next, kv::txn_block& changes) const;
   edit make_edit(const std::set<std::string>& entities, const kv::txn_block& changes,
-                 revision legacy_token, bool is_removal = false) const;
+                 bool is_removal = false) const;
 
   std::string set_;
   set_keys keys_;
@@ -167,9 +158,7 @@ private:
   bool is_paused_ = false;
   attachment database_;
   revision control_revision_{};
-  std::optional<sharding::shard_layout> layout_;
-  revision newest_token_{};
-  std::map<std::uint32_t, revision> legacy_tokens_; ///< By shard.
+  revision newest_token_{}; ///< The token of the most recently acquired shard.
 };
 
 } // namespace quorate::durable

@@ -100,11 +100,6 @@ public:
     return clock_.now();
   }
 
-  /// Declares the cluster's feature level. Until then, release 0.6.0 can read all writes.
-  void set_feature_level(std::uint16_t level) noexcept {
-    feature_level_ = level;
-  }
-
   /// Returns the estimated memory of the idle, busy and loading entities, with their rows.
   std::uint64_t entity_bytes() const noexcept {
     return cache_.bytes();
@@ -302,7 +297,6 @@ private:
   handler_monitor monitor_;
   std::uint64_t sweep_ms_ = never;
   entity_cache cache_;
-  std::uint16_t feature_level_ = 0;
 
   std::uint64_t last_request_ = 0;
   request_id commit_request_{};

@@ -258,7 +258,7 @@ void engine::finish_request(activation& entity, const handler_result& outcome,
   auto staged = std::move(changes).value_or(change_set{});
   if (const auto& key = handled.idempotency_key; !key.empty() && !is_mistake) {
     auto stored = handled.reply;
-    if (binds_reply(handled.caller, options_.accepted_ports, feature_level_))
+    if (binds_reply(handled.caller, options_.accepted_ports))
       stored = bind_reply(handled.caller, stored);
     staged.writes.push_back({keys_.key(folder::reply, entity.location.second, key), stored, true});
     entity.lookups.at(key).reply = std::move(stored);
@@ -330,9 +330,8 @@ result<change_set> engine::apply(activation& entity, handler_result& outcome) {
     return rows.error();
   auto& handled = entity.mailbox.front();
   const bool has_existed = entity.exists();
-  const auto timers_max = feature_level_ >= deferred_timeout_feature_level ? options_.timers_max
-                                                                           : SIZE_MAX;
-  if (const auto valid = entity.questions.prepare(questions, now().wall_ms, timers_max, outcome);
+  if (const auto valid = entity.questions.prepare(questions, now().wall_ms, options_.timers_max,
+                                                  outcome);
       !valid)
     return valid.error();
   if (const auto repeated = repeat_reminder(handled, outcome); !repeated)

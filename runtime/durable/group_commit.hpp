@@ -172,7 +172,7 @@ private:
   std::map<std::string, std::size_t> job_blocks_; ///< The batch's block of each job, by its key.
   reply_lease lease_;
   std::uint64_t grant_delay_ms_ = 0; ///< An allowance that grows while grants arrive too late.
-  /// When granted leases should have expired. Below feature level 7, new leaders extend them.
+  /// When granted leases should have expired.
   std::deque<std::pair<std::uint64_t, lease_id>> lease_expiries_;
   sharding::retry_backoff backoff_;
 };

@@ -97,8 +97,7 @@ struct question_record {
   bool is_closed = false;
   bool has_dead_letter = false; ///< Its reply was dead-lettered.
   std::string inbox_id{};       ///< The question's id in its receiver's inbox.
-  /// Set while the timeout has no reminder: its whole delay. Release 0.6.0 can't read such a
-  /// record.
+  /// Set while the timeout has no reminder: its whole delay.
   std::optional<std::uint64_t> deferred_delay_ms{};
 
   /// Returns about when the question was asked, or zero if an earlier release has only counted.
@@ -107,9 +106,6 @@ struct question_record {
     return number > counted_max ? number : 0;
   }
 };
-
-/// From this level on, a timeout may be deferred.
-inline constexpr std::uint16_t deferred_timeout_feature_level = 8;
 
 std::string write_question(const question_record& x);
 /// Accepts any input. Errors: `malformed`.
@@ -254,11 +250,7 @@ struct attachment {
   }
 };
 
-/// From this level on, a set may evict reminders.
-inline constexpr std::uint16_t evicted_reminders_feature_level = 8;
-
-/// An `attachment_phase`, plus `with_reminders`. Release 0.6.0 can't read the higher values, so its
-/// commands change no set that evicts reminders.
+/// An `attachment_phase`, plus `with_reminders`.
 enum class stored_phase : std::uint8_t { first = 0, with_reminders = 4, last = 7 };
 
 /// An operator's latest action. Each commit requires that this record is unchanged since its host
@@ -285,7 +277,6 @@ struct suspect {
 };
 
 /// Written by a shard's owner before its first delivery, and deleted when it releases the shard.
-/// Hosts of release 0.4.0 don't write this record, and ignore the `control_record`.
 struct owner_record {
   revision token{};
   std::vector<suspect> suspects;

@@ -1,2 +1,2 @@
 # Decides what is wrong with an application, its zones and its certificates.
-quorate_runtime_sources(assessment.cpp certificate_counters.cpp readings.cpp spares.cpp)
+quorate_runtime_sources(assessment.cpp certificate_counters.cpp readings.cpp)

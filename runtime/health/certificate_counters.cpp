@@ -11,9 +11,6 @@ namespace quorate {
 
 namespace {
 
-/// Builds that support this feature level report their certificates, whatever the cluster's level.
-constexpr std::uint16_t certificate_reports_feature_level = 6;
-
 std::string take_label_word(std::string_view& text) {
   const auto length = std::min(text.find(' '), text.size());
   std::string word{text.substr(0, length)};
@@ -56,11 +53,8 @@ node_certificates certificates_of(const node_record& node, const result<node_sta
     failure = reply.error();
   else if (reply->id != node.id)
     failure = make_error(errc::unreachable, "A different node responds at its address.");
-  else if (items = certificates_of(*reply);
-           items.empty()
-           && std::max(node.versions.format, node.versions.feature_level)
-                < certificate_reports_feature_level)
-    failure = make_error(errc::feature_level_too_low, "It runs a release before 0.5.0.");
+  else
+    items = certificates_of(*reply);
   return out;
 }
 

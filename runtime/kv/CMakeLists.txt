@@ -7,7 +7,6 @@ quorate_runtime_sources(
   key_counts.cpp
   lagging_watches.cpp
   leases.cpp
-  old_releases.cpp
   range_scan.cpp
   sessions.cpp
   sessions_snapshot.cpp

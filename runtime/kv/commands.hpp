@@ -27,22 +27,18 @@ struct write_id {
 /// Encodes a write. The key and value are copied here, and not again on their way to the replicas.
 write_request make_write_request(session_write payload);
 
-/// These functions encode commands that need feature level 3.
 change_request make_change_request(session_change payload);
 shared_bytes make_housekeeping_entry(housekeeping payload);
 
-/// These functions encode commands that need feature level 4.
 shared_bytes make_procedure_entry(session_procedure payload);
 shared_bytes make_auth_entry(auth::session_change payload);
 shared_bytes make_archive_entry(archiving payload);
 
-/// Encodes a log entry of the job dispatcher. Requires feature level 5.
+/// Encodes a log entry of the job dispatcher.
 shared_bytes make_job_dispatch_entry(dispatch changes);
 
-/// Requires feature level 6.
 shared_bytes make_session_trim_entry(session_trim payload);
 
-/// Requires feature level 7.
 shared_bytes make_lease_checkpoint_entry(lease_checkpoint payload);
 
 /// Prefixes `command` with the principal, so that it is authorized again when applied.

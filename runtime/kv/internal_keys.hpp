@@ -21,7 +21,6 @@ inline constexpr std::string_view entity_keys = "_quorate/1/entities/";
 inline constexpr std::string_view entity_tombstone{"\0\0erased", 8};
 
 /// The last id in an entity's inbox: the notice that the entity's erasure still has waits to end.
-/// Release 0.6.0 takes it for the withdrawal of no question, and deletes it.
 inline constexpr std::string_view erasure_notice_id = "~zw";
 
 /// The commit markers of durable entities: at most one small key per shard.
@@ -34,7 +33,7 @@ inline constexpr std::string_view job_claim_key_prefix = "_quorate/1/claims/";
 inline constexpr std::string_view process_key_prefix = "_quorate/1/process/";
 
 /// A process's key plus this suffix is the key that records whether the process has announced
-/// itself. Release 0.3.0 ignores such keys, because an escaped process name never contains a slash.
+/// itself. An escaped process name never contains a slash.
 inline constexpr std::string_view announcement_key_suffix = "/announced";
 
 /// A marker key that appears only in permissions and is never written. If a role has a permission

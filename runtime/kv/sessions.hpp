@@ -145,11 +145,6 @@ public:
   /// Decodes sessions from all of `in`, or returns `malformed`.
   static result<sessions> load(std::string_view in);
 
-  /// Returns true if procedures or auth have added state that release 0.2.0 can't read.
-  bool needs_snapshot_format_v3() const noexcept {
-    return highest_reply_kind_used_ == reply_kind::procedure;
-  }
-
 private:
   /// The kind of request that a reply belongs to. Snapshots store these numbers.
   enum class reply_kind : std::uint8_t { write_reply = 0, change_reply = 1, procedure = 2 };
@@ -222,8 +217,7 @@ private:
   std::uint64_t log_time_ms_ = 0;
   std::uint64_t hash_sum_ = 0;           ///< Sum of all session hashes, modulo 2^64.
   std::uint64_t cached_reply_bytes_ = 0; ///< Total size of the cached replies of all sessions.
-  /// The most recently introduced kind of reply that has been used. It selects the snapshot format,
-  /// so that older builds can read snapshots until a newer feature is used.
+  /// The most recently introduced kind of reply that has been used. It selects the snapshot format.
   reply_kind highest_reply_kind_used_ = reply_kind::write_reply;
   log_index last_invalidation_index_{};
 };

@@ -67,7 +67,7 @@ public:
 
   // -- operations that need history ---------------------------------------------------------------
 
-  /// Starts the history at the current revision, when the cluster reaches feature level 3. An empty
+  /// Starts the history at the current revision, for `apply_rules::has_history`. An empty
   /// store moves to revision 1, as in etcd. Idempotent. O(1).
   void enable_history();
   bool has_history() const noexcept {

@@ -52,38 +52,37 @@ result<void> check_sequence_numbers(std::uint64_t sequence, std::uint64_t ack_be
 
 // -- the alternatives of `write` and `request` ----------------------------------------------------
 
-result<void> check_fields(const put& x, const size_limits& max_sizes) {
-  if (auto value = check_value(x.value.view(), max_sizes); !value)
+result<void> check_fields(const put& x) {
+  if (auto value = check_value(x.value.view()); !value)
     return value;
-  auto key = check_key(x.key, max_sizes);
+  auto key = check_key(x.key);
   return key ? check_precondition(x.pre) : key;
 }
 
-result<void> check_fields(const erase& x, const size_limits& max_sizes) {
-  auto key = check_key(x.key, max_sizes);
+result<void> check_fields(const erase& x) {
+  auto key = check_key(x.key);
   return key ? check_precondition(x.pre) : key;
 }
 
-result<void> check_fields(const open_session_request&, const size_limits&) {
+result<void> check_fields(const open_session_request&) {
   return {};
 }
 
-result<void> check_fields(const write_request& x, const size_limits& max_sizes,
-                          command* decoded = nullptr) {
+result<void> check_fields(const write_request& x, command* decoded = nullptr) {
   auto content = read_write_request(x);
   if (!content)
     return content.error();
   auto fits = check_sequence_numbers(content->sequence, content->ack_below);
   if (fits)
-    fits = check_write(content->content, max_sizes);
+    fits = check_write(content->content);
   if (decoded != nullptr)
     decoded->content = std::move(*content);
   return fits;
 }
 
-result<void> check_fields(const read_request& x, const size_limits& max_sizes) {
+result<void> check_fields(const read_request& x) {
   auto level = check_consistency_level(x.level);
-  return level ? check_key(x.key, max_sizes) : level;
+  return level ? check_key(x.key) : level;
 }
 
 // -- the alternatives of `change` and `store_request` ---------------------------------------------
@@ -215,17 +214,17 @@ result<void> check_fields(const auth::question& x) {
 
 } // namespace
 
-result<void> check_key(std::string_view key, const size_limits& max_sizes) {
+result<void> check_key(std::string_view key) {
   if (key.empty())
     return make_error(errc::key_empty);
-  if (key.size() > max_sizes.max_key_bytes)
-    return too_large_error(errc::key_too_large, "key", key.size(), max_sizes.max_key_bytes);
+  if (key.size() > limits::key_bytes_max)
+    return too_large_error(errc::key_too_large, "key", key.size(), limits::key_bytes_max);
   return {};
 }
 
-result<void> check_value(std::string_view value, const size_limits& max_sizes) {
-  if (value.size() > max_sizes.max_value_bytes)
-    return too_large_error(errc::value_too_large, "value", value.size(), max_sizes.max_value_bytes);
+result<void> check_value(std::string_view value) {
+  if (value.size() > limits::value_bytes_max)
+    return too_large_error(errc::value_too_large, "value", value.size(), limits::value_bytes_max);
   return {};
 }
 
@@ -235,14 +234,14 @@ result<void> check_request_size(std::size_t bytes) {
   return {};
 }
 
-result<void> check_write(const write& input, const size_limits& max_sizes) {
-  return std::visit([&](const auto& content) { return check_fields(content, max_sizes); }, input);
+result<void> check_write(const write& input) {
+  return std::visit([](const auto& content) { return check_fields(content); }, input);
 }
 
-result<void> check_request(const request& input, const size_limits& max_sizes, command* decoded) {
+result<void> check_request(const request& input, command* decoded) {
   if (const auto* as_write = std::get_if<write_request>(&input))
-    return check_fields(*as_write, max_sizes, decoded);
-  return std::visit([&](const auto& content) { return check_fields(content, max_sizes); }, input);
+    return check_fields(*as_write, decoded);
+  return std::visit([](const auto& content) { return check_fields(content); }, input);
 }
 
 result<void> check_change(const change& input) {

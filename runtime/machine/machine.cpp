@@ -144,12 +144,11 @@ apply_outcome machine::apply_change(partly_applied_entry entry, kv::session_chan
   const bool may_pause = may_need_several_steps(change.content);
   if (may_pause)
     entry.state_hash_before_entry = state_hash_at(time_before_ms, sessions_.state_hash());
-  const auto level = nodes_.feature_level();
+  const auto rules = nodes_.rules();
   base::work_budget unlimited;
-  auto done = sessions_.execute(
-    std::move(change), log_time_ms_, store_, authorization,
-    {level >= archive_feature_level, level >= bounded_cost_feature_level},
-    may_pause ? budget : unlimited);
+  auto done = sessions_.execute(std::move(change), log_time_ms_, store_, authorization,
+                                {rules.allows_large_deletion, rules.limits_scanned_keys},
+                                may_pause ? budget : unlimited);
   budget.spend(unlimited.spent());
   if (!done) {
     partly_applied_entry_ = std::move(entry);
@@ -168,14 +167,13 @@ std::vector<std::string> machine::claimable_process_keys(const principal& caller
                                                          const kv::change& change) const {
   const auto* transaction = std::get_if<kv::txn>(&change);
   if (transaction == nullptr || caller.user.empty() || auth_registry_.revision() == 0
-      || nodes_.feature_level() < auth::process_owners_feature_level)
+      || !nodes_.rules().has_process_owners)
     return {};
   return auth::process_owners::find_entries_claimed_by_txn(store_, *transaction);
 }
 
 auth::authorizer machine::authorizer_for(const principal& caller) const {
-  if (is_trusted(caller) || !auth_registry_.enabled()
-      || nodes_.feature_level() < auth::process_owners_feature_level)
+  if (is_trusted(caller) || !auth_registry_.enabled() || !nodes_.rules().has_process_owners)
     return {auth_registry_, store_.leases(), caller};
   const auto is_node_name = [this](const std::string& name) {
     return nodes_.find_by_name(name) != nullptr;
@@ -218,7 +216,7 @@ apply_outcome machine::apply_membership(const raft::entry& next) {
   auto named = membership::with_node_names(out.node_moves, nodes_, *change);
   auto done = nodes_.apply(*change);
   QUORATE_CHECK(done, "index", next.index.value, to_string(done.error()));
-  if (nodes_.feature_level() >= history_feature_level)
+  if (nodes_.rules().has_history)
     store_.enable_history();
   out.applied_transition = std::move(done).value();
   out.applied_transition.moves = std::move(named);
@@ -248,7 +246,8 @@ void machine::reset_for_new_cluster(membership::nodes_config nodes, raft::log_po
   auth_registry_.revoke_all_tokens();
   store_.execute(kv::archiving{false, {}}); // The archive stayed on the old cluster's disks.
   applied_position_ = position;
-  if (revision_jump != 0 && store_.has_history())
+  store_.enable_history();
+  if (revision_jump != 0)
     store_.skip_revisions(revision_jump);
 }
 
@@ -256,11 +255,7 @@ kv::snapshot_image_metadata machine::snapshot_metadata() const {
   kv::snapshot_image_metadata out;
   out.cluster_name = nodes_.identity().name;
   out.cluster = nodes_.identity().cluster;
-  const bool has_more_than_store = auth_registry_.revision() != 0
-                                   || sessions_.needs_snapshot_format_v3() || store_.has_archive()
-                                   || !nodes_.labels().empty();
-  out.feature_level = has_more_than_store ? nodes_.feature_level()
-                                          : std::min(nodes_.feature_level(), history_feature_level);
+  out.feature_level = nodes_.feature_level();
   out.applied_index = applied_position_.index;
   out.state_hash = state_hash();
   out.store_revision = store_.current_revision();

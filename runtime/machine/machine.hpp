@@ -50,16 +50,6 @@ using apply_outcome = std::variant<std::monostate, kv::session_opened, kv::write
                                    kv::change_result, kv::procedure_reply, procedure_outdated,
                                    config_changed, apply_in_progress>;
 
-/// The feature level that enables history and the requests in messages/store.hpp.
-inline constexpr std::uint16_t history_feature_level = 3;
-
-/// The feature level that enables on-disk history and deletions of unlimited size.
-inline constexpr std::uint16_t archive_feature_level = 4;
-
-/// The feature level that limits the scans of a transaction and the memory of all sessions, and at
-/// which replicas compare their state hashes.
-inline constexpr std::uint16_t bounded_cost_feature_level = 6;
-
 /// How far the revision jumps after a recovery or restore that may have lost writes. The jump
 /// exceeds the number of lost writes, so no revision that a client has seen is reused.
 inline constexpr std::uint64_t recovery_revision_jump = 1'000'000'000;

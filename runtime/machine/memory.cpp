@@ -29,10 +29,7 @@ const node_record* find_doubling_replica(const membership::nodes_config& nodes) 
 }
 
 memory_model memory_model_of(const membership::nodes_config& nodes) {
-  return find_doubling_replica(nodes) == nullptr
-             && nodes.feature_level() >= membership::streamed_snapshots_feature_level
-           ? memory_model::allocated
-           : memory_model::doubled;
+  return find_doubling_replica(nodes) == nullptr ? memory_model::allocated : memory_model::doubled;
 }
 
 std::uint64_t effective_memory_limit(const machine& state, std::uint64_t configured) noexcept {

@@ -172,8 +172,6 @@ result<void> snapshot_loader::read_tail(base::decoder& in) {
 machine snapshot_loader::take_state(raft::log_position position) {
   state_.store_ = store_.take();
   state_.applied_position_ = position;
-  if (mutated(mutant::history_begins_with_an_image))
-    state_.store_.enable_history();
   return std::move(state_);
 }
 

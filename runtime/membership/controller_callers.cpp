@@ -128,8 +128,7 @@ bool controller::try_propose_reregistration(outputs& out) {
 }
 
 /// Proposes the pending node updates as one log entry. Members and learners go first, because the
-/// cluster allows `update` entries only after all of them have reported a build that supports such
-/// entries.
+/// feature level rises only after all of them have reported a new build.
 bool controller::try_propose_node_updates(outputs& out) {
   if (!has_new_updates_)
     return false;
@@ -159,7 +158,7 @@ bool controller::try_propose_node_updates(outputs& out) {
       proposed.updates.push_back(std::move(update));
   auto planned = make_plan(config_, proposed, observations_);
   if (!planned || planned->is_noop)
-    return false; // `update` isn't enabled yet; wait for the other nodes' reports.
+    return false;
   has_new_updates_ = proposed.updates.size() < node_updates_.size();
   propose({std::move(planned->change), {}, {}, {}}, out);
   return true;

@@ -1,14 +1,13 @@
 #include "runtime/membership/feature_levels.hpp"
 
+#include "runtime/base/check.hpp"
+
 #include <algorithm>
+#include <utility>
 
 namespace quorate::membership {
 
 namespace {
-
-/// The feature level of release 0.1.0. Levels up to this one are recorded in a node's row as
-/// reported, even if the cluster's level is lower.
-constexpr std::uint16_t first_release_feature_level = 2;
 
 const node_record* find_row_by_id(const std::vector<node_record>& rows, node_id id) {
   const auto found = std::find_if(rows.begin(), rows.end(),
@@ -18,29 +17,8 @@ const node_record* find_row_by_id(const std::vector<node_record>& rows, node_id 
 
 } // namespace
 
-bool may_expire(const node_record& row, std::uint16_t cluster_level) noexcept {
-  // Members of earlier releases refuse to apply the removal of a row below the cluster's level.
-  constexpr std::uint16_t older_rows_expire_level = 6;
-  return cluster_level >= older_rows_expire_level
-           ? supported_feature_level(row.versions) >= outsider_expiry_feature_level
-           : row.versions.feature_level >= cluster_level;
-}
-
-node_versions versions_to_report(const node_versions& build) {
-  auto out = build;
-  out.format = build.feature_level > first_release_feature_level ? build.feature_level
-                                                                 : std::uint16_t{1};
-  out.feature_level = std::min(build.feature_level, first_release_feature_level);
-  return out;
-}
-
-std::uint16_t supported_feature_level(const node_versions& x) noexcept {
-  return std::max(x.format, x.feature_level);
-}
-
 node_versions versions_to_record(node_versions reported, std::uint16_t level) {
-  reported.feature_level = std::min(supported_feature_level(reported),
-                                    std::max(level, first_release_feature_level));
+  reported.feature_level = std::min(supported_feature_level(reported), level);
   return reported;
 }
 
@@ -61,13 +39,32 @@ std::uint16_t highest_common_feature_level(const nodes_config& config,
 
 void set_row_feature_levels(const nodes_config& config, std::vector<node_record>& changed) {
   const auto level = highest_common_feature_level(config, changed);
-  if (level > config.feature_level() && level > first_release_feature_level)
+  if (level > config.feature_level())
     for (const auto* ids : {&config.members(), &config.learners()})
       for (auto id : *ids)
         if (find_row_by_id(changed, id) == nullptr)
           changed.push_back(*config.find(id));
   for (auto& row : changed)
     row.versions = versions_to_record(row.versions, level);
+}
+
+delta make_level_raise_delta(const nodes_config& config) {
+  QUORATE_CHECK(!config.is_joint() && config.feature_level() < feature_level_min, "level",
+                config.feature_level());
+  delta draft;
+  draft.op.event = lifecycle_event::update;
+  draft.op.by = initiator::node;
+  draft.op.why = "raised the data of an earlier release to feature level "
+                 + std::to_string(feature_level_min);
+  for (const auto* ids : {&config.members(), &config.learners()})
+    for (auto id : *ids) {
+      auto row = *config.find(id);
+      row.versions.format = std::max(supported_feature_level(row.versions), feature_level_min);
+      row.versions.feature_level = feature_level_min;
+      draft.changed.push_back(std::move(row));
+      draft.op.named.push_back(id);
+    }
+  return config.finalize_delta(std::move(draft));
 }
 
 /// The cause is either the --feature-level option or an old build; the message gives the matching

@@ -2,7 +2,6 @@
 
 #include "runtime/base/check.hpp"
 #include "runtime/base/limits.hpp"
-#include "runtime/membership/feature_levels.hpp"
 #include "runtime/membership/memory_capacity.hpp"
 #include "runtime/membership/node_kinds.hpp"
 #include "runtime/membership/plan.hpp"
@@ -157,7 +156,7 @@ bool structural_guard_holds(guard g, const move& subject, const guard_context& c
   case guard::feature_level: {
     const auto* row = row_after_change(context, subject.id);
     if (row != nullptr && context.op->event == lifecycle_event::remove)
-      return may_expire(*row, config.feature_level());
+      return may_expire(row->versions, config.feature_level());
     return row != nullptr && row->versions.feature_level >= config.feature_level();
   }
   case guard::at_most_target_size:

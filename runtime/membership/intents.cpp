@@ -171,7 +171,6 @@ const replace_intent* replacement_by_outsider(const nodes_config& config,
   const auto* wanted = std::get_if<replace_intent>(&request.want);
   // The admission would change the version that `if_version` expects.
   const bool applies = wanted != nullptr && !request.if_version
-                       && config.feature_level() >= repair_feature_level
                        && config.position_of(wanted->old_member) == position::member_voter
                        && config.position_of(wanted->new_member) == position::auto_join_outsider;
   return applies ? wanted : nullptr;

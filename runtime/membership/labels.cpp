@@ -65,8 +65,7 @@ std::optional<node_labels> updated_labels(const nodes_config& config, const node
   const auto zone = limited(report.zone, limits::name_bytes_max);
   const auto url = limited(report.client_url ? *report.client_url : recorded.client_url,
                            client_url_bytes_max);
-  if ((zone == recorded.zone && url == recorded.client_url)
-      || config.feature_level() < labels_feature_level)
+  if (zone == recorded.zone && url == recorded.client_url)
     return std::nullopt;
   return node_labels{report.id, std::string{zone}, std::string{url}};
 }

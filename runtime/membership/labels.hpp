@@ -15,9 +15,6 @@
 
 namespace quorate::membership {
 
-/// Below this feature level, no labels are recorded.
-inline constexpr std::uint16_t labels_feature_level = 5;
-
 /// Maximum length of a client URL: enough for a scheme, the longest host name and a port.
 inline constexpr std::size_t client_url_bytes_max = 512;
 

@@ -12,7 +12,7 @@ bool doubles_memory(const nodes_config& config, node_id node) {
     return row != nullptr && row->versions.kind != node_kind::worker
            && holds_whole_snapshots(row->versions);
   };
-  return needs_copy(node) && config.feature_level() >= streamed_snapshots_feature_level
+  return needs_copy(node)
          && std::none_of(config.members().begin(), config.members().end(), needs_copy);
 }
 

@@ -11,9 +11,6 @@
 
 namespace quorate::membership {
 
-/// The feature level from which the data may be counted once.
-inline constexpr std::uint16_t streamed_snapshots_feature_level = 6;
-
 constexpr bool holds_whole_snapshots(const node_versions& node) noexcept {
   return node.kind != node_kind::durable || node.has_custom_storage;
 }

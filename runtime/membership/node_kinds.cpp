@@ -1,7 +1,6 @@
 #include "runtime/membership/node_kinds.hpp"
 
 #include "runtime/base/mutants.hpp"
-#include "runtime/membership/feature_levels.hpp"
 
 #include <algorithm>
 
@@ -38,12 +37,8 @@ bool kind_may_take_name(const node_record& holder, const register_request& reque
   if (kind == holder.versions.kind)
     return true;
   const bool is_replica = holder.state == node_state::member || holder.learner;
-  if (holder.versions.kind == node_kind::durable) {
-    // Builds before this level don't report a kind, so their in-memory nodes look durable.
-    const bool may_be_in_memory = supported_feature_level(holder.versions)
-                                  < worker_role_feature_level;
-    return may_be_in_memory && (kind == node_kind::in_memory || !is_replica);
-  }
+  if (holder.versions.kind == node_kind::durable)
+    return !has_known_kind(holder.versions) && (kind == node_kind::in_memory || !is_replica);
   // An in-memory replica ends with its process. It may then restart with a data directory.
   const bool has_ended = holder_has_shut_down || holder.address == request.address;
   return !is_replica || (kind == node_kind::durable && has_ended);

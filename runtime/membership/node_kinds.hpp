@@ -13,9 +13,6 @@
 
 namespace quorate::membership {
 
-/// From this feature level on, the leader never admits a node with the role `worker` as a learner.
-inline constexpr std::uint16_t worker_role_feature_level = 5;
-
 /// Returns whether the node stores its log on disk. Returns false for an unknown node.
 bool is_durable(const nodes_config& config, node_id node);
 

@@ -15,6 +15,7 @@
 
 #include "quorate/result.hpp"
 #include "messages/membership.hpp"
+#include "runtime/membership/apply_rules.hpp"
 #include "runtime/membership/transitions.hpp"
 
 #include <cstddef>
@@ -136,6 +137,9 @@ public:
   /// Returns the lowest `feature_level` of the members and learners, at least 1. Never decreases,
   /// because nodes with a lower level aren't admitted. O(members + learners).
   std::uint16_t feature_level() const;
+  apply_rules rules() const {
+    return rules_at_level(feature_level());
+  }
   /// Returns the feature level for the given members and learners, with `changed` overriding their
   /// rows.
   std::uint16_t feature_level_for_nodes(const std::set<node_id>& members,

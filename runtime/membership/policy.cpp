@@ -3,7 +3,6 @@
 #include "runtime/base/check.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
-#include "runtime/membership/feature_levels.hpp"
 #include "runtime/membership/guards.hpp"
 #include "runtime/membership/memory_capacity.hpp"
 #include "runtime/membership/node_kinds.hpp"
@@ -285,14 +284,14 @@ std::optional<proposal> propose_outsider_expiry(const nodes_config& config,
   // Workers have the shortest expiry timeout.
   const auto after_ms = worker_expiry_ms(config.policy());
   const auto level = config.feature_level();
-  if (level < outsider_expiry_feature_level || observed.leadership_age_ms() < after_ms)
+  if (observed.leadership_age_ms() < after_ms)
     return std::nullopt;
   std::vector<node_id> expired;
   auto shortest_ms = outsider_expiry_ms(config.policy());
   for (const auto& [id, row] : config.rows()) {
     if (expired.size() == limits::registrations_per_entry_max)
       break;
-    if (position_of(row) == position::auto_join_outsider && may_expire(row, level)
+    if (position_of(row) == position::auto_join_outsider && may_expire(row.versions, level)
         && std::min(observed.absent_for_ms(id), observed.leadership_age_ms())
              >= outsider_expiry_ms(config.policy(), &row)
         && observed.is_presumed_dead(id)) {
@@ -332,7 +331,6 @@ bool is_within_eviction_budget(const nodes_config& config, const observations& o
                                node_id member, node_id learner) {
   if (remaining_eviction_budget(config, observed) > 0)
     return true;
-  // Below `repair_feature_level`, a lost voter spends the budget, but doesn't wait for it.
   const bool is_exempt = config.find(member)->lost
                            ? !mutated(mutant::lost_vote_waits_for_budget)
                            : !spends_eviction_budget(config, member, learner);

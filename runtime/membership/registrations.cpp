@@ -134,7 +134,7 @@ result<void> add_registration(const nodes_config& config, const register_request
 
 bool is_reregistration(const nodes_config& config, const register_request& request) {
   const auto* holder = config.find_by_name(request.name);
-  return holder != nullptr && holder->storage != request.storage && config.feature_level() >= 2;
+  return holder != nullptr && holder->storage != request.storage;
 }
 
 result<plan> plan_re_registration(const nodes_config& config, const proposal& proposed,

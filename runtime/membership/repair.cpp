@@ -9,10 +9,10 @@ namespace quorate::membership {
 
 std::size_t replica_capacity(const nodes_config& config) {
   const auto& members = config.members();
-  const auto lost = config.feature_level() < repair_feature_level
-                      ? 0
-                      : std::count_if(members.begin(), members.end(),
-                                      [&](node_id id) { return config.find(id)->lost; });
+  const auto lost = config.rules().prefers_repair
+                      ? std::count_if(members.begin(), members.end(),
+                                      [&](node_id id) { return config.find(id)->lost; })
+                      : 0;
   return config.policy().target_members + config.policy().warm_spares
          + static_cast<std::size_t>(lost);
 }
@@ -22,7 +22,7 @@ bool has_room_for_learner(const nodes_config& config) {
 }
 
 bool spends_eviction_budget(const nodes_config& config, node_id member, node_id learner) {
-  if (config.feature_level() < repair_feature_level)
+  if (!config.rules().prefers_repair)
     return true;
   return !config.find(member)->lost
          && (!lowers_fullest_zone(config, member, learner)

@@ -6,13 +6,8 @@
 #include "runtime/membership/nodes_config.hpp"
 
 #include <cstddef>
-#include <cstdint>
 
 namespace quorate::membership {
-
-/// From this feature level on, a lost voter takes no place from a learner, only failures count
-/// against the eviction budget, and an operator's `replace` admits the new node.
-inline constexpr std::uint16_t repair_feature_level = 6;
 
 /// Returns how many members and learners the policy allows together. Each lost voter adds a place,
 /// so that its successor needs no warm spare's place.

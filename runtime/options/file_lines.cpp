@@ -1,6 +1,5 @@
 #include "runtime/options/file_lines.hpp"
 
-#include "quorate/internal/options.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/options/values.hpp"
 

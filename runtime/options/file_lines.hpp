@@ -3,7 +3,6 @@
 // Thread safety: pure functions, except for reading the file.
 #pragma once
 
-#include "quorate/internal/options.hpp"
 #include "quorate/option_list.hpp"
 #include "quorate/result.hpp"
 

@@ -104,10 +104,8 @@ node_option_specs data_option_specs() {
     snapshot_log_ratio_option<node_options>(),
     option<&node_options::feature_level>(
       {"feature-level", "feature_level",
-       "The highest feature level that the node uses. 7 allows a downgrade to release 0.6.0; 6 "
-       "to 0.5.0; 5 to 0.4.0; 4 to 0.3.0; 3 to 0.2.0; 2 to 0.1.0, which has no ranges, "
-       "transactions, watches and leases."},
-      count_range_rule(2, membership::this_build.feature_level)),
+       "The highest feature level that the node uses. 8 allows a downgrade to release 0.7.0."},
+      count_range_rule(membership::feature_level_min, membership::this_build.feature_level)),
   };
 }
 

@@ -173,9 +173,10 @@ error invalid_field_error(std::size_t number, const std::string& text) {
                             + ", *, ranges, steps and lists.");
 }
 
-/// Rewrites a cron field so that release 0.3.0 can parse it: `?` becomes `*`, and ranges that wrap
-/// around or end in `L` become lists.
-std::string to_legacy_cron_field(const cron_field_spec& field, const std::string& text) {
+/// Normalizes a cron field: `?` becomes `*`, and ranges that wrap around or end in `L` become
+/// lists. A schedule keeps its due time only if it is declared with its stored form, so never
+/// change that.
+std::string normalize_cron_field(const cron_field_spec& field, const std::string& text) {
   if (text == "?")
     return "*";
   auto parts = split_at(text, ",", true);
@@ -192,8 +193,7 @@ std::string to_legacy_cron_field(const cron_field_spec& field, const std::string
   return join_with_separator(parts, ',');
 }
 
-/// Normalizes an interval, for example `1m30s` to `every 90s`, because release 0.3.0 parses only
-/// one number and one unit.
+/// Normalizes an interval to one number and one unit, for example `1m30s` to `every 90s`.
 result<std::string> normalize_interval(const std::string& typed) {
   const auto interval = parse_duration(typed);
   if (!interval)
@@ -269,7 +269,7 @@ result<std::string> normalize_schedule_rule(std::string_view text) {
       "WEEKDAY, and an optional time zone; not '"
       + std::string{text} + "'.");
   for (std::size_t i = 0; i < cron_field_table.size(); ++i)
-    tokens[i] = to_legacy_cron_field(cron_field_table[i], tokens[i]);
+    tokens[i] = normalize_cron_field(cron_field_table[i], tokens[i]);
   if (!zone.empty())
     tokens.push_back(zone);
   return "cron " + join_with_separator(tokens, ' ');

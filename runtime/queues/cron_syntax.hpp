@@ -29,8 +29,8 @@ struct cron_fields {
   std::string time_zone_name;
 };
 
-/// Normalizes a user's rule to `every DURATION` or `cron FIELDS [ZONE]`. Unless the rule needs `L`
-/// or `#`, workers of release 0.3.0 can parse the result. Errors: `invalid_argument`.
+/// Normalizes a user's rule to `every DURATION` or `cron FIELDS [ZONE]`. Errors:
+/// `invalid_argument`.
 result<std::string> normalize_schedule_rule(std::string_view text);
 
 /// Parses the part of a canonical rule after `cron`. Errors: `invalid_argument`.

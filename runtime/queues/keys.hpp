@@ -11,9 +11,7 @@
 //   _quorate/1/claims/QUEUE/retention         the retention of results, in milliseconds
 //   _quorate/1/claims/QUEUE/types/SIGNATURE   the layouts of typed jobs; `parse_key` ignores it
 //
-// SHARD is a hash of NAME. Workers of release 0.3.0 divide a queue among themselves by shard, and
-// ignore `details` and the last four keys. Keys under `claims/` can be written even when the store
-// is full.
+// SHARD is a hash of NAME. Keys under `claims/` can be written even when the store is full.
 //
 // Thread safety: values, and functions without shared state. Complexity: O(length).
 #pragma once

@@ -66,8 +66,7 @@ std::string to_text(const job_details& details);
 /// Parses job details. Returns default values if the text is malformed.
 job_details parse_job_details(std::string_view text);
 
-/// A schedule, encoded as `DUE [all ][skip ]RULE`, a newline, and `PRIORITY VALUE`. Workers of
-/// release 0.3.0 can't parse `skip`, so only the leader fires such a schedule.
+/// A schedule, encoded as `DUE [all ][skip ]RULE`, a newline, and `PRIORITY VALUE`.
 struct schedule_record {
   std::uint64_t due_ms = 0; ///< The next occurrence.
   std::string_view rule;

@@ -33,9 +33,6 @@ std::uint64_t schedule_firing::fire_if_due(const queue_keys& keys, const schedul
   if (!rule)
     return record_problem(name, "doesn't fire: " + rule.error().message,
                           wall_ms + invalid_schedule_retry_ms);
-  if (record->skips_overlapping_runs && !schedule.has_unfinished_job)
-    return record_problem(name, "doesn't fire: skipping overlaps needs feature level 5.",
-                          wall_ms + invalid_schedule_retry_ms);
   const auto first_due_ms = effective_due_ms(name, *rule, record->due_ms, wall_ms);
   if (first_due_ms > wall_ms)
     return first_due_ms;
@@ -56,7 +53,7 @@ std::uint64_t schedule_firing::fire_if_due(const queue_keys& keys, const schedul
     record->due_ms = next_ms.value_or(0);
     advance.then.push_back(next_ms ? put(key, to_text(*record)) : erase(key));
   }
-  if (record->skips_overlapping_runs && *schedule.has_unfinished_job)
+  if (record->skips_overlapping_runs && schedule.has_unfinished_job)
     batch.add(std::move(advance));
   else
     batch.add(std::move(advance), add_job(keys, scheduled_job_name(name, due_ms),

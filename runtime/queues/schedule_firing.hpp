@@ -27,9 +27,7 @@ struct schedule_state {
   const std::string& name;
   std::string_view stored_value; ///< The value of the schedule's key.
   revision mod_revision{};
-  /// Whether a job of an earlier occurrence is waiting or running; `nullopt` if the caller doesn't
-  /// know.
-  std::optional<bool> has_unfinished_job;
+  bool has_unfinished_job = false; ///< A job of an earlier occurrence is waiting or running.
   bool is_store_full = false;
 };
 

@@ -6,7 +6,7 @@
 //      '----------'       after a failed attempt, a postponement, a crash or a release
 //
 // Every block is conditional on the keys that it was computed from. A block therefore has no effect
-// if it is outdated, is repeated, or loses a race with a worker of release 0.3.0.
+// if it is outdated or repeated.
 //
 // Thread safety: values, and functions without shared state. Complexity: O(bytes written).
 #pragma once

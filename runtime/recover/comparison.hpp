@@ -3,7 +3,7 @@
 // Thread safety: pure functions. Complexity: O(survivors^2).
 #pragma once
 
-#include "quorate/recover.hpp"
+#include "quorate/internal/recover.hpp"
 
 #include <vector>
 

@@ -5,7 +5,7 @@
 // and validates the log, but applies no command.
 #pragma once
 
-#include "quorate/recover.hpp"
+#include "quorate/internal/recover.hpp"
 #include "quorate/storage.hpp"
 #include "runtime/recover/stored_log.hpp"
 

@@ -8,7 +8,7 @@
 // Thread safety: pure functions. Complexity: O(state).
 #pragma once
 
-#include "quorate/recover.hpp"
+#include "quorate/internal/recover.hpp"
 #include "runtime/recover/survivor.hpp"
 
 #include <functional>

@@ -7,7 +7,6 @@
 #pragma once
 
 #include "quorate/internal/recover.hpp"
-#include "quorate/recover.hpp"
 #include "quorate/storage.hpp"
 #include "runtime/recover/stored_log.hpp"
 

@@ -62,7 +62,7 @@ inline constexpr std::array health_report_folders{
   std::pair{shard_key_kind::refused_partitions, "refused/"},
   std::pair{shard_key_kind::exposed_messages, "exposes/"}};
 
-/// The value of a `qualification_key`. Releases 0.5.0 and 0.6.0 write an empty value.
+/// The value of a `qualification_key`. Release 0.7.0 requires it.
 inline constexpr std::string_view reminders_qualification = "reminders";
 
 struct shard_key {
@@ -163,9 +163,14 @@ struct member_value {
 std::string to_text(const member_value& x);
 std::optional<member_value> parse_member_value(std::string_view text);
 
-/// Formats a layout as `64` (FNV-1a hash) or `64 mixed`. Release 0.3.0 only knows FNV-1a and
-/// compares this text literally, so the suffix keeps it from joining a set with the mixed hash. A
-/// restricted layout ends with ` restricted`.
+/// Returns the hash of a new set whose options name none. Below level 9, processes of release 0.7.0
+/// may join, whose default is `fnv1a`.
+constexpr shard_hash hash_of_new_set(std::uint16_t feature_level) noexcept {
+  return feature_level >= 9 ? shard_hash::mixed : shard_hash::fnv1a;
+}
+
+/// Formats a layout as `64` (FNV-1a hash) or `64 mixed`. A restricted layout ends with
+/// ` restricted`.
 std::string to_text(const shard_layout& layout);
 std::optional<shard_layout> parse_layout(std::string_view text);
 

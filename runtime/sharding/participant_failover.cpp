@@ -46,8 +46,7 @@ void participant::set_health_report(shard_set_id id, shard_key_kind kind,
     found->second.owner.set_health_report(kind, value);
 }
 
-/// A fenced host also waits for a member of its name that has no host lease, such as a process of
-/// release 0.5.0.
+/// A fenced host also waits for a member of its name that has no host lease.
 name_registration_state participant::name_state_of(const shard_set& set,
                                                    std::uint64_t now_ms) const {
   const auto state = entry_of(set).current_name_state(now_ms);

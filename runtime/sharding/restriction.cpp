@@ -46,14 +46,9 @@ result<kv::txn_block> restrict_set(const shard_keys& keys, const std::vector<kv:
     const auto qualification = written.find(keys.qualification_key(key->process));
     if (qualification == written.end()
         || qualification->second->mod_revision != record.mod_revision)
-      return make_error(
-        errc::precondition_failed,
-        "The process '" + key->process
-          + "' is a host without the database, runs release 0.4.0, or is stopping.");
-    if (level == restriction::evicted_reminders
-        && qualification->second->value.view() != reminders_qualification)
       return make_error(errc::precondition_failed,
-                        "The process '" + key->process + "' runs release 0.6.0 or earlier.");
+                        "The process '" + key->process
+                          + "' is a host without the database, or is stopping.");
     newest_member = std::max(newest_member, record.mod_revision);
   }
   auto out = rewrite_layout(keys, records, level);

@@ -237,11 +237,14 @@ void shard_owner::on_other_layout(std::string_view recorded) {
                                   "process with the database, or run 'quorate entity detach'.");
     return;
   }
-  const auto difference =
-    !layout || layout->count == options_.shard_count
-      ? "' use another shards_options::hash than this process. All processes need the same hash"
-      : "' share " + std::to_string(layout->count) + " shards, but this process requests "
-          + std::to_string(options_.shard_count) + ". All processes need the same count";
+  const auto difference = !layout || layout->count == options_.shard_count
+                            ? std::string{"' use another hash than this process, which has "}
+                                + (options_.hash == shard_hash::mixed ? "mixed" : "fnv1a")
+                                + ". All processes need the same shards_options::hash"
+                            : "' share " + std::to_string(layout->count)
+                                + " shards, but this process requests "
+                                + std::to_string(options_.shard_count)
+                                + ". All processes need the same count";
   layout_mismatch_error_ = make_error(errc::invalid_argument,
                                       "The processes of '" + options_.name + difference
                                         + "; to change it, stop all of them first.");

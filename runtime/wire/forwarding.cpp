@@ -45,7 +45,7 @@ enclosed_request encode_for_forwarding(const message& request) {
   QUORATE_CHECK(is_forwardable(kind_of(request)), "kind", to_string(kind_of(request)));
   std::string buffer;
   // No limit here: the connection refuses a request that is too long for its frames.
-  frame_writer out{buffer, UINT32_MAX, true};
+  frame_writer out{buffer, UINT32_MAX};
   const auto written = write(out, request);
   QUORATE_CHECK(written);
   return {static_cast<std::uint8_t>(kind_of(request)),
@@ -86,7 +86,7 @@ result<message> unwrap_request(const call<forwarded_request>& forwarded, bool ov
     return out;
   if (auto refusal = check_permission(*out, from.role, from.name); refusal.code != errc::none)
     return refusal;
-  resolve_principals(*out, {from.role, from.name, membership::this_build.feature_level, over_tls});
+  resolve_principals(*out, {from.role, from.name, over_tls});
   std::visit([&](auto& request) { set_call_id(request, forwarded.id); }, *out);
   return out;
 }

@@ -36,7 +36,7 @@ std::string& frame_writer::begin(kind type) {
   QUORATE_CHECK(!frame_start_, "begun_at", *frame_start_);
   frame_start_ = out_->size();
   out_->append(length_field_bytes, '\0'); // `finish` fills in the length.
-  const auto minor = info_of(type).introduced_in.minor;
+  const auto minor = info_of(type).minor;
   for (auto x : {version_major, minor, static_cast<std::uint8_t>(type), std::uint8_t{0}})
     out_->push_back(static_cast<char>(x));
   return *out_;

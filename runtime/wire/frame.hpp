@@ -50,25 +50,18 @@ protected:
 
 /// Appends frames to a buffer; payloads are encoded in place.
 ///
-///   frame_writer out{buffer, peer_takes, peer_reads_late_fields};
+///   frame_writer out{buffer, peer_takes};
 ///   out.begin(kind::heartbeat).append(payload);
 ///   auto done = out.finish();
 ///
 /// Complexity: linear in the payload; no copy of it is made.
 class frame_writer {
 public:
-  /// `out` must outlive the writer. `payload_max` is the peer's limit, and `late_fields` is whether
-  /// the peer can read late fields (late_fields.hpp).
-  explicit frame_writer(std::string& out, std::size_t payload_max = limits::frame_payload_bytes_max,
-                        bool late_fields = false)
+  /// `out` must outlive the writer. `payload_max` is the peer's limit.
+  explicit frame_writer(std::string& out, std::size_t payload_max = limits::frame_payload_bytes_max)
     : out_(&out),
-      payload_max_(payload_max),
-      peer_reads_late_fields_(late_fields) {
+      payload_max_(payload_max) {
     // nop
-  }
-
-  bool writes_late_fields() const noexcept {
-    return peer_reads_late_fields_;
   }
 
   /// Starts a frame and returns the buffer. Until `finish`, the caller may only append the payload
@@ -82,7 +75,6 @@ public:
 private:
   std::string* out_;
   std::size_t payload_max_;
-  bool peer_reads_late_fields_;
   std::optional<std::size_t> frame_start_; ///< The offset of the unfinished frame.
 };
 

@@ -26,6 +26,18 @@ bool are_related_by_recovery(const hello& a, const hello& b) {
              || base::is_recovered_from(b.cluster, a.cluster));
 }
 
+/// Both sides show this message, so it names the peer.
+error old_release_error(const hello& peer) {
+  return make_error(
+    errc::protocol_unsupported,
+    (peer.role == peer_role::node ? "The node '" + peer.name + "' at " + peer.address
+     : peer.name.empty()          ? "A client"
+                                  : "The client '" + peer.name + '\'')
+      + " runs release 0.6.0 or earlier, and its peer needs 0.7.0 or later. Upgrade that process. "
+        "A cluster of such a release upgrades to 0.7.0 first, or stops all its processes, and "
+        "starts them with the new release.");
+}
+
 } // namespace
 
 link_limits local_link_limits(peer_role role) noexcept {
@@ -52,6 +64,8 @@ error check_peer(const hello& remote, const hello& local, bool they_dialed) {
                                                     + remote.cluster_name + '.');
   if (clusters_differ(remote, local) && !are_related_by_recovery(remote, local))
     return base::duplicate_cluster_error(local.cluster_name, local.cluster, remote.cluster);
+  if (remote.versions.feature_level < membership::feature_level_min)
+    return old_release_error(remote);
   if (is_same_incarnation(remote, local))
     return make_error(errc::invalid_argument,
                       "The node " + local.name + " has connected to itself.");

@@ -24,9 +24,10 @@ bool clusters_differ(const hello& a, const hello& b) noexcept;
 /// Checks that the peer's `hello` is compatible with the local one; returns `errc::none` if so.
 /// `they_dialed` is true if the peer opened the connection.
 ///
-/// Errors: `protocol_unsupported`, `cluster_name_differs`, `foreign_cluster`; `invalid_argument` if
-/// a node connected to itself or the dialed peer isn't a node. Nodes of a recovered cluster and its
-/// predecessor may exchange only `node_mail`.
+/// Errors: `protocol_unsupported`, also for a build below `membership::feature_level_min`;
+/// `cluster_name_differs`; `foreign_cluster`; `invalid_argument` if a node connected to itself or
+/// the dialed peer isn't a node. Nodes of a recovered cluster and its predecessor may exchange only
+/// `node_mail`.
 error check_peer(const hello& remote, const hello& local, bool they_dialed);
 
 /// Checks that the peer's `hello` matches its certificate. A client may omit the cluster name.

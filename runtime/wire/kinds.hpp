@@ -1,8 +1,8 @@
 // The table of frame kinds. It defines the `kind` enumeration, the `message` variant, the roles
 // that may send each kind, and the version that introduced it.
 //
-// To add a kind, append a row, with a new minor version and feature level if the last release
-// doesn't support it. The numbers are part of the protocol, and are never changed or reused.
+// To add a kind, append a row with a new minor version, and send it only to peers whose `hello` has
+// the new feature level. The numbers are part of the protocol, and are never changed or reused.
 //
 // Thread safety: constant data.
 #pragma once
@@ -25,55 +25,42 @@ enum class frame_purpose : std::uint8_t {
   reply,          ///< A reply from the side that accepted the connection.
 };
 
-/// The version that introduced a frame kind.
-struct version_introduced {
-  std::uint8_t minor; ///< The minor version of the wire protocol, as written in the frame header.
-  /// The minimum feature level that a peer must announce to receive frames of this kind.
-  std::uint16_t feature_level;
-};
-
-inline constexpr version_introduced since_v1_0{0, 1};
-inline constexpr version_introduced since_v1_1{1, 3};
-inline constexpr version_introduced since_v1_2{2, 4};
-
-/// row(number, name, message, purpose, minimum sender role, introduction)
+/// row(number, name, message, purpose, minimum sender role, minor version that introduced it)
 // clang-format off
 #define QUORATE_WIRE_KINDS(row)                                                                    \
-  row(1, hello, hello, handshake, client, since_v1_0)                                              \
-  row(2, hello_ack, hello_ack, handshake, client, since_v1_0)                                      \
-  row(3, heartbeat, heartbeat, control, client, since_v1_0)                                        \
-  row(4, closing, closing, control, client, since_v1_0)                                            \
-  row(16, node_mail, node_mail, message, node, since_v1_0)                                         \
-  row(32, call_refused, call_refused, reply, node, since_v1_0)                                     \
-  row(33, kv_request, call<kv::request>, routed_request, client, since_v1_0)                       \
-  row(34, kv_reply, call<kv::reply>, reply, node, since_v1_0)                                      \
-  row(35, reconfigure_request, call<membership::reconfigure_request>, routed_request, operator_,   \
-      since_v1_0)                                                                                  \
-  row(36, reconfigure_reply, call<membership::reconfigure_reply>, reply, node, since_v1_0)         \
+  row(1, hello, hello, handshake, client, 0)                                                       \
+  row(2, hello_ack, hello_ack, handshake, client, 0)                                               \
+  row(3, heartbeat, heartbeat, control, client, 0)                                                 \
+  row(4, closing, closing, control, client, 0)                                                     \
+  row(16, node_mail, node_mail, message, node, 0)                                                  \
+  row(32, call_refused, call_refused, reply, node, 0)                                              \
+  row(33, kv_request, call<kv::request>, routed_request, client, 0)                                \
+  row(34, kv_reply, call<kv::reply>, reply, node, 0)                                               \
+  row(35, reconfigure_request, call<membership::reconfigure_request>, routed_request,              \
+      operator_, 0) row(36, reconfigure_reply, call<membership::reconfigure_reply>, reply, node, 0)\
   row(37, provision_request, call<membership::provision_request>, direct_request, operator_,       \
-      since_v1_0)                                                                                  \
-  row(38, provision_reply, call<ops::provision_reply>, reply, node, since_v1_0)                    \
-  row(39, status_request, call<ops::status_request>, routed_request, client, since_v1_0)           \
-  row(40, status_reply, call<node_status>, reply, node, since_v1_0)                                \
-  row(41, joined_request, call<ops::joined_request>, direct_request, operator_, since_v1_0)        \
-  row(42, joined_reply, call<ops::joined_reply>, reply, node, since_v1_0)                          \
-  row(43, question, call<ops::question>, routed_request, client, since_v1_0)                       \
-  row(44, question_reply, call<ops::question_reply>, reply, node, since_v1_0)                      \
-  row(45, nodes_request, call<ops::nodes_request>, routed_request, client, since_v1_0)             \
-  row(46, nodes_reply, call<ops::nodes_reply>, reply, node, since_v1_0)                            \
-  row(47, transfer_request, call<ops::transfer_request>, routed_request, operator_, since_v1_0)    \
-  row(48, transfer_reply, call<ops::transfer_reply>, reply, node, since_v1_0)                      \
-  row(49, store_request, call<kv::store_request>, routed_request, client, since_v1_1)              \
-  row(50, store_reply, call<kv::store_reply>, reply, node, since_v1_1)                             \
-  row(51, watch_calls, kv::watch_request_batch, message, client, since_v1_1)                       \
-  row(52, watch_report, kv::watch_update_batch, reply, node, since_v1_1)                           \
+      0) row(38, provision_reply, call<ops::provision_reply>, reply, node, 0)                      \
+  row(39, status_request, call<ops::status_request>, routed_request, client, 0)                    \
+  row(40, status_reply, call<node_status>, reply, node, 0)                                         \
+  row(41, joined_request, call<ops::joined_request>, direct_request, operator_, 0)                 \
+  row(42, joined_reply, call<ops::joined_reply>, reply, node, 0)                                   \
+  row(43, question, call<ops::question>, routed_request, client, 0)                                \
+  row(44, question_reply, call<ops::question_reply>, reply, node, 0)                               \
+  row(45, nodes_request, call<ops::nodes_request>, routed_request, client, 0)                      \
+  row(46, nodes_reply, call<ops::nodes_reply>, reply, node, 0)                                     \
+  row(47, transfer_request, call<ops::transfer_request>, routed_request, operator_, 0)             \
+  row(48, transfer_reply, call<ops::transfer_reply>, reply, node, 0)                               \
+  row(49, store_request, call<kv::store_request>, routed_request, client, 1)                       \
+  row(50, store_reply, call<kv::store_reply>, reply, node, 1)                                      \
+  row(51, watch_calls, kv::watch_request_batch, message, client, 1)                                \
+  row(52, watch_report, kv::watch_update_batch, reply, node, 1)                                    \
   row(53, forced_provision_request, call<membership::forced_provision_request>, direct_request,    \
-      operator_, since_v1_1)                                                                       \
-  row(54, forward_request, call<forward_request>, direct_request, client, since_v1_2)              \
-  row(55, forwarded_request, call<forwarded_request>, direct_request, node, since_v1_2)            \
-  row(56, calls_opening, calls::open_channel, message, client, since_v1_2)                         \
-  row(57, shard_request, call<calls::request>, direct_request, client, since_v1_2)                 \
-  row(58, shard_reply, call<calls::reply>, reply, node, since_v1_2)
+      operator_, 1)                                                                                \
+  row(54, forward_request, call<forward_request>, direct_request, client, 2)                       \
+  row(55, forwarded_request, call<forwarded_request>, direct_request, node, 2)                     \
+  row(56, calls_opening, calls::open_channel, message, client, 2)                                  \
+  row(57, shard_request, call<calls::request>, direct_request, client, 2)                          \
+  row(58, shard_reply, call<calls::reply>, reply, node, 2)
 // clang-format on
 
 enum class kind : std::uint8_t {
@@ -86,7 +73,7 @@ struct frame_kind_info {
   std::string_view name{}; ///< The enumerator's name; empty for an unknown number.
   frame_purpose purpose = frame_purpose::handshake;
   peer_role min_sender_role = peer_role::node;
-  version_introduced introduced_in = since_v1_0;
+  std::uint8_t minor = 0; ///< The minor version that introduced the kind; frame headers have it.
 };
 
 /// Returns the properties of a frame kind. O(1).

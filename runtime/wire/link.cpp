@@ -2,10 +2,8 @@
 
 #include "runtime/base/check.hpp"
 #include "runtime/base/decoder.hpp"
-#include "runtime/base/tables/status_rows.hpp"
 #include "runtime/wire/forwarding.hpp"
 #include "runtime/wire/handshake.hpp"
-#include "runtime/wire/required_level.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -216,8 +214,6 @@ void link::on_frame(const frame& incoming) {
   auto parsed = read(incoming);
   if (!parsed)
     return close_with_error(parsed.error());
-  if (auto* status = std::get_if<call<node_status>>(&*parsed); status && !reads_late_fields(peer_))
-    base::read_legacy_counter_rows(status->content);
   if (phase_ == link_phase::handshake)
     return on_handshake(std::move(*parsed));
   if (auto* last = std::get_if<closing>(&*parsed)) {
@@ -403,7 +399,7 @@ void link::mark_closed(close_cause cause, error reason) {
 template <class T>
 void link::write_frame(const T& x) {
   last_sent_ms_ = now_ms_;
-  frame_writer out{output_, limits::frame_payload_bytes_max, reads_late_fields(peer_)};
+  frame_writer out{output_, limits::frame_payload_bytes_max};
   const auto done = write(out, x);
   QUORATE_CHECK(done);
 }
@@ -414,14 +410,12 @@ result<void> link::send(const T& outgoing) {
     memory_.on_reply(*id);
   if (phase_ != link_phase::open)
     return make_error(errc::unreachable);
-  if (auto refusal = check_peer_feature_level(outgoing, peer_); refusal.code != errc::none)
-    return refusal;
   const auto window = std::min<std::uint64_t>(peer_.limits.window_bytes, limits::link_window_bytes);
   const auto before = output_.size();
   constexpr auto own_max = std::is_same_v<T, node_mail> ? limits::node_message_payload_bytes_max
                                                         : limits::frame_payload_bytes_max;
   const auto payload_max = std::min<std::uint64_t>(peer_.limits.frame_bytes, own_max);
-  frame_writer out{output_, static_cast<std::size_t>(payload_max), reads_late_fields(peer_)};
+  frame_writer out{output_, static_cast<std::size_t>(payload_max)};
   const auto too_much = [this] {
     return make_error(errc::overloaded,
                       "More data is in flight to " + peer_.name + " than it accepts.");

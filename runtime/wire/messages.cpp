@@ -96,8 +96,7 @@ result<void> write(frame_writer& writer, const T& content) {
   base::encoder f{payload};
   f.value(content);
   if constexpr (!is_handshake_message<T>)
-    if (writer.writes_late_fields())
-      write_late_fields(payload, content);
+    write_late_fields(payload, content);
   return writer.finish();
 }
 

@@ -15,16 +15,9 @@ void collect_watch_principals(kv::watch_request_batch& batch) {
     batch.principals.clear();
 }
 
-bool is_anonymous(const request_sender& sender) noexcept {
-  if (sender.role != peer_role::node)
-    return !sender.over_tls;
-  return sender.feature_level
-         < (sender.over_tls ? auth::feature_level : auth::plaintext_auth_feature_level);
-}
-
 void resolve_principals(message& request, const request_sender& sender) {
   const auto resolve = [&](principal& claimed) {
-    if (is_anonymous(sender)) {
+    if (sender.role != peer_role::node && !sender.over_tls) {
       claimed = {proof::none, {}, 0, claimed.needs_rights};
     } else if (sender.role == peer_role::client) {
       // A client that claims to act for another user must not fall back to its own permissions.

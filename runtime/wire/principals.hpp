@@ -9,7 +9,6 @@
 #include "messages/wire.hpp"
 #include "runtime/wire/messages.hpp"
 
-#include <cstdint>
 #include <string_view>
 
 namespace quorate::wire {
@@ -20,14 +19,8 @@ void collect_watch_principals(kv::watch_request_batch& batch);
 struct request_sender {
   peer_role role = peer_role::client;
   std::string_view name;
-  std::uint16_t feature_level = 0; ///< The feature level of the sender's build.
   bool over_tls = false;
 };
-
-/// Returns whether the sender's requests are treated as unauthenticated, regardless of the user
-/// that they claim. This also applies to nodes with older builds, because those builds don't
-/// authenticate their etcd clients.
-bool is_anonymous(const request_sender& sender) noexcept;
 
 /// Replaces the principals claimed in a request or a batch of watches with the principals that the
 /// sender is actually allowed to act as.

@@ -21,7 +21,8 @@ constexpr platform::task_pool::limits entity_thread_limits{64, 32, entity_connec
 
 web::response unknown_route_response() {
   return protocol_error_response(
-    404, "A request is POST /SET/KEY/MESSAGE; GET /openapi.json lists the messages.");
+    404, "A request is POST /SET/KEY/MESSAGE; GET /openapi.json lists the messages. A port "
+         "serves only the sets that its service hosts or names.");
 }
 
 /// The outcome of `request_options::on_wait` for one HTTP request.

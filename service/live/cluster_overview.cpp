@@ -69,16 +69,15 @@ result<cluster_overview> fetch_overview(membership_client& members, client& stor
   const auto take = [&out](auto& target, const auto& listed, const std::string& subject) {
     if (listed)
       target = *listed;
-    else if (listed.error().code != errc::feature_level_too_low)
+    else
       out.fetch_errors.push_back(subject + " can't be listed: " + listed.error().message);
   };
   take(out.shards, shards.fetch(store), "Shards");
   take(out.queues, list_queues(store), "Queues");
-  // Members of 0.1.0 don't support the health check; the dashboard then omits its results.
-  if (auto health = members.check_health(health_probe_timeout))
-    out.health = std::move(*health);
-  else if (health.error().code != errc::feature_level_too_low)
+  auto health = members.check_health(health_probe_timeout);
+  if (!health)
     return health.error();
+  out.health = std::move(*health);
   return out;
 }
 

@@ -21,9 +21,8 @@ namespace quorate::service {
 
 /// Thread safety: a plain value.
 struct cluster_overview {
-  nodes_page node_list;               ///< All members and learners, and some of the other nodes.
-  std::vector<transition> history;    ///< The latest transitions, oldest first.
-  std::optional<spare_counts> spares; ///< Set if `node_list` lacks rows that are needed to count.
+  nodes_page node_list;            ///< All members and learners, and some of the other nodes.
+  std::vector<transition> history; ///< The latest transitions, oldest first.
   membership_plan plan;
   health_report health;
   std::map<node_id, explanation> node_state_explanations; ///< Why each node has its state.

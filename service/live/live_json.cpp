@@ -130,8 +130,7 @@ bool is_outside_consensus(const node_row& x) {
 /// Adds the nodes to `state`, and the numbers of the idle nodes that aren't listed.
 void add_nodes(json& state, const dashboard_inputs& inputs) {
   const auto& page = inputs.cluster->node_list;
-  const auto counts = inputs.cluster->spares ? *inputs.cluster->spares
-                                             : count_spares(page, page.nodes.rows);
+  const auto counts = page.spares.value_or(spare_counts{});
   struct idle_group {
     std::uint64_t hidden = 0;
     std::size_t shown = 0;
@@ -180,8 +179,6 @@ json membership_history_json(const cluster_overview& cluster, std::chrono::milli
 
 json cluster_json(const dashboard_inputs& inputs) {
   const auto& nodes = inputs.cluster->node_list.nodes;
-  // Members of 0.1.0 don't support the health check, so their health is unknown.
-  const auto* health = inputs.cluster->health.leader ? &inputs.cluster->health : nullptr;
   std::size_t voters = 0;
   for (const auto& row : nodes.rows)
     voters += row.role == node_role::voter ? 1 : 0;
@@ -190,7 +187,8 @@ json cluster_json(const dashboard_inputs& inputs) {
           {"leads_ms", inputs.time_since_leader_change.count()},
           {"target", nodes.policy.target_members},
           {"members", voters},
-          {"tolerance", is_overview_stale(inputs) ? 0 : failure_tolerance(nodes, health)}};
+          {"tolerance",
+           is_overview_stale(inputs) ? 0 : failure_tolerance(nodes, &inputs.cluster->health)}};
 }
 
 json shards_json(const std::vector<shard_summary>& all) {

@@ -5,7 +5,6 @@
 #include "runtime/kv/commands.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/machine/machine.hpp"
-#include "runtime/membership/feature_levels.hpp"
 #include "runtime/membership/plan.hpp"
 
 #include <cstdint>
@@ -23,9 +22,8 @@ public:
   auth_store() {
     // Use the feature level of release 0.3.0, which wrote the golden snapshot in formats.txt.
     auto release_0_3 = membership::this_build;
-    release_0_3.feature_level = 4;
-    const membership::initial_member self{
-      "n1", "h1", storage_id{7, 1}, {}, membership::versions_to_report(release_0_3)};
+    release_0_3.format = release_0_3.feature_level = 4;
+    const membership::initial_member self{"n1", "h1", storage_id{7, 1}, {}, release_0_3};
     const auto bootstrap = membership::make_bootstrap_delta({fingerprint{1, 2}, "home"}, self, {})
                              .value();
     auto first = next_entry(shared_bytes{base::encode(bootstrap)});

@@ -122,7 +122,8 @@ TEST(a_restored_cluster, has_a_new_fingerprint_and_one_member) {
   EXPECT_EQ(nodes.find(node_id{1})->address, "10.0.0.1:7400");
   EXPECT_EQ(batch->image->config, nodes.configuration());
   EXPECT_EQ(nodes.policy(), from.state_machine.nodes().policy());
-  EXPECT_EQ(nodes.feature_level(), from.header().source_metadata.feature_level);
+  ASSERT_EQ(from.header().source_metadata.feature_level, 3U);
+  EXPECT_EQ(nodes.feature_level(), membership::feature_level_min);
   EXPECT_THAT(nodes.history().back().why, HasSubstr("restored from a backup of cluster home"));
   auto named = make_first_node();
   named.cluster_name = "staging";

@@ -161,17 +161,6 @@ TEST_F(caller_with_one_reachable_node, forwards_snapshot_requests_to_the_require
   EXPECT_EQ(second.forward_to, "db3");
 }
 
-TEST_F(caller_with_one_reachable_node, fails_immediately_if_a_node_is_too_old_for_forwarding) {
-  submit_read(1);
-  reply(redirect_to_unreachable_leader(),
-        make_error(errc::feature_level_too_low, "The node db1 runs 0.2.0."));
-  const auto done = caller_under_test_.take_effects().finished_calls;
-  ASSERT_EQ(done.size(), 1U);
-  const auto& failure = std::get<error>(done[0].content);
-  EXPECT_EQ(failure.code, errc::feature_level_too_low);
-  EXPECT_EQ(failure.message, "The node db1 runs 0.2.0.");
-}
-
 class caller_with_two_reachable_nodes : public caller_with_one_reachable_node {
 protected:
   caller_with_two_reachable_nodes() : caller_with_one_reachable_node({"port", "other"}) {

@@ -197,13 +197,6 @@ protected:
   }
 };
 
-TEST_F(state_hashes, are_compared_only_at_their_feature_level) {
-  cluster_.defaults.versions.feature_level = machine::bounded_cost_feature_level - 1;
-  cluster_.found(3);
-  cluster_.world.run_for(sim::seconds(3));
-  EXPECT_EQ(counter_of_leader("state_hash_comparisons_total").value().value, 0U);
-}
-
 TEST_F(state_hashes, that_differ_are_reported_until_they_agree_again) {
   cluster_.found(3);
   cluster_.world.run_for(sim::seconds(3));

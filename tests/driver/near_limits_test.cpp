@@ -105,11 +105,7 @@ TEST_F(near_limits, the_revision_of_a_list_stays_readable_beside_a_writer) {
   EXPECT_TRUE(store().range(next_page));
 }
 
-class near_limits_at_level : public near_limits,
-                             public testing::WithParamInterface<std::uint16_t> {};
-
-TEST_P(near_limits_at_level, a_full_disk_drops_the_values_of_the_last_deletion) {
-  cluster_.defaults.versions.feature_level = GetParam();
+TEST_F(near_limits, a_full_disk_drops_the_values_of_the_last_deletion) {
   cluster_.defaults.snapshot_log_bytes = 16'000;
   start(1);
   fill_to_percent(30);
@@ -119,11 +115,8 @@ TEST_P(near_limits_at_level, a_full_disk_drops_the_values_of_the_last_deletion) 
   cluster_.restart(0);
   ASSERT_TRUE(cluster_.settles());
   cluster_.world.run_for(sim::seconds(1));
-  EXPECT_EQ(store().estimated_snapshot_bytes() == 0,
-            GetParam() >= kv::full_compaction_feature_level);
+  EXPECT_EQ(store().estimated_snapshot_bytes(), 0U);
 }
-
-INSTANTIATE_TEST_SUITE_P(levels, near_limits_at_level, testing::Values(6, 7));
 
 // -- memory besides the live keys -----------------------------------------------------------------
 

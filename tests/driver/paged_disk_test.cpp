@@ -212,12 +212,6 @@ TEST_F(paged_disks, the_data_counts_once_only_while_all_replicas_stream) {
   EXPECT_GT(counter_of(0, "memory_bytes"), once + 20 * 500);
 }
 
-TEST_F(paged_disks, the_data_counts_twice_below_feature_level_6) {
-  c.defaults.versions.feature_level = 5;
-  c.found(1);
-  EXPECT_EQ(node(0).state_machine()->counted_memory(), machine::memory_model::doubled);
-}
-
 TEST_F(paged_disks, a_node_reports_a_snapshot_that_exceeds_its_memory) {
   c.defaults.snapshot_entries = 100;
   c.policy.target_members = 1;

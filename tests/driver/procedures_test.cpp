@@ -241,14 +241,6 @@ TEST_F(a_leader_running_procedures, names_the_nodes_that_have_an_unknown_procedu
   EXPECT_THAT(await_reply(call_procedure("append", "k")), HasSubstr("No other member"));
 }
 
-TEST_F(a_leader_running_procedures, refuses_calls_below_the_feature_level) {
-  cluster_.defaults.versions.feature_level = 3;
-  bootstrap();
-  EXPECT_THAT(await_reply(call_procedure("append", "k")),
-              HasSubstr("feature_level_too_low: procedures need feature level 4"));
-  EXPECT_EQ(procedure_run_count_, 0U);
-}
-
 TEST_F(a_leader_running_procedures, fails_a_call_that_has_crashed_the_previous_leader) {
   std::vector<node_mail> reports;
   const auto crash = [&](procedures::execution_context& context) {
@@ -302,13 +294,6 @@ TEST_F(a_leader_running_procedures,
     leader_index_ = cluster_.leader();
   }
   EXPECT_EQ(outcomes.size(), 2U) << "the crashes fall both inside and outside of the call";
-}
-
-TEST_F(a_leader_running_procedures, refuses_a_procedure_without_retry_below_its_feature_level) {
-  cluster_.defaults.procedures_without_retry = {"append"};
-  cluster_.defaults.versions.feature_level = 4;
-  bootstrap();
-  EXPECT_THAT(await_reply(call_procedure("append", "k")), HasSubstr("need feature level 5"));
 }
 
 } // namespace

@@ -17,10 +17,7 @@ const auto retained_reply = durable::set_keys{"a/b"}.key(durable::folder::reply,
 
 class retaining_cluster : public cluster {
 public:
-  explicit retaining_cluster(std::uint64_t seed,
-                             std::uint16_t level = kv::lease_checkpoint_feature_level)
-    : cluster(seed) {
-    defaults.versions.feature_level = level;
+  explicit retaining_cluster(std::uint64_t seed) : cluster(seed) {
     policy.replace_after_ms = 0;
     found(3);
     const auto opened = ask<kv::reply>(leader(), kv::request{kv::open_session_request{}});
@@ -105,20 +102,6 @@ TEST(retention, leaves_other_leases_their_full_ttl) {
     c.world.run_for(sim::seconds(3));
   for (const auto lease : leases)
     EXPECT_EQ(c.ttl_of(lease), 5'000U) << lease.value;
-}
-
-TEST(retention, of_an_earlier_release_ends_once_the_feature_level_has_risen) {
-  retaining_cluster c{1, 6};
-  const auto lease = c.lease_with({retained_result}, 5'000);
-  c.world.run_for(sim::seconds(3));
-  EXPECT_EQ(c.ttl_of(lease), 5'000U);
-  for (std::size_t i = 0; i < 3; ++i)
-    c.world.at(i).options.versions = membership::this_build;
-  for (int i = 0; i < 5; ++i) {
-    c.restart_all();
-    c.world.run_for(sim::seconds(3));
-  }
-  EXPECT_EQ(c.ttl_of(lease), 0U);
 }
 
 TEST(retention, ignores_a_jump_of_the_leaders_monotonic_clock) {

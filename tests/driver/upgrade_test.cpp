@@ -12,7 +12,7 @@
 namespace quorate::driver {
 namespace {
 
-using membership::park_intent;
+using membership::feature_level_min;
 
 constexpr auto newest_feature_level = membership::this_build.feature_level;
 
@@ -23,43 +23,13 @@ void restart_at_feature_level(cluster& c, std::size_t node, std::uint16_t featur
   c.world.start(node);
 }
 
-TEST(upgrade, enables_new_transitions_when_the_last_member_is_upgraded) {
-  cluster c;
-  c.defaults.versions.feature_level = 1;
-  c.policy.replace_after_ms = 0;
-  c.found(4);
-  EXPECT_EQ(c.nodes().feature_level(), 1U);
-  const auto standby = c.follower();
-  ASSERT_EQ(c.intend(park_intent{c.id(standby), false}).refusal.code, errc::none);
-  ASSERT_TRUE(c.settles());
-  c.world.crash(standby, true);
-  c.world.wipe(standby);
-  c.world.start(standby);
-  c.world.run_for(sim::seconds(4));
-  EXPECT_FALSE(c.id(standby)) << "closed: its name is taken";
-  for (std::size_t i = 0; i < c.world.size(); ++i) {
-    if (i == standby)
-      continue;
-    EXPECT_EQ(c.nodes().feature_level(), 1U) << i;
-    c.world.crash(i, true);
-    c.world.at(i).options.versions = membership::this_build;
-    c.world.start(i);
-    c.world.run_for(sim::seconds(2));
-  }
-  ASSERT_TRUE(c.comes_true([&] { return c.nodes().feature_level() == newest_feature_level; }))
-    << c.lines.tail();
-  ASSERT_TRUE(c.comes_true([&] { return static_cast<bool>(c.id(standby)); })) << c.lines.tail();
-  EXPECT_EQ(c.position(c.id(standby)), "standby/outsider");
-  ASSERT_TRUE(c.settles()) << sim::unsettled(c.world);
-}
-
 TEST(upgrade, isnt_undone_by_a_member_that_is_started_with_the_old_build) {
   cluster c;
   c.found(3);
   EXPECT_EQ(c.nodes().feature_level(), newest_feature_level) << "founded at the level of its build";
   const auto f = c.follower();
   c.world.crash(f, true);
-  c.world.at(f).options.versions.feature_level = 1;
+  c.world.at(f).options.versions.feature_level = feature_level_min;
   c.world.start(f);
   ASSERT_TRUE(c.comes_true([&] { return c.halted(f) == errc::feature_level_too_low; }));
   EXPECT_EQ(c.nodes().feature_level(), newest_feature_level);
@@ -72,7 +42,7 @@ TEST(upgrade, isnt_undone_by_a_member_that_is_started_with_the_old_build) {
 TEST(upgrade, admits_an_old_build_only_after_it_is_upgraded) {
   cluster c;
   c.found(3);
-  c.defaults.versions.feature_level = 1;
+  c.defaults.versions.feature_level = feature_level_min;
   const auto old = c.add();
   c.world.run_for(sim::seconds(5));
   EXPECT_EQ(c.position(c.id(old)), "auto_join/outsider");
@@ -82,13 +52,13 @@ TEST(upgrade, admits_an_old_build_only_after_it_is_upgraded) {
   ASSERT_TRUE(c.comes_true([&] { return c.position(c.id(old)) == "auto_join/learner"; }));
 }
 
-// A node of release 0.1.0 halts when it applies a feature level higher than its own, even while
-// that node is being replaced.
+// A node halts when it applies a feature level higher than its own, even while that node is being
+// replaced.
 TEST(upgrade, by_replacement_completes_while_another_member_is_down) {
   for (const bool old_one_leads : {false, true}) {
     cluster c;
     c.policy.replace_after_ms = 0;
-    c.defaults.versions.feature_level = 2;
+    c.defaults.versions.feature_level = feature_level_min;
     c.found(3);
     const auto old = old_one_leads ? c.leader() : c.follower();
     std::size_t down = 0;
@@ -102,7 +72,7 @@ TEST(upgrade, by_replacement_completes_while_another_member_is_down) {
     const auto fresh = c.add();
     ASSERT_TRUE(c.comes_true([&] { return c.position(c.id(fresh)) == "auto_join/learner"; }));
     ASSERT_TRUE(c.settles()) << sim::unsettled(c.world);
-    ASSERT_EQ(c.nodes().feature_level(), 2U);
+    ASSERT_EQ(c.nodes().feature_level(), feature_level_min);
     c.world.crash(down, true);
     const auto done = c.intend(
       membership::replace_intent{c.id(old), c.id(fresh), membership::replaced_fate::standby});
@@ -118,25 +88,20 @@ TEST(upgrade, by_replacement_completes_while_another_member_is_down) {
 
 TEST(upgrade, waits_for_a_node_pinned_to_a_lower_level) {
   cluster c;
-  c.defaults.versions.feature_level = 2;
+  c.defaults.versions.feature_level = feature_level_min;
   c.found(3);
-  for (const std::uint16_t next : {std::uint16_t{3}, newest_feature_level}) {
-    const auto before = c.nodes().feature_level();
-    for (const std::size_t i : {0U, 1U, 2U}) {
-      EXPECT_EQ(c.nodes().feature_level(), before);
-      EXPECT_EQ(c.world.log().state().store().has_history(), before >= 3);
-      restart_at_feature_level(c, i, next);
-      ASSERT_TRUE(c.settles()) << sim::unsettled(c.world);
-    }
-    EXPECT_EQ(c.nodes().feature_level(), next);
-    EXPECT_TRUE(c.world.log().state().store().has_history());
-    restart_at_feature_level(c, 1, before);
-    ASSERT_TRUE(c.comes_true([&] { return c.halted(1) == errc::feature_level_too_low; }));
-    const auto option = "started with --feature-level " + std::to_string(before);
-    EXPECT_NE(c.world.at(1).node->halt_reason().message.find(option), std::string::npos);
-    restart_at_feature_level(c, 1, next);
+  for (const std::size_t i : {0U, 1U, 2U}) {
+    EXPECT_EQ(c.nodes().feature_level(), feature_level_min);
+    restart_at_feature_level(c, i, newest_feature_level);
     ASSERT_TRUE(c.settles()) << sim::unsettled(c.world);
   }
+  EXPECT_EQ(c.nodes().feature_level(), newest_feature_level);
+  restart_at_feature_level(c, 1, feature_level_min);
+  ASSERT_TRUE(c.comes_true([&] { return c.halted(1) == errc::feature_level_too_low; }));
+  const auto option = "started with --feature-level " + std::to_string(feature_level_min);
+  EXPECT_NE(c.world.at(1).node->halt_reason().message.find(option), std::string::npos);
+  restart_at_feature_level(c, 1, newest_feature_level);
+  ASSERT_TRUE(c.settles()) << sim::unsettled(c.world);
 }
 
 TEST(upgrade, of_a_node_without_a_protocol_in_common_is_refused) {

@@ -9,12 +9,6 @@ namespace {
 
 class durable_callers : public durable_engine {
 protected:
-  void start(other_ports accepted, std::uint16_t feature_level) {
-    options.accepted_ports = accepted;
-    restart();
-    subject->set_feature_level(feature_level);
-  }
-
   call_id send(const caller_name& caller, const std::string& id) {
     incoming_request content{id, "a", 1};
     content.caller = caller;
@@ -28,17 +22,12 @@ protected:
     settle();
     return replies[call];
   }
-  bool is_readable_by_0_6_0(const std::string& id) const {
-    const auto stored = store.get(keys.key(folder::reply, "k", id)).value;
-    return read_record<reply_record>(stored->view()).has_value();
-  }
 
 private:
   std::uint64_t last_call_ = 1'000;
 };
 
 TEST_F(durable_callers, get_only_their_own_reply_before_and_after_its_commit) {
-  start(other_ports::automatic, bound_reply_feature_level);
   send("ann", "1");
   EXPECT_EQ(outcome_for("bob", "1"), "invalid_argument");
   restart();
@@ -47,20 +36,6 @@ TEST_F(durable_callers, get_only_their_own_reply_before_and_after_its_commit) {
   EXPECT_EQ(outcome_for("ann", "1"), "a");
   EXPECT_EQ(outcome_for(std::nullopt, "1"), "a");
   EXPECT_EQ(state_of("k"), "a");
-}
-
-TEST_F(durable_callers, leave_the_replies_of_level_7_readable_unless_the_service_has_opted_in) {
-  start(other_ports::automatic, 7);
-  outcome_for("ann", "1");
-  EXPECT_TRUE(is_readable_by_0_6_0("1"));
-  start(other_ports::with_credentials, 7);
-  outcome_for("", "2");
-  EXPECT_TRUE(is_readable_by_0_6_0("2"));
-  outcome_for("ann", "3");
-  EXPECT_EQ(outcome_for("bob", "3"), "invalid_argument");
-  start(other_ports::none, bound_reply_feature_level);
-  EXPECT_EQ(outcome_for("ann", "1"), "a");
-  EXPECT_EQ(state_of("k"), "aaa");
 }
 
 TEST(caller_info, has_a_stable_format_and_refuses_an_unknown_source) {

@@ -125,12 +125,13 @@ TEST_F(durable_delivery, runs_a_suspect_only_when_no_other_crash_is_counted_in_a
 
 TEST_F(durable_delivery, delivers_without_a_record_that_a_full_store_refuses_and_writes_it_later) {
   add_message("k", "m");
+  const auto of_previous_owner = store.get(keys.owner(0)).value;
   replace_engine();
   settle("/owner/", errc::memory_full);
   EXPECT_EQ(state_of("k"), "m");
-  EXPECT_TRUE(editor().set_paused(true).legacy_token);
+  EXPECT_EQ(store.get(keys.owner(0)).value, of_previous_owner);
   pass(options.store_retry_ms);
-  EXPECT_FALSE(editor().set_paused(true).legacy_token);
+  EXPECT_NE(store.get(keys.owner(0)).value, of_previous_owner);
 }
 
 TEST_F(durable_delivery, writes_no_record_per_delivery_after_a_graceful_release) {

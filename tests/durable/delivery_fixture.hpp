@@ -61,7 +61,6 @@ protected:
     return set_editor::from("set", records_in(kv::prefix_range("_quorate/"))).value();
   }
   void operate(const edit& change) {
-    EXPECT_FALSE(change.legacy_token);
     EXPECT_TRUE(execute(change.transaction).results.blocks.at(0).succeeded);
   }
   void retry_all(const std::string& key) {

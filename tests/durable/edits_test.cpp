@@ -58,14 +58,11 @@ protected:
       .value();
   }
 
-  /// Gives the entity's shard a new owner, which writes an owner record unless it is of 0.4.0.
-  revision acquire(const std::string& entity, bool is_legacy) {
+  /// Gives the entity's shard a new owner.
+  void acquire(const std::string& entity) {
     const auto shard = layout.shard_of(entity);
     erase(shards.ownership_key(shard));
-    const auto token = put(shards.ownership_key(shard), "host");
-    if (!is_legacy)
-      put(keys.owner(shard), write_record(owner_record{token, {}}));
-    return token;
+    put(shards.ownership_key(shard), "host");
   }
 
   std::string add_letter(const std::string& entity, const std::string& reminder,
@@ -154,29 +151,10 @@ TEST_F(durable_edits, never_overwrite_an_unreadable_control_record) {
   EXPECT_FALSE(set_editor::from("s", records(kv::single_key(keys.control()))));
 }
 
-TEST_F(durable_edits, recognize_an_owner_without_a_current_record) {
-  const auto token_for = [&](const std::string& entity) {
-    return editor().erase(entity, entity_ranges(keys, entity)).legacy_token;
-  };
-  acquire("a", false);
-  acquire("b", false);
-  EXPECT_FALSE(token_for({}));
-  ASSERT_TRUE(commit(editor().set_paused(true).transaction));
-  const auto token = acquire("a", true);
-  EXPECT_EQ(token_for("a"), token);
-  EXPECT_EQ(token_for({}), token);
-  EXPECT_FALSE(token_for("b"));
-  EXPECT_FALSE(editor().set_paused(false).legacy_token);
-  ASSERT_TRUE(commit(editor().set_paused(false).transaction));
-  EXPECT_EQ(editor().set_paused(true).legacy_token, token);
-  put(shards.layout_key(), "64"); // A plain shard set.
-  EXPECT_FALSE(token_for({}));
-}
-
 TEST_F(durable_edits, fail_if_a_shard_is_acquired_after_the_read) {
   for (int round = 0; round < 2; ++round) {
     const auto before = editor();
-    acquire("a", round != 0);
+    acquire("a");
     EXPECT_FALSE(commit(before.erase("a", entity_ranges(keys, "a")).transaction));
     EXPECT_FALSE(commit(before.set_paused(true).transaction));
   }
@@ -261,19 +239,6 @@ TEST_F(durable_edits, keep_a_letter_whose_list_is_full_or_unreadable) {
     EXPECT_TRUE(planned.transaction.blocks.empty()) << entity;
     erase(letter);
   }
-}
-
-TEST_F(durable_edits, retry_a_reminder_through_the_inbox_of_a_legacy_owner) {
-  const auto token = acquire("a", true);
-  add_letter("a", "", "1");
-  EXPECT_FALSE(plan_retry().legacy_token);
-  add_letter("a", "x", "2");
-  add_letter("b", "x", "3");
-  EXPECT_EQ(plan_retry().legacy_token, token);
-  EXPECT_EQ(retry_all(), 3U);
-  EXPECT_EQ(inbox().at(0).reminder, "x");
-  EXPECT_TRUE(stored(folder::reminders, "a").empty());
-  EXPECT_THAT(reminders("b"), ElementsAre("x=3@0"));
 }
 
 TEST_F(durable_edits, add_no_data_after_their_announcement) {

@@ -169,26 +169,10 @@ TEST_F(durable_operations, remove_an_entity_with_more_keys_than_a_transaction_ma
   EXPECT_TRUE(list_durable_sets(store()).value().empty());
 }
 
-TEST_F(durable_operations, only_retry_while_a_legacy_host_owns_the_shard) {
+TEST_F(durable_operations, need_no_record_of_a_new_owner) {
   acquire_shard();
   add(folder::dead, "a", "x");
-  auto paused = std::async(std::launch::async, pause_durable_set, store(), "s");
-  auto retried = std::async(std::launch::async, retry_dead_letters, store(), "s", "");
-  const auto removed = remove_durable_entity(store(), "s", "a");
-  ASSERT_EQ(failure_of(removed), errc::feature_level_too_low);
-  EXPECT_THAT(removed.error().message, testing::HasSubstr("0.4.0"));
-  EXPECT_EQ(failure_of(paused.get()), errc::feature_level_too_low);
-  EXPECT_EQ(retried.get().value(), 1U);
-  EXPECT_EQ(items(durable_item_kind::message).at(0).reminder, "x");
-}
-
-TEST_F(durable_operations, wait_for_the_record_of_a_new_owner) {
-  const auto owner = acquire_shard();
-  add(folder::dead, "a", "x");
-  auto retried = std::async(std::launch::async, retry_dead_letters, store(), "s", "");
-  EXPECT_EQ(retried.wait_for(100ms), std::future_status::timeout);
-  put(keys.owner(0), owner);
-  EXPECT_EQ(retried.get().value(), 1U);
+  EXPECT_EQ(retry_dead_letters(store(), "s", "").value(), 1U);
   EXPECT_EQ(items(durable_item_kind::reminder).at(0).reminder, "x");
   EXPECT_TRUE(pause_durable_set(store(), "s").value());
 }

@@ -107,13 +107,8 @@ TEST_F(a_rewriter, retries_transient_errors_until_its_timeout) {
   }
 }
 
-TEST_F(a_rewriter, stops_at_an_older_host_and_at_a_crash) {
-  auto reason = make_error(
-    errc::malformed,
-    "The entity's owner has no handler for the message '_quorate/rewrite' version 1.");
-  host = [&](const std::string&) { return reason; };
-  EXPECT_EQ(run().error().code, errc::feature_level_too_low);
-  reason = make_error(errc::handler_failed);
+TEST_F(a_rewriter, stops_at_a_crash) {
+  host = [](const std::string&) { return make_error(errc::handler_failed); };
   EXPECT_EQ(run().error().code, errc::handler_failed);
   EXPECT_EQ(sent, "a");
 }

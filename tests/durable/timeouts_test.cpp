@@ -30,17 +30,8 @@ private:
   std::uint64_t asked_count_ = 0;
 };
 
-TEST_F(durable_timeouts, are_all_reminders_while_an_earlier_release_may_take_over) {
-  subject->set_feature_level(deferred_timeout_feature_level - 1);
-  ask(20);
-  EXPECT_EQ(stored_reminder_count(), 20U);
-  for (const auto& stored : records_in(range_of(keys, folder::open, "k")))
-    EXPECT_TRUE(stored.key == keys.asker("k") || read_record<question_record>(stored.value.view()));
-}
-
 TEST_F(durable_timeouts, fire_together_and_in_their_order_after_an_outage) {
   constexpr int count = 300;
-  subject->set_feature_level(deferred_timeout_feature_level);
   ask(count);
   EXPECT_EQ(stored_reminder_count(), options.timers_max);
   actions["r"] = reminds_after(1'000 + count, "last");
@@ -58,7 +49,6 @@ TEST_F(durable_timeouts, fire_together_and_in_their_order_after_an_outage) {
 TEST_F(durable_timeouts, wait_for_no_timeout_whose_handler_fails) {
   options.timers_max = 1;
   restart();
-  subject->set_feature_level(deferred_timeout_feature_level);
   ask(2);
   actions["No reply within 1000 ms."] = fails;
   pass(1'001);

@@ -68,7 +68,7 @@ void run_frames(std::string_view bytes) {
   wire::frame_writer writer{again};
   auto same_version = whole.skipped == 0;
   for (const auto& x : whole.frames) {
-    same_version = same_version && x.minor == wire::info_of(x.type).introduced_in.minor;
+    same_version = same_version && x.minor == wire::info_of(x.type).minor;
     writer.begin(x.type).append(x.payload.view());
     QUORATE_CHECK(writer.finish());
   }
@@ -88,7 +88,7 @@ void run_messages(std::string_view bytes) {
   if (!found)
     return;
   // Behind it there may be late fields, or in a greeting what a later minor version says.
-  const auto known = wire::frame_of(*found, false).substr(wire::frame_header_bytes);
+  const auto known = wire::fixed_fields_of(*found);
   QUORATE_CHECK(known == payload.substr(0, known.size()));
   const auto again = wire::frame_of(*found).substr(wire::frame_header_bytes);
   const auto reread = wire::read({wire::kind_of(*found), minor, shared_bytes{again}});

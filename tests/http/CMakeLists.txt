@@ -31,7 +31,6 @@ quorate_http_tests("${Python3_EXECUTABLE}" grant_matrix_test.py
                    each_grant_permits_only_its_routes
                    UNSANITIZED each_grant_permits_only_its_commands)
 quorate_http_tests("${Python3_EXECUTABLE}" access_test.py
-                   auth_status_names_the_roles_that_may_read_but_not_call
                    a_command_without_credentials_is_refused
                    a_read_only_grant_ends_the_access_of_an_established_caller
                    removing_a_user_ends_the_access_of_an_established_caller

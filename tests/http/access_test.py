@@ -1,6 +1,5 @@
 """Tests logins, and changes of users and grants while callers are connected."""
 
-import json
 import signal
 from contextlib import closing
 from typing import Any
@@ -27,26 +26,6 @@ def start(cluster: HttpCluster) -> None:
 
 def statuses(cluster: HttpCluster, login: dict[str, str]) -> list[int]:
     return [cluster.call_as(login, *request).status for request in REQUESTS]
-
-
-def auth_status_names_the_roles_that_may_read_but_not_call(cluster: HttpCluster) -> None:
-    cluster.enable_tls()
-    cluster.launch([cluster.ledger])
-    named = {"auditor": ["'' --prefix --read-only"],
-             "by_key": ["_quorate/1/shards/accounts/ --prefix --read-only"],
-             "support": ["--entities accounts --read-only"],
-             "mixed": ["--shards accounts --read-only", "--shards orders"]}
-    others = {"caller": ["--shards accounts"], "host": ["--entities accounts"], "worker": ["--queue mails"],
-              "admin": ["'' --prefix"], "prices": ["prices/ --prefix --read-only"], "empty": [],
-              "monitor": ["--queue mails --read-only"]}
-    for role, grants in (named | others).items():
-        cluster.add_role(role, *grants)
-    cluster.enable_auth()
-    roles = {role["name"] for role in json.loads(cluster.run("auth status --json"))["read_only_roles"]}
-    assert roles == set(named), roles
-    assert "role auditor may read" in cluster.run("auth status")
-    cluster.run("role grant support --shards accounts")
-    assert "role support" not in cluster.run("auth status")
 
 
 def a_command_without_credentials_is_refused(cluster: HttpCluster) -> None:

@@ -4,7 +4,6 @@
 #include "runtime/base/work_meter.hpp"
 #include "runtime/kv/commands.hpp"
 #include "runtime/kv/key_ranges.hpp"
-#include "runtime/kv/old_releases.hpp"
 #include "runtime/kv/sessions.hpp"
 #include "runtime/kv/store.hpp"
 
@@ -155,19 +154,6 @@ TEST(a_txn_that_scans_the_store_many_times, is_refused_only_at_the_level_that_li
   EXPECT_EQ(target.execute(transaction, {true, true}, unlimited)->outcome, errc::too_many_keys);
   EXPECT_FALSE(target.get("result").value);
   EXPECT_EQ(target.execute(transaction, {true, false}, unlimited)->outcome, errc::none);
-}
-
-TEST(a_sorted_range_next_to_writes, is_a_risk_for_old_releases_only_near_its_limits) {
-  const auto command_for = [](key_range keys) {
-    auto query = counted_page(std::move(keys), 1);
-    query.sort_by = sort_target::created;
-    const auto transaction = txn_of_steps(
-      {put_step{"key/new", "v", {}, false, false, false}, query});
-    return make_change_request({session_id{1}, 1, 1, transaction}).command;
-  };
-  const auto source = store_with_keys(limits::keys_per_change_max);
-  EXPECT_TRUE(may_abort_old_releases(source, command_for(prefix_range("key/"))));
-  EXPECT_FALSE(may_abort_old_releases(source, command_for(prefix_range("key/n"))));
 }
 
 } // namespace

@@ -1,4 +1,4 @@
-quorate_test(NAME machine_tests SOURCES format_test.cpp full_memory_test.cpp machine_test.cpp
+quorate_test(NAME machine_tests SOURCES apply_rules_test.cpp format_test.cpp full_memory_test.cpp machine_test.cpp
               memory_limit_test.cpp memory_reserves_test.cpp snapshot_loader_test.cpp
               "${PROJECT_SOURCE_DIR}/tests/backup/sample_backup.cpp"
               "${PROJECT_SOURCE_DIR}/tests/membership/situations.cpp")

@@ -3,7 +3,6 @@
 #include "runtime/kv/archive/chunk.hpp"
 #include "runtime/kv/commands.hpp"
 #include "runtime/machine/machine.hpp"
-#include "runtime/membership/feature_levels.hpp"
 #include "runtime/membership/plan.hpp"
 #include "tests/support/hexadecimal.hpp"
 
@@ -91,8 +90,8 @@ std::vector<std::pair<std::string, shared_bytes>> sample_procedure_entries() {
 machine make_sample_machine(std::uint16_t level, bool with_procedures = false) {
   auto build = membership::this_build;
   build.feature_level = level;
-  const membership::initial_member self{
-    "n1", "h1", storage_id{7, 1}, {}, membership::versions_to_report(build)};
+  build.format = level > 2 ? level : std::uint16_t{1}; // As the release of that level recorded it.
+  const membership::initial_member self{"n1", "h1", storage_id{7, 1}, {}, build};
   const auto bootstrap = membership::make_bootstrap_delta({fingerprint{1, 2}, "home"}, self, {})
                            .value();
   machine out;
@@ -103,7 +102,7 @@ machine make_sample_machine(std::uint16_t level, bool with_procedures = false) {
   first.payload = shared_bytes{base::encode(bootstrap)};
   first.config = std::make_shared<const raft::configuration>(bootstrap.config);
   out.apply(first);
-  auto all = sample_commands(level >= history_feature_level);
+  auto all = sample_commands(membership::rules_at_level(level).has_history);
   if (with_procedures)
     for (auto& each : sample_procedure_entries())
       all.push_back(std::move(each));
@@ -182,7 +181,7 @@ TEST(formats, match_the_golden_encodings) {
 }
 
 TEST(formats, golden_snapshots_load_to_the_same_state) {
-  for (const std::uint16_t level : {std::uint16_t{2}, history_feature_level, std::uint16_t{4}}) {
+  for (const std::uint16_t level : {std::uint16_t{2}, std::uint16_t{3}, std::uint16_t{4}}) {
     const auto image = read_golden_encodings()["state_of_level_" + std::to_string(level)];
     const auto before = make_sample_machine(level);
     const auto read = machine::load(base::from_hexadecimal(image), before.applied());

@@ -6,7 +6,6 @@
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/machine/machine.hpp"
 #include "runtime/machine/write_admission.hpp"
-#include "runtime/membership/feature_levels.hpp"
 #include "runtime/membership/plan.hpp"
 
 #include <gtest/gtest.h>
@@ -47,8 +46,7 @@ inline kv::comparison key_exists(const std::string& key) {
 class a_machine_at_memory_limit : public testing::Test {
 public:
   a_machine_at_memory_limit() {
-    const membership::initial_member self{
-      "n1", "h1", storage_id{7, 1}, {}, membership::versions_to_report(membership::this_build)};
+    const membership::initial_member self{"n1", "h1", storage_id{7, 1}, {}, membership::this_build};
     const auto bootstrap = membership::make_bootstrap_delta({fingerprint{1, 2}, "home"}, self, {})
                              .value();
     raft::entry first;

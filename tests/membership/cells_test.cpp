@@ -179,16 +179,16 @@ std::string real_outcome(const golden_cell& cell) {
   return outcome_of(cell, before, planned->change);
 }
 
-/// What nodes ask for by themselves, in a cluster of feature level 2.
+/// What nodes ask for by themselves.
 std::string outcome_of_own_word(const golden_cell& cell) {
-  const auto before = cluster_with_the_node(cell).feature_level(2).config();
+  const auto before = cluster_with_the_node(cell).config();
   const node_id node{number_of(cell)};
   proposal want;
   want.event = event_named(cell.event);
   want.initiated_by = initiator::node;
   sight what;
   if (want.event == lifecycle_event::update) {
-    want.updates = {{node, {}, "elsewhere", {1, 1, 1, 2}}};
+    want.updates = {{node, {}, "elsewhere", this_build}};
   } else {
     want.registrations = {request_of(node.value)};
     want.registrations.front().storage = disk(77);
@@ -296,7 +296,7 @@ TEST(lifecycle_cells, of_feature_level_2_are_closed_at_level_1) {
   for (const auto& rule : lifecycle_table) {
     if (rule.feature_level == 1)
       continue;
-    const auto config = written_cluster{}.members({1, 2, 3, 4}).config();
+    const auto config = written_cluster{}.members({1, 2, 3, 4}).feature_level(1).config();
     const triple move{rule.event, rule.from, rule.to};
     for (auto by : {initiator::operator_, initiator::policy, initiator::node}) {
       if (!rule.allowed_initiators.has(by))
@@ -357,7 +357,7 @@ TEST(lifecycle_cells, list_every_move_of_the_table_and_no_other) {
 }
 
 TEST(lifecycle_cells, are_closed_to_whoever_else_asks) {
-  const auto config = written_cluster{}.members({1, 2, 3, 4}).feature_level(2).config();
+  const auto config = written_cluster{}.members({1, 2, 3, 4}).config();
   const auto legal = moves_of_the_text();
   const auto initiators_of = [](const triple& what) {
     std::uint8_t bits = 0;

@@ -258,12 +258,12 @@ TEST(leader, refreshes_a_node_whose_view_is_older_than_its_record) {
     errc::none);
 }
 
-TEST(leader, tells_removed_unknown_and_foreign_nodes_apart) {
+TEST(leader, tells_forgotten_unknown_and_foreign_nodes_apart) {
   const auto config = written_cluster{}.members({1, 2, 3}).next_id(6).config();
   const auto code_for = [&config](const join_request& request) {
     return make_join_reply(config, request, node_id{1}).refusal.code;
   };
-  EXPECT_EQ(code_for(heartbeat(5, config_version{9}, true)), errc::node_removed);
+  EXPECT_EQ(code_for(heartbeat(5, config_version{9}, true)), errc::node_forgotten);
   EXPECT_EQ(code_for(heartbeat(6, config_version{9}, true)), errc::unknown_node);
   EXPECT_EQ(code_for(heartbeat(0, config_version{9}, true)), errc::unknown_node);
   auto foreign = heartbeat(3, config_version{9}, true);

@@ -12,13 +12,8 @@ using namespace situations;
 using e = lifecycle_event;
 
 /// Three members, a warm spare, an outsider and a parked node.
-written_cluster at_level_2() {
-  return written_cluster{}
-    .members({1, 2, 3})
-    .learners({4})
-    .outsiders({5})
-    .parked({6})
-    .feature_level(2);
+written_cluster usual_cluster() {
+  return written_cluster{}.members({1, 2, 3}).learners({4}).outsiders({5}).parked({6});
 }
 
 sight without(std::set<std::uint32_t> dead) {
@@ -43,7 +38,7 @@ register_request on_empty_disk(std::uint32_t node) {
 
 node_news says(std::uint32_t node, const std::string& address, std::uint16_t level,
                std::uint64_t boot = 2) {
-  return {node_id{node}, {boot, 1}, address, {1, 1, 1, level}};
+  return {node_id{node}, {boot, 1}, address, {1, 1, level, level}};
 }
 
 errc last_answer(const stand_in_driver& driver) {
@@ -56,7 +51,7 @@ errc last_answer(const stand_in_driver& driver) {
 // -- an empty disk under a known name -------------------------------------------------------------
 
 TEST(empty_disk, of_a_member_makes_its_row_lost_and_gives_its_name_to_a_new_id) {
-  auto driver = led_by_node_1(at_level_2(), without({3}));
+  auto driver = led_by_node_1(usual_cluster(), without({3}));
   driver.ask_to_register(on_empty_disk(3));
   ASSERT_TRUE(driver.proposed());
   EXPECT_EQ(driver.change().op.event, e::re_register);
@@ -72,7 +67,7 @@ TEST(empty_disk, of_a_member_makes_its_row_lost_and_gives_its_name_to_a_new_id) 
 }
 
 TEST(empty_disk, of_a_member_is_replaced_at_once_and_then_its_row_goes) {
-  auto driver = led_by_node_1(at_level_2(), without({3}));
+  auto driver = led_by_node_1(usual_cluster(), without({3}));
   driver.hear(40, without({3}));
   driver.ask_to_register(on_empty_disk(3));
   driver.live_on(3, without({3}));
@@ -85,7 +80,7 @@ TEST(empty_disk, of_a_member_is_replaced_at_once_and_then_its_row_goes) {
 
 TEST(empty_disk, of_a_node_that_is_no_member_takes_its_row_away) {
   for (std::uint32_t node : {4U, 5U}) {
-    auto driver = led_by_node_1(at_level_2(), without({node}));
+    auto driver = led_by_node_1(usual_cluster(), without({node}));
     driver.ask_to_register(on_empty_disk(node));
     ASSERT_TRUE(driver.proposed()) << node;
     driver.apply();
@@ -95,7 +90,7 @@ TEST(empty_disk, of_a_node_that_is_no_member_takes_its_row_away) {
 }
 
 TEST(empty_disk, of_a_parked_node_leaves_it_parked) {
-  auto driver = led_by_node_1(at_level_2(), without({6}));
+  auto driver = led_by_node_1(usual_cluster(), without({6}));
   driver.ask_to_register(on_empty_disk(6));
   driver.apply();
   EXPECT_EQ(driver.config().position_of(node_id{6}), position::removed);
@@ -103,7 +98,7 @@ TEST(empty_disk, of_a_parked_node_leaves_it_parked) {
 }
 
 TEST(empty_disk, of_a_node_that_an_operator_activated_doesnt_park_it_again) {
-  auto driver = led_by_node_1(at_level_2(), without({5}));
+  auto driver = led_by_node_1(usual_cluster(), without({5}));
   auto request = on_empty_disk(5);
   request.parked = true; // As it was started in the beginning.
   driver.ask_to_register(request);
@@ -113,7 +108,7 @@ TEST(empty_disk, of_a_node_that_an_operator_activated_doesnt_park_it_again) {
 
 TEST(empty_disk, doesnt_take_the_name_of_a_live_node) {
   for (std::uint32_t node : {1U, 3U, 4U, 5U, 6U}) {
-    auto driver = led_by_node_1(at_level_2());
+    auto driver = led_by_node_1(usual_cluster());
     driver.ask_to_register(on_empty_disk(node));
     EXPECT_FALSE(driver.proposed()) << node;
     EXPECT_EQ(last_answer(driver), errc::name_taken) << node;
@@ -121,7 +116,7 @@ TEST(empty_disk, doesnt_take_the_name_of_a_live_node) {
 }
 
 TEST(empty_disk, of_a_worker_takes_the_name_once_it_has_received_a_reply_at_the_same_address) {
-  auto cluster = at_level_2();
+  auto cluster = usual_cluster();
   auto request = on_empty_disk(5);
   request.versions.kind = cluster.row(5).versions.kind = node_kind::worker;
   auto driver = led_by_node_1(cluster);
@@ -143,7 +138,7 @@ TEST(empty_disk, of_a_worker_takes_the_name_once_it_has_received_a_reply_at_the_
 }
 
 TEST(empty_disk, waits_for_a_new_leader_that_may_not_have_heard_of_the_old_one_yet) {
-  stand_in_driver driver{at_level_2().config()};
+  stand_in_driver driver{usual_cluster().config()};
   driver.lead(1);
   driver.hear(1, without({3}));
   driver.ask_to_register(on_empty_disk(3));
@@ -154,7 +149,7 @@ TEST(empty_disk, waits_for_a_new_leader_that_may_not_have_heard_of_the_old_one_y
 }
 
 TEST(empty_disk, waits_for_three_heartbeats_of_those_that_send_them_seldom) {
-  stand_in_driver driver{at_level_2().config()};
+  stand_in_driver driver{usual_cluster().config()};
   driver.lead(1);
   const auto hear_after = [&](std::uint64_t passed_ms) {
     driver.tick(passed_ms);
@@ -171,7 +166,7 @@ TEST(empty_disk, waits_for_three_heartbeats_of_those_that_send_them_seldom) {
 }
 
 TEST(empty_disk, doesnt_take_the_name_of_a_node_that_registered_just_now) {
-  auto driver = led_by_node_1(at_level_2());
+  auto driver = led_by_node_1(usual_cluster());
   driver.ask_to_register(request_of(20));
   driver.apply();
   driver.ask_to_register(on_empty_disk(20));
@@ -183,7 +178,7 @@ TEST(empty_disk, doesnt_take_the_name_of_a_node_that_registered_just_now) {
 }
 
 TEST(empty_disk, that_leaves_no_live_quorum_is_shown_the_way_to_recover) {
-  auto driver = led_by_node_1(at_level_2(), without({2, 3}));
+  auto driver = led_by_node_1(usual_cluster(), without({2, 3}));
   driver.ask_to_register(on_empty_disk(3));
   EXPECT_FALSE(driver.proposed());
   ASSERT_EQ(last_answer(driver), errc::no_live_quorum);
@@ -191,16 +186,9 @@ TEST(empty_disk, that_leaves_no_live_quorum_is_shown_the_way_to_recover) {
   EXPECT_NE(text.find("recover"), std::string::npos) << text;
 }
 
-TEST(empty_disk, is_refused_at_feature_level_1) {
-  auto driver = led_by_node_1(at_level_2().feature_level(1), without({3}));
-  driver.ask_to_register(on_empty_disk(3));
-  EXPECT_FALSE(driver.proposed());
-  EXPECT_EQ(last_answer(driver), errc::name_taken);
-}
-
 TEST(empty_disk, twice_under_one_name_loses_two_rows) {
-  auto driver = led_by_node_1(
-    written_cluster{}.members({1, 2, 3, 4, 5}).target(5, 0).feature_level(2), without({3}));
+  auto driver = led_by_node_1(written_cluster{}.members({1, 2, 3, 4, 5}).target(5, 0),
+                              without({3}));
   driver.ask_to_register(on_empty_disk(3));
   driver.apply();
   driver.hear(10, without({3, 6}));
@@ -214,7 +202,7 @@ TEST(empty_disk, twice_under_one_name_loses_two_rows) {
 }
 
 TEST(empty_disk, is_answered_again_when_the_answer_was_lost) {
-  auto driver = led_by_node_1(at_level_2(), without({3}));
+  auto driver = led_by_node_1(usual_cluster(), without({3}));
   driver.ask_to_register(on_empty_disk(3));
   driver.apply_all();
   driver.ask_to_register(on_empty_disk(3));
@@ -223,7 +211,7 @@ TEST(empty_disk, is_answered_again_when_the_answer_was_lost) {
 }
 
 TEST(lost_row, is_written_by_a_new_storage_alone_and_never_taken_back) {
-  auto cluster = at_level_2();
+  auto cluster = usual_cluster();
   const auto sound = cluster.config();
   const auto seen = see(sound);
   auto parked = make_plan(sound, wanted(e::park, initiator::operator_, {5}), seen).value().change;
@@ -244,9 +232,9 @@ TEST(lost_row, is_written_by_a_new_storage_alone_and_never_taken_back) {
 // -- news of a known node -------------------------------------------------------------------------
 
 TEST(news, of_an_address_and_a_build_is_written_into_the_row) {
-  auto driver = led_by_node_1(at_level_2());
+  auto driver = led_by_node_1(usual_cluster());
   const auto before = *driver.config().find(node_id{5});
-  driver.tell(says(5, "elsewhere", 2, 7));
+  driver.tell(says(5, "elsewhere", feature_level_min, 7));
   ASSERT_TRUE(driver.proposed());
   EXPECT_EQ(driver.change().op.event, e::update);
   driver.apply();
@@ -259,18 +247,18 @@ TEST(news, of_an_address_and_a_build_is_written_into_the_row) {
 }
 
 TEST(news, of_an_earlier_life_comes_too_late) {
-  auto driver = led_by_node_1(at_level_2());
-  driver.tell(says(5, "elsewhere", 2, 7));
+  auto driver = led_by_node_1(usual_cluster());
+  driver.tell(says(5, "elsewhere", feature_level_min, 7));
   driver.apply();
-  driver.tell(says(5, "host-5", 2, 6));
+  driver.tell(says(5, "host-5", feature_level_min, 6));
   EXPECT_FALSE(driver.proposed());
 }
 
 TEST(news, that_waits_together_shares_one_entry) {
-  auto driver = led_by_node_1(at_level_2());
-  driver.tell(says(5, "a", 2));
-  driver.tell(says(6, "b", 2)); // The first is in flight.
-  driver.tell(says(3, "c", 2));
+  auto driver = led_by_node_1(usual_cluster());
+  driver.tell(says(5, "a", feature_level_min));
+  driver.tell(says(6, "b", feature_level_min)); // The first is in flight.
+  driver.tell(says(3, "c", feature_level_min));
   driver.apply();
   ASSERT_TRUE(driver.proposed());
   EXPECT_EQ(driver.change().changed.size(), 2U);
@@ -280,68 +268,41 @@ TEST(news, that_waits_together_shares_one_entry) {
 }
 
 TEST(news, that_comes_while_leadership_is_handed_over_is_written_if_that_fails) {
-  auto driver = led_by_node_1(at_level_2());
-  driver.tell(says(5, "elsewhere", 2));
+  auto driver = led_by_node_1(usual_cluster());
+  driver.tell(says(5, "elsewhere", feature_level_min));
   driver.refuse(errc::transfer_in_progress);
-  driver.tell(says(5, "elsewhere", 2)); // It repeats that as long as its row says something else.
+  driver.tell(says(5, "elsewhere", feature_level_min)); // It repeats that as long as its row says
+                                                        // something else.
   driver.tick();
   ASSERT_TRUE(driver.proposed());
   driver.apply();
   EXPECT_EQ(driver.config().find(node_id{5})->address, "elsewhere");
 }
 
-TEST(news, raises_the_feature_level_when_all_members_and_learners_have_told_of_theirs) {
-  auto driver = led_by_node_1(at_level_2().feature_level(1));
-  driver.tell(says(1, "host-1", 2));
-  driver.tell(says(2, "host-2", 2));
-  driver.tell(says(3, "host-3", 2));
-  driver.tell(says(5, "host-5", 2));
-  EXPECT_FALSE(driver.proposed()) << "the learner runs the old build";
-  driver.tell(says(4, "host-4", 2));
-  ASSERT_TRUE(driver.proposed());
-  EXPECT_EQ(driver.change().changed.size(), 5U);
-  EXPECT_EQ(driver.change().feature_level, 2U);
-  driver.apply();
-  EXPECT_EQ(driver.config().feature_level(), 2U);
-}
-
-TEST(news, is_told_to_each_leader_anew) {
-  auto driver = led_by_node_1(at_level_2().feature_level(1));
-  for (std::uint32_t node : {1U, 2U, 3U})
-    driver.tell(says(node, "host-" + std::to_string(node), 2));
-  driver.lose(2);
-  driver.lead(2);
-  driver.hear(5);
-  driver.tell(says(4, "host-4", 2));
-  EXPECT_FALSE(driver.proposed());
-  for (std::uint32_t node : {1U, 2U, 3U})
-    driver.tell(says(node, "host-" + std::to_string(node), 2));
-  EXPECT_TRUE(driver.proposed());
-}
-
 TEST(news, never_lowers_the_feature_level) {
-  auto driver = led_by_node_1(at_level_2());
-  driver.tell(says(3, "host-3", 1));
+  auto driver = led_by_node_1(usual_cluster().feature_level(this_build.feature_level));
+  driver.tell(says(3, "host-3", feature_level_min));
   EXPECT_FALSE(driver.proposed());
   ASSERT_FALSE(driver.refusals().empty());
   EXPECT_EQ(driver.refusals().back().why.code, errc::feature_level_too_low);
 }
 
 TEST(news, of_an_old_build_keeps_an_outsider_outside) {
-  auto driver = led_by_node_1(written_cluster{}.members({1, 2, 3}).outsiders({5}).feature_level(2),
-                              without({5}));
-  driver.tell(says(5, "host-5", 1));
+  auto driver = led_by_node_1(
+    written_cluster{}.members({1, 2, 3}).outsiders({5}).feature_level(this_build.feature_level),
+    without({5}));
+  driver.tell(says(5, "host-5", feature_level_min));
   driver.live_on(30);
-  EXPECT_EQ(driver.config().find(node_id{5})->versions.feature_level, 1U);
+  EXPECT_EQ(driver.config().find(node_id{5})->versions.feature_level, feature_level_min);
   EXPECT_EQ(driver.config().position_of(node_id{5}), position::auto_join_outsider);
-  driver.tell(says(5, "host-5", 2, 3));
+  driver.tell(says(5, "host-5", this_build.feature_level, 3));
   driver.live_on(30);
   EXPECT_NE(driver.config().position_of(node_id{5}), position::auto_join_outsider);
 }
 
 TEST(news, of_a_protocol_that_a_member_doesnt_speak_is_refused) {
-  auto driver = led_by_node_1(at_level_2());
-  auto said = says(3, "host-3", 2);
+  auto driver = led_by_node_1(usual_cluster());
+  auto said = says(3, "host-3", feature_level_min);
   said.versions.protocol_min = said.versions.protocol_max = 2;
   driver.tell(said);
   EXPECT_FALSE(driver.proposed());

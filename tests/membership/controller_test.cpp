@@ -147,14 +147,14 @@ TEST(controller, registers_all_that_wait_in_one_entry_without_those_that_are_ref
   for (std::uint32_t node = 20; node < 25; ++node) {
     auto request = request_of(node);
     if (node == 22)
-      request.name = "node-1"; // Taken.
+      request.storage = disk(1); // Taken.
     if (node == 23)
       request.name = "node-20"; // Taken by one that waits too.
     driver.ask_to_register(request);
   }
   driver.apply();
   EXPECT_EQ(driver.change().changed.size(), 3U);
-  EXPECT_EQ(reply_to(driver, 22).refusal.code, errc::name_taken);
+  EXPECT_EQ(reply_to(driver, 22).refusal.code, errc::storage_id_taken);
   EXPECT_EQ(reply_to(driver, 23).refusal.code, errc::name_taken);
   driver.apply();
   EXPECT_EQ(driver.config().version(), config_version{42});

@@ -178,7 +178,7 @@ TEST(explain, says_that_a_lone_candidate_waits_for_a_second) {
 TEST(explain, says_that_an_in_memory_learner_is_no_second_candidate) {
   sight young;
   young.for_ms = 2'000;
-  auto cluster = written_cluster{}.members({1, 2, 3}).learners({4, 5}).target(5).feature_level(5);
+  auto cluster = written_cluster{}.members({1, 2, 3}).learners({4, 5}).target(5);
   cluster.row(5).versions.kind = node_kind::in_memory;
   EXPECT_FALSE(guard_of(explained(cluster, 4, young), "pairing_wait").holds);
 }

@@ -41,7 +41,7 @@ struct labels_of_a_node : testing::Test {
     EXPECT_FALSE(is_row_outdated(config, *config.find(node), make_label_report(zone, url)));
   }
 
-  nodes_config config = three_members_and_a_spare().feature_level(5).config();
+  nodes_config config = three_members_and_a_spare().config();
 };
 
 TEST_F(labels_of_a_node, keep_the_url_until_the_node_reports_another) {
@@ -57,12 +57,6 @@ TEST_F(labels_of_a_node, are_removed_with_it) {
   commit_labels("a", "http://n4:2379");
   commit(wanted(lifecycle_event::remove, initiator::operator_, {4}));
   EXPECT_TRUE(config.labels().empty());
-}
-
-TEST_F(labels_of_a_node, are_not_recorded_while_an_older_release_is_a_member) {
-  config = three_members_and_a_spare().feature_level(4).config();
-  EXPECT_FALSE(
-    is_row_outdated(config, *config.find(node), make_label_report("a", "http://n4:2379")));
 }
 
 TEST_F(labels_of_a_node, are_bounded) {

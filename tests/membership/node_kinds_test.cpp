@@ -17,7 +17,6 @@ using namespace situations;
 
 nodes_config make_config_with_node_kind(written_cluster cluster, node_kind kind,
                                         std::initializer_list<std::uint32_t> nodes) {
-  cluster.feature_level(5);
   for (const auto node : nodes)
     cluster.row(node).versions.kind = kind;
   return cluster.config();

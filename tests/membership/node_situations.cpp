@@ -9,7 +9,7 @@ node_record row_of(std::uint32_t node, const storage_id& storage) {
   row.id = node_id{node};
   row.name = "node-" + std::to_string(node);
   row.storage = storage;
-  row.versions.feature_level = 2;
+  row.versions.feature_level = feature_level_min;
   return row;
 }
 
@@ -48,14 +48,12 @@ node_record lost_row(std::uint32_t node) {
 
 /// A node comes back with an empty disk: its old row, and the one under its new id.
 many return_of_a_node() {
-  auto lost = legal(e::re_register, initiator::node, usual().feature_level(2), 3, p::member_voter,
-                    p::member_voter);
+  auto lost = legal(e::re_register, initiator::node, usual(), 3, p::member_voter, p::member_voter);
   lost.rows = {lost_row(3)};
   lost.seen.dead = {3};
   const auto as_worker = [](situation& x) {
     x.request = request_of(9);
     x.request->versions.kind = node_kind::worker;
-    x.cluster.feature_level(5);
   };
   many all{
     lost,
@@ -69,8 +67,7 @@ many return_of_a_node() {
   };
   for (std::uint32_t node : {4U, 6U, 7U}) {
     const auto at = usual().config().position_of(node_id{node});
-    auto goes = legal(e::re_register, initiator::node, usual().feature_level(2), node, at,
-                      p::removed);
+    auto goes = legal(e::re_register, initiator::node, usual(), node, at, p::removed);
     goes.seen.dead = {node};
     append(all, {goes, but(goes, errc::name_taken, as_worker),
                  but(goes, errc::name_taken, [](situation& x) { x.seen.dead.clear(); })});
@@ -78,7 +75,6 @@ many return_of_a_node() {
   for (auto to : {p::auto_join_outsider, p::standby_outsider}) {
     auto comes = registration(to).front();
     comes.op.event = e::re_register;
-    comes.cluster.feature_level(2);
     comes.rows.front().name = "node-6";
     comes.moves.push_back({node_id{6}, p::auto_join_outsider, p::removed});
     comes.seen.dead = {6};
@@ -95,12 +91,12 @@ many news_of_a_node() {
   many all;
   for (std::uint32_t node : {3U, 4U, 6U, 7U}) { // One in each place.
     const auto at = usual().config().position_of(node_id{node});
-    auto moved = legal(e::update, initiator::node, usual().feature_level(2), node, at, at);
+    auto moved = legal(e::update, initiator::node, usual(), node, at, at);
     moved.rows = {row_of(node, disk(node))};
     append(all, {moved, but(moved, errc::protocol_unsupported, speaks_only_protocol_2)});
     if (node < 6) // Who takes part must understand what the others do.
       all.push_back(but(moved, errc::feature_level_too_low,
-                        [](situation& x) { x.rows.front().versions.feature_level = 1; }));
+                        [](situation& x) { x.cluster.feature_level(this_build.feature_level); }));
   }
   return all;
 }

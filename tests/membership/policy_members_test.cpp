@@ -47,7 +47,7 @@ TEST(policy, replaces_nobody_before_the_leader_has_settled) {
 }
 
 TEST(policy, removes_the_row_of_a_replaced_member_with_a_lost_disk) {
-  auto cluster = three_members_and_a_spare().feature_level(2);
+  auto cluster = three_members_and_a_spare();
   cluster.row(3).lost = true;
   const auto config = cluster.config();
   const auto seen = see(config, with_dead_nodes({3}));
@@ -96,7 +96,7 @@ TEST(policy, replaces_no_member_if_replacement_is_off) {
 }
 
 TEST(policy, replaces_a_member_with_a_lost_disk_without_waiting) {
-  auto cluster = three_members_and_a_spare().feature_level(2);
+  auto cluster = three_members_and_a_spare();
   cluster.row(3).lost = true;
   observing_leader leader{cluster.config()};
   expect_proposal(leader.advance(1 * seconds, with_dead_nodes({3})).next_proposal(), e::replace,

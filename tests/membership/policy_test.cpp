@@ -107,8 +107,9 @@ TEST(policy, admits_no_node_that_does_not_know_its_own_record) {
 }
 
 TEST(policy, admits_no_node_of_a_lower_feature_level) {
-  auto cluster = written_cluster{}.members({1, 2, 3}).outsiders({4}).feature_level(2);
-  cluster.row(4).versions.feature_level = 1;
+  auto cluster = written_cluster{}.members({1, 2, 3}).outsiders({4}).feature_level(
+    this_build.feature_level);
+  cluster.row(4).versions.feature_level = feature_level_min;
   observing_leader leader{cluster.config()};
   EXPECT_FALSE(leader.advance(400 * seconds).next_proposal());
 }
@@ -153,12 +154,7 @@ TEST(policy, lets_another_node_have_its_turn_after_one_was_given_up) {
 
 /// As many as wanted, a spare, and others that wait.
 written_cluster with_outsiders() {
-  return written_cluster{}
-    .members({1, 2, 3})
-    .learners({4})
-    .outsiders({5, 6, 7})
-    .parked({8})
-    .feature_level(4);
+  return written_cluster{}.members({1, 2, 3}).learners({4}).outsiders({5, 6, 7}).parked({8});
 }
 
 TEST(policy, removes_all_outsiders_together_that_were_silent_for_an_hour) {
@@ -187,7 +183,7 @@ TEST(policy, waits_for_an_outsider_for_longer_where_members_are_replaced_later) 
 }
 
 TEST(policy, never_removes_members_and_learners_for_their_silence) {
-  auto cluster = three_members_and_a_spare().feature_level(4);
+  auto cluster = three_members_and_a_spare();
   cluster.policy().replace_after_ms = 0;
   cluster.policy().transition_timeout_ms = 90'000 * seconds;
   observing_leader leader{cluster.config()};
@@ -199,8 +195,6 @@ TEST(policy, removes_no_outsider_that_could_not_join_again_by_itself) {
   cluster.row(5).versions.feature_level = 3;
   observing_leader leader{cluster.config()};
   EXPECT_FALSE(leader.advance(8'000 * seconds, with_dead_nodes({5})).next_proposal());
-  observing_leader older{with_outsiders().feature_level(3).config()};
-  EXPECT_FALSE(older.advance(8'000 * seconds, with_dead_nodes({5})).next_proposal());
 }
 
 TEST(policy, counts_the_silence_of_an_outsider_from_its_last_word) {
@@ -222,7 +216,7 @@ TEST(an_outsider, that_was_forgotten_is_let_in_again_and_one_that_was_removed_is
   remove(initiator::operator_, 6);
   join_request asks;
   asks.cluster = home;
-  asks.versions = versions_to_report(this_build);
+  asks.versions = this_build;
   const auto answer = [&](std::uint32_t node) {
     asks.from = {node_id{node}, disk(node)};
     return make_join_reply(config, asks, node_id{1}).refusal.code;
@@ -230,8 +224,6 @@ TEST(an_outsider, that_was_forgotten_is_let_in_again_and_one_that_was_removed_is
   EXPECT_EQ(answer(5), errc::node_forgotten);
   EXPECT_EQ(answer(6), errc::node_removed);
   EXPECT_EQ(answer(20), errc::unknown_node);
-  asks.versions = versions_to_report({1, 1, 3, 3});
-  EXPECT_EQ(answer(5), errc::node_removed) << "an older build knows no better";
 }
 
 } // namespace quorate::membership

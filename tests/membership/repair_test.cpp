@@ -17,8 +17,8 @@ namespace {
 using namespace situations;
 using testing::HasSubstr;
 
-written_cluster with_lost_voter(written_cluster cluster, std::uint16_t level) {
-  cluster.feature_level(level).row(3).lost = true;
+written_cluster with_lost_voter(written_cluster cluster) {
+  cluster.row(3).lost = true;
   return cluster;
 }
 
@@ -30,18 +30,14 @@ stand_in_driver settled_leader(const written_cluster& cluster, const sight& what
 }
 
 TEST(a_lost_voter, is_replaced_by_a_new_leader_although_the_budget_is_spent) {
-  for (const std::uint16_t level : {std::uint16_t{5}, std::uint16_t{6}}) {
-    observing_leader leader{
-      with_lost_voter(three_members_and_a_spare(), level).evicted_one().config()};
-    EXPECT_EQ(leader.advance(1 * seconds, with_dead_nodes({3})).apply_all_proposals(), "replace ");
-    // Members of 0.4.0 count every replacement, and all members must apply an entry alike.
-    EXPECT_EQ(leader.config().eviction_times_ms().size(), level == 5 ? 2U : 1U);
-  }
+  observing_leader leader{with_lost_voter(three_members_and_a_spare()).evicted_one().config()};
+  EXPECT_EQ(leader.advance(1 * seconds, with_dead_nodes({3})).apply_all_proposals(), "replace ");
+  EXPECT_EQ(leader.config().eviction_times_ms().size(), 1U);
 }
 
 TEST(a_lost_voter, is_replaced_before_a_dead_voter) {
   const auto cluster = with_lost_voter(
-    written_cluster{}.members({1, 2, 3, 4, 5}).learners({6}).target(5), 6);
+    written_cluster{}.members({1, 2, 3, 4, 5}).learners({6}).target(5));
   expect_proposal(observing_leader{cluster.config()}
                     .advance(600 * seconds, with_dead_nodes({2, 3}))
                     .next_proposal(),
@@ -50,24 +46,21 @@ TEST(a_lost_voter, is_replaced_before_a_dead_voter) {
 
 TEST(a_lost_voter, leaves_its_place_to_a_learner_without_warm_spares) {
   const auto cluster = written_cluster{}.members({1, 2, 3}).outsiders({4}).target(3, 0);
-  const auto proposal_at = [&](std::uint16_t level) {
-    return observing_leader{with_lost_voter(cluster, level).config()}
-      .advance(60 * seconds, with_dead_nodes({3}))
-      .next_proposal();
-  };
-  expect_proposal(proposal_at(6), lifecycle_event::admit, {4});
-  EXPECT_FALSE(proposal_at(5));
+  expect_proposal(observing_leader{with_lost_voter(cluster).config()}
+                    .advance(60 * seconds, with_dead_nodes({3}))
+                    .next_proposal(),
+                  lifecycle_event::admit, {4});
 }
 
 TEST(a_lost_voter, stays_if_automatic_replacement_is_off) {
-  auto cluster = with_lost_voter(three_members_and_a_spare(), 6);
+  auto cluster = with_lost_voter(three_members_and_a_spare());
   cluster.policy().eviction_budget = 0;
   EXPECT_FALSE(
     observing_leader{cluster.config()}.advance(60 * seconds, with_dead_nodes({3})).next_proposal());
 }
 
 TEST(rebalancing, leaves_the_budget_to_the_first_failure) {
-  auto driver = settled_leader(three_members_and_a_spare().zones("aabc").feature_level(6));
+  auto driver = settled_leader(three_members_and_a_spare().zones("aabc"));
   driver.live_on(30);
   ASSERT_EQ(driver.config().members().count(node_id{4}), 1U);
   driver.live_on(310, with_dead_nodes({3}));
@@ -75,8 +68,7 @@ TEST(rebalancing, leaves_the_budget_to_the_first_failure) {
 }
 
 TEST(rebalancing, moves_a_replacement_to_the_right_zone_without_waiting_for_the_budget) {
-  auto driver = settled_leader(
-    three_members_and_a_spare().outsiders({5}).zones("abcac").feature_level(6));
+  auto driver = settled_leader(three_members_and_a_spare().outsiders({5}).zones("abcac"));
   driver.live_on(320, with_dead_nodes({3}));
   EXPECT_THAT(driver.config().members(), testing::ElementsAreArray(ids({1, 2, 5})));
 }
@@ -106,7 +98,7 @@ TEST(a_replacement_by_a_waiting_node, displaces_the_spare_and_succeeds_after_the
     auto cluster = written_cluster{}.members({1, 2, 3}).outsiders({5}).target(3, spares);
     if (spares != 0)
       cluster.learners({4});
-    auto driver = settled_leader(cluster.feature_level(6));
+    auto driver = settled_leader(cluster);
     const replace_intent wanted{node_id{3}, node_id{5}};
     const op_id op{1, 1};
     const auto first = driver.ask(wanted, op);
@@ -124,9 +116,8 @@ TEST(a_replacement_by_a_waiting_node, displaces_the_spare_and_succeeds_after_the
 }
 
 TEST(a_replacement_by_a_waiting_node, keeps_its_learner_against_a_better_zone) {
-  auto driver = settled_leader(
-    three_members_and_a_spare().outsiders({5}).zones("aabcb").feature_level(6),
-    with_lagging_nodes({4}));
+  auto driver = settled_leader(three_members_and_a_spare().outsiders({5}).zones("aabcb"),
+                               with_lagging_nodes({4}));
   driver.ask(replace_intent{node_id{3}, node_id{5}});
   driver.apply_all();
   driver.live_on(30, with_lagging_nodes({5}));
@@ -140,9 +131,8 @@ TEST(a_replacement_by_a_waiting_node, changes_nothing_if_that_node_cannot_become
     EXPECT_FALSE(driver.proposed());
     return driver.answer_to(token)->refusal.code;
   };
-  auto cluster = three_members_and_a_spare().outsiders({5}).feature_level(5);
-  EXPECT_EQ(refusal(cluster), errc::illegal_transition);
-  EXPECT_EQ(refusal(cluster.feature_level(6), with_dead_nodes({5})), errc::not_caught_up);
+  auto cluster = three_members_and_a_spare().outsiders({5}).feature_level(feature_level_min);
+  EXPECT_EQ(refusal(cluster, with_dead_nodes({5})), errc::not_caught_up);
   cluster.row(5).versions.kind = node_kind::worker;
   EXPECT_EQ(refusal(cluster), errc::is_worker);
 }
@@ -173,7 +163,7 @@ register_request request_on_empty_disk(std::uint32_t node, node_kind kind) {
 TEST(a_node_of_another_kind, never_takes_the_name_of_a_stopped_server) {
   for (const auto kind : {node_kind::worker, node_kind::in_memory})
     for (const std::uint32_t server : {3U, 4U, 5U}) {
-      auto driver = settled_leader(three_members_and_a_spare().outsiders({5}).feature_level(5),
+      auto driver = settled_leader(three_members_and_a_spare().outsiders({5}),
                                    with_dead_nodes({server}));
       driver.ask_to_register(request_on_empty_disk(server, kind));
       ASSERT_FALSE(driver.registered().empty());
@@ -184,7 +174,7 @@ TEST(a_node_of_another_kind, never_takes_the_name_of_a_stopped_server) {
 }
 
 TEST(a_node_of_another_kind, takes_a_name_only_if_no_replica_or_disk_is_lost) {
-  auto cluster = three_members_and_a_spare().outsiders({5}).feature_level(5);
+  auto cluster = three_members_and_a_spare().outsiders({5});
   auto& voter = cluster.row(3);
   const auto may_take = [](const node_record& holder, node_kind kind, bool has_shut_down) {
     return kind_may_take_name(holder, request_on_empty_disk(3, kind), has_shut_down);
@@ -201,7 +191,7 @@ TEST(a_node_of_another_kind, takes_a_name_only_if_no_replica_or_disk_is_lost) {
 
 TEST(a_graceful_shutdown, frees_the_name_of_a_worker_at_once_but_not_that_of_a_server) {
   for (const auto kind : {node_kind::worker, node_kind::durable}) {
-    auto cluster = three_members_and_a_spare().outsiders({5}).feature_level(5);
+    auto cluster = three_members_and_a_spare().outsiders({5});
     cluster.row(5).versions.kind = kind;
     auto driver = settled_leader(cluster);
     nodes_seen notice;

@@ -117,26 +117,6 @@ TEST(pages, have_each_row_once_and_fit_into_any_frame) {
   EXPECT_EQ(std::adjacent_find(seen.begin(), seen.end()), seen.end());
 }
 
-TEST(a_page, is_the_same_when_built_from_a_complete_table) {
-  const auto config = make_large_config(1'200);
-  stand_in_driver driver{config};
-  driver.lead(1);
-  nodes_view whole = request_page(driver, {}).nodes;
-  whole.rows.clear();
-  for (const auto& [id, row] : config.rows())
-    whole.rows.push_back({row, config.role_of(id)});
-  std::vector<nodes_filter> all(4);
-  all[1].parked = true;
-  all[2].names = {"node-5"};
-  all[3].waiting = true;
-  for (auto& wanted : all)
-    do {
-      const auto page = request_page(driver, wanted);
-      EXPECT_EQ(base::encode(make_nodes_page(whole, wanted)), base::encode(page));
-      wanted.after = page.next;
-    } while (wanted.after);
-}
-
 // -- the node limit -------------------------------------------------------------------------------
 
 TEST(registration, has_a_limit_that_removed_nodes_dont_count_against) {

@@ -24,6 +24,7 @@ written_cluster& written_cluster::add(numbers ids, node_state state, bool learne
     row.learner = learner;
     row.address = "host-" + std::to_string(id);
     row.since = config_version{id + 1};
+    row.versions.feature_level = feature_level_min;
     const auto next = std::upper_bound(
       table_.rows.begin(), table_.rows.end(), row.id,
       [](node_id before, const node_record& x) { return before < x.id; });
@@ -84,7 +85,7 @@ written_cluster& written_cluster::zones(const std::string& letters) {
   for (std::uint32_t i = 0; i < letters.size(); ++i)
     if (letters[i] != '-')
       table_.labels.push_back({node_id{i + 1}, letters.substr(i, 1)});
-  return feature_level(5);
+  return *this;
 }
 
 written_cluster& written_cluster::evicted_one() {
@@ -110,6 +111,7 @@ register_request request_of(std::uint32_t node, bool parked) {
   request.address = "host-" + std::to_string(node);
   request.storage = disk(node);
   request.parked = parked;
+  request.versions.feature_level = feature_level_min;
   return request;
 }
 

@@ -47,8 +47,7 @@ many founding() {
 many of_the_whole_cluster() {
   many all;
   for (auto event : {e::set_target, e::set_policy}) {
-    auto set = legal(event, initiator::operator_, usual().feature_level(2), 0, p::whole_cluster,
-                     p::whole_cluster);
+    auto set = legal(event, initiator::operator_, usual(), 0, p::whole_cluster, p::whole_cluster);
     set.policy = policy_with(5, false);
     append(all, targets(set));
     if (event == e::set_policy)
@@ -68,7 +67,7 @@ many of_the_whole_cluster() {
 }
 
 void overfill_with_node_in_memory(situation& x) {
-  x.cluster.feature_level(6).row(6).versions.kind = node_kind::in_memory;
+  x.cluster.row(6).versions.kind = node_kind::in_memory;
   x.seen.doubled_memory_percent = 100;
 }
 
@@ -80,7 +79,11 @@ many admission() {
     admit,
     but(admit, errc::no_room, [](situation& x) { x.cluster.target(3, 0); }),
     but(admit, errc::feature_level_too_low,
-        [](situation& x) { x.cluster.feature_level(2).row(6).versions.feature_level = 1; }),
+        [](situation& x) {
+          x.cluster.feature_level(this_build.feature_level)
+            .row(6)
+            .versions.feature_level = feature_level_min;
+        }),
     but(admit, errc::not_stable, [](situation& x) { x.seen.for_ms = 9'000; }),
     but(admit, errc::stale_record, [](situation& x) { x.seen.outdated = {6}; }),
     paused(admit),
@@ -91,17 +94,21 @@ many admission() {
 }
 
 many admission_by_an_operator() {
-  auto admit = legal(e::admit, initiator::operator_, usual().target(3, 2).feature_level(6), 6,
-                     p::auto_join_outsider, p::auto_join_learner);
+  auto admit = legal(e::admit, initiator::operator_, usual().target(3, 2), 6, p::auto_join_outsider,
+                     p::auto_join_learner);
   admit.seen.for_ms = 1'000;
-  const auto give_up = legal(e::give_up, initiator::operator_, usual().feature_level(6), 4,
-                             p::auto_join_learner, p::auto_join_outsider);
+  const auto give_up = legal(e::give_up, initiator::operator_, usual(), 4, p::auto_join_learner,
+                             p::auto_join_outsider);
   return {
     admit,
     unnamed(admit),
     but(admit, errc::no_room, [](situation& x) { x.cluster.target(3, 1); }),
     but(admit, errc::feature_level_too_low,
-        [](situation& x) { x.cluster.row(6).versions.feature_level = 5; }),
+        [](situation& x) {
+          x.cluster.feature_level(this_build.feature_level)
+            .row(6)
+            .versions.feature_level = feature_level_min;
+        }),
     but(admit, errc::not_stable, [](situation& x) { x.seen.dead = {6}; }),
     but(admit, errc::stale_record, [](situation& x) { x.seen.outdated = {6}; }),
     but(admit, errc::is_worker,
@@ -294,7 +301,6 @@ many of_a_lost_member() {
   const auto add_lost = [&all](const many& like, p to) {
     for (auto x : like) {
       x.moves.front().to = to;
-      x.cluster.feature_level(2);
       if (x.expected == errc::not_dead || x.expected == errc::leader_not_settled)
         continue;
       if (x.expected == errc::budget_spent)
@@ -317,7 +323,7 @@ many of_a_lost_member() {
     if (x.moves.front().from == p::member_voter)
       add_lost({x}, p::removed);
   auto quorum = all.back(); // The present set could commit, the new one can't.
-  quorum.cluster = four_members().feature_level(2);
+  quorum.cluster = four_members();
   quorum.cluster.row(3).lost = true;
   quorum.seen.dead = {3, 4};
   quorum.members_after = set_of({1, 4, 5});
@@ -341,8 +347,7 @@ many leaving_a_joint_change() {
 }
 
 many forgetting() {
-  auto gone = legal(e::remove, initiator::policy, usual().feature_level(4), 6,
-                    p::auto_join_outsider, p::removed);
+  auto gone = legal(e::remove, initiator::policy, usual(), 6, p::auto_join_outsider, p::removed);
   gone.cluster.policy().replace_after_ms = 30'000;
   gone.seen.dead = {6};
   return {

@@ -82,8 +82,6 @@ TEST(a_crowded_zone, is_rebalanced_only_if_that_is_safe_and_useful) {
   auto in_memory = cluster;
   in_memory.row(4).versions.kind = node_kind::in_memory;
   EXPECT_FALSE(proposal_after_ten_minutes(in_memory));
-  EXPECT_FALSE(
-    observing_leader{cluster.evicted_one().config()}.advance(60 * seconds).next_proposal());
 }
 
 TEST(a_crowded_zone, displaces_no_spare_for_a_node_that_keeps_failing) {

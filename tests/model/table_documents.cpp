@@ -28,9 +28,6 @@ std::string code(std::string_view text) {
   return '`' + std::string{text} + '`';
 }
 
-/// Every cluster has this feature level at least, so the tables name later ones only.
-constexpr std::uint16_t first_released_level = 2;
-
 constexpr initiator all_initiators[] = {initiator::operator_, initiator::policy, initiator::node};
 
 template <class F>
@@ -132,8 +129,6 @@ std::string markdown_of(transition_table_view table) {
     for (auto g : rule.guards)
       if (g != guard::none)
         guards.push_back(code(to_string(g)));
-    if (rule.feature_level > first_released_level)
-      guards.push_back("from feature level " + std::to_string(rule.feature_level) + " on");
     text += "| " + code(to_string(rule.event)) + " | " + std::string{to_string(rule.from)} + " | "
             + std::string{to_string(rule.to)} + " | " + joined(initiators_of(rule), ", ") + " | "
             + (guards.empty() ? "none" : joined(guards, ", ")) + " |\n";

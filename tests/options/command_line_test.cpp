@@ -129,18 +129,20 @@ TEST(environments, refuse_a_removed_variable_and_name_its_successor) {
     });
     return read ? std::string{} : read.error().message;
   };
-  const std::pair<std::string, std::string> renamed[] = {{"CONNECTIONS_MAX", "MAX_CONNECTIONS"},
-                                                         {"DEADLINE", "REQUEST_TIMEOUT"},
-                                                         {"WORK_LEASE", "PROCESS_TTL"},
-                                                         {"WORK_NAME", "PROCESS_NAME"}};
-  for (const auto& [removed, successor] : renamed) {
-    const option_list<node_options> node;
-    const option_list<remote_options> remote;
+  using renames = std::vector<std::pair<std::string, std::string>>;
+  const option_list<node_options> node;
+  const option_list<remote_options> remote;
+  for (const auto& [removed, successor] : renames{{"CONNECTIONS_MAX", "MAX_CONNECTIONS"},
+                                                  {"DEADLINE", "REQUEST_TIMEOUT"},
+                                                  {"WORK_LEASE", "PROCESS_TTL"}}) {
     EXPECT_NE(refusal(node, "QUORATE_" + removed, "2").find(successor), std::string::npos);
-    EXPECT_NE(refusal(remote, "QUORATE_CLIENT_" + removed, "2").find(successor), std::string::npos);
     EXPECT_EQ(refusal(node, "QUORATE_" + removed, ""), "");
     EXPECT_EQ(refusal(remote, "QUORATE_" + removed, "2"), "");
   }
+  for (const auto& [removed, successor] : renames{{"DEADLINE", "REQUEST_TIMEOUT"},
+                                                  {"WORK_LEASE", "PROCESS_TTL"},
+                                                  {"WORK_NAME", "PROCESS_NAME"}})
+    EXPECT_NE(refusal(remote, "QUORATE_CLIENT_" + removed, "2").find(successor), std::string::npos);
 }
 
 TEST(command_lines, refuse_removed_options) {

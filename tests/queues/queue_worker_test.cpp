@@ -1,5 +1,4 @@
-// Tests the queue worker with the leader's dispatcher, and with the fallback that is used below
-// feature level 5.
+// Tests the queue worker with the leader's dispatcher.
 #include "runtime/client/queues/queue_worker.hpp"
 
 #include "runtime/kv/validation.hpp"
@@ -10,8 +9,7 @@
 namespace quorate::queues {
 namespace {
 
-/// The parameter says whether the cluster has a dispatcher.
-class a_worker : public ::testing::TestWithParam<bool> {
+class a_worker : public ::testing::Test {
 protected:
   a_worker() {
     worker_options options;
@@ -19,13 +17,13 @@ protected:
     options.process = "w";
     options.concurrency = 3;
     options.policy.attempts_max = 1;
-    worker.emplace(options, base::random{1});
+    worker.emplace(options);
     worker->set_lease(lease);
   }
 
   void run_for(std::uint64_t ms) {
     for (std::uint64_t passed = 0; passed < ms; passed += 10) {
-      auto effects = worker->take_effects(leader.now_ms, leader.wall_ms);
+      auto effects = worker->take_effects(leader.now_ms);
       for (auto& each : effects.jobs_to_start)
         started_attempts[each.job.claim.name] = each.id;
       lost_attempts.insert(effects.lost_attempts.begin(), effects.lost_attempts.end());
@@ -71,20 +69,13 @@ private:
     }
     auto& read = std::get<kv::store_request>(request.content);
     EXPECT_TRUE(kv::check_request(read));
-    if (const auto* range = std::get_if<kv::range_request>(&read))
-      return answer(kv::store_reply{kv::range_reply{leader.store.range(range->query).value(), {}}});
-    if (const auto* reads = std::get_if<kv::txn_read_request>(&read))
-      return answer(kv::store_reply{
-        kv::txn_read_reply{leader.store.execute_read_only_txn(reads->transaction).value(), {}}});
-    if (!GetParam())
-      return answer(make_error(errc::feature_level_too_low));
     request_ids_by_poll_[leader.send_poll(std::get<kv::poll_request>(read))] = id;
   }
 
   std::map<std::uint64_t, queue_worker::request_id> request_ids_by_poll_;
 };
 
-TEST_P(a_worker, fails_only_the_job_whose_result_is_too_large) {
+TEST_F(a_worker, fails_only_the_job_whose_result_is_too_large) {
   for (const auto* name : {"large", "small", "failing", "next"})
     leader.enqueue_job(name);
   run_for(500);
@@ -102,7 +93,7 @@ TEST_P(a_worker, fails_only_the_job_whose_result_is_too_large) {
   EXPECT_EQ(started_attempts.count("next"), 1U);
 }
 
-TEST_P(a_worker, fails_a_job_at_its_timeout_and_keeps_the_slot_until_the_handler_returns) {
+TEST_F(a_worker, fails_a_job_at_its_timeout_and_keeps_the_slot_until_the_handler_returns) {
   leader.write(add_job(leader.keys, "slow", {0, 0, 0, "x"}, 1'000));
   run_for(900);
   EXPECT_TRUE(lost_attempts.empty());
@@ -115,7 +106,7 @@ TEST_P(a_worker, fails_a_job_at_its_timeout_and_keeps_the_slot_until_the_handler
   EXPECT_FALSE(leader.has_key(leader.keys.done_key("slow")));
 }
 
-TEST_P(a_worker, learns_of_a_cancellation_also_while_it_drains) {
+TEST_F(a_worker, learns_of_a_cancellation_also_while_it_drains) {
   leader.enqueue_job("job");
   run_for(500);
   worker->drain();
@@ -133,13 +124,13 @@ TEST_P(a_worker, learns_of_a_cancellation_also_while_it_drains) {
   EXPECT_FALSE(leader.has_key(leader.keys.claim_key("later")));
 }
 
-TEST_P(a_worker, releases_a_claim_whose_job_was_deleted) {
+TEST_F(a_worker, releases_a_claim_whose_job_was_deleted) {
   leader.write({{}, {put(leader.keys.claim_key("orphan"), std::string{"w"}, lease)}, {}});
   run_for(2'000);
   EXPECT_FALSE(leader.has_key(leader.keys.claim_key("orphan")));
 }
 
-TEST_P(a_worker, runs_schedules_and_reports_a_missing_time_zone_once) {
+TEST_F(a_worker, runs_schedules_and_reports_a_missing_time_zone_once) {
   for (const auto& [name, rule] :
        {std::pair{"tick", "every 1h"}, {"berlin", "cron * * * * * Europe/Berlin"}})
     leader.write({{},
@@ -153,7 +144,7 @@ TEST_P(a_worker, runs_schedules_and_reports_a_missing_time_zone_once) {
   EXPECT_NE(problems[0].message.find("Europe/Berlin"), std::string::npos);
 }
 
-TEST_P(a_worker, reports_an_outcome_only_when_the_cluster_has_recorded_it) {
+TEST_F(a_worker, reports_an_outcome_only_when_the_cluster_has_recorded_it) {
   for (const auto* name : {"a", "b", "c"})
     leader.enqueue_job(name);
   run_for(500);
@@ -168,8 +159,6 @@ TEST_P(a_worker, reports_an_outcome_only_when_the_cluster_has_recorded_it) {
   EXPECT_EQ(reports, "a done,b failed,c lost,");
   EXPECT_EQ(problems.size(), 1U);
 }
-
-INSTANTIATE_TEST_SUITE_P(with_and_without_a_dispatcher, a_worker, ::testing::Bool());
 
 /// The worker has started the job "job".
 class a_worker_with_writes : public a_worker {
@@ -186,7 +175,7 @@ protected:
   }
 };
 
-TEST_P(a_worker_with_writes, applies_them_once_although_replies_are_lost) {
+TEST_F(a_worker_with_writes, applies_them_once_although_replies_are_lost) {
   lost_write_replies = 2;
   finish({{}, {put("key", {})}, {}});
   EXPECT_EQ(reports, "job done,");
@@ -194,19 +183,19 @@ TEST_P(a_worker_with_writes, applies_them_once_although_replies_are_lost) {
   EXPECT_EQ(worker->free_slots(), 3U);
 }
 
-TEST_P(a_worker_with_writes, fails_the_attempt_if_their_condition_is_false) {
+TEST_F(a_worker_with_writes, fails_the_attempt_if_their_condition_is_false) {
   finish({{txns::key_exists("key")}, {put("key", {})}, {}});
   EXPECT_EQ(reports, "job failed,");
   EXPECT_FALSE(leader.has_key("key"));
 }
 
-TEST_P(a_worker_with_writes, fails_the_attempt_if_the_store_refuses_them) {
+TEST_F(a_worker_with_writes, fails_the_attempt_if_the_store_refuses_them) {
   finish({{}, {put("key", {}, lease_id{999})}, {}});
   EXPECT_EQ(reports, "job failed,");
   EXPECT_NE(leader.value_of(leader.keys.failed_key("job")).find("refused"), std::string::npos);
 }
 
-TEST_P(a_worker_with_writes, uses_no_attempt_while_the_store_is_full) {
+TEST_F(a_worker_with_writes, uses_no_attempt_while_the_store_is_full) {
   refuses_writes = true;
   finish({{}, {put("key", {})}, {}});
   refuses_writes = false;
@@ -216,7 +205,7 @@ TEST_P(a_worker_with_writes, uses_no_attempt_while_the_store_is_full) {
   EXPECT_TRUE(leader.has_key("key"));
 }
 
-TEST_P(a_worker_with_writes, writes_nothing_after_a_cancellation) {
+TEST_F(a_worker_with_writes, writes_nothing_after_a_cancellation) {
   leader.write(
     {{}, {erase(leader.keys.claim_key("job")), erase(leader.keys.waiting_key("job"))}, {}});
   finish({{}, {put("key", {})}, {}});
@@ -224,22 +213,19 @@ TEST_P(a_worker_with_writes, writes_nothing_after_a_cancellation) {
   EXPECT_FALSE(leader.has_key("key"));
 }
 
-INSTANTIATE_TEST_SUITE_P(with_a_dispatcher, a_worker_with_writes, ::testing::Values(true));
-
 /// Returns a worker whose handlers have all returned `writes`, and the job's name as their result.
 queue_worker worker_with_finished_jobs(int job_count, const kv::txn& writes) {
   worker_options options;
   options.queue = "jobs";
   options.concurrency = 1'000;
-  queue_worker worker{options, base::random{1}};
+  queue_worker worker{options};
   worker.set_lease(lease_id{1});
   kv::poll_reply assigned;
   assigned.last_received_token = revision{5};
   for (int job = 0; job < job_count; ++job)
     assigned.jobs.emplace_back().claim = {std::to_string(job), revision{5}};
-  worker.on_store_reply(worker.take_effects(0, 0).requests.at(0).first, kv::store_reply{assigned},
-                        0);
-  for (const auto& each : worker.take_effects(0, 0).jobs_to_start)
+  worker.on_store_reply(worker.take_effects(0).requests.at(0).first, kv::store_reply{assigned}, 0);
+  for (const auto& each : worker.take_effects(0).jobs_to_start)
     worker.on_handler_returned(each.id, each.job.claim.name, writes);
   return worker;
 }
@@ -256,7 +242,7 @@ protected:
   std::vector<queue_worker::request_id> next_commits() {
     now_ms += 1'000;
     std::vector<queue_worker::request_id> out;
-    for (const auto& [id, request] : worker.take_effects(now_ms, 0).requests)
+    for (const auto& [id, request] : worker.take_effects(now_ms).requests)
       if (std::holds_alternative<kv::change>(request.content))
         out.push_back(id);
     return out;
@@ -297,7 +283,7 @@ TEST(a_refused_result, is_isolated_in_few_polls_that_claim_no_jobs) {
   auto worker = worker_with_finished_jobs(64, {});
   int polls = 0;
   for (std::size_t recorded = 0; recorded < 64 && polls < 100; ++polls) {
-    const auto sent = worker.take_effects(10, 0).requests.at(0);
+    const auto sent = worker.take_effects(10).requests.at(0);
     const auto& poll = std::get<kv::poll_request>(std::get<kv::store_request>(sent.second.content));
     EXPECT_EQ(poll.free_slots == 0, polls != 0);
     kv::poll_reply reply;

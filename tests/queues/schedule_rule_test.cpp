@@ -31,7 +31,7 @@ std::string next_three_occurrences(const std::string& text,
   return out;
 }
 
-TEST(a_rule, is_stored_in_the_syntax_of_0_3_0) {
+TEST(a_rule, is_stored_in_a_normal_form) {
   for (const auto& [typed, stored] :
        {std::pair{"@daily", "cron 0 0 * * *"},
         {"cron @Weekly Asia/Tokyo", "cron 0 0 * * 0 Asia/Tokyo"},

@@ -1,6 +1,7 @@
 // A cluster that has lived on real disks, and lost two of three.
 #pragma once
 
+#include "quorate/internal/recover.hpp"
 #include "quorate/quorate.hpp"
 #include "tests/storage/temporary_directory.hpp"
 #include "tests/support/wait_until.hpp"

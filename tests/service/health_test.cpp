@@ -118,12 +118,8 @@ TEST(health_checks, report_each_expiring_certificate_once_per_node) {
                 "The CA certificate 'CN=a b' on the node port of 'n1' expires in 13 days."));
 }
 
-TEST(health_checks, do_not_know_the_certificates_of_an_old_or_unreachable_node) {
-  node_record node;
-  node.versions.format = node.versions.feature_level = 5;
-  EXPECT_EQ(certificates_of(node, node_status{}).certificates.failure.code,
-            errc::feature_level_too_low);
-  node.versions.format = 6;
+TEST(health_checks, do_not_know_the_certificates_of_an_unreachable_node) {
+  const node_record node;
   EXPECT_EQ(certificates_of(node, node_status{}).certificates.failure.code, errc::none);
   health_facts facts;
   facts.certificates = {certificates_of(node, make_error(errc::unreachable))};
@@ -292,14 +288,6 @@ TEST(health_metrics, have_one_series_per_label_whatever_a_queue_is_called) {
                 HasSubstr("\nquorate_health_unserved_jobs{queue=\"\\\"\\n\uFFFD" + rest));
 }
 
-TEST(workers, hide_no_live_spare_when_they_are_dead) {
-  std::vector<node_row> rows(2); // A waiting server, and a dead worker.
-  rows[1].record.versions.kind = node_kind::worker;
-  nodes_page page;
-  page.waiting_servers = page.waiting = 1;
-  EXPECT_EQ(count_spares(page, rows).waiting, 1U);
-}
-
 TEST(workers, are_no_spares_in_the_metrics_or_on_the_dashboard) {
   const auto status = good_status();
   cluster_overview overview;
@@ -310,7 +298,10 @@ TEST(workers, are_no_spares_in_the_metrics_or_on_the_dashboard) {
     row.record.versions.kind = node_kind::worker;
   }
   overview.node_list.waiting = 30;
-  const auto text = metrics_text(&status, &overview.node_list.nodes, {});
+  overview.node_list.spares.emplace().workers = 30;
+  service_numbers numbers;
+  numbers.spares = overview.node_list.spares;
+  const auto text = metrics_text(&status, &overview.node_list.nodes, numbers);
   EXPECT_THAT(text, HasSubstr("\nquorate_spares{state=\"waiting\"} 0\n"));
   EXPECT_THAT(text, HasSubstr("\nquorate_workers 30\n"));
 

@@ -173,6 +173,7 @@ TEST(the_live_page, truncates_a_long_list_of_waiting_nodes) {
     overview.node_list.nodes.rows.push_back(row);
   }
   overview.node_list.waiting = 5'000;
+  overview.node_list.spares.emplace().waiting = 5'000;
   dashboard_inputs facts;
   facts.node = &status;
   facts.cluster = &overview;

@@ -39,6 +39,7 @@ std::string whole_page() {
   numbers.certificate_expires_seconds = 60;
   numbers.requests.push_back({"entities", "orders", "place", 200, {1}, 0.001});
   numbers.findings.emplace();
+  numbers.spares.emplace();
   for (const auto check : all_health_checks)
     numbers.findings->problems.push_back({check, "name", 1, false, ""});
   const auto table = good_table();

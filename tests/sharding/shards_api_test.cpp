@@ -1,8 +1,10 @@
 // Tests the public API of presence and shards on an in-process cluster, where each client counts as
 // a separate process.
 #include "quorate/local_cluster.hpp"
+#include "quorate/node.hpp"
 #include "quorate/presence.hpp"
 #include "quorate/shards.hpp"
+#include "runtime/sharding/keys.hpp"
 
 #include <gtest/gtest.h>
 
@@ -222,6 +224,33 @@ TEST_F(sharded_processes, lose_a_shard_whose_callback_fails_or_hangs) {
     EXPECT_TRUE(ownership_checker_.wait_for_shard_counts({{2, 12}}));
     may_return = true;
   }
+}
+
+/// Joins and leaves the set, and returns its stored hash.
+shard_hash hash_after_join(const client& store, const std::string& name,
+                           std::optional<shard_hash> wanted = {}) {
+  shards_options options;
+  options.hash = wanted;
+  const auto joined = shards::join(store, name, {}, options);
+  EXPECT_TRUE(joined) << to_string(joined.error());
+  const auto stored = client{store}.get(sharding::shard_keys{name}.layout_key()).value();
+  return sharding::parse_layout(stored.value().value).value().hash;
+}
+
+TEST_F(sharded_processes, give_a_new_set_the_mixed_hash_and_let_an_existing_set_keep_its_hash) {
+  EXPECT_EQ(hash_after_join(cluster_->client(), "new"), shard_hash::mixed);
+  EXPECT_EQ(hash_after_join(cluster_->client(), "old", shard_hash::fnv1a), shard_hash::fnv1a);
+  EXPECT_EQ(hash_after_join(cluster_->client(), "old"), shard_hash::fnv1a);
+}
+
+TEST(a_new_shard_set, has_the_default_hash_of_the_preceding_release_while_a_rollback_is_possible) {
+  node_options options;
+  options.name = "n1";
+  options.listen = "127.0.0.1:0";
+  options.feature_level = 8;
+  auto held = node::start(options).value();
+  ASSERT_TRUE(held.provision());
+  EXPECT_EQ(hash_after_join(held.client(), "new"), shard_hash::fnv1a);
 }
 
 TEST_F(sharded_processes, see_each_others_presence) {

@@ -54,9 +54,8 @@ deployment draw_deployment(std::uint64_t seed) {
   out.kind = draw.chance(10) ? node_kind::in_memory : node_kind::durable;
   const bool upgrades = draw.chance(30);
   if (upgrades)
-    out.first_level = draw.chance(70) ? 5 : 4;
-  // Only from level 5 on does a row show that the node has a disk.
-  out.has_misnamed_node = out.kind == node_kind::durable && out.first_level >= 5 && draw.chance(30);
+    out.first_level = membership::feature_level_min;
+  out.has_misnamed_node = out.kind == node_kind::durable && draw.chance(30);
   policy.target_members = target;
   policy.min_members = 0;
   policy.warm_spares = static_cast<std::uint32_t>(draw.between(upgrades || out.renames ? 1 : 0, 2));
@@ -328,8 +327,7 @@ private:
     std::size_t fullest = 0;
     for (const auto& voter : voters)
       fullest = std::max(fullest, ++by_zone[nodes.labels_of(voter.id).zone]);
-    const bool rebalances = deployment_.has_zones && policy.warm_spares != 0
-                            && nodes.feature_level() >= 5; // Lower levels record no zones.
+    const bool rebalances = deployment_.has_zones && policy.warm_spares != 0;
     return !nodes.is_joint() && voters.size() == policy.target_members
 
            && std::all_of(voters.begin(), voters.end(), [this](auto& x) { return is_running(x); })

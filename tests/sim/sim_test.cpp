@@ -61,9 +61,7 @@ TEST(simulator, reaches_every_situation_of_the_durable_workload) {
 TEST(simulator, finds_nothing_in_seeds_that_were_false_alarms) {
   constexpr std::uint64_t heard_before_it_spoke = 883'019'490;
   constexpr std::uint64_t session_trimmed_before_its_reply = 2'837'217'166'574;
-  constexpr std::uint64_t fallback_after_the_level_rose = 2'317'985'499'607;
-  for (const auto seed :
-       {heard_before_it_spoke, session_trimmed_before_its_reply, fallback_after_the_level_rose}) {
+  for (const auto seed : {heard_before_it_spoke, session_trimmed_before_its_reply}) {
     farm_order order;
     order.first = seed;
     order.count = 1;

@@ -122,11 +122,15 @@ hello node_hello() {
   return x;
 }
 
-std::string frame_of(const message& x, bool late_fields) {
+std::string frame_of(const message& x) {
   std::string out;
-  frame_writer writer{out, limits::frame_payload_bytes_max, late_fields};
+  frame_writer writer{out};
   QUORATE_CHECK(write(writer, x));
   return out;
+}
+
+std::string fixed_fields_of(const message& x) {
+  return std::visit([](const auto& each) { return base::encode(each); }, x);
 }
 
 std::string text_of(const message& x) {

@@ -25,7 +25,10 @@ std::vector<message> random_messages(base::random& draw);
 hello node_hello();
 
 /// A whole frame, for a build that reads late fields or one that doesn't.
-std::string frame_of(const message& x, bool late_fields = true);
+std::string frame_of(const message& x);
+
+/// Returns the payload of the message's frame, without its late fields.
+std::string fixed_fields_of(const message& x);
 
 /// What is seen of a message by its fields.
 std::string text_of(const message& x);

@@ -97,23 +97,5 @@ TEST(a_node, forwards_only_requests_that_the_caller_may_send) {
   EXPECT_EQ(send_forward_request(peer_role::operator_, provision), errc::invalid_argument);
 }
 
-TEST(a_node, of_an_older_release_gets_no_forwarding_frames_and_the_error_names_it) {
-  auto older = node_named("b");
-  older.versions.feature_level = 3;
-  connection ends{node_named("a"), older};
-  ends.settle();
-  const auto to_forward = ends.dialer.send(
-    call<forward_request>{call_id{1}, {"c:7400", make_read_request()}});
-  ASSERT_FALSE(to_forward);
-  EXPECT_EQ(to_forward.error().code, errc::feature_level_too_low);
-  EXPECT_NE(to_forward.error().message.find("b runs release 0.2.0"), std::string::npos);
-  const auto sent = ends.dialer.send(
-    call<forwarded_request>{call_id{2}, {peer_role::client, "web", make_read_request()}});
-  ASSERT_FALSE(sent);
-  EXPECT_NE(sent.error().message.find("b runs release 0.2.0"), std::string::npos);
-  EXPECT_NE(sent.error().message.find("b:7400"), std::string::npos);
-  EXPECT_EQ(ends.dialer.phase(), link_phase::open);
-}
-
 } // namespace
 } // namespace quorate::wire

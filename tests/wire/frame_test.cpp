@@ -80,7 +80,7 @@ TEST(frames, arrive_whole_from_any_pieces) {
     for (std::size_t i = 0; i < got.size(); ++i) {
       EXPECT_EQ(got[i].type, sent[i].first);
       EXPECT_EQ(got[i].payload.view(), sent[i].second);
-      EXPECT_EQ(got[i].minor, info_of(sent[i].first).introduced_in.minor);
+      EXPECT_EQ(got[i].minor, info_of(sent[i].first).minor);
     }
     EXPECT_FALSE(reader.has_partial_frame());
   }

@@ -2,7 +2,6 @@
 // skipped.
 #include "runtime/wire/late_fields.hpp"
 
-#include "runtime/base/tables/status_rows.hpp"
 #include "runtime/wire/forwarding.hpp"
 #include "tests/wire/two_ends.hpp"
 
@@ -83,7 +82,7 @@ TEST(late_fields, take_no_bytes_at_their_default_values) {
   EXPECT_EQ(encoded_late_fields_of(make_extended_call(false, "")), "\x01\x01\x00"s);
   EXPECT_EQ(encoded_late_fields_of(make_extended_call(true, "a")), "\x04\x02\x01"s + "a");
   const call<node_status> blank;
-  EXPECT_EQ(frame_of(blank, true), frame_of(blank, false));
+  EXPECT_EQ(frame_of(blank).substr(frame_header_bytes), fixed_fields_of(blank));
 }
 
 TEST(late_fields, that_a_build_does_not_know_are_skipped) {
@@ -117,46 +116,14 @@ TEST(late_fields, that_are_damaged_make_a_message_malformed) {
   EXPECT_FALSE(read(make_frame_with_extra_bytes(call<node_status>{}, "\x01\x02no")));
 }
 
-/// Returns `status` as decoded by a requester, given the feature levels of both sides.
-node_status round_trip_status(const node_status& status, std::uint16_t requester_level,
-                              std::uint16_t sender) {
-  auto requester = node_named("a");
-  auto responder = node_named("b");
-  requester.versions.feature_level = requester_level;
-  responder.versions.feature_level = sender;
-  connection ends{requester, responder};
+TEST(late_fields, reach_the_peer_of_a_link) {
+  connection ends{node_named("a"), node_named("b")};
   ends.settle();
-  EXPECT_TRUE(ends.answerer.send(call<node_status>{call_id{7}, status}));
+  EXPECT_TRUE(ends.answerer.send(call<node_status>{call_id{7}, make_status_with_late_fields()}));
   ends.settle();
-  const auto got = ends.dialer.take_messages();
-  EXPECT_EQ(got.size(), 1U) << to_string(ends.dialer.close_reason());
-  return got.empty() ? node_status{} : std::get<call<node_status>>(got[0]).content;
-}
-
-TEST(late_fields, go_only_to_builds_that_read_them) {
-  const auto status = make_status_with_late_fields();
-  EXPECT_EQ(round_trip_status(status, 4, 4).waits_for.message, "It waits.");
-  EXPECT_EQ(round_trip_status(status, 4, 4).serves.size(), 2U);
-  for (const std::uint16_t older : {2, 3}) {
-    const auto got = round_trip_status(status, older, 4);
-    EXPECT_EQ(got.waits_for.code, errc::none) << older;
-    EXPECT_TRUE(got.serves.empty()) << older;
-  }
-}
-
-TEST(a_status, of_an_older_node_gets_its_late_fields_from_its_counters) {
-  auto status = make_status_with_late_fields();
-  base::add_legacy_counter_rows(status);
-  status.waits_for = {};
-  status.serves = {};
-  EXPECT_EQ(waits_for(status).message, "It waits.") << "as programs of release 0.2.0 ask";
-  EXPECT_EQ(served_at(status, "http"), "b:80");
-  const auto got = round_trip_status(status, 4, 3);
-  EXPECT_EQ(got.waits_for.code, errc::no_leader);
+  const auto got = std::get<call<node_status>>(ends.dialer.take_messages().at(0)).content;
   EXPECT_EQ(got.waits_for.message, "It waits.");
-  ASSERT_EQ(got.serves.size(), 2U);
-  EXPECT_EQ(got.serves[0].protocol, "etcd");
-  EXPECT_EQ(got.serves[0].at, "http://b:2379");
+  EXPECT_EQ(got.serves.size(), 2U);
 }
 
 TEST(a_forwarded_request, may_have_late_fields_that_the_last_node_does_not_know) {

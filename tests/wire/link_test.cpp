@@ -127,20 +127,30 @@ TEST(a_link, carries_only_mail_between_a_cluster_and_the_one_that_was_recovered_
   EXPECT_EQ(x.dialer.close_reason().code, errc::foreign_cluster) << "a client finds out at once";
 }
 
-TEST(a_link, keeps_back_a_question_that_the_other_ends_build_doesnt_know) {
-  auto older = node_named("b");
-  older.versions.feature_level = 2;
-  for (const bool knows : {true, false}) {
-    connection x{somebody(peer_role::operator_), knows ? node_named("b") : older};
-    x.settle();
-    const auto sent = x.dialer.send(call<ops::question>{call_id{1}, ops::page_request{}});
-    EXPECT_EQ(sent ? errc::none : sent.error().code,
-              knows ? errc::none : errc::feature_level_too_low);
-    EXPECT_TRUE(x.dialer.send(call<ops::question>{call_id{2}, ops::plan_request{}}));
-    x.settle();
-    EXPECT_EQ(x.answerer.take_messages().size(), knows ? 2U : 1U);
-    EXPECT_EQ(x.dialer.phase(), link_phase::open);
+TEST(a_link, refuses_a_release_before_the_preceding_one_and_names_the_upgrade_step) {
+  for (auto old :
+       {node_named("old"), somebody(peer_role::client), somebody(peer_role::operator_)}) {
+    old.versions.format = old.versions.feature_level = membership::feature_level_min;
+    connection preceding{old, node_named("b")};
+    preceding.settle();
+    EXPECT_EQ(preceding.dialer.phase(), link_phase::open);
+    old.versions.format = --old.versions.feature_level;
+    connection older{old, node_named("b")};
+    older.settle();
+    for (const auto& reason : {older.dialer.close_reason(), older.answerer.close_reason()}) {
+      EXPECT_EQ(reason.code, errc::protocol_unsupported);
+      EXPECT_NE(reason.message.find(old.name), std::string::npos) << reason.message;
+      EXPECT_NE(reason.message.find("upgrades to 0.7.0 first"), std::string::npos);
+    }
   }
+}
+
+TEST(a_link, refuses_an_old_node_that_it_has_dialed) {
+  auto old = node_named("old");
+  old.versions.format = old.versions.feature_level = membership::feature_level_min - 1;
+  connection x{somebody(peer_role::client), old};
+  x.settle();
+  EXPECT_EQ(x.dialer.close_reason().code, errc::protocol_unsupported);
 }
 
 TEST(a_link, refuses_itself) {

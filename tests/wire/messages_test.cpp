@@ -82,8 +82,9 @@ TEST(messages, have_a_kind_each) {
 
 TEST(messages, that_are_cut_off_are_malformed) {
   for (const auto& [name, x] : examples()) {
-    const auto whole = only(frame_of(x, false));
-    for (std::size_t size = 0; size < whole.payload.size(); ++size) {
+    const auto whole = only(frame_of(x));
+    const auto fixed_bytes = fixed_fields_of(x).size();
+    for (std::size_t size = 0; size < fixed_bytes; ++size) {
       frame cut = whole;
       cut.payload = whole.payload.share(whole.payload.view().substr(0, size));
       const auto found = read(cut);
@@ -115,8 +116,8 @@ TEST(messages, survive_changed_bytes) {
       if (!found)
         continue;
       // Behind it there may be late fields that aren't known, or say nothing new.
-      const auto again = only(frame_of(*found, false)).payload;
-      ASSERT_EQ(again.view(), std::string_view{payload}.substr(0, again.size()))
+      const auto again = fixed_fields_of(*found);
+      ASSERT_EQ(again, std::string_view{payload}.substr(0, again.size()))
         << "one value has two encodings";
     }
 }

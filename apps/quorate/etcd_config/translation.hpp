@@ -4,7 +4,6 @@
 #include "apps/quorate/etcd_config/settings.hpp"
 
 #include <quorate/internal/recover.hpp>
-#include <quorate/recover.hpp>
 
 #include <functional>
 #include <string>

@@ -58,19 +58,6 @@ const std::string& operand(const call& context, std::size_t number) {
 
 // -- auth -----------------------------------------------------------------------------------------
 
-/// A kind of role that `auth status` warns about.
-struct role_warning {
-  const char* field;
-  bool (*applies)(const std::vector<permission>&);
-  const char* message;
-};
-
-constexpr role_warning role_warnings[] = {
-  {"too_wide_roles", may_change_other_processes,
-   " is too wide: it may change the presence entries of other users. Grant its --shards or --queue again.\n"},
-  {"read_only_roles", may_read_but_not_call,
-   " may read shards or entities, but not call them, as it could up to release 0.5.0. If it needs calls, grant it --shards.\n"}};
-
 /// Returns the permissions of each role. Returns no roles if the current user may not list them.
 result<std::map<std::string, std::vector<permission>>> permissions_by_role(
   const access_control& auth) {
@@ -97,14 +84,14 @@ int show_auth_status(call& context) {
       return context.fail(roles.error());
     std::string text = found->enabled ? "auth is enabled.\n" : "auth is disabled.\n";
     json_object body{{"enabled", found->enabled}, {"revision", found->revision}};
-    for (const auto& warning : role_warnings) {
-      auto& names = body[warning.field] = json_object::array();
-      for (const auto& [role, permissions] : *roles)
-        if (warning.applies(permissions)) {
-          set_bytes_field(names.emplace_back(), "name", role);
-          text += "role " + printable(role) + warning.message;
-        }
-    }
+    auto& too_wide = body["too_wide_roles"] = json_object::array();
+    for (const auto& [role, permissions] : *roles)
+      if (may_change_other_processes(permissions)) {
+        set_bytes_field(too_wide.emplace_back(), "name", role);
+        text += "role " + printable(role)
+                + " is too wide: it may change the presence entries of other users. Grant its "
+                  "--shards or --queue again.\n";
+      }
     return context.answer("cli-auth-status", std::move(body), text);
   });
 }
@@ -318,7 +305,7 @@ void add_auth_subcommands(verb_table& table) {
      0,
      0,
      "enable authentication and role-based access control (RBAC)",
-     "Needs a user root with the role root, feature level 4, and TLS unless all nodes listen on "
+     "Needs a user root with the role root, and TLS unless all nodes listen on "
      "loopback only. Afterwards a client is authenticated by its certificate or token; nodes and "
      "operators keep full access. See docs/security.md.\n",
      {{"auth enable", "after adding the users of all services"}},

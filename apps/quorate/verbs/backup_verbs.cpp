@@ -42,15 +42,17 @@ json_object backup_to_json(const backup::contents& contents) {
 std::string format_backup_metadata(const backup::contents& contents) {
   const auto number = [](std::uint64_t value) { return std::to_string(value); };
   const bool is_native = contents.format == backup::file_format::quorate;
-  return table_text({{"saved", is_native ? time_text(contents.made_ms) : "-", ""},
-                     {"cluster", is_native ? printable(contents.cluster_name) : "-",
-                      is_native ? to_string(contents.cluster) : "an etcd snapshot"},
-                     {"revision", number(contents.store.value), "of the last write"},
-                     {"keys", number(contents.keys), ""},
-                     {"bytes", number(contents.bytes), "of keys and values"},
-                     {"leases", number(contents.leases), ""},
-                     {"history", number(contents.history_events), "events"},
-                     {"data", number(contents.data_bytes), "bytes of the file"}});
+  return table_text(
+    {{"saved", is_native ? time_text(contents.made_ms) : "-", ""},
+     {"cluster", is_native ? printable(contents.cluster_name) : "-",
+      is_native ? to_string(contents.cluster) : "an etcd snapshot"},
+     {"revision", number(contents.store.value), "of the last write"},
+     {"keys", number(contents.keys), ""},
+     {"bytes", number(contents.bytes), "of keys and values"},
+     {"leases", number(contents.leases), ""},
+     {"history", number(contents.history_events), "events"},
+     {"data", number(contents.data_bytes), "bytes of the file"},
+     {"level", number(contents.feature_level), "the feature level that a restore needs"}});
 }
 
 // -- save, verify, show ---------------------------------------------------------------------------

@@ -263,7 +263,7 @@ void add_entity_database_verbs(verb_table& table) {
      0,
      1,
      "let a set evict reminders with their states",
-     "For a set that an earlier release has attached (docs/compatibility.md). Builds an index, and lets the hosts rewrite the entities that have reminders. Afterwards, no process of release 0.6.0 can join or change the set. After an interruption, repeat the command.",
+     "For a set that an earlier release has attached (docs/compatibility.md). Builds an index, and lets the hosts rewrite the entities that have reminders. After an interruption, repeat the command.",
      {{"entity evict-reminders --all --postgres postgresql://db/shop", "after the upgrade"}},
      with_connection({database_option(), all}),
      change_sets<evict_reminders>});

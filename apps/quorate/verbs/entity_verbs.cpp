@@ -278,7 +278,6 @@ int fail_entity_change(call& context, const error& reason, const char* listed_it
   switch (reason.code) {
   case errc::key_absent:
     return context.fail_with_advice(reason, "'quorate entity ls' lists the sets.");
-  case errc::feature_level_too_low:
   case errc::precondition_failed:
     return context.fail_with_advice(reason, "'quorate shard ls SET' lists the set's hosts.");
   case errc::too_many_keys:

@@ -42,15 +42,6 @@ bool has_persisted_health_probe(const node_row& row, const answers& replies) {
   return proof != nullptr && proof->written;
 }
 
-/// Returns true if the node is too old to answer a forwarded status query, but has passed the
-/// leader's health check.
-bool is_healthy_according_to_leader(const node_row& row, const answers& replies) {
-  const auto& reply = replies.said.at(row.record.id);
-  const auto* proof = health_check_result_of(row.record.id, replies);
-  return !reply && reply.error().code == errc::feature_level_too_low && proof != nullptr
-         && has_persisted_health_probe(row, replies);
-}
-
 std::string describe_unresponsive_node(const std::string& label, const node_row& row,
                                        const answers& replies) {
   const auto& reply = replies.said.at(row.record.id);
@@ -63,6 +54,15 @@ std::string describe_unresponsive_node(const std::string& label, const node_row&
   return label + " hasn't persisted the leader's latest probe"
          + (proof == nullptr ? "" : ": it lags by " + std::to_string(proof->lacks) + " entries")
          + '.';
+}
+
+/// Returns why the node serves nothing although it replicates and votes, or null if it doesn't wait
+/// for the cluster's feature level.
+const error* level_wait_of(const node_row& row, const answers& replies) {
+  if (health_of(row, replies) != "loading")
+    return nullptr;
+  const auto& cause = status_of(row.record.id, replies)->waits_for;
+  return cause.code == errc::feature_level_too_low ? &cause : nullptr;
 }
 
 int memory_usage_percent(const node_status& x) {
@@ -84,6 +84,8 @@ void add_node_problems(cluster_health& summary, const node_row& row, const nodes
     summary.warnings.push_back("The spare " + describe_unresponsive_node(label, row, replies));
   else if (health == "silent")
     summary.reasons.push_back(describe_unresponsive_node(label, row, replies));
+  else if (const auto* wait = level_wait_of(row, replies))
+    summary.reasons.push_back(label + " serves no requests. " + wait->message);
   else if (health == "loading")
     (row.role == node_role::learner ? summary.warnings : summary.reasons)
       .push_back(label + " is loading its data.");
@@ -116,7 +118,7 @@ void summarize_replica_health(cluster_health& summary, const nodes_view& view,
     // A node with a full disk still votes, but a node with a stuck disk can't persist a vote.
     const auto health = health_of(row, replies);
     const bool is_live = health == "ok" || health == "disk_low" || health == "disk_none"
-                         || health == "memory_low";
+                         || health == "memory_low" || level_wait_of(row, replies) != nullptr;
     if (row.record.state == node_state::member) {
       ++summary.members;
       if (is_live)
@@ -193,10 +195,9 @@ result<answers> ask_nodes(cluster_access& cluster, const nodes_view& view) {
   for (auto& [node, reply] : pending)
     replies.said.emplace(node, reply.get());
   auto proven = proof.get();
-  if (proven)
-    replies.proof = std::move(*proven);
-  else if (proven.error().code != errc::feature_level_too_low)
+  if (!proven)
     return proven.error();
+  replies.proof = std::move(*proven);
   return replies;
 }
 
@@ -207,7 +208,7 @@ std::string health_of(const node_row& row, const answers& replies) {
   if (found == replies.said.end())
     return "-";
   if (!found->second)
-    return is_healthy_according_to_leader(row, replies) ? "ok" : "silent";
+    return "silent";
   const auto& status = *found->second;
   if (status.halted.code != errc::none)
     return "halted";

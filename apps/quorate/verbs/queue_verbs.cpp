@@ -281,7 +281,7 @@ void add_job_subcommands(verb_table& table) {
      2,
      "list all queues, or the jobs of a queue",
      "Without QUEUE, shows each queue's job counts, its workers, and the age of its oldest ready "
-     "job; this needs feature level 5.\n"
+     "job.\n"
      "The default state is waiting, which includes running and delayed jobs. done lists the jobs "
      "completed within the result retention, with their output. failed is the dead-letter list: "
      "jobs that used all their attempts, with the last error. Long values are shortened, except "
@@ -371,7 +371,7 @@ void add_queue_settings_subcommand(verb_table& table) {
      "show or change a queue's concurrency limit and result retention",
      "The settings are stored in the cluster, and apply to all workers. A lower limit stops no "
      "running job, and a new retention applies to the jobs that complete from now on. A completed "
-     "job's name can't be added again during the retention. Changes need feature level 6.",
+     "job's name can't be added again during the retention.",
      {{"queue settings mails", "show the settings"},
       {"queue settings mails --concurrency-limit 5 --keep-done 24h", "change both"}},
      with_connection(

@@ -65,16 +65,6 @@ result<nodes_page> query_nodes(call& context, cluster_access& cluster,
   return retries ? all_pages(membership, filter) : page;
 }
 
-/// A leader before 0.6.0 doesn't tell workers from spares, so this then reads all rows.
-result<spare_counts> query_spare_counts(membership_client& membership, const nodes_page& page) {
-  if (page.spares || page.waiting + page.parked == 0)
-    return count_spares(page, page.nodes.rows);
-  nodes_filter all;
-  all.parked = all.waiting = true;
-  const auto table = all_pages(membership, all);
-  return table ? result<spare_counts>{count_spares(*table, table->nodes.rows)} : table.error();
-}
-
 result<cluster_report> fetch_cluster_report(call& command, cluster_access& cluster) {
   auto membership = cluster.membership();
   auto page = query_nodes(command, cluster, membership, {});
@@ -83,9 +73,7 @@ result<cluster_report> fetch_cluster_report(call& command, cluster_access& clust
   auto plan = membership.plan();
   if (!plan)
     return plan.error();
-  const auto spares = query_spare_counts(membership, *page);
-  if (!spares)
-    return spares.error();
+  const auto spares = page->spares.value_or(spare_counts{});
   auto application = std::async(
     std::launch::async,
     [store = cluster.client(),
@@ -97,7 +85,7 @@ result<cluster_report> fetch_cluster_report(call& command, cluster_access& clust
   const auto replies = ask_nodes(cluster, page->nodes);
   if (!replies)
     return replies.error();
-  cluster_report report{std::move(*page), std::move(*plan), {}, *spares, {}, {}};
+  cluster_report report{std::move(*page), std::move(*plan), {}, spares, {}, {}};
   const auto& nodes = report.node_list.nodes;
   report.health = health_of_cluster(report.node_list, report.plan, *replies);
   report.facts = {application.get(), nodes, report.health.members_down,
@@ -253,7 +241,7 @@ int fail_with_diagnosis(call& context, cluster_access& cluster, quorate::error f
   const auto report = cluster.status("");
   if (!report)
     return context.fail(failure);
-  const auto cause = waits_for(*report);
+  const auto& cause = report->waits_for;
   const bool is_explained = kind_of(failure.code) == error_kind::unreachable
                             && cause.code != errc::none;
   if (is_explained)
@@ -354,9 +342,7 @@ int list_nodes(call& context) {
   if (!page)
     return fail_with_diagnosis(context, **cluster, page.error());
   const auto& view = page->nodes;
-  const auto spares = shows_all ? spare_counts{} : query_spare_counts(membership, *page);
-  if (!spares)
-    return fail_with_diagnosis(context, **cluster, spares.error());
+  const auto spares = shows_all ? spare_counts{} : page->spares.value_or(spare_counts{});
   const auto replies = ask_nodes(**cluster, view);
   if (!replies)
     return fail_with_diagnosis(context, **cluster, replies.error());
@@ -403,7 +389,7 @@ int list_nodes(call& context) {
                    {"hidden", hidden},
                    {"nodes", std::move(objects)}};
   return context.answer("cli-nodes", std::move(body),
-                        table_text(rows) + format_hidden_nodes(*spares));
+                        table_text(rows) + format_hidden_nodes(spares));
 }
 
 } // namespace
@@ -447,8 +433,8 @@ void add_node_status_subcommands(verb_table& table) {
      0,
      "list the nodes with their states and roles",
      "LAG is the number of log entries by which the node trails the leader's commit index. LEVEL "
-     "is the feature level of its build. SINCE is the version of the nodes config that last "
-     "changed its state.",
+     "is the feature level of its build, or its --feature-level. SINCE is the version of the nodes "
+     "config that last changed its state.",
      {{"node ls", "members, learners and parked nodes"}, {"node ls --all", "all nodes"}},
      with_connection({all_option}),
      list_nodes});

@@ -190,7 +190,7 @@ public:
   /// Adds a typed job, and returns its name. The outcome comes back exactly once to the handler
   /// from `on_reply<Message>`: the result; `job_rejected` with the last error, if the job is
   /// dead-lettered; `key_absent`, if the job is cancelled; or `response_lost`, if the job is done
-  /// but its result is unreadable or didn't fit into a full store. Needs feature level 6.
+  /// but its result is unreadable or didn't fit into a full store.
   template <class Message, class... Listed>
   std::string ask(const job_queue<Listed...>& jobs, const Message& message,
                   const job_options& options = {}) {

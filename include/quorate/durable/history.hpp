@@ -85,7 +85,7 @@ struct entity_history {
 
 /// Returns the latest `limit` calls of an entity. Blocks. Needs the permission to call the set, and
 /// to read its entities. Errors: `key_absent` if the set doesn't exist; `unreachable` without a
-/// host; `feature_level_too_low` for an owner of 0.6.0 or earlier; `permission_denied`.
+/// host; `permission_denied`.
 QUORATE_EXPORT result<entity_history> read_entity_history(const client& store,
                                                           const std::string& set,
                                                           const std::string& key,

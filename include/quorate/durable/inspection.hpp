@@ -114,7 +114,7 @@ QUORATE_EXPORT result<durable_page> search_durable_items(
 
 /// Gives the dead letters of the entity `key`, or of all entities if `key` is empty, all attempts
 /// again, and returns their number. A message precedes the messages that wait in its inbox. A
-/// reminder is due immediately; while a host of 0.4.0 owns its entity, it goes to the inbox.
+/// reminder is due immediately.
 ///
 /// If the entity has a reminder or a newer dead letter of the same name, a reminder's letter is
 /// deleted, and isn't counted. If the entity's reminders are at their limit or unreadable, the
@@ -147,9 +147,8 @@ QUORATE_EXPORT result<std::uint64_t> discard_dead_letters(client store, const st
 
 // -- pausing and removing -------------------------------------------------------------------------
 //
-// Hosts may keep running. A host of 0.4.0 would ignore a pause and undo a removal, so these fail
-// after three seconds with `feature_level_too_low` if such a host owns an affected shard. They fail
-// with `precondition_failed` if concurrent writes have prevented the change for ten seconds.
+// Hosts may keep running. These functions fail with `precondition_failed` if concurrent writes have
+// prevented the change for ten seconds.
 //
 // A pending question that is removed is first answered with `key_absent`, which needs permission
 // for its asker's set.

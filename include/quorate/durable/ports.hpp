@@ -8,8 +8,7 @@
 
 namespace quorate {
 
-/// The ports that a set accepts, besides those of its own hosts. A port of release 0.6.0 or earlier
-/// is always accepted.
+/// The ports that a set accepts, besides those of its own hosts.
 enum class other_ports : std::uint8_t {
   /// All ports. `durable_service::authorize` makes this `with_credentials`, and
   /// `durable_service::authenticate` makes it `none`.

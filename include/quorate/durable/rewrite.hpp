@@ -42,9 +42,8 @@ struct rewrite_options {
 /// `rewrite_outcome::failed`**, because an unreadable state doesn't stop the rewrite.
 ///
 /// Errors: `key_absent` if the set doesn't exist; `invalid_argument` if its database is missing;
-/// `unreachable` without a host; `feature_level_too_low` for a host
-/// of 0.5.0 or earlier; `precondition_failed` if the set was attached or detached meanwhile;
-/// `memory_full`; those of `durable_entities::request`.
+/// `unreachable` without a host; `precondition_failed` if the set was attached or detached
+/// meanwhile; `memory_full`; those of `durable_entities::request`.
 QUORATE_EXPORT result<rewrite_outcome> rewrite_durable_set(const client& store,
                                                            const std::string& set,
                                                            const rewrite_options& options = {});

@@ -93,9 +93,8 @@ struct import_options {
 /// is safe to repeat. An entity with up to 200 rows and 1 MiB is written atomically. Needs the
 /// permissions to host the set. **Check `bad_lines` and `conflicts`.**
 ///
-/// Errors: `key_absent` if the set doesn't exist; `unreachable` without a host;
-/// `feature_level_too_low` for a host of 0.6.0 or earlier; `invalid_argument`; `permission_denied`;
-/// `memory_full`; those of `durable_entities::request`.
+/// Errors: `key_absent` if the set doesn't exist; `unreachable` without a host; `invalid_argument`;
+/// `permission_denied`; `memory_full`; those of `durable_entities::request`.
 QUORATE_EXPORT result<import_outcome> import_durable_entities(const client& store,
                                                               const std::string& set,
                                                               std::istream& in,

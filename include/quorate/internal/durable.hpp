@@ -26,8 +26,7 @@ QUORATE_EXPORT std::string describe_start(const entity_history& history);
 
 /// Lets a set whose database was attached by an earlier release evict reminders with their states
 /// (docs/postgres.md), and rewrites the entities that have reminders. Needs `options.database`, and
-/// a running host. Afterwards, no process of release 0.6.0 can join the set. Further errors:
-/// `feature_level_too_low`; `precondition_failed` while such a process has joined.
+/// a running host.
 QUORATE_EXPORT result<rewrite_outcome> evict_durable_reminders(const client& store,
                                                                const std::string& set,
                                                                const rewrite_options& options);

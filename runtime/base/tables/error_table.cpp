@@ -102,8 +102,7 @@ constexpr error_properties error_table[] = {
    "Read the key again, and retry with its current revision."},
   {errc::response_too_large, "response_too_large", kind::refusal, no_trait,
    "The response exceeds the size limit. A shard call that fails this way was handled.",
-   "Request less data at a time. For node lists, upgrade the command: newer versions read page "
-   "by page."},
+   "Request less data at a time."},
   {errc::compacted, "compacted", kind::refusal, same_on_all_nodes | has_revision,
    "The requested revision has been compacted.",
    "Use a later revision; 'quorate kv status' shows the oldest readable revision."},
@@ -163,7 +162,7 @@ constexpr error_properties error_table[] = {
    "Clusters never merge: point the node or --address at the intended cluster."},
   {errc::protocol_unsupported, "protocol_unsupported", kind::refusal, never_executed | permanent,
    "The protocol versions of node and cluster don't overlap.",
-   "Use a build whose protocol versions overlap with the cluster's."},
+   "Upgrade the older process: a release runs beside its predecessor only."},
   {errc::name_taken, "name_taken", kind::refusal, no_trait, "Another live node has this name.",
    "Give the node another name, or stop the other node."},
   {errc::storage_id_taken, "storage_id_taken", kind::refusal, no_trait,

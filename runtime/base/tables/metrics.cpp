@@ -146,6 +146,8 @@ constexpr metric_definition metric_definitions[] = {
   {metric::entity_messages_lost_total,
    {"entity_messages_lost_total", type::total, "shards",
     "One-way messages from this process that were or may have been lost."}},
+  {metric::feature_level,
+   {"feature_level", type::gauge, "", "The feature level that the node has applied."}},
   {metric::floor_refusals_total,
    {"floor_refusals_total", type::total, "",
     "Messages rejected because their configuration predates the node's own removal from "
@@ -279,9 +281,6 @@ constexpr metric_definition metric_definitions[] = {
   {metric::registrations_sent_total,
    {"registrations_sent_total", type::total, "", "Registration requests sent."}},
   {metric::rights_enabled, {"rights_enabled", type::gauge, "", "1 if auth (RBAC) is enabled."}},
-  {metric::serves,
-   {"serves", type::text, "",
-    "The address at which the node serves another protocol, by protocol name."}},
   {metric::shards_begun_total,
    {"shards_begun_total", type::total, "shards",
     "Shards that this process has acquired, by shard set."}},
@@ -323,8 +322,6 @@ constexpr metric_definition metric_definitions[] = {
   {metric::views_sent_total,
    {"views_sent_total", type::total, "",
     "Views of the cluster sent to nodes outside of consensus."}},
-  {metric::waits_for,
-   {"waits_for", type::text, "", "Why the node waits; the value is the error's code."}},
 };
 
 /// Checks that the rows can be indexed by enumerator and binary-searched by name.
@@ -336,7 +333,8 @@ constexpr bool is_metric_table_sorted() {
   return true;
 }
 static_assert(is_metric_table_sorted());
-static_assert(std::size(metric_definitions) == static_cast<std::size_t>(metric::waits_for) + 1);
+static_assert(std::size(metric_definitions)
+              == static_cast<std::size_t>(metric::views_sent_total) + 1);
 
 bool ends_with(std::string_view text, std::string_view suffix) noexcept {
   return text.size() >= suffix.size() && text.substr(text.size() - suffix.size()) == suffix;

@@ -64,6 +64,7 @@ enum class metric : std::uint8_t {
   entities_killed_total,
   entities_passivated_total,
   entity_messages_lost_total,
+  feature_level,
   floor_refusals_total,
   heartbeats_sent_total,
   jobs_done_total,
@@ -120,7 +121,6 @@ enum class metric : std::uint8_t {
   refusals_total,
   registrations_sent_total,
   rights_enabled,
-  serves,
   shards_begun_total,
   shards_hanging,
   shards_held,
@@ -138,7 +138,6 @@ enum class metric : std::uint8_t {
   storage_syncs_total,
   transitions_total,
   views_sent_total,
-  waits_for,
 };
 
 std::string_view name_of(metric id) noexcept;

@@ -13,7 +13,6 @@ void queue_worker::check_invariants() const {
   // Claims are attached to the lease.
   QUORATE_CHECK(lease_ || running_attempts_.empty(), "queue", queue);
   QUORATE_CHECK(lease_ || polls_in_flight_.empty(), "queue", queue);
-  QUORATE_CHECK(!fallback_poll_id_ || polls_in_flight_.count(*fallback_poll_id_) != 0, queue);
   QUORATE_CHECK(!is_drain_confirmed_ || is_draining_, "queue", queue);
   std::size_t deadlines = 0;
   for (const auto& [id, running] : running_attempts_) {

@@ -16,7 +16,7 @@ job_claimer::job_claimer(worker_options options, kv::lease_grant lease, std::uin
   : lease_(lease),
     count_max_(options.concurrency),
     wait_until_ms_(wait_until_ms),
-    worker_(std::move(options), base::random{lease.lease.value}) {
+    worker_(std::move(options)) {
   effects_.requests.emplace_back(lease_request_id, sharding::request{kv::change{lease_}});
 }
 
@@ -83,7 +83,7 @@ void job_claimer::advance_polls(std::uint64_t now_ms) {
     drain();
   const bool is_complete = phase_ == phase::waiting ? worker_.free_slots() == 0
                                                     : worker_.is_settled();
-  auto polled = worker_.take_effects(now_ms, 0);
+  auto polled = worker_.take_effects(now_ms);
   for (auto& started : polled.jobs_to_start)
     if (!is_cancelled_)
       jobs_.push_back(std::move(started));

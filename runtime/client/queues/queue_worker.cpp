@@ -14,8 +14,6 @@ namespace quorate::queues {
 
 namespace {
 
-/// How long a worker uses the fallback before it checks whether the cluster was upgraded.
-constexpr std::uint64_t fallback_period_ms = 5'000;
 /// The backoff after a refusal that only an operator can end, such as a missing permission.
 constexpr std::uint64_t permanent_error_backoff_ms = 5'000;
 /// Time that a busy worker waits for more results before it polls. Short jobs that start together
@@ -65,10 +63,9 @@ bool is_invalid_request(errc code) noexcept {
          || code == errc::key_too_large || code == errc::duplicate_key;
 }
 
-queue_worker::queue_worker(worker_options options, base::random rng)
+queue_worker::queue_worker(worker_options options)
   : options_(std::move(options)),
-    next_sequence_(options_.first_poll_sequence),
-    fallback_poller_(options_.queue, options_.time_zones, options_.done_job_retention_ms, rng) {
+    next_sequence_(options_.first_poll_sequence) {
   // nop
 }
 
@@ -94,7 +91,6 @@ void queue_worker::set_lease(lease_id lease) {
     end_attempt(std::move(each), false);
   for (auto& [id, commit] : commits_)
     commit.is_claim_held = false;
-  fallback_poll_id_.reset();
   newest_claim_token_ = {};
 }
 
@@ -199,7 +195,7 @@ bool queue_worker::is_settled() const noexcept {
 }
 
 bool queue_worker::should_poll() const {
-  if (!lease_ || fallback_poll_id_)
+  if (!lease_)
     return false;
   const auto latest = polls_in_flight_.find(request_id{next_sequence_ - 1});
   if (latest == polls_in_flight_.end())
@@ -213,22 +209,18 @@ bool queue_worker::should_poll() const {
          || free_slots() > last.free_slots || is_draining_ != last.is_draining;
 }
 
-queue_worker::effects queue_worker::take_effects(std::uint64_t now_ms, std::uint64_t wall_ms) {
+queue_worker::effects queue_worker::take_effects(std::uint64_t now_ms) {
   expire_attempts(now_ms);
   send_commits(now_ms);
-  if (now_ms >= next_fallback_poll_ms_ || !unsent_results_.empty()
-      || (is_draining_ && !is_drain_confirmed_))
-    next_fallback_poll_ms_ = 0;
   if (now_ms >= batch_results_until_ms_ || running_attempts_.empty())
     batch_results_until_ms_ = 0;
-  if (backoff_.may_send(now_ms) && next_fallback_poll_ms_ == 0 && batch_results_until_ms_ == 0
-      && should_poll())
-    send_poll(now_ms, wall_ms);
+  if (backoff_.may_send(now_ms) && batch_results_until_ms_ == 0 && should_poll())
+    send_poll();
   check_invariants();
   return std::exchange(effects_, {});
 }
 
-void queue_worker::send_poll(std::uint64_t now_ms, std::uint64_t wall_ms) {
+void queue_worker::send_poll() {
   sent_poll sent{newest_claim_token_, 0, is_draining_, {}};
   kv::poll_request poll;
   const auto retry_batch_size = unsent_results_.empty() ? std::nullopt
@@ -264,33 +256,14 @@ void queue_worker::send_poll(std::uint64_t now_ms, std::uint64_t wall_ms) {
   poll.policy = options_.policy;
   const request_id id{poll.sequence};
   polls_in_flight_.emplace(id, std::move(sent));
-  if (now_ms < fallback_until_ms_) {
-    fallback_poll_id_ = id;
-    return run_fallback_step(id, fallback_poller_.start(std::move(poll), now_ms, wall_ms), now_ms);
-  }
   effects_.requests.emplace_back(
     id, sharding::request{kv::store_request{std::move(poll)}, sharding::never});
-}
-
-void queue_worker::run_fallback_step(request_id id, fallback_poller::request_or_result step,
-                                     std::uint64_t now_ms) {
-  if (auto* request = std::get_if<sharding::request>(&step)) {
-    effects_.requests.emplace_back(id, std::move(*request));
-    return;
-  }
-  auto& reply = std::get<result<kv::poll_reply>>(step);
-  if (reply && reply->jobs.empty())
-    next_fallback_poll_ms_ = now_ms + fallback_poller_.idle_delay_ms();
-  on_poll_completed(id, std::move(reply), now_ms);
-  fallback_poll_id_.reset();
 }
 
 void queue_worker::on_store_reply(request_id id, sharding::store_response response,
                                   std::uint64_t now_ms) {
   if (commits_.count(id) != 0)
     return on_commit_reply(id, std::move(response), now_ms);
-  if (id == fallback_poll_id_)
-    return run_fallback_step(id, fallback_poller_.on_store_reply(std::move(response)), now_ms);
   if (!response)
     return on_poll_completed(id, response.error(), now_ms);
   if (auto* reply = std::get_if<kv::poll_reply>(&*response))
@@ -396,10 +369,6 @@ void queue_worker::reconcile_claims(const sent_poll& poll,
 }
 
 void queue_worker::on_refusal(sent_poll& poll, const error& reason, std::uint64_t now_ms) {
-  if (reason.code == errc::feature_level_too_low && !fallback_poll_id_) {
-    fallback_until_ms_ = now_ms + fallback_period_ms;
-    return;
-  }
   if (is_invalid_request(reason.code) && !poll.results.empty())
     return handle_refused_results(poll.results, reason);
   if (reason.code != backoff_.last_error().code && reason.code != errc::lease_unknown)
@@ -436,8 +405,8 @@ void queue_worker::handle_refused_results(std::vector<pending_result>& results,
 
 std::uint64_t queue_worker::due_ms() const {
   auto out = attempt_deadlines_.empty() ? sharding::never : attempt_deadlines_.begin()->first;
-  for (const auto wait_ms : {backoff_.not_before_ms(), commit_backoff_.not_before_ms(),
-                             next_fallback_poll_ms_, batch_results_until_ms_})
+  for (const auto wait_ms :
+       {backoff_.not_before_ms(), commit_backoff_.not_before_ms(), batch_results_until_ms_})
     if (wait_ms != 0)
       out = std::min(out, wait_ms);
   return out;

@@ -12,7 +12,9 @@
 #pragma once
 
 #include "quorate/result.hpp"
-#include "runtime/client/queues/fallback_poller.hpp"
+#include "messages/queue.hpp"
+#include "runtime/client/store_request.hpp"
+#include "runtime/queues/transitions.hpp"
 
 #include <deque>
 #include <map>
@@ -35,9 +37,6 @@ struct worker_options {
   /// The sequence number of the first poll. Must exceed all numbers used by an earlier worker with
   /// the same queue and lease.
   std::uint64_t first_poll_sequence = 1;
-  /// Looks up the time zones of schedules. Only `fallback_poller` needs it.
-  time_zone_lookup time_zones;
-  std::uint64_t done_job_retention_ms = 600'000;
 };
 
 /// Identifies a started attempt within its worker.
@@ -57,7 +56,7 @@ class queue_worker {
 public:
   using request_id = strong<struct job_request_tag, std::uint64_t>;
 
-  queue_worker(worker_options options, base::random rng);
+  explicit queue_worker(worker_options options);
 
   // -- events -------------------------------------------------------------------------------------
 
@@ -105,7 +104,7 @@ public:
     /// Errors to show to the operator. A persistent error is reported only once.
     std::vector<error> problems;
   };
-  effects take_effects(std::uint64_t now_ms, std::uint64_t wall_ms);
+  effects take_effects(std::uint64_t now_ms);
   /// When to call `take_effects` again if no event comes.
   std::uint64_t due_ms() const;
 
@@ -165,9 +164,7 @@ private:
   void abandon_attempt(attempt_map::iterator running);
   void expire_attempts(std::uint64_t now_ms);
   bool should_poll() const;
-  void send_poll(std::uint64_t now_ms, std::uint64_t wall_ms);
-  void run_fallback_step(request_id id, fallback_poller::request_or_result step,
-                         std::uint64_t now_ms);
+  void send_poll();
   void on_poll_completed(request_id id, result<kv::poll_reply> reply, std::uint64_t now_ms);
   void on_reply(sent_poll& poll, kv::poll_reply reply, std::uint64_t now_ms);
   void on_refusal(sent_poll& poll, const error& reason, std::uint64_t now_ms);
@@ -210,13 +207,6 @@ private:
   std::map<request_id, pending_commit> commits_;
   std::vector<request_id> unsent_commits_;
   sharding::retry_backoff commit_backoff_;
-
-  fallback_poller fallback_poller_;
-  std::optional<request_id> fallback_poll_id_;
-  std::uint64_t fallback_until_ms_ = 0; ///< When to try the leader's dispatcher again.
-  /// Earliest time of the next poll after a fallback poll found no job. The fallback has no long
-  /// polling.
-  std::uint64_t next_fallback_poll_ms_ = 0;
 
   std::string last_reported_problem_;
   effects effects_;

@@ -10,6 +10,7 @@ namespace quorate {
 bool is_trouble(const notice& x) noexcept {
   return x.kind == notice_kind::halted || x.kind == notice_kind::other_cluster
          || x.kind == notice_kind::few_files || x.kind == notice_kind::state_diverged
+         || x.kind == notice_kind::unsupported_peer
          || (x.kind == notice_kind::room && x.room != disk_room::enough);
 }
 
@@ -36,6 +37,8 @@ std::string to_string(const notice& event) {
     return about + " has a low limit of open files: " + event.why.message;
   case notice_kind::state_diverged:
     return about + " has detected diverged data: " + event.why.message;
+  case notice_kind::unsupported_peer:
+    return about + " has refused a peer: " + event.why.message;
   }
   return about + '.';
 }

@@ -83,7 +83,8 @@ error wait_reason::explain(const driver& node, const options& settings,
   if (!node.identity().id)
     return explain_unregistered(node, settings, links);
   if (node.leader())
-    return {};
+    return node.state_machine() != nullptr ? describe_level_wait(node.state_machine()->nodes())
+                                           : error{};
   return node.raft_core() != nullptr ? explain_no_leader(node, links)
                                      : explain_unreachable_leader(node, settings, links);
 }

@@ -69,8 +69,7 @@ void archive_service::tick() {
   auto& reads = active_->reads;
   for (; !reads.empty() && reads.front().deadline_ms <= now_ms; reads.pop_front())
     node_.refuse(reads.front().token, make_error(errc::deadline_exceeded));
-  if (!is_wanted_ || !archive_.is_configured()
-      || node_.state().nodes().feature_level() < machine::archive_feature_level)
+  if (!is_wanted_ || !archive_.is_configured())
     return;
   const auto leader = node_.core().current_status().leader;
   if (leader == node_.self().id)
@@ -106,8 +105,7 @@ void archive_service::advance() {
 // -- writing --------------------------------------------------------------------------------------
 
 void archive_service::propose_changes() {
-  if (!active_->last_request_ms || active_->last_proposal > node_.state().applied().index
-      || node_.state().nodes().feature_level() < machine::archive_feature_level)
+  if (!active_->last_request_ms || active_->last_proposal > node_.state().applied().index)
     return;
   const auto& store = node_.store();
   const auto now_ms = node_.now_ms();

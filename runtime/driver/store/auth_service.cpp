@@ -3,7 +3,6 @@
 #include "quorate/endpoint.hpp"
 #include "quorate/internal/addresses.hpp"
 #include "runtime/base/mutants.hpp"
-#include "runtime/membership/feature_levels.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -67,8 +66,6 @@ error auth_service::check_change(const auth::change& change) const {
   if (!node_.leads())
     return node_.not_leader();
   const auto& state = node_.state();
-  if (state.nodes().feature_level() < auth::feature_level)
-    return node_.feature_level_error(auth::feature_level, "users and roles");
   const bool enables = change.op == auth::operation::enable && !state.auth_registry().enabled();
   return enables ? check_can_enable() : error{};
 }
@@ -78,10 +75,6 @@ error auth_service::check_change(const auth::change& change) const {
 error auth_service::check_can_enable() const {
   if (const auto code = node_.state().auth_registry().check_can_enable(); code != errc::none)
     return make_error(code, "Auth can't be enabled without a user root that has the role root.");
-  for (const auto& [id, row] : node_.state().nodes().rows())
-    if (membership::supported_feature_level(row.versions) < auth::feature_level)
-      return make_error(errc::feature_level_too_low,
-                        row.name + " runs a build without auth support: upgrade or remove it.");
   return node_.settings().has_plaintext_port ? check_can_enable_without_tls() : error{};
 }
 
@@ -112,14 +105,9 @@ error auth_service::check_can_enable_without_tls() const {
   const auto since_ms = node_.now_ms() - std::min(node_.now_ms(), window_ms);
   if (const auto address = exposed_peers_.find_peer_seen_since(since_ms); !address.empty())
     return exposed("at " + address);
-  for (const auto& [id, row] : node_.state().nodes().rows()) {
+  for (const auto& [id, row] : node_.state().nodes().rows())
     if (const auto address = parse_endpoint(row.address); address && !is_loopback(*address))
       return exposed(row.name);
-    if (membership::supported_feature_level(row.versions) < auth::plaintext_auth_feature_level)
-      return make_error(errc::tls_needed, row.name
-                                            + " enforces auth only with TLS: upgrade it, or start "
-                                              "it without a lower --feature-level.");
-  }
   return {};
 }
 
@@ -132,19 +120,9 @@ bool auth_service::reject_if_exposed(const node_mail& incoming) {
     exposed_peers_.record_message_sender(incoming, node_.now_ms());
     return false;
   }
-  const auto* joiner = std::get_if<membership::register_request>(&incoming.message);
-  if (incoming.exposed) {
-    node_.send(incoming.from, tls_required{node_.cluster()});
-  } else if (joiner != nullptr
-             && membership::supported_feature_level(joiner->versions)
-                  < auth::plaintext_auth_feature_level) {
-    membership::register_reply reply;
-    reply.refusal = make_error(errc::tls_needed, "Auth is enabled without TLS, which needs feature "
-                                                 "level 5 on every node.");
-    node_.send(incoming.from, std::move(reply));
-  } else {
+  if (!incoming.exposed)
     return false;
-  }
+  node_.send(incoming.from, tls_required{node_.cluster()});
   node_.count_refusal(errc::tls_needed);
   return true;
 }

@@ -31,7 +31,7 @@ void hash_comparer::on_applied(log_index index) {
 void hash_comparer::tick() {
   const auto& state = node_.state();
   const auto interval_ms = node_.settings().hash_report_interval_ms;
-  if (interval_ms == 0 || state.nodes().feature_level() < machine::bounded_cost_feature_level)
+  if (interval_ms == 0)
     return;
   const auto leader = node_.core().current_status().leader;
   if (!report_timer_.is_due(leader, node_.self().id, node_.now_ms(), interval_ms))

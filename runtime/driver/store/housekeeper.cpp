@@ -45,7 +45,7 @@ void housekeeper::on_elected() {
 }
 
 void housekeeper::propose() {
-  if (!node_.leads() || !node_.has_history() || last_run_ms_ == node_.now_ms())
+  if (!node_.leads() || last_run_ms_ == node_.now_ms())
     return;
   last_run_ms_ = node_.now_ms();
   // Keep-alives wait for a partly applied entry, so no lease expires while one entry takes long.
@@ -78,8 +78,7 @@ void housekeeper::propose() {
 void housekeeper::trim_sessions() {
   const auto& state = node_.state();
   const auto limit = machine::sessions_memory_limit(node_.memory_limit());
-  if (state.sessions().memory_bytes() <= limit || last_session_trim_ > state.applied().index
-      || state.nodes().feature_level() < machine::bounded_cost_feature_level)
+  if (state.sessions().memory_bytes() <= limit || last_session_trim_ > state.applied().index)
     return;
   if (const auto position = node_.propose(kv::make_session_trim_entry({limit / 4 * 3})))
     last_session_trim_ = position->index;
@@ -126,9 +125,7 @@ revision housekeeper::target_by_age() {
 }
 
 revision housekeeper::newest_compaction_target() const {
-  const bool may_drop_all = node_.state().nodes().feature_level()
-                            >= kv::full_compaction_feature_level;
-  return revision{node_.store().current_revision().value + (may_drop_all ? 1 : 0)};
+  return revision{node_.store().current_revision().value + 1};
 }
 
 /// The history starts with a whole revision, and one range deletion may hold all former data. When
@@ -149,8 +146,6 @@ revision housekeeper::target_past_oversized_revision(std::uint64_t retained_byte
 }
 
 bool housekeeper::take_watched_flag(bool is_to_leader) noexcept {
-  if (!node_.has_history())
-    return false;
   return node_.elected_in() ? is_watched() : is_to_leader && take_local_history_demand();
 }
 
@@ -177,7 +172,7 @@ std::uint64_t housekeeper::bytes_to_retain(bool watched) const noexcept {
 }
 
 bool housekeeper::has_large_surplus(bool watched) const {
-  return node_.has_history()
+  return node_.has_log()
          && node_.store().history_bytes() > history_excess_bytes_max + bytes_to_retain(watched);
 }
 

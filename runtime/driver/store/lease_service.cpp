@@ -139,8 +139,7 @@ void lease_service::on_expiry_proposed(std::vector<lease_id> leases, log_index i
 }
 
 void lease_service::propose_checkpoint() {
-  if (node_.state().nodes().feature_level() < kv::lease_checkpoint_feature_level
-      || mutated(mutant::durable_retention_restarts))
+  if (mutated(mutant::durable_retention_restarts))
     return;
   auto checkpoint = leader_->clock.take_checkpoint(node_.store().leases(), expiry_time_ms());
   auto& leases = checkpoint.remaining;

@@ -24,7 +24,7 @@ std::uint64_t memory_reclaimer::garbage_bytes() const {
 }
 
 bool memory_reclaimer::needs_measurement() const {
-  return node_.has_history()
+  return node_.has_log()
          && std::max(garbage_bytes(), node_.store().padding_bytes())
               > node_.settings().tolerated_garbage_bytes;
 }

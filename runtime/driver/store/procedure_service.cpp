@@ -37,9 +37,6 @@ void procedure_service::submit(request_token token, kv::procedure_request reques
   // Only an established leader has applied everything that earlier leaders committed.
   if (!node_.leads() || node_.core().current_status().role != raft::role_kind::leader)
     return node_.refuse(token, node_.not_leader());
-  if (node_.state().nodes().feature_level() < kv::procedures_feature_level)
-    return node_.refuse(token,
-                        node_.feature_level_error(kv::procedures_feature_level, "procedures"));
   if (!auth_.may_use_session(caller, request.session))
     return node_.respond(token,
                          kv::store_reply{kv::procedure_reply{errc::session_expired, {}, {}}});
@@ -81,9 +78,6 @@ void procedure_service::schedule(procedures::waiting_call call) {
 /// Proposes a provisional failure result before a non-retryable procedure runs. If the leader fails
 /// before the real result commits, a retry gets this failure and doesn't run the procedure again.
 void procedure_service::record_start(procedures::waiting_call call) {
-  if (node_.state().nodes().feature_level() < kv::at_most_once_feature_level)
-    return refuse(
-      call, node_.feature_level_error(kv::at_most_once_feature_level, "procedures without retry"));
   call.start_status = procedures::start_record_status::proposed;
   propose(std::move(call), {},
           procedures::make_failure_output(make_error(
@@ -260,7 +254,7 @@ void procedure_service::on_deposed() {
 // -- the procedure lists of other nodes -----------------------------------------------------------
 
 void procedure_service::announce_procedures() {
-  if (catalog_.empty() || node_.state().nodes().feature_level() < kv::procedures_feature_level)
+  if (catalog_.empty())
     return;
   const auto leader = node_.core().current_status().leader;
   if (announcement_.is_due(leader, node_.self().id, node_.now_ms(), procedure_list_resend_ms))

@@ -44,8 +44,7 @@ void add_queue_counters(std::vector<counter>& counters, const kv::queue_summary&
 
 /// Starts the dispatcher if the node may run one, and returns whether it is running.
 bool queue_service::ensure_dispatcher() {
-  if (dispatcher_ == nullptr && node_.has_log() && node_.leads()
-      && node_.state().nodes().feature_level() >= kv::job_dispatch_feature_level)
+  if (dispatcher_ == nullptr && node_.has_log() && node_.leads())
     dispatcher_ = std::make_unique<queues::dispatcher>(
       node_.settings().queues, rng_.fork(node_.elected_in().value), dispatcher_view());
   return dispatcher_ != nullptr;
@@ -68,8 +67,7 @@ queues::leader_state queue_service::dispatcher_view() const {
 void queue_service::submit(request_token token, kv::store_request&& request,
                            const principal& caller) {
   if (!ensure_dispatcher())
-    return node_.refuse(
-      token, node_.feature_level_error(kv::job_dispatch_feature_level, "these queue requests"));
+    return node_.refuse(token, node_.not_leader());
   const auto authorizer = node_.state().authorizer_for(caller);
   if (auto* poll = std::get_if<kv::poll_request>(&request)) {
     const auto allowed = is_trusted(caller) ? result<void>{}

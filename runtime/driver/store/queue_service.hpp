@@ -47,7 +47,7 @@ private:
   store_context node_;
   lease_service& leases_;
   const base::random& rng_;
-  /// Null unless the node leads and the cluster's feature level allows dispatching.
+  /// Null unless the node leads.
   std::unique_ptr<queues::dispatcher> dispatcher_;
   /// The dispatcher's proposed lease grants. A lease's TTL starts when its grant is applied.
   std::vector<std::pair<log_index, kv::lease_grant>> unapplied_grants_;

@@ -1,28 +1,6 @@
 #include "runtime/driver/store/store_context.hpp"
 
-#include "runtime/membership/feature_levels.hpp"
-
 namespace quorate::driver {
-
-error store_context::feature_level_error(std::uint16_t needed, const char* feature) const {
-  if (!leads())
-    return not_leader();
-  const auto& nodes = state().nodes();
-  const auto outdated = membership::nodes_below_feature_level(nodes, needed);
-  return make_error(
-    errc::feature_level_too_low,
-    std::string{feature} + " need feature level " + std::to_string(needed)
-      + ", and the cluster is at level " + std::to_string(nodes.feature_level()) + ": "
-      + (outdated.empty() ? "the level rises as soon as the current membership change completes."
-                          : "the level rises when these nodes run a newer build, without a lower "
-                            "--feature-level: "
-                              + outdated + '.'));
-}
-
-error store_context::no_history_error() const {
-  return feature_level_error(machine::history_feature_level,
-                             "ranges, transactions, watches and leases");
-}
 
 bool store_context::has_applied_admission() const {
   const auto& nodes = state().nodes();

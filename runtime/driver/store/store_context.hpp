@@ -52,9 +52,6 @@ public:
   bool has_log() const noexcept {
     return node_.replica != nullptr;
   }
-  bool has_history() const noexcept {
-    return node_.has_history();
-  }
   bool has_disk_space() const noexcept {
     return node_.space.local_space() == disk_room::enough;
   }
@@ -75,11 +72,6 @@ public:
   quorate::term elected_in() const noexcept {
     return node_.leadership ? node_.leadership->elected_term() : quorate::term{};
   }
-
-  /// Returns the error for a feature that needs a higher feature level. Only the leader reports
-  /// the level; other nodes redirect the client, because they may not know that it has risen.
-  error feature_level_error(std::uint16_t needed, const char* feature) const;
-  error no_history_error() const;
 
   // -- the replica; these functions require a log -------------------------------------------------
 

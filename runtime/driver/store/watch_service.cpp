@@ -33,8 +33,6 @@ void watch_service::handle(kv::watcher_id watcher, kv::watch_request&& request) 
 }
 
 void watch_service::admit(kv::watcher_id watcher, kv::watch_begin&& request) {
-  if (!node_.has_history())
-    return refuse(watcher, request.id, node_.no_history_error());
   if (!auth_.can_authorize_locally(request.caller))
     return refuse(watcher, request.id, node_.not_leader());
   if (kv::is_empty(request.keys))
@@ -90,7 +88,7 @@ void watch_service::tick(std::uint64_t leaderless_ms) {
 }
 
 void watch_service::collect_updates(std::vector<kv::watcher_update>& out) {
-  if (node_.has_history()) {
+  if (node_.has_log() && node_.store().has_history()) {
     watches_.scan(node_.store());
     if (!watches_.has_unscanned_events())
       node_.local_replica().state.pin_future_events(watches_.size() > 0);

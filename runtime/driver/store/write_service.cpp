@@ -3,7 +3,6 @@
 #include "runtime/base/check.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/kv/commands.hpp"
-#include "runtime/kv/old_releases.hpp"
 
 #include <utility>
 
@@ -22,10 +21,6 @@ void write_service::submit(request_token token, const std::optional<kv::write_id
   const bool has_session = id && (!needs_auth || auth_.may_use_session(caller, id->session));
   if (has_session && proposer_.join(*id, token))
     return;
-  if (node_.state().nodes().feature_level() < kv::truncated_sort_feature_level
-      && kv::may_abort_old_releases(node_.store(), command))
-    return node_.refuse(token, node_.feature_level_error(kv::truncated_sort_feature_level,
-                                                         "large sorted ranges next to writes"));
   bool is_definitive = false;
   if (needs_auth) {
     const auto approval = auth_.authorize_write(id, decoded, caller);

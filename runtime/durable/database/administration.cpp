@@ -187,10 +187,7 @@ result<void> database_administrator::evict_reminders() const {
   if (!current)
     return current.error();
   const auto& attached = current->editor.database();
-  auto done = check_level_for_reminders(
-    io_.store({kv::store_request{sharding::feature_level_request()}}));
-  if (done)
-    done = create_reminder_index();
+  auto done = create_reminder_index();
   if (!done || attached.has_reminders)
     return done;
   const auto changed = change(attached, [this](attachment& next, const snapshot& before) {

@@ -132,7 +132,7 @@ result<void> database_administrator::check_free_memory() const {
   return {};
 }
 
-/// A host without a database, and any host of release 0.4.0, would never delete a tombstone.
+/// A host without a database would never delete a tombstone.
 result<void> database_administrator::delete_tombstones(const snapshot& current) const {
   kv::range_query page;
   page.limit = txns::grouped_blocks_max;

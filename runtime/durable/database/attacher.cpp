@@ -20,16 +20,6 @@ result<kv::txn_block> attachment_steps(const std::string& set,
   return out;
 }
 
-result<void> check_level_for_reminders(const store_response& reply) {
-  const auto* page = sharding::reply_in<kv::queue_list_reply>(reply);
-  if (page == nullptr)
-    return sharding::failure_of(reply);
-  if (page->feature_level < evicted_reminders_feature_level)
-    return make_error(errc::feature_level_too_low,
-                      "Evicting reminders needs feature level 8; upgrade all members to 0.7.0.");
-  return {};
-}
-
 error missing_index_error() {
   return make_error(errc::precondition_failed,
                     "The index quorate_reminders_by_time is missing, and only the owner of the "
@@ -108,24 +98,10 @@ void attacher::end_attempt(const error& failure) {
 
 // -- attaching ------------------------------------------------------------------------------------
 
-/// The set evicts reminders, unless a process, the feature level or the database forbids it.
+/// The set evicts reminders, unless the database lacks their index.
 void attacher::attach(const pending_attachment& next) {
   if (const auto allowed = attachment_steps(context_.set, next.records, false); !allowed)
     return end_attempt(allowed.error());
-  if (const auto allowed = attachment_steps(context_.set, next.records, true); !allowed)
-    return bind_without_reminders(next, allowed.error());
-  context_.send(sharding::request{kv::store_request{sharding::feature_level_request()}},
-                [this, next](const store_response& reply) {
-                  if (const auto allowed = check_level_for_reminders(reply))
-                    prepare_reminders(next);
-                  else if (sharding::is_transient(allowed.error().code))
-                    end_attempt(allowed.error());
-                  else
-                    bind_without_reminders(next, allowed.error());
-                });
-}
-
-void attacher::prepare_reminders(const pending_attachment& next) {
   context_.send(index_request{}, [this, next](const result<database_reply>& reply) {
     if (!reply)
       end_attempt(reply.error());

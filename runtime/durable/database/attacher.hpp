@@ -19,10 +19,6 @@ namespace quorate::durable {
 result<kv::txn_block> attachment_steps(const std::string& set,
                                        const std::vector<kv::record>& records, bool has_reminders);
 
-/// Checks the reply to a `sharding::feature_level_request`. Errors: `feature_level_too_low`, and
-/// those of the request.
-result<void> check_level_for_reminders(const store_response& reply);
-
 /// Returns the error for a database that has replied to an `index_request` without the index.
 error missing_index_error();
 
@@ -56,7 +52,6 @@ private:
   void on_records(const result<database_reply>& found, const store_response& reply);
   database_access allowed_access(bool has_states) const;
   void attach(const pending_attachment& next);
-  void prepare_reminders(const pending_attachment& next);
   void bind_without_reminders(const pending_attachment& next, const error& cause);
   void bind(const pending_attachment& next, bool has_reminders);
   void on_bound(const set_editor& editor, const kv::txn_block& restriction, bool has_reminders,

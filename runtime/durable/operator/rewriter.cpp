@@ -15,12 +15,6 @@ constexpr std::size_t rewrite_batch_keys_max = 256;
 constexpr std::size_t rewrite_batch_bytes_target = std::size_t{512} << 10;
 constexpr std::size_t rewrite_failures_max = 1'000;
 
-/// Older hosts name the unknown message, with the same code as for an unreadable state.
-bool is_rewrite_unknown(const error& reason) {
-  return reason.code == errc::malformed
-         && reason.message.find(rewrite_request::quorate_schema().name) != std::string::npos;
-}
-
 } // namespace
 
 rewriter::rewriter(const std::string& set, endpoints io, std::uint64_t retry_timeout_ms)
@@ -140,10 +134,6 @@ result<void> rewriter::rewrite_batch(std::vector<std::string>& pending) {
       continue;
     }
     const auto& reason = reply.error();
-    if (is_rewrite_unknown(reason))
-      return make_error(errc::feature_level_too_low,
-                        "A host of the set runs release 0.5.0 or earlier, which can't rewrite "
-                        "states. Upgrade all hosts.");
     if (reason.code == errc::malformed || reason.code == errc::value_too_large) {
       if (++outcome_.failed <= rewrite_failures_max)
         outcome_.failures.emplace(sent[index], reason);

@@ -1,7 +1,6 @@
 #include "runtime/membership/answers/replies.hpp"
 
 #include "runtime/base/limits.hpp"
-#include "runtime/membership/feature_levels.hpp"
 #include "runtime/membership/guards.hpp"
 #include "runtime/membership/labels.hpp"
 
@@ -108,13 +107,6 @@ void add_matching_rows(nodes_page& page, const nodes_config& config, const nodes
   }
 }
 
-bool row_passes_filter(const node_row& row, const nodes_filter& filter) {
-  const auto& names = filter.names;
-  return row.role != node_role::outsider || state_passes_filter(row.record, filter)
-         || contains(filter.ids, row.record.id)
-         || std::find(names.begin(), names.end(), row.record.name) != names.end();
-}
-
 bool is_same_refusal(const refusal_record& a, const refusal_record& b) {
   return a.event == b.event && a.by == b.by && a.op == b.op && a.node == b.node && a.who == b.who
          && a.code == b.code;
@@ -160,8 +152,7 @@ error missing_row_error(const nodes_config& config, const join_request& request)
   const auto id = request.from.id;
   if (!id || id >= config.next_id())
     return make_error(errc::unknown_node, to_string(id) + " was never registered here.");
-  if (config.find_tombstone(id) == nullptr
-      && supported_feature_level(request.versions) >= outsider_expiry_feature_level)
+  if (config.find_tombstone(id) == nullptr)
     return make_error(
       errc::node_forgotten,
       to_string(id)
@@ -265,20 +256,6 @@ result<nodes_page> make_nodes_page(const nodes_config& config, const observation
   else
     add_replica_and_requested_rows(out, config, filter);
   add_labels(nodes, config);
-  return out;
-}
-
-nodes_page make_nodes_page(nodes_view whole, const nodes_filter& filter) {
-  nodes_page out;
-  const auto rows = std::exchange(whole.rows, {});
-  whole.history.clear();
-  out.nodes = std::move(whole);
-  for (const auto& row : rows) {
-    if (row.role == node_role::outsider)
-      ++(row.record.state == node_state::standby ? out.parked : out.waiting);
-    if (row.record.id > filter.after && !out.next && row_passes_filter(row, filter))
-      try_add_row(out, row);
-  }
   return out;
 }
 

@@ -32,10 +32,6 @@ view make_outsider_view(const nodes_config& config, node_id for_node, node_id le
 result<nodes_page> make_nodes_page(const nodes_config& config, const observations& observed,
                                    const nodes_filter& filter);
 
-/// Builds one page of the node list from a complete nodes table, which is what builds below feature
-/// level 3 send. O(rows).
-nodes_page make_nodes_page(nodes_view whole, const nodes_filter& filter);
-
 /// Reports which members and learners have stored the probe entry. O(members + learners).
 health_report make_health_report(const nodes_config& config, node_id leader, const log_seen& log);
 

@@ -70,8 +70,6 @@ TEST(nodes, report_the_urls_of_peers_and_fail_for_a_stopped_peer) {
   EXPECT_EQ(found->name, "n2");
   EXPECT_EQ(served_at(*found, "etcd"), "http://two:2379");
   ASSERT_EQ(found->serves.size(), 1U);
-  EXPECT_THAT(found->counters, Contains(testing::Field(&counter::label, "etcd http://two:2379")))
-    << "where programs of release 0.2.0 look for it";
   EXPECT_EQ(served_at(*found, "etc"), "");
   nodes[1].serves("etcd", "");
   EXPECT_EQ(served_at(*nodes[0].status_of(nodes[1].address(), timeout), "etcd"), "");

@@ -12,13 +12,6 @@ namespace quorate::sim {
 
 namespace {
 
-/// By the first field of its payload.
-bool is_known_to_old_members(const raft::entry& x) {
-  std::uint16_t format = 0;
-  base::decoder in{x.payload.view()};
-  return x.kind != raft::entry_kind::command || (in.value(format) && format == 1);
-}
-
 /// A leader that is low on space still proposes its housekeeping, and the writes that a full store
 /// accepts. Those writes can be checked only while the leader's state is unchanged.
 bool may_use_disk_reserve(const process& p, const raft::entry& entry) {
@@ -158,8 +151,9 @@ void consensus_checks::observe_log(process& p, const raft::core& core) {
     const auto before = log.term_at(log_index{i.value - 1});
     auto [known, fresh] = entries_.try_emplace({i, x.entry_term});
     if (fresh)
-      require(p.node->state_machine()->store().has_history() || is_known_to_old_members(x),
-              "nothing is proposed that a member doesn't know", p.options.name, "index", i.value);
+      require(driver::has_served_level(p.node->state_machine()->nodes())
+                || x.kind != raft::entry_kind::command,
+              "no command is proposed below the served level", p.options.name, "index", i.value);
     if (fresh)
       known->second = {x.payload, before.value_or(quorate::term{}), before.has_value()};
     require(known->second.payload == x.payload, "an index and a term name one entry",

@@ -87,7 +87,7 @@ std::string unsettled_members(const world& in, const membership::nodes_config& n
   }
   const auto& policy = nodes.policy();
   if (((lost_durable && durable_spare) || (lost_in_memory && spare)) && policy.replace_after_ms != 0
-      && (policy.warm_spares != 0 || nodes.feature_level() >= 6) && policy.eviction_budget != 0)
+      && policy.eviction_budget != 0)
     return "a member whose disk is lost isn't replaced";
   auto wanted = std::min<std::size_t>(nodes.policy().target_members, wanting);
   if (durable_members > policy.target_members / 2 && !durable_spare)
@@ -110,8 +110,7 @@ bool has_crowded_zone(const world& in, const membership::nodes_config& nodes) {
   const auto is_up = [&](node_id id) {
     return !nodes.find(id)->lost && is_live(in, *nodes.find(id));
   };
-  const auto spent = nodes.feature_level() >= 6 ? 0 : nodes.eviction_times_ms().size();
-  if (policy.replace_after_ms == 0 || spent >= policy.eviction_budget
+  if (policy.replace_after_ms == 0 || policy.eviction_budget == 0
       || voters.size() != policy.target_members
       || !std::all_of(voters.begin(), voters.end(), is_up))
     return false;
@@ -155,15 +154,14 @@ std::string unsettled_process(const world& in, const process& p, const process& 
 /// Where it is, and which build it runs.
 std::string outdated_row(const process& p, const membership::nodes_config& nodes) {
   const auto* row = nodes.find(p.node->identity().id);
-  if (row == nullptr || row->lost || p.node->halt_reason().code != errc::none
-      || nodes.feature_level() < 2)
+  if (row == nullptr || row->lost || p.node->halt_reason().code != errc::none)
     return {};
   const auto& labels = nodes.labels_of(row->id);
-  if (nodes.feature_level() >= 5
-      && (labels.zone != p.options.zone || labels.client_url != p.options.client_url.value_or("")))
+  if (labels.zone != p.options.zone || labels.client_url != p.options.client_url.value_or(""))
     return "the labels of " + p.options.name + " aren't recorded";
-  const auto versions = membership::versions_to_record(
-    membership::versions_to_report(p.options.versions), nodes.feature_level());
+  auto reported = p.options.versions;
+  reported.format = reported.feature_level;
+  const auto versions = membership::versions_to_record(reported, nodes.feature_level());
   return row->address == p.options.address && row->versions == versions
            ? ""
            : "the row of " + p.options.name + " says what it was";

@@ -69,16 +69,9 @@ void membership_checks::check_shape(const membership::nodes_config& before,
     require(!row.learner || row.state == node_state::auto_join, "a learner is auto_join", "id",
             id.value);
   }
-  require(change.labels.empty() || before.feature_level() >= 5,
-          "labels are recorded from feature level 5 on", "version", after.version().value);
   require(!voters.empty(), "there is always a member", "version", after.version().value);
   require(after.feature_level() >= before.feature_level(), "the feature level never falls",
           "version", after.version().value);
-  const auto event = change.op.event;
-  require((event != lifecycle_event::re_register && event != lifecycle_event::update)
-            || after.feature_level() >= 2,
-          "what is new begins with the feature level", to_string(event), "version",
-          after.version().value);
 }
 
 void membership_checks::check_row(const node_record* before, const node_record& after,
@@ -147,9 +140,7 @@ void membership_checks::check_removals(const membership::nodes_config& before,
     const bool lost = was->lost || change.op.event == lifecycle_event::re_register;
     const bool forgotten = change.op.event == lifecycle_event::remove
                            && change.op.by == initiator::policy;
-    require(!forgotten
-              || (membership::position_of(*was) == membership::position::auto_join_outsider
-                  && before.feature_level() >= 4),
+    require(!forgotten || membership::position_of(*was) == membership::position::auto_join_outsider,
             "only an outsider is forgotten", "id", id.value);
     require(lost || forgotten || (asked_by_operator(change, id) && may_be_removed_.count(id) != 0),
             "only an operator who names it removes a node", "id", id.value);
@@ -183,8 +174,7 @@ void membership_checks::check_return(const membership::nodes_config& before,
   require(old != nullptr && old->storage != fresh->storage, "a name is taken over from a row",
           fresh->name);
   const bool member = old->state == node_state::member;
-  require(old->versions.kind == fresh->versions.kind || old->versions.kind != node_kind::durable
-            || std::max(old->versions.format, old->versions.feature_level) < 5,
+  require(old->versions.kind == fresh->versions.kind || old->versions.kind != node_kind::durable,
           "only a node with a disk takes the name of a node with a disk", fresh->name);
   require(member == (lost != nullptr) && (member ? lost->id : change.removed.front()) == old->id,
           "a member's row is lost, any other goes", "id", old->id.value);
@@ -235,9 +225,7 @@ void membership_checks::check_policy(const membership::nodes_config& before,
   const auto members = after.members().size();
   const auto& voters = before.members();
   const auto is_lost = [&](node_id id) { return before.find(id)->lost; };
-  const bool repairs_first = before.feature_level() >= 6;
-  const auto extra_places = (repairs_first ? std::count_if(voters.begin(), voters.end(), is_lost)
-                                           : 0)
+  const auto extra_places = std::count_if(voters.begin(), voters.end(), is_lost)
                             + (change.op.by == initiator::operator_ ? 1 : 0);
   if (event == lifecycle_event::admit)
     require(members + after.learners().size()
@@ -253,8 +241,7 @@ void membership_checks::check_policy(const membership::nodes_config& before,
   if (event != lifecycle_event::replace || change.op.by != initiator::policy)
     return;
   const auto leaving = change.op.named.front();
-  if (is_lost(leaving)
-      || (repairs_first && improves_zone_spread(before, leaving, change.op.named.back())))
+  if (is_lost(leaving) || improves_zone_spread(before, leaving, change.op.named.back()))
     return;
   // A little less than the window: leaders disagree on what time it is.
   const auto window = policy.eviction_window_ms * 3 / 4;

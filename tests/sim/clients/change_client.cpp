@@ -77,10 +77,6 @@ void change_client::on_reply(const driver::reply_body& reply) {
   if (refusal == nullptr)
     return check_result(std::get<kv::change_result>(std::get<kv::store_reply>(reply)));
   maybe_applied_ |= !is_definite(refusal->code);
-  if (refusal->code == errc::feature_level_too_low) {
-    world_.situations().hit(situation::change_below_its_level);
-    return give_up();
-  }
   follow(*refusal);
   if (attempts_ >= change_attempts_max || draw_.chance(5))
     return give_up();

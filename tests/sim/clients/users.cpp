@@ -193,7 +193,7 @@ void user::put_finished(const asked& what, const client_side::client_reply& answ
 
 void user::call_finished(const asked& what, const client_side::client_reply& answer) {
   if (const auto* refusal = std::get_if<error>(&answer)) {
-    if (refusal->code == errc::feature_level_too_low || !may_have_happened(what, *refusal))
+    if (!may_have_happened(what, *refusal))
       world_.log().forbid_call(what.value);
     return;
   }

@@ -148,14 +148,6 @@ void database_host::change(action kind, const durable::invocation& input, entity
 
 void database_host::perform(const durable::effects& effects) {
   for (const auto& [id, request] : effects.requests) {
-    if (const auto* query = std::get_if<kv::store_request>(&request.content);
-        !stores_.parts_rng && query != nullptr
-        && std::holds_alternative<kv::queue_list_request>(*query)) {
-      stores_.time.after(0, [this, sent = id] { // The level draws no delay.
-        update([&] { engine_.on_reply(sent, make_error(errc::feature_level_too_low)); });
-      });
-      continue;
-    }
     const auto reply = std::make_shared<durable::store_response>(make_error(errc::unreachable));
     stores_.submit(
       [this, reply, sent = request] {
@@ -190,6 +182,12 @@ void database_host::perform(const durable::effects& effects) {
 }
 
 void database_host::submit(durable::request_id id, const durable::database_request& request) {
+  if (!stores_.parts_rng && std::holds_alternative<durable::index_request>(request)) {
+    // The recorded seeds of entities with only states rely on no delay being drawn here.
+    stores_.time.after(
+      0, [this, id] { update([&] { engine_.on_database_reply(id, durable::database_reply{}); }); });
+    return;
+  }
   const auto failure = make_error(errc::database_unavailable);
   const auto reply = std::make_shared<result<durable::database_reply>>(failure);
   const auto run = [this, request, failure,

@@ -1,5 +1,7 @@
 #include "tests/sim/database/operator.hpp"
 
+#include "runtime/durable/database/attacher.hpp"
+
 namespace quorate::sim {
 
 using durable::database_fit;
@@ -77,7 +79,7 @@ void simulated_operator::edit_entity() {
 
 void simulated_operator::evict_reminders() {
   const bool had_reminders = stores_.attachment().has_reminders;
-  stores_.feature_level = durable::evicted_reminders_feature_level;
+  stores_.has_reminder_index = true;
   if (commands().evict_reminders() && !had_reminders)
     stores_.hit("reminders evicted by command");
 }
@@ -186,8 +188,11 @@ void simulated_operator::adopt() {
   stores_.accepts_loss = stores_.is_adopting = false;
   const bool is_first_attempt = !std::exchange(has_tried_adoption_, !outcome);
   stores_.log(" adopts: ", outcome ? "done" : outcome.error().message);
-  if (!outcome)
+  if (!outcome) {
+    // The owner of the tables follows the error's advice.
+    stores_.has_reminder_index |= outcome.error().message == durable::missing_index_error().message;
     return;
+  }
   if (is_first_attempt && !stores_.may_have_lost && !stores_.has_overwritten_rows)
     stores_.check_adoption(*outcome);
   stores_.accept_images();

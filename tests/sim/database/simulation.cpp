@@ -88,8 +88,7 @@ database_run::database_run(std::uint64_t seed, trace& lines, database_coverage& 
   options_.crashes_max = UINT32_MAX; // The hosts are killed regardless of their handlers.
   if (parts == entity_parts::all)
     database_.poll_interval_ms = stores_.parts_rng.emplace(rng_.fork(4)).between(100, 2'000);
-  if (stores_.parts_chance(30))
-    --stores_.feature_level;
+  stores_.has_reminder_index = parts == entity_parts::all && !stores_.parts_chance(30);
   for (const auto kind : {host_action::remind, host_action::remind, host_action::write_row})
     if (stores_.parts_chance(70))
       actions_.push_back(kind);

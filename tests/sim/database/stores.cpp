@@ -97,11 +97,6 @@ durable::store_response simulated_stores::execute(const sharding::request& reque
     if (const auto* ranged = std::get_if<kv::range_request>(query)) // Small pages.
       return kv::store_reply{
         kv::range_reply{store_->range(ranged->query, 200).value(), store_->current_revision()}};
-    if (std::holds_alternative<kv::queue_list_request>(*query)) {
-      kv::queue_list_reply level;
-      level.feature_level = feature_level;
-      return kv::store_reply{std::move(level)};
-    }
     const auto* read = std::get_if<kv::txn_read_request>(query);
     if (read == nullptr)
       return kv::store_reply{kv::store_state{}};
@@ -237,6 +232,7 @@ result<durable::database_reply> simulated_stores::execute(
         && !find(keys.key(folder::state, row.key)).mod_revision)
       evicted.emplace(row.key, row_of(row.key));
   auto out = tables.execute(request, time.now() / 1'000);
+  out.has_reminder_index &= has_reminder_index;
   for (const auto& [entity, state] : evicted)
     require(row_of(entity) == state, "a late export changes no evicted state", entity);
   if (batch != nullptr)

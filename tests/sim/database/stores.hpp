@@ -111,7 +111,7 @@ public:
   durable::memory_tables tables;
   std::vector<handler_call> calls;
   std::uint64_t delay_ms_max = 5;
-  std::uint16_t feature_level = durable::evicted_reminders_feature_level;
+  bool has_reminder_index = true; ///< Without the index, an attached set evicts no reminders.
   /// Draws the choices that only reminders and rows need. Unset if the entities have only states.
   std::optional<base::random> parts_rng;
   std::function<void(const kv::record&)> on_control;

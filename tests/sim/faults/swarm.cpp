@@ -195,10 +195,6 @@ void draw_additions(std::uint64_t seed, swarm& out) {
   out.mixed_kinds = draw.fork(2'403).chance(8);
   if (auto zones = draw.fork(2'601); zones.chance(8))
     out.zones = zones.between(2, 4);
-  if (out.upgrades && draw.fork(2'404).chance(20))
-    out.old_level = 4; // Of release 0.3.0.
-  if (out.upgrades && draw.fork(2'701).chance(10))
-    out.old_level = 5; // Of release 0.4.0.
   if (auto scaled = draw.fork(2'702); scaled.chance(15) && out.workers == 0 && !out.large_values
                                       && out.limit_clients == 0 && !out.upgrades)
     draw_scaled_limits(scaled, out);
@@ -289,9 +285,6 @@ swarm draw_swarm(std::uint64_t seed) {
     out.upgrades = true;
     if (out.nodes > 1 && upgrade.chance(50))
       out.moves = upgrade.between(1, out.nodes - 1);
-    out.old_level = draw.fork(34).chance(70) ? 2 : 1;
-    if (draw.fork(39).chance(40))
-      out.old_level = 3; // Of release 0.2.0.
   }
   if (auto store = draw.fork(35); store.chance(35)) {
     out.store_clients = store.between(1, 3);

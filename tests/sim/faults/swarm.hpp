@@ -21,7 +21,6 @@ struct swarm {
   std::size_t late_nodes = 0; ///< Started later.
   bool some_register_parked = false;
   bool upgrades = false;        ///< All run an older build, and are upgraded one after the other;
-  std::uint16_t old_level = 1;  ///< of that feature level;
   std::size_t moves = SIZE_MAX; ///< this one to another address.
   driver::options options;
   membership_policy policy;

@@ -88,24 +88,15 @@ void ledger::applied(const raft::entry& x, const machine::apply_outcome& what, r
     return;
   auto command = kv::read_command(x.payload);
   require(static_cast<bool>(command), "a committed command can be read", x.index.value);
-  if (const auto* upkeep = std::get_if<kv::housekeeping>(&command->content)) {
-    require(upkeep->compact_to <= model_.current_revision()
-              || machine_.nodes().feature_level() >= kv::full_compaction_feature_level,
-            "the newest revision is compacted only at its feature level", x.index.value);
+  if (const auto* upkeep = std::get_if<kv::housekeeping>(&command->content))
     return model_.execute(*upkeep);
-  }
   if (const auto* archive = std::get_if<kv::archiving>(&command->content))
     return model_.execute(*archive);
   if (const auto* trim = std::get_if<kv::session_trim>(&command->content))
     return trimmed(x, *trim);
-  if (const auto* checkpoint = std::get_if<kv::lease_checkpoint>(&command->content)) {
-    require(machine_.nodes().feature_level() >= kv::lease_checkpoint_feature_level,
-            "leases are checkpointed only at their feature level", x.index.value);
+  if (const auto* checkpoint = std::get_if<kv::lease_checkpoint>(&command->content))
     return model_.execute(*checkpoint);
-  }
   if (const auto* dispatched = std::get_if<kv::dispatch>(&command->content)) {
-    require(machine_.nodes().feature_level() >= kv::job_dispatch_feature_level,
-            "the dispatcher writes only at its feature level", x.index.value);
     if (dispatched->completed_jobs_lease.lease)
       model_.execute(kv::change{dispatched->completed_jobs_lease});
     for (const auto& transaction : dispatched->transactions)
@@ -152,8 +143,6 @@ void ledger::check_session(const raft::entry& x, kv::session_id session, errc ou
 
 void ledger::trimmed(const raft::entry& x, const kv::session_trim& trim) {
   const auto& sessions = machine_.sessions();
-  require(machine_.nodes().feature_level() >= machine::bounded_cost_feature_level,
-          "sessions are trimmed only at their feature level", x.index.value);
   require(sessions.memory_bytes() <= trim.memory_bytes_max, "trimmed sessions fit their limit",
           x.index.value);
   for (auto known = sessions_.begin(); known != sessions_.end();) {

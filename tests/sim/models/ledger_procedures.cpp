@@ -26,8 +26,6 @@ void ledger::forbid_call(const std::string& input) {
 void ledger::called(const raft::entry& x, const kv::session_procedure& entry,
                     const kv::procedure_reply* reply, revision before) {
   const auto index = x.index.value;
-  require(machine_.nodes().feature_level() >= kv::procedures_feature_level,
-          "nothing is proposed that a member doesn't know", "index", index);
   const auto& input = inputs_.at({entry.session, entry.sequence});
   const auto* first = find_call(input);
   const bool is_refused = reply == nullptr || reply->outcome != errc::none;

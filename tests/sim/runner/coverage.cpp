@@ -124,7 +124,6 @@ constexpr std::string_view situation_names[] = {
   "txn_refused",
   "txn_nested",
   "txn_otherwise",
-  "change_below_its_level",
   "compacted",
   "range_compacted",
   "range_of_the_past",

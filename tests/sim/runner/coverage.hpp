@@ -126,7 +126,6 @@ enum class situation : std::uint8_t {
   txn_refused,
   txn_nested,
   txn_otherwise,
-  change_below_its_level,
   compacted,
   range_compacted,
   range_of_the_past,

@@ -144,8 +144,6 @@ constexpr planted_bug mutant_table[] = {
   PLANTED(txn_partly_done, "Of each branch of a transaction, only the first step is taken."),
   PLANTED(range_without_round, "A linearizable range is answered without asking a quorum."),
   PLANTED(range_erasure_leaves_one, "The last key of an erased range stays."),
-  PLANTED(changes_below_their_level, "Transactions are proposed before all members know them."),
-  PLANTED(history_begins_with_an_image, "A node that loads a snapshot has history before the others."),
   PLANTED(lease_kept_without_round, "A deposed leader says that it keeps leases alive."),
   PLANTED(lease_age_inherited, "A new leader doesn't give leases their full time again."),
   PLANTED(lease_end_outlives_leadership, "A leader goes on counting leases where it stopped last time."),

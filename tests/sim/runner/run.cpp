@@ -103,7 +103,7 @@ public:
     world_.run_for(awake - world_.now());
     require_settles(world_, seconds(60));
     require_no_impostors();
-    if (workers_ && world_.log().state().store().has_history())
+    if (workers_)
       workers_->require_convergence();
     if (swarm_.ends_with_the_workers)
       return;
@@ -235,7 +235,7 @@ private:
   /// another host.
   void upgrade_later(std::size_t i) {
     auto draw = world_.stream(upgrades).fork(i);
-    world_.at(i).options.versions.feature_level = swarm_.old_level;
+    world_.at(i).options.versions.feature_level = membership::feature_level_min;
     world_.time().after(draw.between(seconds(2), seconds(9)), [this, i] {
       const bool ran = world_.at(i).running();
       if (ran)
@@ -348,8 +348,6 @@ private:
   }
 
   void require_watchers_see_all() {
-    if (!world_.log().state().store().has_history())
-      return; // Somebody who can't be upgraded holds the level.
     const auto know_all = [](const auto& watching) {
       return std::all_of(watching.begin(), watching.end(),
                          [](const auto& x) { return x->is_up_to_date(); });
@@ -361,8 +359,7 @@ private:
 
   void require_streams_rest() {
     for (auto& one : stream_users_) {
-      const bool done = !world_.log().state().store().has_history()
-                        || world_.run_until([&] { return one->is_up_to_date(); }, seconds(30));
+      const bool done = world_.run_until([&] { return one->is_up_to_date(); }, seconds(30));
       require_in_time(done, "a stream of watches answers all, and comes to rest");
       one->close();
     }

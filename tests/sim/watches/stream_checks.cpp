@@ -117,8 +117,7 @@ void stream_checks::check_create_response(const etcd::watch_response& response) 
   const auto wanted = to_store_watch(pending.create_request);
   require(kv::is_empty(wanted.keys) == (response.kind == response_kind::range_empty)
             && (response.kind != response_kind::id_taken || pending.id_may_be_in_use)
-            && (response.kind != response_kind::refused
-                || response.reason.code == errc::feature_level_too_low),
+            && response.kind != response_kind::refused,
           "a watch is refused for a reason", pending.create_request.id, to_string(response.reason));
   if (response.kind != response_kind::created)
     return;
@@ -190,8 +189,7 @@ void stream_checks::check_stream_progress(revision reported) {
 
 void stream_checks::check_cancellation(const watch& watched, const error& reason) {
   if (reason.code != errc::compacted)
-    return require(reason.code == errc::none ? watched.is_canceled
-                                             : reason.code == errc::feature_level_too_low,
+    return require(reason.code == errc::none && watched.is_canceled,
                    "a stream's watch ends for a reason", to_string(reason));
   world_.situations().hit(situation::stream_watch_compacted);
   require(reason.at <= store().oldest_event_revision() && watched.resume_revision

@@ -115,11 +115,6 @@ void watch_user::handle_update(kv::watch_id id, const error& failure) {
     return add_watch(next);
   case errc::deadline_exceeded:
     return add_watch(next);
-  case errc::feature_level_too_low:
-    return connections_.run_later(ms(500), [this, next] {
-      add_watch(next);
-      connections_.perform_client_effects();
-    });
   default:
     require(false, "a watch ends only where another one would, too", id.value, to_string(failure));
   }

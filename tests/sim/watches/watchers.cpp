@@ -78,7 +78,7 @@ void watcher::add_watch() {
   watches_.emplace(request.id, std::move(x));
 }
 
-/// Starts the watch. Sometimes retries with the same id, as clients of release 0.2.0 do.
+/// Starts the watch. Sometimes retries with the same id.
 void watcher::start_watch(watch& watched) {
   watched.has_started = false;
   watched.expected_duplicate_count = watched.received_event_count;

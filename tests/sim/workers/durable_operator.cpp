@@ -48,7 +48,7 @@ void durable_operator::read() {
 }
 
 void durable_operator::write(const durable::edit& change) {
-  if (change.transaction.blocks.empty() || change.legacy_token)
+  if (change.transaction.blocks.empty())
     return;
   host_.submit({kv::change{change.transaction}}, [this, announcement = change.announcement](
                                                    durable::store_response reply) {
@@ -133,7 +133,7 @@ durable::edit durable_operator::retry(const durable::set_editor& editor, const r
     lists[owner] = durable::reminders_among(records, keys_, owner);
   }
   auto retried = editor.retry(letters, lists, index);
-  return {std::move(retried.transaction), std::move(retried.announcement), retried.legacy_token};
+  return {std::move(retried.transaction), std::move(retried.announcement)};
 }
 
 durable::edit durable_operator::remove_reminder(const durable::set_editor& editor,

@@ -18,10 +18,8 @@ void add_waiting_and_rows(base::random rng, bool has_memory_limit, durable_workl
   // The journals of pools would fill the store.
   if (workload.wait_percent != 0 && !has_memory_limit && rng.chance(60))
     workload.pools = rng.between(1, 2);
-  if (rng.chance(70)) {
-    workload.feature_level = durable::deferred_timeout_feature_level;
+  if (rng.chance(70))
     workload.engine.timers_max = rng.below(2);
-  }
 }
 
 } // namespace

@@ -37,7 +37,6 @@ struct durable_workload {
   std::uint64_t wait_percent = 0;             ///< Requests and questions that wait for changes.
   std::uint64_t row_percent = 0;              ///< Handler calls that change rows.
   std::uint64_t pools = 0;                    ///< Further entities; see `is_pool`.
-  std::uint16_t feature_level = 0;
 
   std::string draw_entity(base::random& rng) const {
     if (pools != 0 && rng.chance(50))

@@ -47,10 +47,7 @@ void job_checks::on_attempt_ended(const queues::queue_worker::ended_attempt& end
   check_new_events();
   const auto& [name, token] = ended.result.claim;
   const auto& history = queue_history_checker_;
-  // Without a dispatcher, a refusal is a permanent failure.
-  require(history.is_recorded(name, token, queues::completes_job(ended.result))
-            || (may_use_fallback_ && queues::is_refusal(ended.result)
-                && history.is_recorded(name, token, false)),
+  require(history.is_recorded(name, token, queues::completes_job(ended.result)),
           "the store has the outcome that a worker reports", name, "token", token.value);
   if (queues::is_postponement(ended.result))
     check_postponement(ended);
@@ -115,16 +112,13 @@ void job_checks::require_no_ready_job(const std::string& process, std::uint64_t 
 }
 
 std::size_t job_checks::count_unfinished_keys() const {
-  // Only a leader's dispatcher removes failed jobs.
-  const bool failed_expire = log_.state().nodes().feature_level() >= kv::job_dispatch_feature_level;
   std::size_t out = 0;
   for (const auto& folder : queues::queue_keys{queue_name}.all_key_ranges())
     for (auto [next, end] = kv::find_range(log_.store().current_records(), folder); next != end;
          ++next) {
       const auto kind = queues::parse_key(next->first).value().kind;
-      const bool is_failed = kind == queues::key_kind::failed || kind == queues::key_kind::details;
       const bool expires = kind == queues::key_kind::done && next->second.lease;
-      out += expires || (is_failed && !failed_expire) ? 0 : 1;
+      out += expires ? 0 : 1;
     }
   return out;
 }

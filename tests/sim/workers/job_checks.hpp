@@ -33,11 +33,6 @@ public:
   /// a value of the maximum size.
   static std::string job_value_for_name(const std::string& name);
 
-  /// A worker was told that the cluster has no dispatcher. The worker keeps to its fallback for
-  /// some seconds, even if the feature level rises.
-  void on_dispatcher_missing() noexcept {
-    may_use_fallback_ = true;
-  }
   void on_job_started(const std::string& process, const kv::assigned_job& job);
   /// Checks that the store agrees with a worker's report.
   void on_attempt_ended(const queues::queue_worker::ended_attempt& ended);
@@ -61,7 +56,6 @@ private:
   queue_checker queue_history_checker_;
   std::size_t checked_event_count_ = 0; ///< Number of store events checked so far.
   std::size_t job_name_counter_ = 0;
-  bool may_use_fallback_ = false;
   /// The tokens under which each job has started.
   std::map<std::string, std::set<revision>> fencing_tokens_by_job_;
   /// For each job name and mod revision, the time when `require_no_ready_job` first saw the job

@@ -23,9 +23,8 @@ bool puts_key_with_prefix(const sharding::request& request, const std::string& p
 }
 
 /// Half of the requests name a caller, and some of their attempts come from another caller.
-durable::caller_name caller_of(const durable_workload& workload, std::size_t request,
-                               durable::call_id call) {
-  if (workload.feature_level < durable::bound_reply_feature_level || request % 2 == 0)
+durable::caller_name caller_of(std::size_t request, durable::call_id call) {
+  if (request % 2 == 0)
     return std::nullopt;
   return call.value % 7 == 0 ? "bob" : "ann";
 }
@@ -46,7 +45,7 @@ worker_durable::worker_durable(world& cluster, base::random rng, const durable_w
       rng_.fork(3), workload_, checks,
       {[this](std::uint64_t delay_ms, auto action) { post_after(delay_ms, std::move(action)); },
        [this](const auto& request, const auto& then) { submit(request, then); }}) {
-  engine_.set_feature_level(workload.feature_level);
+  // nop
 }
 
 void worker_durable::post_after(std::uint64_t delay_ms, std::function<void()> action) {
@@ -159,7 +158,7 @@ void worker_durable::make_request(const std::string& entity) {
   durable::incoming_request content{commands[index].is_idempotent ? text : "", text, index + 1};
   content.allows_stale = workload_.has_stale_reads && index % 3 == 0;
   checks_.on_request(index, content.allows_stale);
-  content.caller = caller_of(workload_, index, call);
+  content.caller = caller_of(index, call);
   auto deadline_ms = world_.now() / 1'000 + rng_.below(3'000);
   if (commands[index].awaited_calls != 0 && rng_.chance(90)) {
     // A caller's attempts share their id. Another caller with the same key has its own id.
@@ -193,7 +192,7 @@ void worker_durable::on_replies(const durable::effects& effects) {
   for (const auto& [call, reply] : effects.replies) {
     const auto request = requests_.extract(call);
     require(!request.empty(), "a request to an entity gets one reply", call.value);
-    checks_.on_reply(request.mapped(), caller_of(workload_, request.mapped(), call), reply);
+    checks_.on_reply(request.mapped(), caller_of(request.mapped(), call), reply);
     waits_.on_reply(call);
     waiting_calls_.erase(call);
     if (!reply && reply.error().code == errc::not_ready)

@@ -25,7 +25,6 @@ queues::worker_options make_queue_worker_options(const job_profile& profile,
   out.default_job_timeout_ms = profile.job_timeout_ms;
   out.long_poll_wait_ms = 450;
   // Kept short, because a simulation run ends only when all leases have expired.
-  out.done_job_retention_ms = 2'000;
   return out;
 }
 
@@ -42,7 +41,7 @@ worker_jobs::worker_jobs(world& in, base::random rng, const job_profile& profile
     profile_(profile),
     job_checks_(checks),
     host_(std::move(owner)),
-    queue_worker_(make_queue_worker_options(profile_, host_), rng_.fork(1)),
+    queue_worker_(make_queue_worker_options(profile_, host_)),
     wall_clock_offset_ms_(first_wall_ms + rng_.below(wall_skew_ms_max)) {
   // nop
 }
@@ -111,7 +110,7 @@ void worker_jobs::submit_txn(kv::txn_block block) {
 
 bool worker_jobs::run_once(lease_id lease) {
   queue_worker_.set_lease(lease);
-  auto effects = queue_worker_.take_effects(now_ms(), wall_clock_offset_ms_ + now_ms());
+  auto effects = queue_worker_.take_effects(now_ms());
   for (auto& [id, request] : effects.requests)
     send(id, std::move(request));
   for (const auto& each : effects.jobs_to_start)
@@ -146,8 +145,6 @@ void worker_jobs::send(queues::queue_worker::request_id id, sharding::request re
             "a worker's requests stay within the limits", host_.name);
     if (rng_.chance(profile_.lost_reply_percent))
       answer = make_error(errc::outcome_unknown);
-    if (!answer && answer.error().code == errc::feature_level_too_low)
-      job_checks_.on_dispatcher_missing();
     queue_worker_.on_store_reply(id, std::move(answer), now_ms());
   });
 }
@@ -173,8 +170,7 @@ result<std::string> worker_jobs::random_job_outcome(revision token) {
 
 /// Returns writes that record the attempt's token, and marks the outcome as having writes.
 kv::txn worker_jobs::random_job_writes(const kv::job_claim& claim, result<std::string>& outcome) {
-  if (!rng_.chance(profile_.writing_job_percent) || !outcome || outcome->back() != ' '
-      || world_.log().state().nodes().feature_level() < kv::queue_settings_feature_level)
+  if (!rng_.chance(profile_.writing_job_percent) || !outcome || outcome->back() != ' ')
     return {};
   *outcome += queue_checker::writes_marker;
   const auto key = std::string{queue_checker::writes_prefix} + claim.name;

@@ -183,7 +183,7 @@ void workers::start_worker(worker_slot& slot) {
   if (slot.current_incarnation != nullptr && slot.current_incarnation->is_alive())
     return;
   slot.options.on_crash = [this, &slot] { start_worker_later(slot, ms(rng_.between(20, 1'000))); };
-  // The other hosts of the durable workload join as release 0.5.0 does.
+  // The other hosts of the durable workload join as plain shard sets do.
   slot.options.shards.is_fenced = is_durable_workload_ && rng_.chance(85);
   incarnations_.push_back(std::make_unique<worker>(world_, rng_.fork(rng_.next()), slot.options,
                                                    environment_, incarnations_.size()));
@@ -377,8 +377,6 @@ void workers::require_durable_convergence() {
 /// No host is left to revoke a lease, and no leader lasts for a whole retention.
 void workers::require_retention_ends() {
   constexpr int leaders_max = 30;
-  if (world_.log().state().nodes().feature_level() < kv::lease_checkpoint_feature_level)
-    return;
   const auto has_ended = [this] { return !environment_.durable.has_stored_replies(); };
   for (int leaders = 0; leaders < leaders_max && !has_ended(); ++leaders) {
     world_.situations().hit(situation::durable_retention_outlasts_leader);
