@@ -1,7 +1,8 @@
 // A bank of identical processes, whose transfers are stored procedures. Concurrent transfers on one
 // account are atomic, and need no retries.
 //
-//   bank --name n1 --initial-nodes n1=127.0.0.1:7411,n2=127.0.0.1:7412,n3=127.0.0.1:7413
+//   bank --name n1 --data-dir data1
+//     --initial-nodes n1=127.0.0.1:7411,n2=127.0.0.1:7412,n3=127.0.0.1:7413
 //
 //   quorate kv put account/ann 500
 //   quorate kv call transfer 'ann bob 450'

@@ -227,6 +227,7 @@ int follow(quorate::node& node) {
 int main() {
   quorate::node_options options;
   options.name = "n1";
+  options.in_memory = true;
   options.listen = "127.0.0.1:0";
   options.tick = 10ms;
   auto node = quorate::node::start(options);

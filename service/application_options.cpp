@@ -74,17 +74,41 @@ bool is_replaced(const option_info& option, const std::vector<application_option
 }
 
 bool needs_value(const std::string& name, const std::vector<application_option>& custom_options) {
-  if (name == "check-config" || name == "dev")
-    return is_custom_option(name, custom_options);
-  const auto known = find_option(name);
-  return name != "help" && !(known && known->kind == option_kind::flag);
+  if (const auto known = find_option(name))
+    return known->kind != option_kind::flag;
+  return name == "config" || (name != "help" && is_custom_option(name, custom_options));
+}
+
+/// Returns the value of a service's own option from the first source that has one.
+result<std::string> resolve_custom_value(const application_option& option,
+                                         const std::map<std::string, std::string>& on_line,
+                                         const environment_lookup& lookup, const std::string& file,
+                                         const std::map<std::string, std::string>& in_file) {
+  const auto value_in = [&option](const std::map<std::string, std::string>& values) {
+    const auto found = values.find(option.name);
+    return found == values.end() ? std::nullopt : std::optional{found->second};
+  };
+  const auto variable = env_variable_name(option.name);
+  auto out = option.preset;
+  for (const auto& [origin, value] :
+       {std::pair{file + ": " + option.name, value_in(in_file)},
+        std::pair{variable, lookup(variable)}, std::pair{"--" + option.name, value_in(on_line)}}) {
+    if (!value)
+      continue;
+    if (auto given = detail::refuse_empty_value(origin, *value); !given)
+      return given.error();
+    out = *value;
+  }
+  if (out.empty())
+    return make_error(errc::invalid_argument, "--" + option.name + " is required: " + option.help);
+  return out;
 }
 
 template <class Options>
-result<Options> resolve_option_values(const std::vector<parsed_argument>& given,
-                                      const std::string& text, const std::string& file,
-                                      Options presets, const environment_lookup& lookup,
-                                      const std::vector<application_option>& custom_options) {
+result<option_list<Options>> resolve_option_values(
+  const std::vector<parsed_argument>& given, const std::string& text, const std::string& file,
+  Options presets, const environment_lookup& lookup,
+  const std::vector<application_option>& custom_options) {
   option_list<Options> list{std::move(presets)};
   std::set<std::string> own_variables;
   for (const auto& each : custom_options)
@@ -112,24 +136,30 @@ result<Options> resolve_option_values(const std::vector<parsed_argument>& given,
   if (!file.empty())
     if (auto read = list.read_text(text, file); !read)
       return read.error();
-  return list.finish();
+  return list;
 }
 
 node_options dev_presets() {
   node_options out;
   out.name = "dev";
-  out.data_dir = "dev-data";
   return out;
 }
 
-/// Makes the node bootstrap a cluster of its own.
-result<void> complete_dev_options(node_options& node) {
+/// Gives the node its default directory, and makes it bootstrap a cluster of its own.
+result<node_options> finish_dev_options(option_list<node_options> list) {
+  if (!list.values().in_memory && list.values().data_dir.empty())
+    if (auto set = list.set("data-dir", "dev-data"); !set)
+      return set.error();
+  auto out = list.finish();
+  if (!out)
+    return out;
+  auto& node = *out;
   if (!node.seeds.empty() || !node.initial_nodes.empty())
     return make_error(errc::invalid_argument,
                       "--dev runs one node, so it excludes --seeds and --initial-nodes.");
   node.initial_nodes = {node.name + '=' + (node.advertise.empty() ? node.listen : node.advertise)};
   node.initial_policy.insert(node.initial_policy.begin(), {"target_members=1", "warm_spares=0"});
-  return {};
+  return out;
 }
 
 } // namespace
@@ -140,7 +170,7 @@ result<application_settings> read_application_options(
   application_settings out;
   const auto given = split_arguments(
     args, [&](const std::string& name) { return needs_value(name, custom_options); });
-  std::string file = lookup("QUORATE_CONFIG").value_or("");
+  std::vector<std::string> files;
   std::map<std::string, std::string> on_line;
   bool is_dev = false;
   for (const auto& option : given) {
@@ -150,10 +180,10 @@ result<application_settings> read_application_options(
                           + "' isn't an option; a value must follow the name of its option.");
     if (option.is_value_missing)
       return make_error(errc::invalid_argument, "'" + option.text + "' needs a value.");
-    if (option.name == "help")
+    if (option.name == "help" || (option.text == "-h" && !option.value))
       out.help_requested = true;
     else if (option.name == "config")
-      file = *option.value;
+      files.push_back(*option.value);
     else if (is_custom_option(option.name, custom_options))
       on_line[option.name] = option.value.value_or("true");
     else if ((option.name == "check-config" || option.name == "dev") && option.value)
@@ -167,34 +197,34 @@ result<application_settings> read_application_options(
   }
   if (out.help_requested)
     return out;
-  const auto in_file = file.empty() ? configuration_file{}
-                                    : read_configuration_file(file, names_of(custom_options));
+  const auto file = detail::configuration_path(files, lookup);
+  if (!file)
+    return file.error();
+  const auto in_file = file->empty() ? configuration_file{}
+                                     : read_configuration_file(*file, names_of(custom_options));
   if (!in_file)
     return in_file.error();
   const auto& text = in_file->other_lines;
   for (const auto& option : custom_options) {
-    const auto argument = on_line.find(option.name);
-    const auto variable = lookup(env_variable_name(option.name)).value_or("");
-    const auto written = in_file->own_values.find(option.name);
-    out.custom_option_values[option.name] = argument != on_line.end() ? argument->second
-                                            : !variable.empty()       ? variable
-                                            : written != in_file->own_values.end() ? written->second
-                                                                                   : option.preset;
-    if (out.custom_option_values[option.name].empty())
-      return make_error(errc::invalid_argument,
-                        "--" + option.name + " is required: " + option.help);
+    auto value = resolve_custom_value(option, on_line, lookup, *file, in_file->own_values);
+    if (!value)
+      return value.error();
+    out.custom_option_values[option.name] = std::move(*value);
   }
-  auto node = resolve_option_values(given, text, file, is_dev ? dev_presets() : node_options{},
-                                    lookup, custom_options);
-  if (const auto valid = node && is_dev ? complete_dev_options(*node) : result<void>{};
-      !node || !valid)
-    return node ? valid.error() : node.error();
+  const auto node_list = resolve_option_values(
+    given, text, *file, is_dev ? dev_presets() : node_options{}, lookup, custom_options);
+  if (!node_list)
+    return node_list.error();
+  auto node = is_dev ? finish_dev_options(*node_list) : node_list->finish();
+  if (!node)
+    return node.error();
   auto process_presets = presets_beside(*node);
   process_presets.dashboard_data = is_dev;
   process_presets.call_history_bytes = is_dev ? dev_history_bytes : 0;
   out.is_dev = is_dev;
-  auto process = resolve_option_values<process_options>(
-    given, text, file, std::move(process_presets), lookup, custom_options);
+  const auto process_list = resolve_option_values<process_options>(
+    given, text, *file, std::move(process_presets), lookup, custom_options);
+  auto process = process_list ? process_list->finish() : process_list.error();
   if (!process)
     return process.error();
   if (process->etcd != "off")

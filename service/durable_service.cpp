@@ -225,11 +225,6 @@ durable_options durable_service::options_of(const hosted_set& set,
 result<void> durable_service::serve_until_shutdown(
   application& app, const port_settings& port,
   const std::shared_ptr<service_client::state>& callers, bool is_embedded) const {
-  if (const auto& node = app.settings();
-      !sets_.empty() && node.data_dir.empty() && node.role != "worker" && !node.storage)
-    app.log().setting(
-      "--data-dir",
-      "Without it, this node keeps its data in memory, and a restart of all members loses all entities.");
   std::deque<durable_entities> sets;
   auto patience = sets_.empty() ? shards_options{}.patience : std::chrono::milliseconds{};
   for (const auto& set : sets_) {

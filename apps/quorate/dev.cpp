@@ -19,6 +19,7 @@ const char* const usage =
 node_options default_node_options() {
   node_options out;
   out.name = "dev";
+  out.in_memory = true;
   return out;
 }
 

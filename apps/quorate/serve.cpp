@@ -47,7 +47,7 @@ po::options_description all_serve_options() {
   auto out = node_options_description();
   out.add(process_options_description());
   out.add_options()("check-config", service::check_config_help);
-  out.add_options()("help", "Show this help.");
+  out.add_options()("help,h", "Show this help.");
   return out;
 }
 

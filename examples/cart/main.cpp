@@ -1,7 +1,8 @@
 // A shop of identical processes. Each customer's cart is an entity: an actor that runs in the
 // process that owns its shard, and receives requests from every process.
 //
-//   cart --name n1 --initial-nodes n1=127.0.0.1:7401,n2=127.0.0.1:7402,n3=127.0.0.1:7403
+//   cart --name n1 --data-dir data1
+//     --initial-nodes n1=127.0.0.1:7401,n2=127.0.0.1:7402,n3=127.0.0.1:7403
 //
 // Takes all node options (docs/options.md), and `--api HOST:PORT` for these routes:
 //

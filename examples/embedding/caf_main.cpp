@@ -51,6 +51,7 @@ bool failed(const char* step, const quorate::error& error) {
 bool run_node(caf::actor_system& host) {
   quorate::node_options options;
   options.name = "n1";
+  options.in_memory = true;
   options.cluster_name = "embedding";
   options.listen = "127.0.0.1:0";
   options.tick = std::chrono::milliseconds{10};

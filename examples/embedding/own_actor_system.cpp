@@ -30,6 +30,7 @@ int sum_after(caf::actor_system& host, const caf::actor& to, int x) {
 int run_node(caf::actor_system& host) {
   quorate::node_options options;
   options.name = "n1";
+  options.in_memory = true;
   options.cluster_name = "embedding";
   options.listen = "127.0.0.1:0";
   options.tick = std::chrono::milliseconds{10};

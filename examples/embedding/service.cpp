@@ -20,8 +20,9 @@ quorate::node_options options_of(const std::string& name) {
   quorate::node_options options;
   options.name = name;
   options.initial_nodes = {"n1=127.0.0.1:7411", "n2=127.0.0.1:7412", "n3=127.0.0.1:7413"};
+  options.in_memory = true;
   options.on_notice = [](const quorate::notice& x) { std::clog << to_string(x) << '\n'; };
-  return options; // No `data_dir`: each start is that of a new node. Other hosts would need `tls`.
+  return options; // A real service sets `data_dir` instead of `in_memory`, and `tls`.
 }
 
 } // namespace

@@ -1,7 +1,8 @@
 // A feed reader of identical processes. Each process embeds a node, polls the feeds of the shards
 // that it owns, and serves every feed over HTTP by calling the feed's owner.
 //
-//   feeds --name n1 --initial-nodes n1=127.0.0.1:7401,n2=127.0.0.1:7402,n3=127.0.0.1:7403
+//   feeds --name n1 --data-dir data1
+//     --initial-nodes n1=127.0.0.1:7401,n2=127.0.0.1:7402,n3=127.0.0.1:7403
 //
 // Takes all node options (docs/options.md), and `--http HOST:PORT` for these routes:
 //

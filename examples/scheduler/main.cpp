@@ -1,7 +1,8 @@
 // A job scheduler of identical processes. Each process accepts jobs over HTTP, and any free worker
 // runs them. A job is a shell command, whose output is retained for ten minutes.
 //
-//   scheduler --name n1 --initial-nodes n1=127.0.0.1:7401,n2=127.0.0.1:7402,n3=127.0.0.1:7403
+//   scheduler --name n1 --data-dir data1
+//     --initial-nodes n1=127.0.0.1:7401,n2=127.0.0.1:7402,n3=127.0.0.1:7403
 //
 //   PUT /jobs/NAME            the body is the command
 //   PUT /schedules/NAME       the same, with ?rule=every 15m or ?rule=cron 30 2 * * * Europe/Berlin

@@ -39,8 +39,8 @@ struct node_options {
   /// Addresses of other nodes of the cluster, 0 to 64; its own may be among them. Without any, it
   /// waits to be provisioned, or for what its data directory knows.
   std::vector<std::string> seeds{};
-  /// Where the node keeps its data. Made if need be; what it lies in has to be there. Empty: in
-  /// memory, and then each start is that of a new node.
+  /// Where the node keeps its data. Made if need be; what it lies in has to be there. Unless
+  /// its `role` is `worker`, a node needs this, `storage` or `in_memory`.
   std::string data_dir{};
   /// Instead of a `data_dir`: what the node keeps its data on. It should pass the tests of
   /// quorate/testing/storage_conformance.hpp.
@@ -147,6 +147,10 @@ struct node_options {
   /// While this node leads, it compacts history of this age, so that new backups lack deleted and
   /// replaced values (docs/backup.md). Set it on all servers. 0 to 365 days; 0: no limit.
   std::chrono::milliseconds history_age_max{0};
+
+  /// Instead of a `data_dir`: keep the data in memory only. Each start creates a new node, and a
+  /// restart of a majority of the voters loses the cluster. For tests and disposable data.
+  bool in_memory = false;
 
   /// Where it listens, and where others reach it, by all of these.
   QUORATE_EXPORT std::string listen_address() const;

@@ -142,11 +142,14 @@ result<Options> read_options(const boost::program_options::variables_map& line,
   if (auto read = list.read_environment(lookup); !read)
     return read.error();
   if constexpr (std::is_same_v<Options, node_options> || std::is_same_v<Options, process_options>) {
-    auto file = lookup("QUORATE_CONFIG").value_or("");
+    std::vector<std::string> given;
     if (line.count("config") > 0)
-      file = line["config"].template as<std::string>();
-    if (!file.empty())
-      if (auto read = list.read_file(file); !read)
+      given.push_back(line["config"].template as<std::string>());
+    const auto file = detail::configuration_path(given, lookup);
+    if (!file)
+      return file.error();
+    if (!file->empty())
+      if (auto read = list.read_file(*file); !read)
         return read.error();
   }
   return list.finish();

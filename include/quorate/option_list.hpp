@@ -93,6 +93,14 @@ namespace detail {
 QUORATE_EXPORT std::string nearest_option(std::string_view name,
                                           const std::vector<std::string>& names);
 
+/// Returns the file that the values of `--config` name, or else `QUORATE_CONFIG`; empty: none.
+/// Errors: `invalid_argument` for an empty value, or for more than one `--config`.
+QUORATE_EXPORT result<std::string> configuration_path(const std::vector<std::string>& arguments,
+                                                      const environment_lookup& lookup);
+
+/// Returns `invalid_argument`, starting with `origin`, if `value` is empty or blank.
+QUORATE_EXPORT result<void> refuse_empty_value(const std::string& origin, std::string_view value);
+
 } // namespace detail
 /// @endcond
 
@@ -102,11 +110,11 @@ QUORATE_EXPORT std::string nearest_option(std::string_view name,
 ///
 /// Errors: `invalid_argument`, with where the value came from, the value and what is allowed:
 /// `QUORATE_TICK: '5 s' is out of range; allowed is 1 ms to 1 s.` After one, the list is as it was
-/// before the call.
+/// before the call. An empty value is an error, unless its source is the program.
 template <class Options>
 class option_list {
 public:
-  /// `presets` stand where nothing else is given.
+  /// `presets` stand where nothing else is given. A given `data-dir` replaces a preset `in_memory`.
   explicit option_list(Options presets = {});
 
   /// All options, in the order in which they are shown to people.
@@ -124,8 +132,7 @@ public:
   result<void> set_from(option_source source, std::string_view name,
                         const std::vector<std::string>& values, const std::string& called);
 
-  /// Takes all variables that are set. An empty one counts as not set, because that is how
-  /// a service manager's templates say "nothing".
+  /// Takes all variables that are set.
   result<void> read_environment(const environment_lookup& lookup = process_environment);
 
   /// Reads lines of `name = value`; what begins with a `#`, alone or after a space, is a comment.

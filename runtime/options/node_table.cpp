@@ -20,6 +20,13 @@ using node_option_specs = std::vector<option_spec<node_options>>;
 // The public header describes each option in one line; these help texts explain how to choose a
 // value.
 
+/// Platforms pass an empty zone for a machine that has none.
+value_rule zone_rule() {
+  auto out = text_length_rule(0, limits::name_bytes_max);
+  out.is_empty_unset = true;
+  return out;
+}
+
 node_option_specs identity_option_specs() {
   return {
     option<&node_options::name>(
@@ -57,7 +64,7 @@ node_option_specs identity_option_specs() {
       {"zone", "zone",
        "The node's failure domain, such as an availability zone or a rack; voters are spread over "
        "zones."},
-      text_length_rule(0, limits::name_bytes_max)),
+      zone_rule()),
     option<&node_options::initial_nodes>(
       {"initial-nodes", "initial_nodes",
        "The nodes that bootstrap the cluster together; the same list on all of them "
@@ -85,9 +92,14 @@ node_option_specs data_option_specs() {
   return {
     option<&node_options::data_dir>(
       {"data-dir", "data_dir",
-       "The data directory, created if missing; without it, the data is in memory and every "
-       "start creates a new node."},
+       "The data directory, created if missing; every node except a worker needs this or "
+       "in-memory."},
       path_rule()),
+    option<&node_options::in_memory>(
+      {"in-memory", "in_memory",
+       "Keep the data in memory only, instead of in a data directory: every start creates a new "
+       "node, and a restart of a majority of the voters loses the cluster."},
+      boolean_rule()),
     disk_reserve_option<node_options>(),
     memory_limit_option<node_options>(),
     option<&node_options::history_on_disk>(
@@ -209,6 +221,26 @@ result<void> check_peer_tls(const node_options& node, const option_name_formatte
   return {};
 }
 
+/// A voter that forgets its log can lose the cluster, so memory is never its default storage. A
+/// parked node votes once it is activated.
+result<void> check_storage(const node_options& node, const option_name_formatter& name_of) {
+  const bool has_directory = !node.data_dir.empty();
+  if (node.storage && has_directory)
+    return conflict_error("storage: either that or " + name_of("data-dir") + '.');
+  if (node.in_memory && (has_directory || node.storage))
+    return conflict_error(name_of("in-memory") + " and "
+                          + (has_directory ? name_of("data-dir") : "storage")
+                          + " exclude each other; give one of them.");
+  if (has_directory || node.storage || node.in_memory || node.role == "worker")
+    return {};
+  return conflict_error(name_of("data-dir")
+                        + " is missing, so this node, which can vote, would lose its data at every "
+                          "restart. Give "
+                        + name_of("data-dir") + "; or " + name_of("in-memory")
+                        + " if the data is disposable; or set " + name_of("role")
+                        + " to worker if the node should never vote.");
+}
+
 node_option_specs all_node_options() {
   node_option_specs out;
   add_option_group(out, "Identity and addresses", identity_option_specs());
@@ -264,8 +296,6 @@ result<void> check_link_timeout(milliseconds link_heartbeat, milliseconds link_t
 }
 
 result<void> check_consistency(const node_options& options, const option_name_formatter& name_of) {
-  if (options.storage && !options.data_dir.empty())
-    return conflict_error("storage: either that or " + name_of("data-dir") + '.');
   if (auto valid = check_procedures(options.procedures); !valid)
     return valid;
   if (auto valid = check_tls(options.tls, options.tls_secret_file, name_of); !valid)
@@ -295,7 +325,10 @@ result<void> check_consistency(const node_options& options, const option_name_fo
                           + name_of("tls-ca") + ", " + name_of("tls-cert") + " and "
                           + name_of("tls-key") + ", or listen on 127.0.0.1, or add "
                           + name_of("insecure") + '.');
-  return check_link_timeout(options.link_heartbeat, options.link_timeout, name_of);
+  if (auto valid = check_link_timeout(options.link_heartbeat, options.link_timeout, name_of);
+      !valid)
+    return valid;
+  return check_storage(options, name_of);
 }
 
 } // namespace options

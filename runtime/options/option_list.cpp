@@ -181,6 +181,30 @@ result<configuration_file> read_configuration_file(const std::string& path,
   return options::separate_own_options(*content, own_names);
 }
 
+result<void> detail::refuse_empty_value(const std::string& origin, std::string_view value) {
+  if (!options::trimmed(value).empty())
+    return {};
+  return make_error(errc::invalid_argument,
+                    origin + ": the value is empty. Give a value, or omit the option.");
+}
+
+result<std::string> detail::configuration_path(const std::vector<std::string>& arguments,
+                                               const environment_lookup& lookup) {
+  if (arguments.size() > 1)
+    return make_error(
+      errc::invalid_argument,
+      "--config is given more than once, but only one file is read. Merge the files.");
+  const auto variable = lookup("QUORATE_CONFIG");
+  if (variable)
+    if (auto given = refuse_empty_value("QUORATE_CONFIG", *variable); !given)
+      return given.error();
+  if (arguments.empty())
+    return variable.value_or("");
+  if (auto given = refuse_empty_value("--config", arguments.front()); !given)
+    return given.error();
+  return arguments.front();
+}
+
 std::string detail::nearest_option(std::string_view name, const std::vector<std::string>& names) {
   if (name.empty() || name.size() > edit_distance_input_max)
     return {};
@@ -251,6 +275,16 @@ result<void> refuse_removed_variables([[maybe_unused]] const environment_lookup&
   return {};
 }
 
+/// Adjusts the defaults that depend on the option `name`, which has just been given.
+void adjust_dependent_presets(std::string_view name, const std::vector<option_source>& sources,
+                              node_options& node) {
+  if (name == "listen")
+    node.listen_is_explicit = true;
+  if (name == "data-dir" && !node.data_dir.empty()
+      && sources[find_option_index<node_options>("in-memory")] == option_source::preset)
+    node.in_memory = false;
+}
+
 /// The raw values from one source, such as a file, keyed by the option's index in the table.
 using raw_values_by_option = std::map<std::size_t, std::vector<raw_value>>;
 
@@ -261,6 +295,15 @@ result<void> apply_source_values(const raw_values_by_option& from, option_source
   auto next_sources = sources;
   for (const auto& [position, texts] : from) {
     const auto& r = table<Options>()[position];
+    // Outside of the program, an empty value usually comes from an unset variable of a script.
+    const auto empty = std::find_if(texts.begin(), texts.end(), [](const raw_value& raw) {
+      return options::trimmed(raw.text).empty();
+    });
+    if (empty != texts.end() && source != option_source::program) {
+      if (r.validation_rule.is_empty_unset && texts.size() == 1)
+        continue;
+      return detail::refuse_empty_value(empty->origin, empty->text);
+    }
     auto value = parse_values(r, texts);
     if (!value)
       return value.error();
@@ -268,8 +311,8 @@ result<void> apply_source_values(const raw_values_by_option& from, option_source
       continue; // A higher-priority source has set the option, so this value is only validated.
     r.write(next, std::move(*value));
     next_sources[position] = source;
-    if constexpr (std::is_same_v<Options, node_options>) // Its default depends on other options.
-      next.listen_is_explicit = next.listen_is_explicit || r.labels.name == "listen";
+    if constexpr (std::is_same_v<Options, node_options>)
+      adjust_dependent_presets(r.labels.name, next_sources, next);
   }
   values = std::move(next);
   sources = std::move(next_sources);
@@ -335,7 +378,7 @@ result<void> option_list<Options>::read_environment(const environment_lookup& lo
         continue;
       auto variable = environment_variable_of(options::environment_prefix<Options>, name);
       auto value = lookup(variable);
-      if (value && !options::trimmed(*value).empty())
+      if (value)
         found[i].push_back({std::move(*value), std::move(variable)});
     }
   return apply_source_values(found, option_source::environment, values_, sources_);

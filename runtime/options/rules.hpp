@@ -41,6 +41,8 @@ struct value_rule {
   text_syntax syntax = text_syntax::any;
   /// If set, help texts and errors show this text instead of the numeric range.
   std::string_view range_description = {};
+  /// An empty value from a command line, a variable or a file counts as unset, instead of failing.
+  bool is_empty_unset = false;
 };
 
 value_rule text_length_rule(std::uint64_t bytes_min, std::uint64_t bytes_max);

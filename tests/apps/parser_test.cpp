@@ -299,16 +299,29 @@ TEST(removed_spellings, are_usage_errors) {
 
 TEST(connection, goes_by_a_clients_own_variables_before_others) {
   recorded quorate;
-  quorate.environment = {{"QUORATE_CLIENT_ADDRESSES", "a:1"},      {"QUORATE_ADDRESS", "b:2"},
-                         {"QUORATE_CLIENT_CLUSTER_NAME", ""},      {"QUORATE_CLUSTER", "shop"},
-                         {"QUORATE_CLIENT_REQUEST_TIMEOUT", "4s"}, {"QUORATE_TIMEOUT", "never"},
-                         {"QUORATE_CLIENT_LINK_TIMEOUT", "5s"},    {"QUORATE_NAME", "n1"}};
+  quorate.environment = {{"QUORATE_CLIENT_ADDRESSES", "a:1"},
+                         {"QUORATE_ADDRESS", "b:2"},
+                         {"QUORATE_CLUSTER", "shop"},
+                         {"QUORATE_CLIENT_REQUEST_TIMEOUT", "4s"},
+                         {"QUORATE_TIMEOUT", "never"},
+                         {"QUORATE_CLIENT_LINK_TIMEOUT", "5s"},
+                         {"QUORATE_NAME", "n1"}};
   quorate.run({"status"});
   EXPECT_THAT(quorate.seen.addresses, ElementsAre("a:1"));
-  EXPECT_EQ(quorate.seen.cluster_name, "shop"); // An empty variable counts as not set.
+  EXPECT_EQ(quorate.seen.cluster_name, "shop");
   EXPECT_EQ(quorate.seen.deadline, std::chrono::seconds{4});
   EXPECT_EQ(quorate.seen.link_timeout, std::chrono::seconds{5});
   EXPECT_EQ(quorate.seen.name, ""); // That one is a node's.
+}
+
+TEST(connection, refuses_an_empty_variable) {
+  for (const std::string variable : {"QUORATE_ADDRESS", "QUORATE_CLIENT_CLUSTER_NAME"}) {
+    recorded quorate;
+    quorate.environment = {{variable, ""}};
+    const auto ended = quorate.run({"status"});
+    EXPECT_EQ(ended.code, exit_usage);
+    EXPECT_THAT(ended.err, testing::HasSubstr(variable + ": the value is empty"));
+  }
 }
 
 TEST(connection, is_told_by_the_names_of_the_options_page_too) {

@@ -239,8 +239,7 @@ TEST(provision, takes_the_policy_from_options_and_variables) {
   };
   quorate.environment = {{"QUORATE_POLICY_TARGET", "5"},
                          {"QUORATE_POLICY_REPLACE_AFTER", "10m"},
-                         {"QUORATE_POLICY_WARM_SPARES", "2"},
-                         {"QUORATE_POLICY_LEASE", ""}};
+                         {"QUORATE_POLICY_WARM_SPARES", "2"}};
   const auto ended = quorate.run(
     {"bootstrap", "db1:7400", "--target", "6", "--allow-even", "--set", "warm_spares=3"});
   EXPECT_EQ(ended.code, exit_ok) << ended;

@@ -58,6 +58,7 @@ shown() {
 }
 
 # start I option...: starts node n<I>, by default with its data in d<I> and its log in n<I>.log.
+# An option with an empty value, such as --seeds '', is omitted together with its default.
 start() {
   local i=$1 all=() name value
   shift
@@ -70,7 +71,10 @@ http $(http "$i")
 data-dir d$i
 seeds $(address 1),$(address 2),$(address 3)
 END
-  "$quorate" serve "${all[@]}" "$@" 2>>"n$i.log" &
+  for value in "$@"; do
+    if [[ -n $value ]]; then all+=("$value"); else all=("${all[@]:0:${#all[@]}-1}"); fi
+  done
+  "$quorate" serve "${all[@]}" 2>>"n$i.log" &
   process[$i]=$!
 }
 

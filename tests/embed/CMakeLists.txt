@@ -90,7 +90,8 @@ add_executable(terminating_job terminating_job.cpp)
 quorate_compile_settings(terminating_job)
 target_link_libraries(terminating_job PRIVATE quorate_service quorate_checked)
 quorate_add_test(NAME embed.an_application_s_job_can_terminate_its_child FIXED_PORTS
-                 COMMAND $<TARGET_FILE:terminating_job> --name n1 --initial-nodes n1=127.0.0.1:7411 --http off --api off)
+                 COMMAND $<TARGET_FILE:terminating_job> --name n1 --in-memory --initial-nodes n1=127.0.0.1:7411
+                         --http off --api off)
 set_tests_properties(embed.an_application_s_job_can_terminate_its_child PROPERTIES TIMEOUT 120)
 
 if(TARGET grpc_bank) # grpcio is a package of the system's Python.

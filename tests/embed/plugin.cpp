@@ -19,6 +19,7 @@ extern "C" [[gnu::visibility("default")]] int run_plugin() {
   using namespace counting;
   quorate::service::start_options options;
   options.node.name = "n1";
+  options.node.in_memory = true;
   options.node.initial_nodes = {"n1=127.0.0.1:7411"};
   options.api = "127.0.0.1:0";
   auto service = quorate::service::durable_service{}

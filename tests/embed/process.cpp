@@ -20,8 +20,7 @@ using namespace std::chrono_literals;
 /// only after all library threads have started.
 void service_receives_signals() {
   const directory dir;
-  auto options = fast_node_options();
-  options.data_dir = dir.path() + "/data";
+  auto options = fast_node_options("n1", dir.path() + "/data");
   auto n = start_single_node(options);
   const auto events = n.subscribe([](const membership_event&) {}, {true});
   auto task = unwrap(n.run_on_leader({[](fencing_token) {}, [] {}}));
@@ -50,8 +49,7 @@ void change_working_directory() {
   const directory dir;
   std::filesystem::create_directories(dir.path() + "/elsewhere");
   std::filesystem::current_path(dir.path());
-  auto options = fast_node_options();
-  options.data_dir = "data";
+  auto options = fast_node_options("n1", "data");
   options.snapshot_entries = 100;
   options.snapshot_log_ratio = 0;
   auto n = start_single_node(options);

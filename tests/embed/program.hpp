@@ -68,10 +68,13 @@ std::chrono::milliseconds measure_duration(const F& f) {
 }
 
 /// Returns node options with a short tick, and a request deadline that is long enough never to
-/// expire in these tests.
-inline node_options fast_node_options(const std::string& name = "n1") {
+/// expire in these tests. Without `data_dir`, the data is in memory.
+inline node_options fast_node_options(const std::string& name = "n1",
+                                      const std::string& data_dir = {}) {
   node_options options;
   options.name = name;
+  options.data_dir = data_dir;
+  options.in_memory = data_dir.empty();
   options.cluster_name = "embedded";
   options.listen = "127.0.0.1:0";
   options.tick = std::chrono::milliseconds{10};

@@ -57,8 +57,7 @@ int run_in_child(const F& f) {
 
 /// Writes at full speed, and calls `exit` while writes are in flight.
 void exit_while_writing(const std::string& dir, int run) {
-  auto options = fast_node_options();
-  options.data_dir = dir;
+  auto options = fast_node_options("n1", dir);
   options.snapshot_entries = 50;
   options.snapshot_log_ratio = 0;
   auto n = start_single_node(options);
@@ -99,8 +98,7 @@ void exit_from_a_callback() {
 
 /// Writes large values, to make the storage engine flush table files.
 void write_large_values(const std::string& dir, int puts) {
-  auto options = fast_node_options();
-  options.data_dir = dir;
+  auto options = fast_node_options("n1", dir);
   options.snapshot_entries = 100;
   options.snapshot_log_ratio = 0;
   auto n = start_single_node(options);
@@ -137,8 +135,7 @@ int fork_under_load(node& n, const std::function<void()>& child_main) {
 void forked_child_can_exit() {
   const directory dir;
   for (const auto& data : {std::string{}, dir.path() + "/data"}) {
-    auto options = fast_node_options();
-    options.data_dir = data;
+    auto options = fast_node_options("n1", data);
     auto n = start_single_node(options);
     static std::optional<watch> static_watch;
     static std::optional<leader_task> static_task;
@@ -172,8 +169,7 @@ void exit_with_static_objects() {
       static std::optional<client> static_client;
       static std::optional<node> n;
       static std::atomic<bool> called{false};
-      auto options = fast_node_options();
-      options.data_dir = run % 2 == 0 ? "" : dir.path();
+      auto options = fast_node_options("n1", run % 2 == 0 ? "" : dir.path());
       n = start_single_node(options);
       static_client = n->client();
       watch_options watch_settings;

@@ -57,8 +57,7 @@ void expect_halted(const node_options& options, errc reason) {
 
 void nodes_report_halt_reason() {
   const directory dir;
-  auto options = fast_node_options();
-  options.data_dir = dir.path() + "/data";
+  auto options = fast_node_options("n1", dir.path() + "/data");
   {
     auto n = start_single_node(options);
     expect_halted(options, errc::storage_locked);
@@ -138,8 +137,7 @@ void nodes_report_foreign_cluster() {
   auto options = fast_node_options("n1");
   options.on_notice = first.callback();
   auto first_node = start_single_node(options);
-  options = fast_node_options("n2");
-  options.data_dir = dir.path() + "/n2";
+  options = fast_node_options("n2", dir.path() + "/n2");
   {
     auto other = start_single_node(options);
     EXPECT(other.stop());

@@ -16,6 +16,7 @@ namespace {
 node start_single_node(std::chrono::milliseconds deadline = 30s) {
   node_options options;
   options.name = "n1";
+  options.in_memory = true;
   options.listen = "127.0.0.1:0";
   options.deadline = deadline;
   auto started = node::start(options).value();

@@ -17,10 +17,19 @@ void create_fake_etcd_database(const std::string& data_dir) {
   write_file(data_dir + "/member/snap/db", "keys", 0600);
 }
 
+TEST(a_data_directory, is_required_unless_memory_is_chosen) {
+  auto options = options_of("n1");
+  options.in_memory = false;
+  const auto started = node::start(options);
+  ASSERT_FALSE(started);
+  EXPECT_EQ(started.error().code, errc::invalid_argument);
+  EXPECT_EQ(started.error().message.rfind("data_dir is missing", 0), 0U);
+  EXPECT_EQ(node::check(options).error().message, started.error().message);
+}
+
 TEST(a_data_directory, of_etcd_is_refused_and_left_as_it_is) {
   const certificate_files files;
-  auto options = options_of("n1");
-  options.data_dir = files.directory() + "/etcd";
+  auto options = options_of("n1", files.directory() + "/etcd");
   create_fake_etcd_database(options.data_dir);
   const auto started = node::start(options);
   ASSERT_FALSE(started);
@@ -32,8 +41,7 @@ TEST(a_data_directory, of_etcd_is_refused_and_left_as_it_is) {
 
 TEST(a_data_directory, that_a_node_has_shared_with_etcd_still_opens) {
   const certificate_files files;
-  auto options = options_of("n1");
-  options.data_dir = files.directory() + "/both";
+  auto options = options_of("n1", files.directory() + "/both");
   create_fake_etcd_database(options.data_dir);
   // Stands in for a migration into etcd's directory, which creates the node's files there.
   write_file(options.data_dir + "/lock", "", 0600);
@@ -52,8 +60,7 @@ TEST(a_data_directory, that_a_node_has_shared_with_etcd_still_opens) {
 
 TEST(a_data_directory, in_which_etcd_data_appears_is_refused) {
   const certificate_files files;
-  auto options = options_of("n1");
-  options.data_dir = files.directory() + "/both";
+  auto options = options_of("n1", files.directory() + "/both");
   {
     auto first = node::start(options);
     ASSERT_TRUE(first && first->provision(quick_policy()));

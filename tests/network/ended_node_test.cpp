@@ -15,6 +15,7 @@ namespace {
 TEST(a_halted_node, reports_the_same_error_to_all_waiters) {
   std::promise<void> breaks;
   auto options = options_of("n1");
+  options.in_memory = false;
   options.storage = std::make_shared<throwing_store>(breaks.get_future().share());
   auto failing = node::start(options);
   ASSERT_TRUE(failing);

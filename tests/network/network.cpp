@@ -8,9 +8,11 @@
 
 namespace quorate::network {
 
-node_options options_of(const std::string& name) {
+node_options options_of(const std::string& name, const std::string& data_dir) {
   node_options x;
   x.name = name;
+  x.data_dir = data_dir;
+  x.in_memory = data_dir.empty();
   x.cluster_name = "test";
   x.listen = "127.0.0.1:0";
   x.tick = std::chrono::milliseconds{20};

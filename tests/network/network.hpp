@@ -10,8 +10,8 @@
 
 namespace quorate::network {
 
-/// Timers of milliseconds, a port of its own.
-node_options options_of(const std::string& name);
+/// Timers of milliseconds, a port of its own. Without `data_dir`, the data is in memory.
+node_options options_of(const std::string& name, const std::string& data_dir = {});
 
 /// The same timers for everybody who connects to such nodes.
 remote_options remote_to(std::vector<std::string> addresses);

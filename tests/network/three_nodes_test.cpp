@@ -50,8 +50,7 @@ TEST(three_nodes, may_be_asked_before_they_have_read_their_storage) {
   for (int i = 0; i < 10; ++i) {
     auto pattern = (std::filesystem::temp_directory_path() / "quorate-early-XXXXXX").string();
     ASSERT_NE(mkdtemp(pattern.data()), nullptr);
-    auto options = options_of("n" + std::to_string(i + 2));
-    options.data_dir = pattern;
+    auto options = options_of("n" + std::to_string(i + 2), pattern);
     options.seeds = {all[0].address()};
     options.parked = true; // As a voter, it would be missed when it is gone.
     {

@@ -14,6 +14,7 @@ namespace {
 node_options initial_node_options() {
   node_options x;
   x.name = "n2";
+  x.in_memory = true;
   x.insecure = true;
   x.initial_nodes = {"n1=db1:7400", "n2=db2:7400", "n3=db3:7400"};
   return x;

@@ -41,6 +41,7 @@ const std::vector<range_case>& node_ranges() {
     {"advertise", "n1:0", "n1:65535", ":7400", "0.0.0.0:7400"},
     {"seeds", "", addresses_of(64), "n1:0", addresses_of(65)},
     {"data-dir", "", longest_path, "", too_long_path},
+    {"in-memory", "false", "true", "0", "1"},
     {"role", "server", "worker", "voter", "Worker"},
     {"parked", "false", "true", "0", "1"},
     {"tls-ca", "", longest_path, "", too_long_path},

@@ -35,12 +35,13 @@ std::string error_of(const words& arguments, const assignments& variables = {}) 
 TEST(command_lines, fill_the_options) {
   const auto found = read({"--name", "n1", "--listen=10.0.0.1:7400", "--insecure", "--seed", "n2:1",
                            "--seeds", "n3:1,n4:1", "--seed=n5:1", "--link-timeout", "2m",
-                           "--parked=no", "--data-dir", ""});
+                           "--parked=no", "--in-memory"});
   ASSERT_TRUE(found) << found.error().message;
   EXPECT_EQ(found->name, "n1");
   EXPECT_EQ(found->listen, "10.0.0.1:7400");
   EXPECT_TRUE(found->insecure);
   EXPECT_FALSE(found->parked);
+  EXPECT_TRUE(found->in_memory);
   EXPECT_EQ(found->seeds, (words{"n2:1", "n3:1", "n4:1", "n5:1"}));
   EXPECT_EQ(found->link_timeout, std::chrono::minutes{2});
 }
@@ -57,7 +58,8 @@ TEST(command_lines, take_every_option_by_its_name) {
 
 TEST(command_lines, win_over_the_environment_and_that_over_a_file) {
   const auto file = testing::TempDir() + "quorate_command_line_test.conf";
-  std::ofstream{file} << "name = file\ntick = 1ms\nheartbeat = 1ms\nrequest-timeout = 1ms\n";
+  std::ofstream{file}
+    << "name = file\ndata-dir = d\ntick = 1ms\nheartbeat = 1ms\nrequest-timeout = 1ms\n";
   const assignments variables{{"QUORATE_TICK", "2ms"}, {"QUORATE_HEARTBEAT", "2ms"}};
   auto found = read({"--config", file, "--tick", "3ms"}, variables);
   ASSERT_TRUE(found) << found.error().message;
@@ -94,6 +96,13 @@ TEST(command_lines, with_mistakes_are_told_what_is_wrong) {
   EXPECT_NE(error_of({"--config"}), "");
   EXPECT_EQ(error_of({"--name=n1"}, {{"QUORATE_TICK", "5 s"}}),
             "QUORATE_TICK: '5 s' is out of range; allowed is 1 ms to 1 s.");
+}
+
+TEST(command_lines, name_exactly_one_configuration_file_or_none) {
+  const std::string reason = ": the value is empty. Give a value, or omit the option.";
+  EXPECT_EQ(error_of({"--config", ""}), "--config" + reason);
+  EXPECT_EQ(error_of({}, {{"QUORATE_CONFIG", ""}}), "QUORATE_CONFIG" + reason);
+  EXPECT_NE(error_of({"--config", "a", "--config", "b"}).find("more than once"), std::string::npos);
 }
 
 TEST(command_lines, keep_what_else_a_program_has) {

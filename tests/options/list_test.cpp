@@ -156,6 +156,7 @@ TEST(options, reach_the_members_that_they_name) {
                                                                       {"tls-key", "n1.key"},
                                                                       {"seed", "n2:1, n3:2"},
                                                                       {"parked", "yes"},
+                                                                      {"in-memory", "yes"},
                                                                       {"link-timeout", "4s"},
                                                                       {"disk-reserve", "1GiB"},
                                                                       {"worker-threads", "8"}})
@@ -229,11 +230,48 @@ TEST(durations, are_read_alone_too) {
   EXPECT_EQ(duration_text(std::chrono::milliseconds{90'000}), "90s");
 }
 
-TEST(variables, that_are_empty_are_not_set) {
+template <class Options>
+void expect_empty_values_refused() {
+  const std::string reason = ": the value is empty. Give a value, or omit the option.";
+  for (const auto& x : option_list<Options>::all())
+    for (const std::string empty : {"", " \t"}) {
+      if (x.name == "zone")
+        continue;
+      option_list<Options> list;
+      EXPECT_EQ(try_apply_setting(list.set_from_command_line(x.name, {empty})),
+                "--" + x.name + reason);
+      EXPECT_EQ(try_apply_setting(list.read_environment(variables({{x.environment, empty}}))),
+                x.environment + reason);
+      EXPECT_EQ(try_apply_setting(list.read_text(x.name + " =" + empty, "f")),
+                "f:1: " + x.name + reason);
+    }
+}
+
+TEST(options, refuse_an_empty_value_from_outside_of_the_program) {
+  expect_empty_values_refused<node_options>();
+  expect_empty_values_refused<process_options>();
+  expect_empty_values_refused<remote_options>();
+  expect_empty_values_refused<membership_policy>();
+}
+
+TEST(options, take_an_empty_zone_as_unset) {
   node_list list;
-  EXPECT_EQ(try_apply_setting(list.read_environment(variables({{"QUORATE_TICK", ""}}))), "");
-  EXPECT_EQ(try_apply_setting(list.read_environment(variables({{"QUORATE_TICK", " \r"}}))), "");
-  EXPECT_EQ(list.source("tick"), option_source::preset);
+  ASSERT_TRUE(list.read_text("zone = a", "f"));
+  ASSERT_TRUE(list.read_environment(variables({{"QUORATE_ZONE", ""}})));
+  EXPECT_EQ(list.values().zone, "a");
+}
+
+TEST(options, let_a_directory_replace_only_a_preset_of_memory) {
+  node_options presets;
+  presets.name = "n1";
+  presets.in_memory = true;
+  node_list list{presets};
+  ASSERT_TRUE(list.read_text("data-dir = d", "f"));
+  EXPECT_FALSE(list.finish().value().in_memory);
+  ASSERT_TRUE(list.read_environment(variables({{"QUORATE_IN_MEMORY", "true"}})));
+  ASSERT_TRUE(list.set_from_command_line("data-dir", {"e"}));
+  EXPECT_EQ(list.finish().error().message,
+            "--in-memory and --data-dir exclude each other; give one of them.");
 }
 
 TEST(variables, of_clients_and_policies_have_names_of_their_own) {

@@ -30,6 +30,7 @@ std::string try_apply_setting(const Options& x) {
 node_options some_node() {
   node_options out;
   out.name = "n1";
+  out.data_dir = "d";
   return out;
 }
 
@@ -122,7 +123,7 @@ TEST(node_options, are_refused_with_the_members_name) {
 }
 
 TEST(node_options, have_names_that_everybody_can_read) {
-  node_options x;
+  auto x = some_node();
   x.name = "gr\xFCn";
   const auto refused = x.validate();
   ASSERT_FALSE(refused);
@@ -224,10 +225,30 @@ TEST(node_options, wait_longer_for_silence_than_two_heartbeats) {
 
 TEST(node_options, keep_data_in_one_place) {
   auto x = some_node();
+  x.in_memory = true;
+  EXPECT_EQ(try_apply_setting(x), "in_memory and data_dir exclude each other; give one of them.");
+  x.data_dir.clear();
+  EXPECT_EQ(try_apply_setting(x), "");
   x.storage = std::make_shared<storage::memory_store>();
+  EXPECT_EQ(try_apply_setting(x), "in_memory and storage exclude each other; give one of them.");
+  x.in_memory = false;
   EXPECT_EQ(try_apply_setting(x), "");
   x.data_dir = "d";
   EXPECT_EQ(try_apply_setting(x), "storage: either that or data_dir.");
+}
+
+TEST(node_options, need_a_choice_of_storage_unless_the_node_never_votes) {
+  auto x = some_node();
+  x.data_dir.clear();
+  for (const bool parked : {true, false}) {
+    x.parked = parked;
+    EXPECT_EQ(try_apply_setting(x),
+              "data_dir is missing, so this node, which can vote, would lose its data at every "
+              "restart. Give data_dir; or in_memory if the data is disposable; or set role to "
+              "worker if the node should never vote.");
+  }
+  x.role = "worker";
+  EXPECT_EQ(try_apply_setting(x), "");
 }
 
 TEST(process_options, say_where_clients_of_etcd_find_the_node) {

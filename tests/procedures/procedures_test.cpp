@@ -231,6 +231,7 @@ TEST(a_procedure, cannot_make_blocking_client_calls) {
 TEST(a_procedure, that_is_slow_appears_in_diagnostics_and_metrics) {
   node_options options;
   options.name = "n1";
+  options.in_memory = true;
   options.listen = "127.0.0.1:0";
   options.procedures["nap"] = make_procedure([](auto&) { std::this_thread::sleep_for(60ms); });
   auto alone = node::start(options).value();

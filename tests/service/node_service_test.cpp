@@ -179,6 +179,7 @@ TEST_F(a_node_with_a_service, can_end_its_service_and_go_on) {
 std::vector<std::string> lines_on(std::shared_ptr<storage::store> disk, const std::string& until) {
   collected_lines lines;
   auto options = network::options_of("n1");
+  options.in_memory = false;
   options.storage = std::move(disk);
   auto of = node::start(options);
   EXPECT_TRUE(of);
@@ -195,6 +196,7 @@ TEST(a_node_without_http, says_that_its_storage_is_that_of_another) {
   const auto disk = std::make_shared<storage::memory_store>();
   {
     auto options = network::options_of("old");
+    options.in_memory = false;
     options.storage = disk;
     auto of = node::start(options);
     ASSERT_TRUE(of);

@@ -30,6 +30,7 @@ using quorate::errc;
 struct a_running_service : testing::Test {
   a_running_service() {
     options.node.name = "n1";
+    options.node.in_memory = true;
     options.node.listen = "127.0.0.1:0";
     options.node.disk_reserve_bytes = 0;
     options.on_log = [this](log_level level, std::string_view line) {
@@ -113,6 +114,7 @@ TEST_F(a_running_service, reports_unusable_ports_and_options) {
 
 TEST_F(a_running_service, reports_a_locked_data_directory) {
   const quorate::temporary_directory directory;
+  options.node.in_memory = false;
   options.node.data_dir = directory.path() + "/data";
   const auto first = start_ready();
   options.on_log = nullptr;
@@ -133,6 +135,7 @@ struct a_service_on_a_small_disk : a_running_service {
     free_bytes = std::filesystem::space(directory.path()).available;
     if (free_bytes > std::uint64_t{1} << 38)
       GTEST_SKIP() << "The reserve is limited to 1 TiB.";
+    options.node.in_memory = false;
     options.node.data_dir = directory.path() + "/data";
     quorate::durable_options evicting;
     evicting.database = database.handle();

@@ -246,6 +246,7 @@ TEST_F(sharded_processes, give_a_new_set_the_mixed_hash_and_let_an_existing_set_
 TEST(a_new_shard_set, has_the_default_hash_of_the_preceding_release_while_a_rollback_is_possible) {
   node_options options;
   options.name = "n1";
+  options.in_memory = true;
   options.listen = "127.0.0.1:0";
   options.feature_level = 8;
   auto held = node::start(options).value();

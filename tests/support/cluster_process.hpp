@@ -77,7 +77,9 @@ inline int run(int argc, char** argv, const po::options_description& own_options
   const auto line = quorate::parse_command_line({argv + 1, argv + argc}, known);
   if (!line)
     return report_failure(line.error());
-  const auto options = quorate::read_options<quorate::node_options>(*line);
+  quorate::node_options presets;
+  presets.in_memory = line->count("cluster") > 0; // A client starts no node.
+  const auto options = quorate::read_options(*line, presets);
   if (!options)
     return report_failure(options.error());
   return line->count("cluster") > 0 ? run_as_client(*options, *line, work)

@@ -186,11 +186,11 @@ result<remote_options> connection_of(const invocation& given, const environment_
       "QUORATE_TLS_CERT names a node's certificate, which is ignored. Give a client or operator "
       "certificate with --tls-cert or QUORATE_CLIENT_TLS_CERT.";
   for (const auto& each : own_names) {
-    const auto value = environment(std::string{each.variable}).value_or("");
+    const auto value = environment(std::string{each.variable});
     const bool is_passed_over = of_a_node && each.option.substr(0, 4) == "tls-";
-    if (value.empty() || !is_open(each.option) || is_passed_over)
+    if (!value || !is_open(each.option) || is_passed_over)
       continue;
-    const auto text = each.option == "addresses" ? without_gaps(value) : value;
+    const auto text = each.option == "addresses" ? without_gaps(*value) : *value;
     if (auto read = list.set_from(option_source::environment, each.option, {text},
                                   std::string{each.variable});
         !read)

@@ -7,6 +7,7 @@
 #include <quorate/option_list.hpp>
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 #include <set>
 #include <utility>
@@ -15,7 +16,19 @@ namespace quorate::app::etcd_config {
 
 namespace {
 
+/// As in etcd, an empty value selects the default. The two paths below are exceptions, because the
+/// member would silently start on another directory.
+constexpr std::array variables_without_empty_value{"ETCD_DATA_DIR", "ETCD_CONFIG_FILE"};
+
+bool refuses_empty_value(const std::string& flag) {
+  return flag == "data-dir" || flag == "config-file";
+}
+
 result<void> read_environment_variables(settings& target) {
+  for (const auto* variable : variables_without_empty_value)
+    if (const auto value = process_environment(variable))
+      if (auto valid = detail::refuse_empty_value(variable, *value); !valid)
+        return valid;
   for (const auto& variable : etcd_env_variable_names()) {
     auto name = lower_case(variable.substr(variable.find('_') + 1));
     std::replace(name.begin(), name.end(), '_', '-');
@@ -47,6 +60,7 @@ result<void> read_arguments(const std::vector<std::string>& arguments, settings&
     const auto name = canonical_flag_name(typed);
     return !name.empty() && !all_flags().at(name).is_boolean;
   };
+  bool has_config_file = false;
   for (const auto& argument : service::split_arguments(arguments, needs_value)) {
     if (argument.name.empty())
       return make_error(errc::invalid_argument,
@@ -57,6 +71,13 @@ result<void> read_arguments(const std::vector<std::string>& arguments, settings&
     setting given{argument.value.value_or("true"), "--" + argument.name};
     if (argument.is_value_missing)
       return make_error(errc::invalid_argument, given.origin + " needs a value.");
+    if (name == "config-file" && std::exchange(has_config_file, true))
+      return make_error(errc::invalid_argument,
+                        "--config-file is given more than once, but only one file is read. Merge "
+                        "the files.");
+    if (refuses_empty_value(name))
+      if (auto valid = detail::refuse_empty_value(given.origin, given.value); !valid)
+        return valid;
     if (auto set = target.set(name, std::move(given)); !set)
       return set;
   }

@@ -167,9 +167,11 @@ result<option_list<node_options>> resolve_node_options(call& context) {
       return read.error();
   if (auto read = list.read_environment(environment); !read)
     return read.error();
-  const auto file = given.value("config").value_or(environment("QUORATE_CONFIG").value_or(""));
-  if (!file.empty())
-    if (auto read = list.read_file(file); !read)
+  const auto file = detail::configuration_path(given.values("config"), environment);
+  if (!file)
+    return file.error();
+  if (!file->empty())
+    if (auto read = list.read_file(*file); !read)
       return read.error();
   return list;
 }

@@ -156,8 +156,7 @@ std::optional<bool> is_in_memory(const node_status& status) {
   return std::nullopt;
 }
 
-/// Warns about in-memory members if other members use disks, which suggests a forgotten
-/// `--data-dir`.
+/// Warns about in-memory members if other members use disks.
 void warn_about_in_memory_members(cluster_health& summary, const nodes_view& view,
                                   const answers& replies) {
   bool others_on_disk = false;
@@ -172,7 +171,7 @@ void warn_about_in_memory_members(cluster_health& summary, const nodes_view& vie
       summary.warnings.push_back(
         label_of(view, row.record.id)
         + " keeps its data in memory, unlike other members: when its process exits, the "
-          "member is lost. Start it with --data-dir.");
+          "member is lost. Start it with --data-dir instead of --in-memory.");
   }
   if (!others_on_disk)
     summary.warnings.resize(earlier_warnings);

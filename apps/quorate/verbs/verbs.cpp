@@ -60,7 +60,7 @@ void add_serve_subcommand(verb_table& to, own_main entry_point) {
      {"serve --config /etc/quorate/node.conf --name n1", "with options from a file"},
      {"serve --config /etc/quorate/node.conf --name n1 --check-config",
       "validate, and start nothing"},
-     {"serve --name n1 --etcd 127.0.0.1:2379", "also serve etcd clients"}});
+     {"serve --name n1 --data-dir data --etcd 127.0.0.1:2379", "also serve etcd clients"}});
 }
 
 void add_etcd_subcommand(verb_table& to, own_main entry_point) {
