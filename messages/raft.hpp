@@ -189,6 +189,8 @@ struct envelope {
 /// `append 7@3 +2 commit 6`: for traces and golden files.
 std::string describe(const body& content);
 std::string describe(const envelope& message);
+/// Returns `n3`, or `-` for none: the short form of an id in traces, where nodes have no names.
+std::string short_id(node_id id);
 std::string describe(const configuration& config);
 
 // -- fields ---------------------------------------------------------------------------------------

@@ -205,7 +205,7 @@ private:
     std::vector<std::string> names;
     names.reserve(nodes.size());
     for (const auto id : nodes)
-      names.push_back(name_of(id).value_or("id:" + std::to_string(id.value)));
+      names.push_back(name_of(id).value_or(to_string(id)));
     return log_list(names);
   }
 

@@ -104,7 +104,7 @@ std::basic_ostream<char, Traits>& operator<<(std::basic_ostream<char, Traits>& o
   return out << x.value;
 }
 
-/// `n3`, or `-` for none.
+/// `id:3`, which commands accept in place of a name; `-` for none.
 QUORATE_EXPORT std::string to_string(node_id id);
 
 /// 32 hexadecimal digits.

@@ -113,7 +113,7 @@ std::string_view to_string(initiator x) noexcept {
 }
 
 std::string to_string(node_id id) {
-  return id ? "n" + std::to_string(id.value) : "-";
+  return id ? "id:" + std::to_string(id.value) : "-";
 }
 
 } // namespace quorate

@@ -283,7 +283,7 @@ std::string format_node_for_error(const guard_context& context, node_id id) {
   const auto* row = context.config->find(id);
   if (row == nullptr)
     row = find_changed_row(context, id);
-  return row != nullptr ? to_string(id) + " (" + row->name + ')' : to_string(id);
+  return row != nullptr ? row->name + " (" + to_string(id) + ')' : to_string(id);
 }
 
 /// Lists the legal events for an error message: `park, remove`.

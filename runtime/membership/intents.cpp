@@ -193,7 +193,7 @@ intent_decision prepare_replacement(const nodes_config& config, const observatio
   step.event = lifecycle_event::admit;
   step.initiated_by = initiator::operator_;
   step.target_nodes = {wanted.new_member};
-  step.reason = "an operator wants it to replace " + to_string(wanted.old_member);
+  step.reason = "an operator wants it to replace " + config.name_or_id(wanted.old_member);
   auto planned = make_plan(config, step, observed);
   const auto spare = spare_to_displace(config, observed);
   // The admission's last guard is `room`, so all its other guards hold here.
@@ -201,7 +201,7 @@ intent_decision prepare_replacement(const nodes_config& config, const observatio
     step.event = lifecycle_event::give_up;
     step.target_nodes = {spare};
     step.yields_place = true;
-    step.reason = "an operator wants " + to_string(wanted.new_member) + " in its place";
+    step.reason = "an operator wants " + config.name_or_id(wanted.new_member) + " in its place";
     planned = make_plan(config, step, observed);
   }
   if (planned)
@@ -209,7 +209,7 @@ intent_decision prepare_replacement(const nodes_config& config, const observatio
   auto refusal = planned.error();
   if (refusal.code == errc::not_stable || refusal.code == errc::stale_record)
     refusal = make_error(errc::not_caught_up,
-                         to_string(wanted.new_member)
+                         config.name_or_id(wanted.new_member)
                            + " can't become a learner yet: the leader has no current heartbeat "
                              "from it. Check that it runs, and retry.");
   return {false, reconfigure_reply{std::move(refusal), false, config.version()}, {}};

@@ -131,6 +131,8 @@ public:
   /// Returns the tombstone of a removed node, or null. Only recent removals have tombstones, and
   /// outsiders that expired have none. O(tombstones).
   const tombstone* find_tombstone(node_id id) const;
+  /// Returns the node's name for a message, or its id if it has no row.
+  std::string name_or_id(node_id id) const;
 
   position position_of(node_id id) const;
   node_role role_of(node_id id) const;

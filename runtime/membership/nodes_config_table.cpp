@@ -51,6 +51,11 @@ const tombstone* nodes_config::find_tombstone(node_id id) const {
   return found != tombstones_.end() ? &*found : nullptr;
 }
 
+std::string nodes_config::name_or_id(node_id id) const {
+  const auto* row = find(id);
+  return row != nullptr ? row->name : to_string(id);
+}
+
 transition nodes_config::make_history_record(const delta& change,
                                              const std::vector<move>& moves) const {
   transition done;

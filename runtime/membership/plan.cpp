@@ -64,7 +64,7 @@ result<void> check_node_can_move(const nodes_config& config, node_id id) {
   case position::standby_leaving:
   case position::removed_leaving:
     return make_error(errc::transition_in_flight,
-                      to_string(id)
+                      config.name_or_id(id)
                         + " is leaving in a joint change; wait until that change completes.");
   default:
     return {};

@@ -25,7 +25,7 @@ std::string to_text(bool granted) {
 std::string to_text(const std::vector<replica>& list) {
   std::string out;
   for (const auto& node : list)
-    out += (out.empty() ? "" : " ") + to_string(node.id);
+    out += (out.empty() ? "" : " ") + short_id(node.id);
   return '{' + out + '}';
 }
 
@@ -89,12 +89,16 @@ struct message_formatter {
 
 } // namespace
 
+std::string short_id(node_id id) {
+  return id ? 'n' + std::to_string(id.value) : "-";
+}
+
 std::string describe(const body& content) {
   return std::visit(message_formatter{}, content);
 }
 
 std::string describe(const envelope& message) {
-  return to_string(message.from.id) + " -> " + to_string(message.to.id) + " term "
+  return short_id(message.from.id) + " -> " + short_id(message.to.id) + " term "
          + to_text(message.sender_term) + ": " + describe(message.content);
 }
 
@@ -109,9 +113,9 @@ std::string describe(const configuration& config) {
 
 std::string core::describe() const {
   static constexpr const char* names[] = {"follower", "pre_candidate", "candidate", "leader"};
-  auto out = to_string(self_.id) + ' ' + names[role_.index()] + " term "
-             + to_text(hard_state_.current_term) + " vote " + to_string(hard_state_.voted_for.id)
-             + " leader " + to_string(leader_.id) + (campaign_suppressed_ ? " quiet" : "")
+  auto out = short_id(self_.id) + ' ' + names[role_.index()] + " term "
+             + to_text(hard_state_.current_term) + " vote " + short_id(hard_state_.voted_for.id)
+             + " leader " + short_id(leader_.id) + (campaign_suppressed_ ? " quiet" : "")
              + "\n  log " + to_text(log_.position_before_first()) + " to " + to_text(log_.last())
              + " commit " + to_text(commit_) + " applied " + to_text(applied_) + " durable "
              + to_text(persistence_.durable_index()) + "\n  config "

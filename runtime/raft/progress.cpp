@@ -165,7 +165,7 @@ bool progress::caught_up(log_index last, std::uint64_t now, std::uint64_t electi
 
 std::string progress::describe() const {
   static constexpr const char* names[] = {"", "probe", "replicate", "snapshot"};
-  auto text = to_string(peer_.id) + ' ' + names[static_cast<std::size_t>(state_)] + " match "
+  auto text = short_id(peer_.id) + ' ' + names[static_cast<std::size_t>(state_)] + " match "
               + std::to_string(match_.value) + " next " + std::to_string(next_.value);
   if (inflight_appends_.size() != 0)
     text += " inflight " + std::to_string(inflight_appends_.size());

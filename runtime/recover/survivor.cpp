@@ -199,19 +199,18 @@ error check_usable_for_recovery(const examined_disk& from) {
   const auto* row = nodes.find(disk.id);
   if (from.dropped.first && disk.id >= nodes.next_id())
     return make_error(errc::invalid_argument,
-                      to_string(disk.id) + " joined the cluster after entry "
+                      disk.name + " joined the cluster after entry "
                         + std::to_string(from.dropped.first.value - 1)
                         + ". Use the directory of an older member, or `recover export`.");
   if (row == nullptr)
-    return make_error(errc::node_removed,
-                      "by its own log, " + to_string(disk.id) + " was removed from the cluster.");
+    return make_error(errc::node_removed, "by its own log, " + disk.name + " (" + to_string(disk.id)
+                                            + ") was removed from the cluster.");
   if (row->storage != disk.storage)
-    return make_error(errc::storage_id_differs,
-                      to_string(disk.id) + " registered with another storage.");
+    return make_error(errc::storage_id_differs, disk.name + " registered with another storage.");
   if (row->lost)
     return make_error(
       errc::storage_lost,
-      "by its own log, the name of " + to_string(disk.id)
+      "by its own log, the name " + disk.name
         + " was taken over by a node with an empty disk, so this storage can never vote "
           "again.");
   return {};

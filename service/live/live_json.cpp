@@ -159,7 +159,7 @@ std::string find_node_name(const cluster_overview& cluster, node_id node) {
   for (const auto& row : cluster.node_list.nodes.rows)
     if (row.record.id == node)
       return row.record.name;
-  return node ? "id:" + std::to_string(node.value) : std::string{};
+  return node ? to_string(node) : std::string{};
 }
 
 json membership_history_json(const cluster_overview& cluster, std::chrono::milliseconds age) {

@@ -9,10 +9,11 @@ namespace quorate::app {
 namespace {
 
 TEST(event_of_a_transition, says_version_node_from_to_why_and_by_whom) {
-  EXPECT_EQ(line_of(transition_event(parked_with_substitute())),
-            R"({"event":"transition","version":9,"kind":"park","node":"n2","from":"member/voter",)"
-            R"("to":"standby/leaving","why":"parked by an operator","by":"operator",)"
-            R"("nodes":["n2","n4"],"log_time_ms":77})");
+  EXPECT_EQ(
+    line_of(transition_event(parked_with_substitute())),
+    R"({"event":"transition","version":9,"kind":"park","node":"id:2","from":"member/voter",)"
+    R"("to":"standby/leaving","why":"parked by an operator","by":"operator",)"
+    R"("nodes":["id:2","id:4"],"log_time_ms":77})");
 }
 
 TEST(event_of_the_start, names_the_data_directory_if_there_is_one) {
@@ -28,7 +29,7 @@ TEST(event_of_a_table, has_a_row_for_each_node) {
   EXPECT_EQ(event["target"], 3);
   ASSERT_EQ(event["rows"].size(), 4u);
   EXPECT_EQ(line_of(event["rows"][0]),
-            R"({"id":"n1","name":"n1","state":"member","role":"voter","leader":true,)"
+            R"({"id":"id:1","name":"n1","state":"member","role":"voter","leader":true,)"
             R"("ended":false,"since":1,"why":"provision","by":"operator"})");
   EXPECT_EQ(event["rows"][3]["ended"], true);
 }
@@ -57,7 +58,9 @@ TEST(event_line, survives_bytes_that_are_no_text) {
 }
 
 TEST(log_line, is_one_structured_line_in_columns) {
-  EXPECT_EQ(log_line(parked_with_substitute()),
+  auto x = parked_with_substitute();
+  x.moves = {{node_id{2}, "n2"}, {node_id{4}, "n4"}};
+  EXPECT_EQ(log_line(x),
             "version=9  kind=park        node=n2  from=member/voter       to=standby/leaving    "
             "by=operator with=n4 why=\"parked by an operator\"");
 }

@@ -44,16 +44,16 @@ TEST(park, makes_a_node_standby_once) {
   ASSERT_EQ(parked.code, exit_ok) << parked;
   EXPECT_EQ(parked.object()["changed"], true);
   EXPECT_EQ(parked.object()["settled"], true);
-  EXPECT_EQ(parked.object()["node"], "n3");
+  EXPECT_EQ(parked.object()["node"], "id:3");
   EXPECT_EQ(quorate.row("gamma").record.state, node_state::standby);
   EXPECT_EQ(quorate.row("delta").record.state, node_state::member);
 
-  const auto again = quorate.run({"node", "park", "n3", "--json"});
+  const auto again = quorate.run({"node", "park", "id:3", "--json"});
   EXPECT_EQ(again.code, exit_ok) << again;
   EXPECT_EQ(again.object()["changed"], false);
   EXPECT_THAT(quorate.run({"node", "park", "3", "--dry-run"}).out,
               HasSubstr("nothing would change"));
-  EXPECT_THAT(quorate.run({"node", "park", "3"}).out, StartsWith("n3 gamma is already parked"));
+  EXPECT_THAT(quorate.run({"node", "park", "3"}).out, StartsWith("gamma is already parked"));
 }
 
 TEST(park, below_min_members_is_refused_unless_forced) {
@@ -136,12 +136,12 @@ TEST(remove, takes_a_node_out_once) {
             true);
   const auto removed = quorate.run({"node", "remove", "delta"});
   EXPECT_EQ(removed.code, exit_ok) << removed;
-  EXPECT_THAT(removed.out, StartsWith("n4 delta is removed (version "));
+  EXPECT_THAT(removed.out, StartsWith("delta is removed (version "));
   EXPECT_FALSE(quorate.row("delta").record.id);
-  const auto again = quorate.run({"node", "remove", "n4", "--json"});
+  const auto again = quorate.run({"node", "remove", "id:4", "--json"});
   EXPECT_EQ(again.code, exit_ok) << again;
   EXPECT_EQ(again.object()["changed"], false);
-  const auto why = quorate.run({"node", "explain", "n4", "--json"});
+  const auto why = quorate.run({"node", "explain", "id:4", "--json"});
   EXPECT_EQ(why.code, exit_ok) << why;
   EXPECT_EQ(why.object()["position"], "removed");
   EXPECT_EQ(quorate.run({"node", "remove", "beta", "--json"}).object()["error"]["code"],
@@ -157,12 +157,37 @@ TEST(replace, puts_a_learner_in_a_members_place) {
   const auto replaced = quorate.run(
     {"node", "replace", "beta", "delta", "--old-becomes", "removed"});
   EXPECT_EQ(replaced.code, exit_ok) << replaced;
-  EXPECT_THAT(replaced.out, HasSubstr("n4 delta has replaced n2 beta"));
+  EXPECT_THAT(replaced.out, HasSubstr("delta has replaced beta"));
   EXPECT_EQ(quorate.row("delta").record.state, node_state::member);
   EXPECT_FALSE(quorate.row("beta").record.id);
   const auto refused = quorate.run({"node", "replace", "alpha", "nobody"});
   EXPECT_EQ(refused.code, exit_refused) << refused;
   EXPECT_THAT(refused.err, HasSubstr("'quorate node ls --all' lists the nodes."));
+}
+
+TEST(replace, takes_n4_as_a_name_although_another_node_has_the_id_4) {
+  command_cluster quorate{1};
+  for (const auto* name : {"n1", "n2"}) {
+    quorate.start(name);
+    ASSERT_TRUE(quorate.nodes().wait_until_joined({name}, std::chrono::seconds{60}));
+  }
+  ASSERT_TRUE(quorate.nodes().wait_for_members(3, std::chrono::seconds{60}));
+  quorate.start("other", true);
+  ASSERT_TRUE(quorate.wait_for("other", node_state::standby, node_role::outsider));
+  ASSERT_EQ(quorate.row("other").record.id, node_id{4});
+  const auto early = quorate.run({"node", "replace", "n1", "n4"});
+  EXPECT_EQ(early.code, exit_refused) << early;
+  EXPECT_THAT(early.err, HasSubstr("whose name is other, write 'id:4'."));
+
+  quorate.start("n4");
+  ASSERT_TRUE(quorate.wait_for("n4", node_state::auto_join, node_role::learner));
+  const auto replaced = quorate.run({"node", "replace", "n1", "n4"});
+  EXPECT_EQ(replaced.code, exit_ok) << replaced;
+  EXPECT_THAT(replaced.out, StartsWith("n4 has replaced n1"));
+  EXPECT_EQ(quorate.row("n4").record.state, node_state::member);
+  EXPECT_EQ(quorate.row("n1").record.state, node_state::standby);
+  EXPECT_EQ(quorate.row("other").record.state, node_state::standby);
+  EXPECT_THAT(quorate.run({"history", "--event", "replace"}).out, HasSubstr("n1 and n4"));
 }
 
 TEST(target, is_set_and_waited_for_if_asked) {
@@ -236,7 +261,7 @@ TEST(leader, is_moved_to_whom_the_operator_names) {
   const auto moved = quorate.run({"leader", "transfer", to, "--json"});
   ASSERT_EQ(moved.code, exit_ok) << moved;
   EXPECT_EQ(moved.object()["changed"], true);
-  EXPECT_EQ(moved.object()["leader"], to == "beta" ? "n2" : "n3");
+  EXPECT_EQ(moved.object()["leader"], to == "beta" ? "id:2" : "id:3");
   EXPECT_EQ(quorate.leader(), to);
   const auto again = quorate.run({"leader", "transfer", to, "--json"});
   EXPECT_EQ(again.code, exit_ok) << again;

@@ -106,9 +106,9 @@ TEST(node_status, is_what_that_node_says) {
   const auto seen = quorate.run({"node", "status", "beta", "--json"});
   EXPECT_EQ(seen.code, exit_ok) << seen;
   EXPECT_EQ(seen.object()["name"], "beta");
-  EXPECT_EQ(seen.object()["id"], "n2");
+  EXPECT_EQ(seen.object()["id"], "id:2");
   EXPECT_EQ(seen.object()["halted"], nullptr);
-  EXPECT_THAT(quorate.run({"node", "status", "alpha"}).out, HasSubstr("NODE       n1 alpha\n"));
+  EXPECT_THAT(quorate.run({"node", "status", "alpha"}).out, HasSubstr("NODE       alpha (id:1)\n"));
   EXPECT_EQ(quorate.run({"node", "status", "nobody"}).code, exit_unreachable);
 }
 
@@ -212,7 +212,7 @@ TEST(health, of_a_full_disk_is_degraded_though_its_node_votes) {
   seen.of(2).room = disk_room::low;
   EXPECT_EQ(health_of(seen.page.nodes.rows[1], seen.heard), "disk_low");
   EXPECT_EQ(seen.health().members_live, 3U);
-  EXPECT_THAT(seen.health().reasons, ElementsAre("The disk of n2 m2 is almost full."));
+  EXPECT_THAT(seen.health().reasons, ElementsAre("The disk of m2 is almost full."));
   seen.of(2).room = disk_room::none;
   EXPECT_EQ(health_of(seen.page.nodes.rows[1], seen.heard), "disk_none");
 }
@@ -224,8 +224,7 @@ TEST(health, of_data_that_has_almost_filled_its_memory_is_degraded_before_writes
   seen.of(2).counters.front().value = 851;
   EXPECT_EQ(health_of(seen.page.nodes.rows[1], seen.heard), "memory_low");
   EXPECT_EQ(seen.health().members_live, 3U);
-  EXPECT_THAT(seen.health().reasons,
-              ElementsAre("The data of n2 m2 uses 85 % of its memory limit."));
+  EXPECT_THAT(seen.health().reasons, ElementsAre("The data of m2 uses 85 % of its memory limit."));
 }
 
 TEST(health, is_degraded_while_the_leader_reports_a_diverged_member) {
@@ -234,7 +233,7 @@ TEST(health, is_degraded_while_the_leader_reports_a_diverged_member) {
   EXPECT_TRUE(seen.health().reasons.empty());
   seen.of(1).counters.front().value = 1;
   EXPECT_THAT(seen.health().reasons,
-              ElementsAre("The data of n2 differs from the data of the leader n1 m1."));
+              ElementsAre("The data of n2 differs from the data of the leader m1."));
 }
 
 TEST(health, tolerates_no_failure_while_a_member_loads_or_has_diverged) {
@@ -259,7 +258,7 @@ TEST(health, warns_of_a_member_in_memory_among_others_on_disk) {
   EXPECT_THAT(seen.health().warnings, IsEmpty()) << "it is meant";
   say(1, 0);
   say(3, 0);
-  EXPECT_THAT(seen.health().warnings, ElementsAre(HasSubstr("n2 m2 keeps its data in memory")));
+  EXPECT_THAT(seen.health().warnings, ElementsAre(HasSubstr("m2 keeps its data in memory")));
   EXPECT_THAT(seen.health().reasons, IsEmpty());
 }
 

@@ -24,11 +24,11 @@ TEST(nodes_table, shows_what_each_node_is_and_why) {
   EXPECT_THAT(
     table_of(four_nodes(), {"second"}),
     ElementsAre(
-      "ID  NAME    STATE      ROLE           SINCE  WHY",
-      "n1  n1      member     voter, leader  v1     provision by operator",
-      "n2  second  member     voter          v2     register by node; its process has ended",
-      "n3  n3      auto_join  learner        v3     register by node",
-      "n4  n4      standby    outsider       v4     register by node"));
+      "ID    NAME    STATE      ROLE           SINCE  WHY",
+      "id:1  n1      member     voter, leader  v1     provision by operator",
+      "id:2  second  member     voter          v2     register by node; its process has ended",
+      "id:3  n3      auto_join  learner        v3     register by node",
+      "id:4  n4      standby    outsider       v4     register by node"));
 }
 
 } // namespace

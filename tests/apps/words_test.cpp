@@ -70,26 +70,42 @@ nodes_view two_nodes(const std::string& first, const std::string& second) {
 
 TEST(a_node, is_named_by_id_or_name) {
   const auto view = two_nodes("alpha", "beta");
-  for (const char* typed : {"n2", "2", "beta", "id:2", "id:n2", "name:beta"}) {
+  for (const char* typed : {"2", "beta", "id:2", "name:beta"}) {
     const auto id = node_named(typed, view);
     ASSERT_TRUE(id) << typed;
     EXPECT_EQ(*id, node_id{2}) << typed;
   }
   // A removed one has no row any more; the cluster knows it.
-  EXPECT_EQ(*node_named("n7", view), node_id{7});
-  for (const char* typed : {"gamma", "", "n", "0", "n0", "-1", "4294967296", "id:beta", "name:n2"})
+  EXPECT_EQ(*node_named("id:7", view), node_id{7});
+  for (const char* typed : {"gamma", "", "n", "0", "n0", "n2", "-1", "4294967296", "id:", "id:0",
+                            "id:beta", "id:n2", "name:", "name:2"})
     EXPECT_EQ(node_named(typed, view).error().code, errc::unknown_node) << typed;
 }
 
-TEST(a_node, whose_name_is_the_id_of_another_has_to_be_named_exactly) {
+TEST(a_node, is_found_by_a_name_that_resembles_the_id_of_another_node) {
   const auto view = two_nodes("n2", "n1");
-  const auto id = node_named("n2", view);
+  EXPECT_EQ(*node_named("n2", view), node_id{1});
+  EXPECT_EQ(*node_named("name:n2", view), node_id{1});
+  EXPECT_EQ(*node_named(to_string(node_id{2}), view), node_id{2});
+}
+
+TEST(a_node, whose_id_is_typed_like_a_name_is_suggested) {
+  const auto view = two_nodes("alpha", "beta");
+  EXPECT_EQ(node_named("n2", view).error().message,
+            "No node has the name 'n2'. For the node with the id 2, whose name is beta, write "
+            "'id:2'.");
+  EXPECT_EQ(node_named("n3", view).error().message, "No node has the name 'n3'.");
+}
+
+TEST(a_node, whose_name_is_the_number_of_another_node_needs_a_prefix) {
+  const auto view = two_nodes("2", "1");
+  const auto id = node_named("2", view);
   ASSERT_FALSE(id);
   EXPECT_EQ(id.error().code, errc::invalid_argument);
-  EXPECT_THAT(id.error().message, HasSubstr("'name:n2' or 'id:2'"));
-  EXPECT_EQ(*node_named("name:n2", view), node_id{1});
+  EXPECT_THAT(id.error().message, HasSubstr("'id:2' or 'name:2'"));
+  EXPECT_EQ(*node_named("name:2", view), node_id{1});
   EXPECT_EQ(*node_named("id:2", view), node_id{2});
-  EXPECT_EQ(*node_named("n2", two_nodes("n1", "n2")), node_id{2});
+  EXPECT_EQ(*node_named("2", two_nodes("1", "2")), node_id{2});
 }
 
 TEST(a_node, that_came_back_on_another_disk_has_the_name_and_not_its_lost_row) {

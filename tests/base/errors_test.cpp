@@ -103,8 +103,8 @@ TEST(names, differ_and_are_known_for_every_event) {
   EXPECT_EQ(found.count("unknown"), 0u);
 }
 
-TEST(names, of_nodes_are_short) {
-  EXPECT_EQ(to_string(node_id{3}), "n3");
+TEST(names, a_node_id_does_not_look_like_a_name) {
+  EXPECT_EQ(to_string(node_id{3}), "id:3");
   EXPECT_EQ(to_string(node_id{}), "-");
   EXPECT_EQ(to_string(fingerprint{0xAB, 1}), "00000000000000ab0000000000000001");
 }

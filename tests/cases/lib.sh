@@ -111,7 +111,7 @@ found() {
 }
 
 # Prints the number of the leader.
-leader() { "$quorate" status | awk '/^LEADER/ { print substr($3, 2) }'; }
+leader() { "$quorate" status | awk '/^LEADER/ { print substr($NF, 2) }'; }
 
 # Builds slow.so from tests/support/slow_disk.c.
 slow_disk() {

@@ -131,7 +131,7 @@ TEST(explain, says_of_an_outsider_that_may_be_silent_for_long_that_its_word_is_a
 
 TEST(explain, says_whose_turn_comes_first) {
   const auto x = explained(usual().outsiders({8}), 8);
-  expect_fails(x, "turn", errc::none, "admit of n6 comes first");
+  expect_fails(x, "turn", errc::none, "admit of node-6 comes first");
 }
 
 TEST(explain, says_that_a_parked_node_waits_for_an_operator) {
@@ -211,7 +211,7 @@ TEST(explain, says_that_a_member_beyond_the_target_is_released) {
   EXPECT_EQ(x.next.front().event, e::release);
   EXPECT_TRUE(x.next.front().possible);
   expect_fails(explained(written_cluster{}.members({1, 2, 3, 4, 5}).target(3), 1), "not_the_leader",
-               errc::is_leader, "n1 leads");
+               errc::is_leader, "node-1 leads");
 }
 
 TEST(explain, says_that_a_joint_change_is_left_first) {
@@ -257,7 +257,7 @@ TEST(plan, says_what_the_policy_does_next_and_why) {
   EXPECT_EQ(x.next->moves, (std::vector<node_move>{
                              {node_id{6}, "node-6", "auto_join/outsider", "auto_join/learner"}}));
   EXPECT_EQ(x.next->learners, ids({6}));
-  EXPECT_EQ(x.summary, "admit of n6 is next: there is room.");
+  EXPECT_EQ(x.summary, "admit of node-6 is next: there is room.");
 }
 
 TEST(plan, says_the_nearest_transition_and_what_it_lacks) {
@@ -268,8 +268,9 @@ TEST(plan, says_the_nearest_transition_and_what_it_lacks) {
   ASSERT_TRUE(x.nearest);
   EXPECT_EQ(x.nearest->event, e::admit);
   EXPECT_EQ(x.nearest->nodes, ids({6}));
-  EXPECT_EQ(x.summary, "3 of 3 members, 0 learners; waits for admit of n6. stable: healthy for 4 s "
-                       "of 10 s.");
+  EXPECT_EQ(x.summary,
+            "3 of 3 members, 0 learners; waits for admit of node-6. stable: healthy for 4 s "
+            "of 10 s.");
 }
 
 TEST(plan, says_that_there_is_nothing_to_do_or_nobody_to_do_it_with) {
@@ -287,8 +288,9 @@ TEST(plan, says_that_what_comes_next_is_refused) {
   ASSERT_TRUE(x.nearest);
   EXPECT_EQ(x.nearest->event, e::release);
   EXPECT_EQ(x.nearest->refusal, errc::no_live_quorum);
-  EXPECT_EQ(x.summary, "release of n5 and n4 is next, and is refused. live_quorum: 1 of 3 voters "
-                       "live after it, 2 needed.");
+  EXPECT_EQ(x.summary,
+            "release of node-5 and node-4 is next, and is refused. live_quorum: 1 of 3 voters "
+            "live after it, 2 needed.");
 }
 
 TEST(plan, lists_what_is_under_way_and_what_waits) {
@@ -316,12 +318,13 @@ TEST(plan, says_whom_a_new_leader_has_not_heard_of_while_it_holds_an_intent) {
   driver.tick(1'000);
   const auto x = plan_of(driver);
   ASSERT_EQ(x.intents.size(), 1U);
-  EXPECT_EQ(x.intents[0].waits_for,
-            "this leader hasn't heard from n2 and n3 yet; the request is evaluated in 2 s at the "
-            "latest");
+  EXPECT_EQ(
+    x.intents[0].waits_for,
+    "this leader hasn't heard from node-2 and node-3 yet; the request is evaluated in 2 s at the "
+    "latest");
   const auto tried = preview_of(driver, reconfigure_intent{ids({1, 3}), true});
   EXPECT_FALSE(tried.changes);
-  EXPECT_NE(tried.waits_for.find("n2 and n3"), std::string::npos) << tried.waits_for;
+  EXPECT_NE(tried.waits_for.find("node-2 and node-3"), std::string::npos) << tried.waits_for;
 }
 
 // -- dry_run --------------------------------------------------------------------------------------
@@ -356,7 +359,8 @@ TEST(dry_run, says_that_it_is_so_already_or_why_it_is_refused) {
   const auto reply = std::get<ops::dry_run_reply>(
     driver.ask(ops::dry_run_request{{{}, {}, reconfigure_intent{ids({1, 2}), false}}}));
   EXPECT_EQ(reply.refusal.code, errc::below_min_members);
-  EXPECT_NE(reply.refusal.message.find("n3 (node-3)"), std::string::npos) << reply.refusal.message;
+  EXPECT_NE(reply.refusal.message.find("node-3 (id:3)"), std::string::npos)
+    << reply.refusal.message;
   EXPECT_TRUE(driver.refusals().empty()); // It was a question: nothing is counted.
 }
 
@@ -385,7 +389,7 @@ TEST(words, group_digits_and_count) {
   EXPECT_EQ(format_with_commas(1'200), "1,200");
   EXPECT_EQ(format_with_commas(12'345'678), "12,345,678");
   EXPECT_EQ(format_count(1, "voter"), "1 voter");
-  EXPECT_EQ(format_node_ids(ids({2, 3, 5})), "n2, n3 and n5");
+  EXPECT_EQ(format_node_names(nodes_config{}, ids({2, 3, 5})), "id:2, id:3 and id:5");
 }
 
 } // namespace quorate::membership

@@ -86,7 +86,7 @@ TEST(an_op, that_was_done_is_known_to_a_new_leader_and_one_that_was_refused_is_n
   const auto refused = fate_of(driver, {1, 2});
   EXPECT_EQ(refused.state, op_state::refused);
   EXPECT_EQ(refused.code, errc::unknown_node);
-  EXPECT_NE(refused.sentence.find("n77"), std::string::npos) << refused.sentence;
+  EXPECT_NE(refused.sentence.find("id:77"), std::string::npos) << refused.sentence;
   driver.lead(2);
   EXPECT_EQ(fate_of(driver, {1, 1}).state, op_state::done);
   EXPECT_EQ(fate_of(driver, {1, 2}).state, op_state::unknown);

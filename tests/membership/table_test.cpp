@@ -106,7 +106,7 @@ TEST(lifecycle_table, names_place_wish_and_what_would_be_legal_when_it_refuses) 
                            see(config));
   ASSERT_FALSE(refused);
   const auto& text = refused.error().message;
-  for (const std::string part : {"n3 (node-3)", "member/voter", "park", "remove", "replace"})
+  for (const std::string part : {"node-3 (id:3)", "member/voter", "park", "remove", "replace"})
     EXPECT_NE(text.find(part), std::string::npos) << part << " isn't in: " << text;
 }
 

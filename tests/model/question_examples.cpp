@@ -19,12 +19,12 @@ std::string padded(std::string text, std::size_t width) {
   return text;
 }
 
-std::string told(const transition_report& x) {
+std::string told(const nodes_config& config, const transition_report& x) {
   auto text = "  " + std::string{to_string(x.event)} + " by " + std::string{to_string(x.by)} + ", "
               + x.from + " to " + x.to + ": " + (x.possible ? "possible" : "not now") + '\n';
   for (const auto& g : x.guards) {
     text += "    " + padded(g.guard, 18) + (g.holds ? "holds  " : "fails  ");
-    text += padded(g.node ? to_string(g.node) : "", 4) + g.value;
+    text += padded(g.node ? config.name_or_id(g.node) : "", 8) + g.value;
     if (!g.holds && g.refusal != errc::none)
       text += " (" + std::string{to_string(g.refusal)} + ')';
     text += '\n';
@@ -32,20 +32,20 @@ std::string told(const transition_report& x) {
   return text;
 }
 
-std::string told(const change_preview& x) {
+std::string told(const nodes_config& config, const change_preview& x) {
   auto text = "  " + std::string{to_string(x.event)} + " to version "
               + std::to_string(x.version.value) + (x.joint ? ", joint" : "") + "; voters then "
-              + format_node_ids(x.voters) + '\n';
+              + format_node_names(config, x.voters) + '\n';
   for (const auto& m : x.moves)
-    text += "    " + to_string(m.node) + ' ' + m.from + " to " + m.to + '\n';
+    text += "    " + m.name + ' ' + m.from + " to " + m.to + '\n';
   return text;
 }
 
 std::string explained(const nodes_config& config, const observations& seen, std::uint32_t node) {
   const auto x = explain(config, seen, node_id{node}).value();
-  auto text = "explain(" + to_string(x.node) + "): " + x.summary + '\n';
+  auto text = "explain(" + x.name + "): " + x.summary + '\n';
   for (const auto& next : x.next)
-    text += told(next);
+    text += told(config, next);
   return text;
 }
 
@@ -53,7 +53,7 @@ std::string planned(const nodes_config& config, const observations& seen) {
   const auto x = describe_policy_plan(config, seen);
   auto text = "plan(): " + x.summary + '\n';
   if (x.next)
-    text += told(*x.next);
+    text += told(config, *x.next);
   return text;
 }
 
@@ -64,7 +64,7 @@ std::string tried(const nodes_config& config, const observations& seen, const st
   if (!x)
     return text + to_string(x.error()) + '\n';
   if (x->change)
-    return text + "it would be done\n" + told(*x->change);
+    return text + "it would be done\n" + told(config, *x->change);
   return text + (x->waits_for.empty() ? "it is so already" : "waits: " + x->waits_for) + '\n';
 }
 
@@ -86,9 +86,10 @@ std::string question_examples() {
   const node_id n3{3};
   const node_id n4{4};
   const node_id n6{6};
-  text += tried(config, seen, "replace(n3, n4)", replace_intent{n3, n4, replaced_fate::standby});
-  text += tried(config, seen, "park(n6)", park_intent{n6, false});
-  text += tried(config, seen, "reconfigure({n2, n3})", reconfigure_intent{{n2, n3}, false});
+  text += tried(config, seen, "replace(node-3, node-4)",
+                replace_intent{n3, n4, replaced_fate::standby});
+  text += tried(config, seen, "park(node-6)", park_intent{n6, false});
+  text += tried(config, seen, "reconfigure({node-2, node-3})", reconfigure_intent{{n2, n3}, false});
   return text + "```\n";
 }
 

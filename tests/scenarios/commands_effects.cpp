@@ -8,7 +8,7 @@ namespace quorate::raft::scenarios {
 namespace {
 
 void say_still(world& all, const node& x, const std::string& what) {
-  all.say(to_string(x.self.id) + " has nothing to " + what);
+  all.say(short_id(x.self.id) + " has nothing to " + what);
 }
 
 void process_ready(world& all, arguments& args) {

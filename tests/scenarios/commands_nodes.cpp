@@ -145,7 +145,7 @@ void add(world& all, arguments& args) {
 void crash(world& all, arguments& args) {
   auto& x = take_node(all, args);
   if (!x.writes.empty())
-    all.say(to_string(x.self.id) + " loses " + std::to_string(x.writes.size()) + " writes");
+    all.say(short_id(x.self.id) + " loses " + std::to_string(x.writes.size()) + " writes");
   all.crash(x);
 }
 

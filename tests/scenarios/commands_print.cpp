@@ -38,10 +38,10 @@ void progress(world& all, arguments& args) {
 void writes(world& all, arguments& args) {
   for (const auto* x : take_nodes(all, args)) {
     if (x->writes.empty())
-      all.say(to_string(x->self.id) + " has no write under way");
+      all.say(short_id(x->self.id) + " has no write under way");
     auto before = x->durable.state;
     for (const auto& write : x->writes) {
-      all.say(to_string(x->self.id) + " has under way " + write_text(write, before));
+      all.say(short_id(x->self.id) + " has under way " + write_text(write, before));
       before = write.state.value_or(before);
     }
   }
@@ -50,7 +50,7 @@ void writes(world& all, arguments& args) {
 void caught_up(world& all, arguments& args) {
   const auto& x = take_node(all, args);
   for (const auto& peer : x.core->peers())
-    all.say(to_string(peer.peer.id) + (peer.learner ? " learner" : " voter")
+    all.say(short_id(peer.peer.id) + (peer.learner ? " learner" : " voter")
             + (peer.caught_up ? " caught up" : " behind") + ", silent for "
             + std::to_string(peer.ticks_since_contact));
 }

@@ -9,7 +9,7 @@ namespace quorate::raft::scenarios {
 
 void world::process_ready(node& x, narration how) {
   auto todo = x.core->take_ready();
-  const auto name = to_string(x.self.id);
+  const auto name = short_id(x.self.id);
   bool all = how == narration::everything;
   if (todo.leadership_changed)
     say(role_line(x));
@@ -44,7 +44,7 @@ void world::process_ready(node& x, narration how) {
 storage::write_sequence world::flush(node& x) {
   auto write = std::move(x.writes.front());
   x.writes.pop_front();
-  say(to_string(x.self.id) + " syncs " + write_text(write, x.durable.state));
+  say(short_id(x.self.id) + " syncs " + write_text(write, x.durable.state));
   x.durable.execute(write);
   return write.sequence;
 }
@@ -62,7 +62,7 @@ void world::apply(node& x, std::size_t count) {
   if (taken.empty())
     return;
   x.machine = taken.back().index;
-  say(to_string(x.self.id) + " applies " + entries_text(taken));
+  say(short_id(x.self.id) + " applies " + entries_text(taken));
   serve_reads(x);
 }
 
@@ -70,7 +70,7 @@ void world::serve_reads(node& x) {
   auto served = std::stable_partition(
     x.reads.begin(), x.reads.end(), [&](const read_state& read) { return read.index > x.machine; });
   for (auto i = served; i != x.reads.end(); ++i)
-    say(to_string(x.self.id) + " serves read " + std::to_string(i->token.value));
+    say(short_id(x.self.id) + " serves read " + std::to_string(i->token.value));
   x.reads.erase(served, x.reads.end());
 }
 

@@ -39,7 +39,7 @@ void join(std::string& out, const std::string& part) {
 } // namespace
 
 std::string name_of(const node& x) {
-  return to_string(x.self.id);
+  return short_id(x.self.id);
 }
 
 std::string position_text(log_position at) {
@@ -59,7 +59,7 @@ std::string write_text(const storage::write_batch& write, const storage::hard_st
       && (write.state->current_term != before.current_term
           || write.state->voted_for != before.voted_for))
     join(out, "term " + text(write.state->current_term.value) + " vote "
-                + to_string(write.state->voted_for.id));
+                + short_id(write.state->voted_for.id));
   if (write.image)
     join(out, "snapshot " + position_text(write.image->last) + ' ' + describe(write.image->config)
                 + (write.image_replaces_log ? " instead of the log" : ""));
@@ -75,7 +75,7 @@ std::string write_text(const storage::write_batch& write, const storage::hard_st
 std::string error_text(const quorate::error& err) {
   auto out = std::string{to_string(err.code)};
   if (err.leader)
-    out += " (leader " + to_string(err.leader) + ')';
+    out += " (leader " + short_id(err.leader) + ')';
   return out;
 }
 
@@ -84,7 +84,7 @@ std::string error_text(const quorate::error& err) {
 std::string role_line(const node& x) {
   auto now = x.core->current_status();
   return name_of(x) + " is " + role_text(now.role) + " in term " + text(now.current_term.value)
-         + ", leader " + to_string(now.leader);
+         + ", leader " + short_id(now.leader);
 }
 
 std::string status_line(const node& x) {
@@ -111,7 +111,7 @@ std::string timer_line(const node& x) {
 std::string hard_state_line(const node& x) {
   const auto& state = x.core->hard_state();
   return name_of(x) + " term " + text(state.current_term.value) + " vote "
-         + to_string(state.voted_for.id) + " commit " + text(state.commit.value);
+         + short_id(state.voted_for.id) + " commit " + text(state.commit.value);
 }
 
 std::string config_line(const node& x) {
@@ -134,7 +134,7 @@ std::string log_line(const node& x) {
 std::string disk_line(const node& x) {
   const auto& disk = x.durable;
   auto out = name_of(x) + " disk: term " + text(disk.state.current_term.value) + " vote "
-             + to_string(disk.state.voted_for.id);
+             + short_id(disk.state.voted_for.id);
   if (disk.lowest)
     out += "; " + floor_text(disk.lowest);
   if (disk.image)

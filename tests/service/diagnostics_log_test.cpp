@@ -48,7 +48,7 @@ TEST_F(diagnostics_log_test, log_a_members_outage_once_even_across_a_lost_quorum
   reachable = false;
   EXPECT_THAT(
     advance_and_collect_lines(),
-    ElementsAre("event=member_unreachable name=db2 node=n4 address=db2:1 role=voter silent_s=2"));
+    ElementsAre("event=member_unreachable name=db2 node=id:4 address=db2:1 role=voter silent_s=2"));
   diagnostics.waits_for = make_error(errc::no_leader);
   reachable.reset();
   EXPECT_THAT(advance_and_collect_lines(), IsEmpty());
@@ -57,7 +57,7 @@ TEST_F(diagnostics_log_test, log_a_members_outage_once_even_across_a_lost_quorum
   reachable = true;
   EXPECT_THAT(
     advance_and_collect_lines(),
-    ElementsAre("event=member_reachable name=db2 node=n4 address=db2:1 role=voter silent_s=5"));
+    ElementsAre("event=member_reachable name=db2 node=id:4 address=db2:1 role=voter silent_s=5"));
   EXPECT_THAT(advance_and_collect_lines(), IsEmpty());
 }
 

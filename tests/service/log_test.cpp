@@ -78,15 +78,16 @@ TEST(log, has_a_line_for_each_transition) {
   asked_for.by = initiator::operator_;
   asked_for.op = op_id{0, 255};
   asked_for.why = "maintenance";
-  EXPECT_THAT(texts_of([&](service_log& x) {
-                x.changed(promotion());
-                x.changed(asked_for);
-              }),
-              ElementsAre("level=info event=transition version=9 what=promote node=n3 nodes=n3,n4 "
-                          "from=auto_join/learner to=member/voter by=policy why=\"there is room\"",
-                          "level=info event=transition version=9 what=park node=n3 "
-                          "from=auto_join/learner to=member/voter by=operator why=maintenance "
-                          "op=000000000000000000000000000000ff"));
+  EXPECT_THAT(
+    texts_of([&](service_log& x) {
+      x.changed(promotion());
+      x.changed(asked_for);
+    }),
+    ElementsAre("level=info event=transition version=9 what=promote node=id:3 nodes=id:3,id:4 "
+                "from=auto_join/learner to=member/voter by=policy why=\"there is room\"",
+                "level=info event=transition version=9 what=park node=id:3 "
+                "from=auto_join/learner to=member/voter by=operator why=maintenance "
+                "op=000000000000000000000000000000ff"));
 }
 
 TEST(log, says_the_names_of_nodes_once_it_has_seen_the_table) {
@@ -94,8 +95,8 @@ TEST(log, says_the_names_of_nodes_once_it_has_seen_the_table) {
     x.event(good_table());
     x.event(promotion());
   });
-  EXPECT_THAT(
-    texts, ElementsAre("level=info event=table version=9 nodes=5", HasSubstr("node=n3 name=n3 ")));
+  EXPECT_THAT(texts, ElementsAre("level=info event=table version=9 nodes=5",
+                                 HasSubstr("node=id:3 name=n3 ")));
 }
 
 TEST(log, warns_of_a_cluster_that_was_founded_on_empty_disks_and_not_at_a_restart) {
@@ -119,7 +120,7 @@ TEST(log, names_nodes_that_joined_after_the_table) {
   auto change = promotion();
   change.moves = {{node_id{3}, "east", "", ""}, {node_id{4}, "west", "", ""}};
   EXPECT_THAT(texts_of([&](service_log& log) { log.changed(change); }),
-              ElementsAre(AllOf(HasSubstr("node=n3 name=east "), EndsWith("names=east,west"))));
+              ElementsAre(AllOf(HasSubstr("node=id:3 name=east "), EndsWith("names=east,west"))));
 }
 
 TEST(log, omits_lines_below_its_level) {
@@ -135,7 +136,7 @@ TEST(log, names_a_few_of_many_nodes) {
   for (std::uint32_t i = 1; i <= 10'000; ++i)
     batch.nodes.push_back(node_id{i});
   const auto texts = texts_of([&](service_log& x) { x.changed(batch); });
-  EXPECT_THAT(texts, ElementsAre(HasSubstr("n15,n16,+9984 ")));
+  EXPECT_THAT(texts, ElementsAre(HasSubstr("id:15,id:16,+9984 ")));
 }
 
 TEST(log, says_for_what_a_node_waits_and_what_took_long) {
@@ -168,7 +169,7 @@ TEST(log, says_for_what_a_node_waits_and_what_took_long) {
 
 TEST(log, writes_what_is_refused) {
   EXPECT_THAT(texts_of([](service_log& x) { x.refused(refusal(), 3); }),
-              ElementsAre("level=warning event=refusal what=park node=n3 by=operator "
+              ElementsAre("level=warning event=refusal what=park node=id:3 by=operator "
                           "code=last_member why=\"The last member can't go.\" "
                           "op=00000000000000030000000000000004 times=1 left_out=3"));
 }
@@ -236,9 +237,9 @@ TEST(log, says_who_leads_when_that_changes) {
                 x.looked(status);
                 x.looked(status);
               }),
-              ElementsAre("level=info event=leader leader=n1 term=4 here=true",
-                          "level=warning event=no_leader before=n1",
-                          "level=info event=leader leader=n2 term=5 here=false"));
+              ElementsAre("level=info event=leader leader=id:1 term=4 here=true",
+                          "level=warning event=no_leader before=id:1",
+                          "level=info event=leader leader=id:2 term=5 here=false"));
 }
 
 TEST(log, says_when_a_disk_fills_up_and_when_there_is_room_again) {
@@ -308,7 +309,7 @@ TEST(log, writes_the_same_keys_as_json) {
   EXPECT_EQ(x["level"], "info");
   EXPECT_EQ(x["event"], "transition");
   EXPECT_EQ(x["version"], 9);
-  EXPECT_EQ(x["nodes"], "n3,n4");
+  EXPECT_EQ(x["nodes"], "id:3,id:4");
   EXPECT_EQ(x["from"], "auto_join/learner");
   EXPECT_EQ(x["why"], "there is room");
 }

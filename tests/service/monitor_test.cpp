@@ -238,7 +238,7 @@ TEST(a_monitor, tells_the_log_what_it_sees) {
   }
   EXPECT_THAT(lines, testing::UnorderedElementsAre(HasSubstr("event=http address=127.0.0.1:"),
                                                    HasSubstr("event=certificate_unusable"),
-                                                   HasSubstr("event=leader leader=n1")));
+                                                   HasSubstr("event=leader leader=id:1")));
 }
 
 node_status halted_status() {

@@ -144,7 +144,7 @@ class Cluster:
         """Returns the leader's status if all members follow that leader and have caught up."""
         leader = next((status for status in map(Node.status, self.members) if status and status["leads"]), None)
         time.sleep(0.5)
-        if leader and all(status and status["term"] == leader["term"] and status["leader"] == leader["name"]
+        if leader and all(status and status["term"] == leader["term"] and status["leader"] == leader["id"]
                           and status["applied"] >= leader["commit"] for status in map(Node.status, self.members)):
             return leader
         return None

@@ -69,7 +69,7 @@ public:
   }
 
   bool value(node_id x) {
-    return text(to_string(x));
+    return text(x ? 'n' + std::to_string(x.value) : "-");
   }
 
   template <class Tag, class Rep>

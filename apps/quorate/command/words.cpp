@@ -92,8 +92,8 @@ std::string lease_text(lease_id id) {
 }
 
 node_id node_id_in(std::string_view text) {
-  if (!text.empty() && text.front() == 'n')
-    text.remove_prefix(1);
+  if (text.substr(0, 3) == "id:")
+    text.remove_prefix(3);
   const auto number = digits(text);
   return number && *number <= UINT32_MAX ? node_id{static_cast<std::uint32_t>(*number)} : node_id{};
 }

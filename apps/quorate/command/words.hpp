@@ -22,7 +22,7 @@ result<lease_id> parse_lease_id(std::string_view text);
 /// 16 hexadecimal digits.
 std::string lease_text(lease_id id);
 
-/// `n3` or `3`; no node if it is neither.
+/// Parses `id:3` or `3`. Returns no node for any other text.
 node_id node_id_in(std::string_view text);
 
 /// What comes from others, made safe for a terminal and a table: control characters and bytes that

@@ -21,12 +21,19 @@ std::string or_dash(const std::string& position) {
   return position.empty() ? "-" : position;
 }
 
+std::string name_in(const transition& x, node_id id) {
+  for (const auto& each : x.moves)
+    if (each.node == id && !each.name.empty())
+      return each.name;
+  return to_string(id);
+}
+
 /// The nodes that moved along with the first one, such as the spare that took a member's place.
 std::string others_of(const transition& x) {
   std::string text;
   for (auto id : x.nodes)
     if (id != x.node)
-      text += (text.empty() ? "" : ",") + to_string(id);
+      text += (text.empty() ? "" : ",") + name_in(x, id);
   return text;
 }
 
@@ -129,7 +136,7 @@ std::string log_line(const transition& x) {
   // As wide as the longest of the words that occur.
   auto line = padded("version=" + std::to_string(x.version.value), 11)
               + padded("kind=" + string_of(to_string(x.event)), 17)
-              + padded("node=" + to_string(x.node), 9) + padded("from=" + or_dash(x.from), 24)
+              + padded("node=" + name_in(x, x.node), 9) + padded("from=" + or_dash(x.from), 24)
               + padded("to=" + or_dash(x.to), 22) + padded("by=" + string_of(to_string(x.by)), 12);
   if (const auto others = others_of(x); !others.empty())
     line += "with=" + others + ' ';

@@ -3,6 +3,7 @@
 #include "quorate/internal/options.hpp"
 #include "apps/quorate/command/text.hpp"
 #include "apps/quorate/command/words.hpp"
+#include "apps/quorate/verbs/nodes.hpp"
 #include "apps/quorate/verbs/objects.hpp"
 
 #include <algorithm>
@@ -94,13 +95,16 @@ int show_preview(call& in, membership_client& membership, const intent& wanted) 
   const auto seen = wanted.preview(dry);
   if (!seen)
     return in.fail(seen.error());
+  const auto view = table_for(membership);
+  if (!view)
+    return in.fail(view.error());
   auto body = to_json_object(*seen);
   body["dry_run"] = true;
   std::string text;
   if (!seen->waits_for.empty())
     text = "It would have to wait: " + printable(seen->waits_for) + '\n';
   else if (seen->change)
-    text = "It would do this:\n" + text_of(*seen->change);
+    text = "It would do this:\n" + text_of(*seen->change, *view);
   else
     text = wanted.already + "; nothing would change.\n";
   return in.answer("cli-preview", std::move(body), text);

@@ -15,8 +15,8 @@ struct sight {
 };
 
 struct intent {
-  std::string done;    ///< `n3 gamma is parked`
-  std::string already; ///< `n3 gamma is parked already`
+  std::string done;    ///< `gamma is parked`
+  std::string already; ///< `gamma is parked already`
   node_id node{};      ///< The first that it names, if it names one.
   std::function<result<membership_change>(membership_client&, op_id)> ask;
   std::function<result<intent_preview>(membership_dry_run&)> preview;

@@ -4,6 +4,7 @@
 #include "apps/quorate/command/text.hpp"
 #include "apps/quorate/command/words.hpp"
 #include "apps/quorate/verbs/change.hpp"
+#include "apps/quorate/verbs/nodes.hpp"
 #include "apps/quorate/verbs/objects.hpp"
 #include "apps/quorate/verbs/verbs.hpp"
 
@@ -15,10 +16,15 @@ int plan(call& in) {
   auto reached = in.cluster();
   if (!reached)
     return in.fail(reached.error());
-  const auto found = (*reached)->membership().plan();
+  auto membership = (*reached)->membership();
+  const auto found = membership.plan();
   if (!found)
     return in.fail(found.error());
-  return in.answer("cli-plan", to_json_object(*found), text_of(*found));
+  const auto subjects = found->nearest ? found->nearest->nodes : std::vector<node_id>{};
+  const auto view = table_with(membership, {subjects.begin(), subjects.end()});
+  if (!view)
+    return in.fail(view.error());
+  return in.answer("cli-plan", to_json_object(*found), text_of(*found, *view));
 }
 
 int pause(call& in) {

@@ -1,6 +1,7 @@
 #include "apps/quorate/verbs/health.hpp"
 
 #include "quorate/internal/node_health.hpp"
+#include "apps/quorate/command/text.hpp"
 #include "apps/quorate/verbs/nodes.hpp"
 
 #include <algorithm>

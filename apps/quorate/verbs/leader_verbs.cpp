@@ -1,6 +1,7 @@
 // `leader …`: who leads.
 #include "apps/quorate/command/call.hpp"
 #include "apps/quorate/command/options.hpp"
+#include "apps/quorate/command/text.hpp"
 #include "apps/quorate/verbs/nodes.hpp"
 #include "apps/quorate/verbs/objects.hpp"
 #include "apps/quorate/verbs/verbs.hpp"

@@ -45,18 +45,11 @@ bool is_at(const nodes_view& view, node_id id, node_state state) {
   return row != nullptr && row->record.state == state;
 }
 
-result<nodes_view> table_with(membership_client& of, std::vector<node_id> nodes) {
-  nodes_filter wanted;
-  wanted.ids = std::move(nodes);
-  auto page = of.find_nodes(wanted);
-  return page ? result<nodes_view>{std::move(page->nodes)} : page.error();
-}
-
 /// Looks at the leader's table, once that is at least as new as the change.
 template <class F>
 result<sight> look_at_table(membership_client& membership, const membership_change& change,
                             const std::vector<node_id>& nodes, F seen, const std::string& instead) {
-  const auto view = table_with(membership, nodes);
+  const auto view = table_with(membership, {nodes.begin(), nodes.end()});
   if (!view)
     return view.error();
   if (view->joint || view->version < change.version)
@@ -207,15 +200,19 @@ int explain(call& in) {
   if (!nodes)
     return in.fail(nodes.error());
   auto reached = in.cluster();
-  const auto why = (*reached)->membership().explain(nodes->front().id);
+  auto membership = (*reached)->membership();
+  const auto why = membership.explain(nodes->front().id);
   if (!why)
     return in.fail(why.error());
-  return in.answer("cli-explanation", to_json_object(*why), text_of(*why));
+  const auto view = table_with(membership, {why->node});
+  if (!view)
+    return in.fail(view.error());
+  return in.answer("cli-explanation", to_json_object(*why), text_of(*why, *view));
 }
 
-constexpr const char*
-  naming = "Name a node by its id (n3 or 3) or by its name. If a name looks like an id, write "
-           "id:3 or name:n3.";
+constexpr const char* naming =
+  "Specify a node by its name, or by its id, as in id:3 or 3. For a name that is a number, "
+  "write name:3.";
 
 std::vector<option> with(std::vector<option> a, const std::vector<option>& b) {
   a.insert(a.end(), b.begin(), b.end());

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <optional>
 #include <utility>
 
 namespace quorate::app {
@@ -19,45 +20,81 @@ node_id id_of_name(std::string_view name, const nodes_view& view) {
   return found;
 }
 
-quorate::error nobody(std::string_view typed) {
-  return make_error(errc::unknown_node, "There is no node '" + printable(typed) + "'.");
+/// The meanings that an argument can have. Only a bare number has both.
+struct node_argument {
+  node_id id;
+  std::optional<std::string_view> name;
+};
+
+node_argument parse_node_argument(std::string_view typed) {
+  if (typed.substr(0, 5) == "name:")
+    return {{}, typed.substr(5)};
+  const auto id = node_id_in(typed);
+  if (id && typed.substr(0, 3) == "id:")
+    return {id, std::nullopt};
+  return {id, typed};
+}
+
+/// Returns the id 4 for the name `n4`, which a user may have mistaken for an id.
+node_id id_resembling(std::string_view name) {
+  return name.substr(0, 1) == "n" ? node_id_in(name.substr(1)) : node_id{};
+}
+
+quorate::error make_unknown_name_error(std::string_view name, const nodes_view& view) {
+  auto text = "No node has the name '" + printable(name) + "'.";
+  if (const auto* row = find_row(view, id_resembling(name)))
+    text += " For the node with the id " + std::to_string(row->record.id.value) + ", whose name is "
+            + printable(row->record.name) + ", write '" + to_string(row->record.id) + "'.";
+  return make_error(errc::unknown_node, std::move(text));
 }
 
 } // namespace
 
 result<node_id> node_named(std::string_view typed, const nodes_view& view) {
-  if (typed.substr(0, 3) == "id:") {
-    const auto id = node_id_in(typed.substr(3));
-    return id ? result<node_id>{id} : nobody(typed);
-  }
-  if (typed.substr(0, 5) == "name:") {
-    const auto id = id_of_name(typed.substr(5), view);
-    return id ? result<node_id>{id} : nobody(typed);
-  }
-  const auto by_id = node_id_in(typed);
-  const auto by_name = id_of_name(typed, view);
-  if (by_id && by_name && by_id != by_name)
-    return make_error(errc::invalid_argument,
-                      "'" + printable(typed) + "' is the name of " + to_string(by_name)
-                        + " and the id of another node: write 'name:" + printable(typed)
-                        + "' or 'id:" + std::to_string(by_id.value) + "'.");
-  if (by_id || by_name)
-    return by_id ? by_id : by_name;
-  return nobody(typed);
+  const auto [id, name] = parse_node_argument(typed);
+  const auto by_name = name ? id_of_name(*name, view) : node_id{};
+  if (id && by_name && id != by_name)
+    return make_error(errc::invalid_argument, "'" + printable(typed)
+                                                + "' is both an id and the name of another node. "
+                                                  "Write '"
+                                                + to_string(id) + "' or 'name:" + printable(typed)
+                                                + "'.");
+  if (id || by_name)
+    return id ? id : by_name;
+  return make_unknown_name_error(*name, view);
 }
 
 result<nodes_view> table_for(membership_client& of, const std::vector<std::string>& typed) {
   nodes_filter wanted;
-  for (const std::string_view word : typed) {
-    const bool is_id = word.substr(0, 3) == "id:";
-    const bool is_name = word.substr(0, 5) == "name:";
-    if (const auto id = node_id_in(is_id ? word.substr(3) : word); id && !is_name)
-      wanted.ids.push_back(id);
-    if (!is_id)
-      wanted.names.emplace_back(is_name ? word.substr(5) : word);
+  for (const auto& word : typed) {
+    const auto [id, name] = parse_node_argument(word);
+    if (const auto wanted_id = id ? id : id_resembling(*name))
+      wanted.ids.push_back(wanted_id);
+    if (name)
+      wanted.names.emplace_back(*name);
   }
   auto page = of.find_nodes(wanted);
   return page ? result<nodes_view>{std::move(page->nodes)} : page.error();
+}
+
+result<nodes_view> table_with(membership_client& of, const std::set<node_id>& ids) {
+  constexpr std::size_t ids_per_request_max = 64;
+  nodes_view all;
+  auto next = ids.begin();
+  do {
+    nodes_filter wanted;
+    for (; next != ids.end() && wanted.ids.size() < ids_per_request_max; ++next)
+      if (*next)
+        wanted.ids.push_back(*next);
+    auto page = of.find_nodes(wanted);
+    if (!page)
+      return page.error();
+    for (auto& row : all.rows)
+      if (find_row(page->nodes, row.record.id) == nullptr)
+        page->nodes.rows.push_back(std::move(row));
+    all = std::move(page->nodes);
+  } while (next != ids.end());
+  return all;
 }
 
 result<nodes_page> all_pages(membership_client& of, nodes_filter wanted) {
@@ -78,11 +115,6 @@ const node_row* find_row(const nodes_view& view, node_id id) {
   const auto found = std::find_if(view.rows.begin(), view.rows.end(),
                                   [id](const node_row& x) { return x.record.id == id; });
   return found == view.rows.end() ? nullptr : &*found;
-}
-
-std::string label_of(const nodes_view& view, node_id id) {
-  const auto* row = find_row(view, id);
-  return row == nullptr ? to_string(id) : to_string(id) + ' ' + printable(row->record.name);
 }
 
 } // namespace quorate::app

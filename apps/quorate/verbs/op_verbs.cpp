@@ -7,7 +7,9 @@
 #include "apps/quorate/verbs/objects.hpp"
 #include "apps/quorate/verbs/verbs.hpp"
 
+#include <algorithm>
 #include <array>
+#include <set>
 #include <utility>
 
 namespace quorate::app {
@@ -77,6 +79,16 @@ json_object list_of(const std::vector<transition>& x) {
   return list;
 }
 
+/// Returns the first nodes of each transition, because a batch of registrations may have thousands.
+std::set<node_id> subjects_of(const std::vector<transition>& history) {
+  constexpr std::size_t nodes_max = 4;
+  std::set<node_id> ids;
+  for (const auto& each : history)
+    for (std::size_t i = 0; i < std::min(each.nodes.size(), nodes_max); ++i)
+      ids.insert(each.nodes[i]);
+  return ids;
+}
+
 int history(call& in) {
   auto wanted = filter_from(in.given());
   if (!wanted)
@@ -85,12 +97,11 @@ int history(call& in) {
   if (!reached)
     return in.fail(reached.error());
   auto membership = (*reached)->membership();
-  const auto typed = in.given().value("node");
-  const auto view = table_for(membership, in.given().values("node"));
-  if (!view)
-    return in.fail(view.error());
-  if (typed) {
-    const auto id = node_named(*typed, *view);
+  if (const auto typed = in.given().value("node")) {
+    const auto candidates = table_for(membership, {*typed});
+    if (!candidates)
+      return in.fail(candidates.error());
+    const auto id = node_named(*typed, *candidates);
     if (!id)
       return in.fail(id.error());
     wanted->node = *id;
@@ -98,9 +109,12 @@ int history(call& in) {
   const auto found = membership.history(*wanted);
   if (!found)
     return in.fail(found.error());
+  const auto view = table_with(membership, subjects_of(*found));
+  if (!view)
+    return in.fail(view.error());
   return in.answer("cli-history",
                    {{"log_time_ms", view->log_time_ms}, {"transitions", list_of(*found)}},
-                   text_of(*found, view->log_time_ms));
+                   text_of(*found, *view));
 }
 
 int refusals(call& in) {
@@ -108,28 +122,32 @@ int refusals(call& in) {
   if (!reached)
     return in.fail(reached.error());
   auto membership = (*reached)->membership();
-  const auto view = table_for(membership);
-  if (!view)
-    return in.fail(view.error());
   const auto log = membership.refusals();
   if (!log)
     return in.fail(log.error());
+  std::set<node_id> subjects;
+  for (const auto& each : log->records)
+    subjects.insert(each.node);
+  const auto view = table_with(membership, subjects);
+  if (!view)
+    return in.fail(view.error());
   auto list = json_object::array();
   for (const auto& each : log->records)
     list.push_back(to_json_object(each));
   return in.answer(
     "cli-refusals",
     {{"log_time_ms", view->log_time_ms}, {"total", log->total}, {"refusals", std::move(list)}},
-    text_of(*log, view->log_time_ms));
+    text_of(*log, *view));
 }
 
 std::string text_of_ops(const membership_plan& plan, const std::vector<transition>& done,
-                        std::uint64_t now_ms) {
+                        const nodes_view& view) {
+  const auto now_ms = view.log_time_ms;
   std::vector<std::vector<std::string>> rows{
     {"OP", "STATE", "EVENT", "NODES", "VERSION", "AGE", "NOTE"}};
   for (const auto& each : done)
     rows.push_back({to_string(each.op), "done", std::string{to_string(each.event)},
-                    list_text(each.nodes), std::to_string(each.version.value),
+                    list_text(each.nodes, view), std::to_string(each.version.value),
                     rough_time(now_ms > each.log_time_ms ? now_ms - each.log_time_ms : 0),
                     each.why});
   for (const auto& each : plan.intents)
@@ -143,14 +161,14 @@ int list_ops(call& in) {
   if (!reached)
     return in.fail(reached.error());
   auto membership = (*reached)->membership();
-  const auto view = table_for(membership);
-  if (!view)
-    return in.fail(view.error());
   history_filter by_operators;
   by_operators.by = initiator::operator_;
   auto done = membership.history(by_operators);
   if (!done)
     return in.fail(done.error());
+  const auto view = table_with(membership, subjects_of(*done));
+  if (!view)
+    return in.fail(view.error());
   const auto plan = membership.plan();
   if (!plan)
     return in.fail(plan.error());
@@ -162,7 +180,7 @@ int list_ops(call& in) {
   return in.answer(
     "cli-ops",
     {{"log_time_ms", view->log_time_ms}, {"pending", std::move(pending)}, {"done", list_of(*done)}},
-    text_of_ops(*plan, *done, view->log_time_ms));
+    text_of_ops(*plan, *done, *view));
 }
 
 int show_op(call& in) {

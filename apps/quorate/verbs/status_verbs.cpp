@@ -103,7 +103,8 @@ std::string format_pending_transition(const membership_plan& plan) {
   for (const auto& each : plan.in_flight->moves)
     moved.push_back(each.node);
   return std::string{to_string(plan.in_flight->event)} + (moved.empty() ? "" : " ")
-         + (moved.empty() ? "" : list_text(moved)) + (plan.in_flight->joint ? ", joint" : "");
+         + (moved.empty() ? "" : list_text(moved, {}, plan.in_flight->moves))
+         + (plan.in_flight->joint ? ", joint" : "");
 }
 
 std::string format_controller_state(const membership_plan& plan) {
@@ -298,7 +299,7 @@ int show_node_status(call& context) {
   const auto number = [](auto n) { return std::to_string(n); };
   const auto& waits = report->waits_for;
   const auto text = table_text(
-    {{"NODE", to_string(report->id) + ' ' + report->name},
+    {{"NODE", report->name + (report->id ? " (" + to_string(report->id) + ')' : "")},
      {"ADDRESS", report->address},
      {"CLUSTER", report->cluster_name.empty()
                    ? "none yet"

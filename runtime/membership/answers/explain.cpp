@@ -225,8 +225,8 @@ std::vector<transition_report> pending_transitions(const nodes_config& config,
   return out;
 }
 
-std::string transition_text(const transition_report& x) {
-  return std::string{to_string(x.event)} + " of " + format_node_ids(x.nodes);
+std::string transition_text(const nodes_config& config, const transition_report& x) {
+  return std::string{to_string(x.event)} + " of " + format_node_names(config, x.nodes);
 }
 
 std::string cluster_size_text(const nodes_config& config) {
@@ -240,12 +240,13 @@ void describe_next_transition(membership_plan& out, const nodes_config& config,
                               const observations& observed, const proposal& first) {
   if (auto planned = make_plan(config, first, observed)) {
     out.next = make_change_preview(config, planned->change, {});
-    out.summary = std::string{to_string(first.event)} + " of " + format_node_ids(first.target_nodes)
-                  + " is next: " + first.reason + '.';
+    out.summary = std::string{to_string(first.event)} + " of "
+                  + format_node_names(config, first.target_nodes) + " is next: " + first.reason
+                  + '.';
     return;
   }
   out.nearest = make_proposal_report(config, observed, first, first);
-  out.summary = transition_text(*out.nearest) + " is next, and is refused. "
+  out.summary = transition_text(config, *out.nearest) + " is next, and is refused. "
                 + describe_failed_guards(*out.nearest) + '.';
 }
 
@@ -256,8 +257,8 @@ void describe_blocked_transition(membership_plan& out, const nodes_config& confi
     return count_failed_guards(a) < count_failed_guards(b);
   });
   if (nearest != all.end()) {
-    out.summary = cluster_size_text(config) + "; waits for " + transition_text(*nearest) + ". "
-                  + describe_failed_guards(*nearest) + '.';
+    out.summary = cluster_size_text(config) + "; waits for " + transition_text(config, *nearest)
+                  + ". " + describe_failed_guards(*nearest) + '.';
     out.nearest = std::move(*nearest);
   } else if (config.members().size() < config.policy().target_members) {
     out.summary = cluster_size_text(config) + "; no other node is waiting to become a member.";
@@ -357,7 +358,8 @@ membership_plan describe_policy_plan(const nodes_config& config, const observati
 }
 
 std::string describe_intent_deferral(const nodes_config& config, const observations& observed) {
-  return "this leader hasn't heard from " + format_node_ids(uncontacted_replicas(config, observed))
+  return "this leader hasn't heard from "
+         + format_node_names(config, uncontacted_replicas(config, observed))
          + " yet; the request is evaluated in "
          + duration_text(observed.liveness_window_ms() - observed.leadership_age_ms())
          + " at the latest";
@@ -379,7 +381,7 @@ result<intent_preview> dry_run(const nodes_config& config, const observations& o
   if (verdict.is_preparation) {
     out.waits_for = "the new node must first become a learner, and catch up";
     if (verdict.change.op.event == lifecycle_event::give_up)
-      out.waits_for += "; the spare " + format_node_ids(verdict.change.op.named)
+      out.waits_for += "; the spare " + format_node_names(config, verdict.change.op.named)
                        + " gives up its place for that";
     return out;
   }

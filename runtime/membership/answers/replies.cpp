@@ -210,19 +210,19 @@ join_reply make_join_reply(const nodes_config& config, const join_request& reque
   if (row->storage != request.from.storage) {
     reply.current.own.reset();
     reply.refusal = make_error(errc::storage_id_differs,
-                               to_string(row->id) + " registered with another storage.");
+                               row->name + " registered with another storage.");
     return reply;
   }
   if (row->lost) {
     reply.refusal = make_error(
       errc::storage_lost,
-      "a node with an empty disk has taken over the name of " + to_string(row->id) + " ("
-        + row->name
+      "a node with an empty disk has taken over the name of " + row->name + " ("
+        + to_string(row->id)
         + "), so this storage can never vote again. Start it on empty storage to rejoin.");
     return reply;
   }
   if (row->state == node_state::standby && request.wants_join)
-    reply.refusal = make_error(errc::parked, to_string(row->id) + " was parked at version "
+    reply.refusal = make_error(errc::parked, row->name + " was parked at version "
                                                + std::to_string(row->since.value)
                                                + "; only an operator's activate makes it join.");
   else if (request.known < row->since)

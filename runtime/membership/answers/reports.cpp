@@ -217,7 +217,7 @@ std::string describe_observed_guard(guard g, const move& subject, const guard_co
       return "this replacement doesn't need the budget";
     return describe_eviction_budget(config, seen);
   case guard::not_the_leader:
-    return to_string(seen.leader()) + " leads";
+    return config.name_or_id(seen.leader()) + " leads";
   case guard::not_paused:
     return remaining_pause_ms(config, seen) == 0 ? "automation isn't paused"
                                                  : describe_automation_pause(config, seen);
@@ -395,7 +395,7 @@ transition_report make_proposal_report(const nodes_config& config, const observa
                            errc::none,
                            {},
                            std::string{to_string(first->event)} + " of "
-                             + format_node_ids(first->target_nodes) + " comes first"});
+                             + format_node_names(config, first->target_nodes) + " comes first"});
   return out;
 }
 
@@ -437,10 +437,10 @@ std::string describe_automation_pause(const nodes_config& config, const observat
          + (paused_by.empty() ? "by an operator" : "by " + paused_by) + ')';
 }
 
-std::string format_node_ids(const std::vector<node_id>& ids) {
+std::string format_node_names(const nodes_config& config, const std::vector<node_id>& ids) {
   std::string text;
   for (std::size_t i = 0; i < ids.size(); ++i)
-    text += (i == 0 ? "" : i + 1 == ids.size() ? " and " : ", ") + to_string(ids[i]);
+    text += (i == 0 ? "" : i + 1 == ids.size() ? " and " : ", ") + config.name_or_id(ids[i]);
   return text;
 }
 

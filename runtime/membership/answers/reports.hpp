@@ -42,8 +42,8 @@ std::string describe_automation_pause(const nodes_config& config, const observat
 
 using base::format_with_commas;
 
-/// Formats ids as `n2, n3 and n5`.
-std::string format_node_ids(const std::vector<node_id>& ids);
+/// Formats nodes as `alpha, beta and id:5`; only a node without a row appears as its id.
+std::string format_node_names(const nodes_config& config, const std::vector<node_id>& ids);
 
 /// Formats a count as `1 member` or `3 members`.
 std::string format_count(std::size_t count, std::string_view noun);
