@@ -7,12 +7,32 @@
 
 #include <caf/all.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <iostream>
 #include <string>
 #include <utility>
 
 namespace quorate::api {
+
+void disk_space_log::set_log(std::function<void(disk_room)> log) {
+  const std::lock_guard guard{mutex_};
+  log_ = std::move(log);
+  const auto lowest = std::exchange(lowest_unlogged_, disk_room::enough);
+  if (lowest > current_)
+    log_(lowest);
+  if (lowest != disk_room::enough || current_ != disk_room::enough)
+    log_(current_);
+}
+
+void disk_space_log::on_change(disk_room room) {
+  const std::lock_guard guard{mutex_};
+  current_ = room;
+  if (log_)
+    log_(room);
+  else
+    lowest_unlogged_ = std::max(lowest_unlogged_, room);
+}
 
 std::function<void(notice)> make_notice_reporter(const node_options& options,
                                                  std::shared_ptr<callback_queue> calls) {

@@ -14,6 +14,22 @@
 
 namespace quorate::api {
 
+/// Passes each change of a node's free disk space to the service log.
+///
+/// Thread safety: all methods may be called from any thread.
+class disk_space_log {
+public:
+  /// Also reports the changes that no log has seen: the lowest level, and then the current one.
+  void set_log(std::function<void(disk_room)> log);
+  void on_change(disk_room room);
+
+private:
+  std::mutex mutex_;
+  std::function<void(disk_room)> log_;
+  disk_room current_ = disk_room::enough;
+  disk_room lowest_unlogged_ = disk_room::enough;
+};
+
 /// Returns a function that passes notices to the service's callback. Without a callback, it prints
 /// problems to standard error. The function is thread-safe and doesn't block.
 std::function<void(notice)> make_notice_reporter(const node_options& options,

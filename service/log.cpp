@@ -143,9 +143,6 @@ public:
         fields["name"] = *name;
       write(level::warn, fields);
     }
-    if (status.room != (before ? before->room : disk_room::enough))
-      write(status.room == disk_room::enough ? level::info : level::warn,
-            {{"event", "disk"}, {"room", text_of(to_string(status.room))}});
     if (hangs != hung_before)
       write(hangs ? level::warn : level::info, {{"event", "disk"}, {"hangs", hangs}});
     if (is_slow != was_slow)
@@ -386,6 +383,11 @@ void service_log::changed(const transition& x) {
 
 void service_log::refused(const refusal_record& x, std::uint64_t left_out) {
   state_->refused(x, left_out);
+}
+
+void service_log::disk_space_changed(disk_room room) {
+  state_->write(room == disk_room::enough ? level::info : level::warn,
+                {{"event", "disk"}, {"room", text_of(to_string(room))}});
 }
 
 void service_log::looked(const node_status& x) {

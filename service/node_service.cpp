@@ -97,6 +97,9 @@ public:
     of.set_problem_log([gate = gate_](const handler_problem& problem) {
       gate->pass([&](service_log& log) { log.handler_failed(problem); });
     });
+    of.set_disk_space_log([gate = gate_](disk_room room) {
+      gate->pass([&](service_log& log) { log.disk_space_changed(room); });
+    });
     of.subscribe_refusals([gate = gate_](const refusal_record& refusal, std::uint64_t left_out) {
       gate->pass([&](service_log& log) { log.refused(refusal, left_out); });
     });

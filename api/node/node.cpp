@@ -261,6 +261,10 @@ void node::set_problem_log(std::function<void(const handler_problem&)> log) {
   state_->sharding()->problems().set_sink(std::move(log));
 }
 
+void node::set_disk_space_log(std::function<void(disk_room)> log) {
+  state_->disk_log().set_log(std::move(log));
+}
+
 result<leader_task> node::run_on_leader(leader_callbacks callbacks) {
   const auto handle = state_->actor_handle();
   if (!handle)

@@ -113,7 +113,11 @@ void node::state::start(actors::disk storage, int socket) {
   setup.options.versions.has_custom_storage = options_.storage != nullptr;
   setup.measures_memory = api::active_simulation == nullptr;
   setup.slow_request_ms = static_cast<std::uint64_t>(options_.slow_request.count());
-  setup.on_notice = report_notice_;
+  setup.on_notice = [report = report_notice_, disk_log = disk_log_](notice event) {
+    if (event.kind == notice_kind::room)
+      disk_log->on_change(event.room);
+    report(std::move(event));
+  };
   const auto reporter_of = [this](notice_kind kind) {
     return [kind, report = report_notice_](const error& reason) {
       notice met;

@@ -97,6 +97,9 @@ public:
   const std::shared_ptr<network::port_certificates>& certificates() const noexcept {
     return network_settings_->certificates;
   }
+  api::disk_space_log& disk_log() const noexcept {
+    return *disk_log_;
+  }
   api::system& system() noexcept {
     return system_;
   }
@@ -123,6 +126,7 @@ private:
   api::system system_;
   const std::shared_ptr<api::sharding_host> sharding_host_;
   const std::function<void(notice)> report_notice_;
+  const std::shared_ptr<api::disk_space_log> disk_log_ = std::make_shared<api::disk_space_log>();
   const std::shared_ptr<api::exit_reporter> exit_reporter_;
 };
 

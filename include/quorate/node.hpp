@@ -182,6 +182,11 @@ public:
   /// `durable_context::log` go the same way, without a rate limit.
   void set_problem_log(std::function<void(const handler_problem&)> log);
 
+  /// @cond
+  // Internal: sends `log` each change of the free disk space, from any thread. It must not block.
+  void set_disk_space_log(std::function<void(disk_room)> log);
+  /// @endcond
+
   /// Runs work here while this node leads.
   result<leader_task> run_on_leader(leader_callbacks callbacks);
 

@@ -180,6 +180,7 @@ const std::vector<async_method> async_methods = {
   METHOD("node subscribe", if (p.own_node) p.keep(p.own_node->subscribe(listener, {true}))),
   METHOD("node subscribe_refusals", if (p.own_node) p.own_node->subscribe_refusals(listener)),
   METHOD("node set_problem_log", if (p.own_node) p.own_node->set_problem_log(listener)),
+  METHOD("node set_disk_space_log", if (p.own_node) p.own_node->set_disk_space_log(listener)),
   METHOD("node watch_refusals", if (p.own_node) p.keep(p.own_node->watch_refusals(listener))),
   METHOD("node run_on_leader",
          if (p.own_node) p.keep(p.own_node->run_on_leader({listener, listener}))),

@@ -244,15 +244,12 @@ TEST(log, says_who_leads_when_that_changes) {
 
 TEST(log, says_when_a_disk_fills_up_and_when_there_is_room_again) {
   const auto texts = texts_of([](service_log& x) {
-    auto status = good_status();
-    for (auto room : {disk_room::enough, disk_room::low, disk_room::none, disk_room::enough}) {
-      status.room = room;
-      x.looked(status);
-    }
+    for (auto room : {disk_room::low, disk_room::none, disk_room::enough})
+      x.disk_space_changed(room);
   });
-  EXPECT_THAT(texts, ElementsAre(HasSubstr("leader"), "level=warning event=disk room=low",
-                                 "level=warning event=disk room=none",
-                                 "level=info event=disk room=enough"));
+  EXPECT_THAT(texts,
+              ElementsAre("level=warning event=disk room=low", "level=warning event=disk room=none",
+                          "level=info event=disk room=enough"));
 }
 
 TEST(log, says_that_a_disk_hangs_and_that_it_answers_again) {

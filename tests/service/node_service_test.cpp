@@ -16,6 +16,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <atomic>
 #include <fstream>
 #include <iterator>
 #include <memory>
@@ -210,6 +211,88 @@ TEST(a_node_without_http, says_that_its_storage_is_that_of_another) {
 TEST(a_node_without_http, says_that_it_has_ended_by_itself) {
   lines_on(std::make_shared<network::throwing_store>(),
            "level=error event=halted code=node_halted why=\"The node stopped unexpectedly: ");
+}
+
+/// A disk that is low for a single measurement.
+class briefly_low_store final : public storage::store {
+public:
+  result<storage::recovered> load() override {
+    return content_.load();
+  }
+  result<void> write(storage::write_batch batch) override {
+    return content_.write(std::move(batch));
+  }
+  result<storage::write_sequence> sync() override {
+    return content_.sync();
+  }
+  void abandon() override {
+    content_.abandon();
+  }
+  std::optional<disk_room> room() override {
+    return next_room_.exchange(disk_room::enough);
+  }
+  void become_low() noexcept {
+    next_room_ = disk_room::low;
+  }
+
+private:
+  storage::memory_store content_;
+  std::atomic<disk_room> next_room_{disk_room::enough};
+};
+
+struct a_node_with_a_briefly_low_disk : testing::Test {
+  const std::shared_ptr<briefly_low_store> disk = std::make_shared<briefly_low_store>();
+  collected_lines lines;
+  std::atomic<int> recoveries{0};
+  result<node> of = start_node();
+
+  result<node> start_node() {
+    auto options = network::options_of("n1");
+    options.in_memory = false;
+    options.storage = disk;
+    options.on_notice = [this](const notice& x) {
+      recoveries += x.kind == notice_kind::room && x.room == disk_room::enough ? 1 : 0;
+    };
+    return node::start(options);
+  }
+  result<node_service> start_service() {
+    service_options options;
+    options.monitor.http.clear();
+    options.log.to = [this](std::string_view line) {
+      if (const auto at = line.find("event=disk room="); at != std::string_view::npos)
+        lines.add(line.substr(at));
+    };
+    return node_service::start(*of, std::move(options));
+  }
+  /// Each write makes the node measure its disk, so the episode is over after two writes.
+  void run_episode() {
+    const int before = recoveries;
+    disk->become_low();
+    EXPECT_TRUE(wait_until([&] {
+      static_cast<void>(of->client().put("key", "value"));
+      return recoveries > before;
+    }));
+  }
+};
+
+TEST_F(a_node_with_a_briefly_low_disk, logs_each_episode) {
+  ASSERT_TRUE(of->provision(network::quick_policy()));
+  const auto service = start_service();
+  constexpr std::size_t episodes = 5;
+  for (std::size_t i = 0; i < episodes; ++i)
+    run_episode();
+  ASSERT_TRUE(wait_until([&] { return lines.all().size() == 2 * episodes; }));
+  const auto logged = lines.all();
+  for (std::size_t i = 0; i < logged.size(); ++i)
+    EXPECT_EQ(logged[i], i % 2 == 0 ? "event=disk room=low" : "event=disk room=enough");
+}
+
+TEST_F(a_node_with_a_briefly_low_disk, logs_an_episode_that_preceded_the_log) {
+  ASSERT_TRUE(of->provision(network::quick_policy()));
+  run_episode();
+  const auto service = start_service();
+  ASSERT_TRUE(wait_until([&] { return lines.all().size() == 2; }));
+  EXPECT_THAT(lines.all(), testing::ElementsAre("event=disk room=low", "event=disk room=enough"));
 }
 
 TEST(a_node_service, does_not_start_where_something_listens_already) {

@@ -129,8 +129,11 @@ public:
   /// What `node::subscribe_refusals` tells.
   void refused(const refusal_record& x, std::uint64_t left_out);
 
-  /// Compares the status with the one before it: a line for another leader, for a disk that fills
-  /// up, and for a node that halted.
+  /// `disk`: the level of free disk space has changed.
+  void disk_space_changed(disk_room room);
+
+  /// Compares the status with the one before it: a line for another leader, for a disk that hangs
+  /// or is slow, and for a node that halted.
   void looked(const node_status& x);
 
   /// Compares why renewed certificates aren't used with the reason before: a line for another one,
