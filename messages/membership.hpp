@@ -17,7 +17,7 @@ namespace quorate::membership {
 /// config.
 using digest = strong<struct digest_tag, std::uint64_t>;
 
-/// What this build understands, in logs as on connections. Feature level 9 has the additions of
+/// The protocol versions and the feature level of this build. Level 9 has the additions of
 /// release 0.8.0 (docs/compatibility.md).
 inline constexpr node_versions this_build{1, 1, 9, 9};
 

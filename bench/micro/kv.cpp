@@ -1,5 +1,4 @@
-// What the replicated store costs without a history: a put as it is applied, a read, and an
-// image of it all.
+// Measures the replicated store without a history: applying a put, a read, and a snapshot.
 #include "messages/kv.hpp"
 
 #include "runtime/base/check.hpp"

@@ -1,16 +1,24 @@
 // The state of a graceful shutdown.
 #pragma once
 
+#include "quorate/result.hpp"
+#include "runtime/driver/vote_handover.hpp"
+
 #include <cstdint>
+#include <optional>
 
 namespace quorate::driver {
 
-/// The progress of a graceful shutdown. The deadlines use a clock that excludes process pauses and
-/// clock jumps, so that neither cuts the shutdown short.
+/// The progress of a graceful shutdown: the hand-over of the vote, the leadership transfer, and the
+/// flush. The deadlines use a clock that excludes process pauses and clock jumps, so that neither
+/// cuts the shutdown short.
 struct shutdown_state {
-  std::uint64_t handover_deadline_ms = 0; ///< Deadline for the leadership transfer.
+  std::optional<vote_handover> handover;  ///< Set during the hand-over. The deadlines start later.
+  error failure;                          ///< The outcome of the hand-over.
+  bool has_no_successor = false;          ///< See `goodbye`.
+  std::uint64_t transfer_deadline_ms = 0; ///< Deadline for the leadership transfer.
   std::uint64_t flush_deadline_ms = 0;    ///< Deadline for pending writes to become durable.
-  bool was_leader = false;                ///< The node was the leader during the shutdown.
+  bool was_leader = false;                ///< The node was the leader after the hand-over.
   bool shutdown_announced = false;        ///< The shutdown notice was sent.
 };
 

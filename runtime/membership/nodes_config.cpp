@@ -168,10 +168,6 @@ node_role nodes_config::role_of(node_id id) const {
   }
 }
 
-std::uint16_t nodes_config::feature_level() const {
-  return feature_level_for_nodes(members_, learners_, {});
-}
-
 std::uint16_t nodes_config::feature_level_for_nodes(const std::set<node_id>& members,
                                                     const std::set<node_id>& learners,
                                                     const std::vector<node_record>& changed) const {
@@ -314,6 +310,7 @@ result<transition> nodes_config::apply(const delta& change) {
     put_labels(labels);
   for (auto id : change.removed)
     drop_row(id, change.op);
+  feature_level_ = feature_level_for_nodes(members_, learners_, {});
   outgoing_voters_ = change.outgoing;
   next_id_ = std::max(next_id_, change.next_id);
   if (change.identity)

@@ -137,8 +137,10 @@ public:
   position position_of(node_id id) const;
   node_role role_of(node_id id) const;
   /// Returns the lowest `feature_level` of the members and learners, at least 1. Never decreases,
-  /// because nodes with a lower level aren't admitted. O(members + learners).
-  std::uint16_t feature_level() const;
+  /// because nodes with a lower level aren't admitted. O(1).
+  std::uint16_t feature_level() const noexcept {
+    return feature_level_;
+  }
   apply_rules rules() const {
     return rules_at_level(feature_level());
   }
@@ -194,6 +196,7 @@ private:
   std::map<storage_id, node_id> ids_by_storage_;
   std::set<node_id> members_;
   std::set<node_id> learners_;
+  std::uint16_t feature_level_ = 1;
   std::size_t parked_count_ = 0;
   config_version last_member_change_{};
   std::vector<raft::replica> outgoing_voters_;

@@ -131,6 +131,7 @@ result<nodes_config> nodes_config::load(const nodes_table& from) {
       return bad("has an impossible policy: " + valid.error().message);
   out.version_ = from.version;
   out.last_member_change_ = from.version;
+  out.feature_level_ = out.feature_level_for_nodes(out.members_, out.learners_, {});
   out.identity_ = from.identity;
   out.policy_ = from.policy;
   out.next_id_ = from.next_id;

@@ -37,9 +37,10 @@ enum class frame_purpose : std::uint8_t {
   row(33, kv_request, call<kv::request>, routed_request, client, 0)                                \
   row(34, kv_reply, call<kv::reply>, reply, node, 0)                                               \
   row(35, reconfigure_request, call<membership::reconfigure_request>, routed_request,              \
-      operator_, 0) row(36, reconfigure_reply, call<membership::reconfigure_reply>, reply, node, 0)\
-  row(37, provision_request, call<membership::provision_request>, direct_request, operator_,       \
-      0) row(38, provision_reply, call<ops::provision_reply>, reply, node, 0)                      \
+      operator_, 0)                                                                                \
+  row(36, reconfigure_reply, call<membership::reconfigure_reply>, reply, node, 0)                  \
+  row(37, provision_request, call<membership::provision_request>, direct_request, operator_, 0)    \
+  row(38, provision_reply, call<ops::provision_reply>, reply, node, 0)                             \
   row(39, status_request, call<ops::status_request>, routed_request, client, 0)                    \
   row(40, status_reply, call<node_status>, reply, node, 0)                                         \
   row(41, joined_request, call<ops::joined_request>, direct_request, operator_, 0)                 \

@@ -399,7 +399,7 @@ void link::mark_closed(close_cause cause, error reason) {
 template <class T>
 void link::write_frame(const T& x) {
   last_sent_ms_ = now_ms_;
-  frame_writer out{output_, limits::frame_payload_bytes_max};
+  frame_writer out{output_};
   const auto done = write(out, x);
   QUORATE_CHECK(done);
 }

@@ -12,6 +12,7 @@
 #include <chrono>
 #include <csignal>
 #include <cstdlib>
+#include <iostream>
 #include <thread>
 
 namespace {
@@ -20,10 +21,17 @@ namespace {
 void add_job() {
   quorate::remote_options options;
   options.addresses = {"127.0.0.1:7411"};
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes{1};
   for (;; std::this_thread::sleep_for(std::chrono::milliseconds{100})) {
     auto cluster = quorate::remote_cluster::connect(options);
-    if (cluster && quorate::queue{cluster->client(), "chores"}.add("chore/1", "{}"))
+    const auto added = cluster ? quorate::queue{cluster->client(), "chores"}.add("chore/1", "{}")
+                               : cluster.error();
+    if (added)
       return;
+    if (std::chrono::steady_clock::now() >= deadline) {
+      std::cerr << "The job wasn't added: " << to_string(added.error()) << '\n';
+      std::_Exit(EXIT_FAILURE);
+    }
   }
 }
 

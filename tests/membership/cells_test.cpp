@@ -179,7 +179,7 @@ std::string real_outcome(const golden_cell& cell) {
   return outcome_of(cell, before, planned->change);
 }
 
-/// What nodes ask for by themselves.
+/// Returns the outcome of a request that a node makes by itself.
 std::string outcome_of_own_word(const golden_cell& cell) {
   const auto before = cluster_with_the_node(cell).config();
   const node_id node{number_of(cell)};

@@ -59,8 +59,8 @@ std::string describe_unresponsive_node(const std::string& label, const node_row&
 
 /// Returns why the node serves nothing although it replicates and votes, or null if it doesn't wait
 /// for the cluster's feature level.
-const error* level_wait_of(const node_row& row, const answers& replies) {
-  if (health_of(row, replies) != "loading")
+const error* level_wait_of(const node_row& row, const std::string& health, const answers& replies) {
+  if (health != "loading")
     return nullptr;
   const auto& cause = status_of(row.record.id, replies)->waits_for;
   return cause.code == errc::feature_level_too_low ? &cause : nullptr;
@@ -85,7 +85,7 @@ void add_node_problems(cluster_health& summary, const node_row& row, const nodes
     summary.warnings.push_back("The spare " + describe_unresponsive_node(label, row, replies));
   else if (health == "silent")
     summary.reasons.push_back(describe_unresponsive_node(label, row, replies));
-  else if (const auto* wait = level_wait_of(row, replies))
+  else if (const auto* wait = level_wait_of(row, health, replies))
     summary.reasons.push_back(label + " serves no requests. " + wait->message);
   else if (health == "loading")
     (row.role == node_role::learner ? summary.warnings : summary.reasons)
@@ -119,7 +119,8 @@ void summarize_replica_health(cluster_health& summary, const nodes_view& view,
     // A node with a full disk still votes, but a node with a stuck disk can't persist a vote.
     const auto health = health_of(row, replies);
     const bool is_live = health == "ok" || health == "disk_low" || health == "disk_none"
-                         || health == "memory_low" || level_wait_of(row, replies) != nullptr;
+                         || health == "memory_low"
+                         || level_wait_of(row, health, replies) != nullptr;
     if (row.record.state == node_state::member) {
       ++summary.members;
       if (is_live)

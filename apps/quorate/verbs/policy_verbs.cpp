@@ -14,7 +14,7 @@ namespace quorate::app {
 
 namespace {
 
-/// Of `SETTING=VALUE`, as people write them.
+/// Parses assignments of the form `SETTING=VALUE`.
 result<policy_change> change_from(const std::vector<std::string>& assignments) {
   policy_change change;
   for (const auto& each : assignments) {

@@ -12,8 +12,8 @@ namespace quorate {
 /// As `parse_duration` reads it, in the largest unit that leaves no rest: `90s`.
 QUORATE_EXPORT std::string duration_text(std::chrono::milliseconds x);
 
-/// What is preset for the process of such a node. Initial nodes may share a host, and the file that
-/// has their options; then each has an `http` port of its own, from 7401 on.
+/// Returns the default process options for this node. Initial nodes may share a host and a config
+/// file, so each gets its own `http` port, from 7401 on.
 QUORATE_EXPORT process_options presets_beside(const node_options& node);
 
 } // namespace quorate

@@ -189,7 +189,7 @@ QUORATE_EXPORT result<plan> plan_with(const std::vector<std::string>& directorie
 struct exported_backup {
   survivor from{};
   dropped_entries dropped{};
-  std::vector<std::string> losses{}; ///< What the file lacks, in sentences; never empty.
+  std::vector<std::string> losses{}; ///< Describes the missing data; never empty.
   std::string warning{};             ///< Why the file's name might not survive a power loss.
 };
 
