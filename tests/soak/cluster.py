@@ -2,15 +2,15 @@
 
 import http.client
 import json
-import os
 import select
 import subprocess
 import sys
+import threading
 import time
-from contextlib import closing
+from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, Callable, Optional
+from typing import Any, Callable, Iterator, Optional
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
 from launching import Process, kill, spawn  # noqa: E402
@@ -22,6 +22,8 @@ MIB = 1 << 20
 NODE_PORT, HTTP_PORT, ETCD_PORT, QUEUE_PORT = 7800, 7810, 7820, 7830
 REQUEST_SECONDS = 30
 RECOVERY_SECONDS = 90
+BUSY_PORT_BYTES = 320 * MIB  # The memory that the manual grants to a busy port, in addition to the cap.
+MEMORY_RELEASE_SECONDS = 30  # The allocator returns freed memory to the system gradually.
 
 
 class Failure(Exception):
@@ -68,6 +70,14 @@ def fetch(port: int, path: str, body: Optional[bytes] = None, timeout: float = R
     return Response(response.status, parsed, len(body or b"") + len(text))
 
 
+def run_measured(command: list[str]) -> tuple[bool, str, int]:
+    """Returns whether the command has succeeded, its output, and its peak memory in bytes."""
+    done = subprocess.run([sys.executable, "-B", Path(__file__).with_name("peak_memory.py"), *command],
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    output, _, peak_kib = done.stdout.rstrip().rpartition("\n")
+    return done.returncode == 0, output, int(peak_kib) << 10
+
+
 class Node:
     """A process of the cluster. `process` is None while the soak keeps the node down."""
 
@@ -80,7 +90,9 @@ class Node:
             "--listen", f"127.0.0.1:{NODE_PORT + number}", "--http", f"127.0.0.1:{HTTP_PORT + number}",
             "--memory-limit", f"{caps.memory_limit}B", "--process-ttl", "5s"]
         self.process: Optional[Process] = None
-        self.port_allowance = 0  # The memory that the manual grants to a busy port, in addition to the cap.
+        self.lock = threading.Lock()  # Guards the following members.
+        self.busy_ports = 0
+        self.allowance_ends_at: Optional[float] = None
 
     def start(self) -> None:
         self.process = spawn(self.command, self.log, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)
@@ -89,6 +101,31 @@ class Node:
         process, self.process = self.process, None
         if process:
             kill(process)
+        with self.lock:
+            self.allowance_ends_at = None
+
+    @contextmanager
+    def busy_port(self) -> Iterator[None]:
+        """Grants the memory of a busy port during the block, and until the process has had time to release it."""
+        with self.lock:
+            self.busy_ports += 1
+        try:
+            yield
+        finally:
+            with self.lock:
+                self.busy_ports -= 1
+                self.allowance_ends_at = time.monotonic() + MEMORY_RELEASE_SECONDS
+
+    def update_port_allowance(self) -> int:
+        """Returns the memory that the process may use above its cap. Resets its peak when the allowance ends."""
+        with self.lock:
+            if self.busy_ports or (self.allowance_ends_at and time.monotonic() < self.allowance_ends_at):
+                return BUSY_PORT_BYTES
+            if self.allowance_ends_at and (process := self.process):
+                with suppress(FileNotFoundError, ProcessLookupError):
+                    Path(f"/proc/{process.pid}/clear_refs").write_text("5")
+            self.allowance_ends_at = None
+            return 0
 
     def status(self) -> Optional[Json]:
         response = fetch(HTTP_PORT + self.number, "/status", timeout=2)
@@ -123,6 +160,7 @@ class Cluster:
         self.entity_host = Node(4, [str(build / "tests/soak/soak_entity_host"), "--role", "worker",
                                     "--seeds", self.addresses], directory, caps)
         self.nodes = self.members + [self.entity_host] * with_entities
+        self.peak_inspect_memory = 0
 
     def command(self, *arguments: str, stdin: bytes = b"") -> Response:
         """Runs `quorate`, whose client opens a new session each time."""
@@ -133,12 +171,10 @@ class Cluster:
 
     def inspect_stopped(self, member: Node) -> None:
         """Fails unless `recover inspect` replays the member's directory within the member's memory cap."""
-        with subprocess.Popen([self.quorate, "recover", "inspect", member.disk], stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, text=True) as process:
-            report = process.stdout.read() if process.stdout else ""
-            _, status, usage = os.wait4(process.pid, 0)  # The peak includes the command's child.
-        if status != 0 or "FAILS" in report or usage.ru_maxrss << 10 > self.caps.memory:
-            raise Failure(f"recover inspect has used {usage.ru_maxrss >> 10} MiB, and reports: {report}")
+        succeeded, report, peak = run_measured([self.quorate, "recover", "inspect", str(member.disk)])
+        self.peak_inspect_memory = max(self.peak_inspect_memory, peak)
+        if not succeeded or "FAILS" in report or peak > self.caps.memory:
+            raise Failure(f"recover inspect has used {peak // MIB} MiB, and reports: {report}")
 
     def agreed_status(self) -> Optional[Json]:
         """Returns the leader's status if all members follow that leader and have caught up."""

@@ -57,7 +57,7 @@ class Monitor:
             last_sample, asleep_since = now, time.monotonic()
 
     def check_process(self, node: Node) -> None:
-        cap = self.cluster.caps.memory + node.port_allowance
+        cap = self.cluster.caps.memory + node.update_port_allowance()
         process = node.process
         if not process:
             return
@@ -115,5 +115,6 @@ class Monitor:
 
     def summary(self) -> str:
         return (f"peak memory {max(self.peak_memory.values(), default=0) // MIB} MiB, "
+                f"of recover inspect {self.cluster.peak_inspect_memory // MIB} MiB, "
                 f"peak disk {max(self.peak_disk.values(), default=0) // MIB} MiB, "
                 f"{self.excused_elections} elections by overload")

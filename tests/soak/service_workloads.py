@@ -33,7 +33,9 @@ class Jobs(Workload):
 
     def step(self) -> None:
         if self.chance(0.003):
-            self.post_concurrently(QUEUE_PORT, "/v1/enqueue", self.new_job(JOB_BYTES_MAX), clients=128)
+            job, member = self.new_job(JOB_BYTES_MAX), self.random.choice(self.cluster.members)
+            with member.busy_port():
+                self.post_concurrently(QUEUE_PORT + member.number, "/v1/enqueue", job, clients=128)
         elif self.chance(0.65):
             job = self.new_job(self.size(JOB_BYTES_MAX))
             if self.request("enqueue", **job, delay_ms=self.random.choice((0, 0, 0, 2000))).ok:

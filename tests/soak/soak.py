@@ -121,10 +121,9 @@ class Soak:
             self.await_recovery()
         else:
             self.log(f"stalling watchers at {member.name}")
-            member.port_allowance = 320 * MIB
-            limits.stall_watchers(member, 200)
-            self.kill_and_restart([member])  # Resets the peak of its memory.
-            member.port_allowance = 0
+            with member.busy_port():
+                limits.stall_watchers(member, 200)
+            self.kill_and_restart([member])
 
     def collect_outcomes(self) -> list[Workload]:
         """Ends the counting for the round's workloads, and returns them."""
@@ -226,8 +225,10 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--value-bytes-max", type=int, default=2 * MIB, help="caps the sizes of keys and values")
     parser.add_argument("--rate", type=float, default=8, help="MiB per second of requests and responses")
     parser.add_argument("--memory-limit", type=int, default=64, help="in MiB")
-    parser.add_argument("--disk", type=int, default=512, help="in MiB")
-    return parser.parse_args()
+    parser.add_argument("--disk", type=int, help="in MiB; by default 8 memory limits plus 512, as the manual asks")
+    arguments = parser.parse_args()
+    arguments.disk = arguments.disk or 8 * arguments.memory_limit + 512
+    return arguments
 
 
 def main() -> None:

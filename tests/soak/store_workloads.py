@@ -97,7 +97,7 @@ class Pages(Workload):
         elif self.chance(0.4):
             self.etcd("kv/txn", success=[{"request_range": page}] * TXN_STEPS_MAX)
         elif self.chance(0.6):
-            self.post_concurrently(ETCD_PORT, "/v3/kv/range", page, clients=64)
+            self.post_concurrently(ETCD_PORT + self.random.randint(1, 3), "/v3/kv/range", page, clients=64)
         else:
             self.etcd("kv/range", **page, sort_target="MOD", sort_order="DESCEND")
 

@@ -102,9 +102,9 @@ class Workload:
         port = first_port + self.random.choice(self.cluster.members).number
         return self.count(fetch(port, path, json.dumps(request).encode()))
 
-    def post_concurrently(self, first_port: int, path: str, request: Json, clients: int) -> None:
-        """Sends the same request to one member from many connections."""
-        port, body = first_port + self.random.randint(1, 3), json.dumps(request).encode()
+    def post_concurrently(self, port: int, path: str, request: Json, clients: int) -> None:
+        """Sends the same request to one port from many connections."""
+        body = json.dumps(request).encode()
         with ThreadPoolExecutor(clients) as pool:
             for response in pool.map(lambda _: fetch(port, path, body), range(clients)):
                 self.count(response)
