@@ -118,17 +118,21 @@ json health_object(const health_findings& findings, const std::vector<node_certi
           {"certificates", certificates_json(nodes, now_s)}};
 }
 
+json id_json(node_id id) {
+  return id ? json(node_key(id)) : json(nullptr);
+}
+
 json ids_json(const std::vector<node_id>& ids) {
   auto out = json::array();
   for (const auto id : ids)
-    out.push_back(to_string(id));
+    out.push_back(node_key(id));
   return out;
 }
 
 json error_object(const error& reason) {
   json out{{"code", text_of(to_string(reason.code))}, {"message", reason.message}};
   if (reason.leader)
-    out["leader"] = to_string(reason.leader);
+    out["leader"] = node_key(reason.leader);
   if (!reason.leader_address.empty())
     out["leader_address"] = reason.leader_address;
   return out;
@@ -163,7 +167,7 @@ json transition_object(const transition& change) {
 
 json row_object(const node_row& row) {
   const auto& record = row.record;
-  return {{"id", to_string(record.id)},
+  return {{"id", node_key(record.id)},
           {"name", record.name},
           {"state", text_of(to_string(record.state))},
           {"role", text_of(to_string(row.role))},

@@ -43,6 +43,13 @@ template <class Id>
 json id_json(const Id& x) {
   return x ? json(to_string(x)) : json(nullptr);
 }
+
+/// Returns a node's id as JSON and metrics have it: `n3`. Text for people uses `to_string`.
+inline std::string node_key(node_id id) {
+  return id ? 'n' + std::to_string(id.value) : "-";
+}
+
+json id_json(node_id id);
 json ids_json(const std::vector<node_id>& ids);
 
 json error_object(const error& reason);

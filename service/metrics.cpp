@@ -199,7 +199,7 @@ void add_halted(families& out, bool has_halted) {
 void add_status(families& out, const node_status& status) {
   auto& info = family(out, "node_info", "Always 1; the labels identify the node.");
   add(info, 1,
-      {label("name", status.name), label("id", to_string(status.id)),
+      {label("name", status.name), label("id", node_key(status.id)),
        label("cluster", status.cluster_name), label("position", status.position)});
   gauge(out, "is_leader", "1 while the node is the leader and its controller is active.",
         status.leads);

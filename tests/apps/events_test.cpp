@@ -9,11 +9,10 @@ namespace quorate::app {
 namespace {
 
 TEST(event_of_a_transition, says_version_node_from_to_why_and_by_whom) {
-  EXPECT_EQ(
-    line_of(transition_event(parked_with_substitute())),
-    R"({"event":"transition","version":9,"kind":"park","node":"id:2","from":"member/voter",)"
-    R"("to":"standby/leaving","why":"parked by an operator","by":"operator",)"
-    R"("nodes":["id:2","id:4"],"log_time_ms":77})");
+  EXPECT_EQ(line_of(transition_event(parked_with_substitute())),
+            R"({"event":"transition","version":9,"kind":"park","node":"n2","from":"member/voter",)"
+            R"("to":"standby/leaving","why":"parked by an operator","by":"operator",)"
+            R"("nodes":["n2","n4"],"log_time_ms":77})");
 }
 
 TEST(event_of_the_start, names_the_data_directory_if_there_is_one) {
@@ -29,7 +28,7 @@ TEST(event_of_a_table, has_a_row_for_each_node) {
   EXPECT_EQ(event["target"], 3);
   ASSERT_EQ(event["rows"].size(), 4u);
   EXPECT_EQ(line_of(event["rows"][0]),
-            R"({"id":"id:1","name":"n1","state":"member","role":"voter","leader":true,)"
+            R"({"id":"n1","name":"n1","state":"member","role":"voter","leader":true,)"
             R"("ended":false,"since":1,"why":"provision","by":"operator"})");
   EXPECT_EQ(event["rows"][3]["ended"], true);
 }

@@ -44,7 +44,7 @@ TEST(park, makes_a_node_standby_once) {
   ASSERT_EQ(parked.code, exit_ok) << parked;
   EXPECT_EQ(parked.object()["changed"], true);
   EXPECT_EQ(parked.object()["settled"], true);
-  EXPECT_EQ(parked.object()["node"], "id:3");
+  EXPECT_EQ(parked.object()["node"], "n3");
   EXPECT_EQ(quorate.row("gamma").record.state, node_state::standby);
   EXPECT_EQ(quorate.row("delta").record.state, node_state::member);
 
@@ -261,7 +261,7 @@ TEST(leader, is_moved_to_whom_the_operator_names) {
   const auto moved = quorate.run({"leader", "transfer", to, "--json"});
   ASSERT_EQ(moved.code, exit_ok) << moved;
   EXPECT_EQ(moved.object()["changed"], true);
-  EXPECT_EQ(moved.object()["leader"], to == "beta" ? "id:2" : "id:3");
+  EXPECT_EQ(moved.object()["leader"], to == "beta" ? "n2" : "n3");
   EXPECT_EQ(quorate.leader(), to);
   const auto again = quorate.run({"leader", "transfer", to, "--json"});
   EXPECT_EQ(again.code, exit_ok) << again;

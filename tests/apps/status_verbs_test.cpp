@@ -106,7 +106,7 @@ TEST(node_status, is_what_that_node_says) {
   const auto seen = quorate.run({"node", "status", "beta", "--json"});
   EXPECT_EQ(seen.code, exit_ok) << seen;
   EXPECT_EQ(seen.object()["name"], "beta");
-  EXPECT_EQ(seen.object()["id"], "id:2");
+  EXPECT_EQ(seen.object()["id"], "n2");
   EXPECT_EQ(seen.object()["halted"], nullptr);
   EXPECT_THAT(quorate.run({"node", "status", "alpha"}).out, HasSubstr("NODE       alpha (id:1)\n"));
   EXPECT_EQ(quorate.run({"node", "status", "nobody"}).code, exit_unreachable);

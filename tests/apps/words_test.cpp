@@ -70,15 +70,15 @@ nodes_view two_nodes(const std::string& first, const std::string& second) {
 
 TEST(a_node, is_named_by_id_or_name) {
   const auto view = two_nodes("alpha", "beta");
-  for (const char* typed : {"2", "beta", "id:2", "name:beta"}) {
+  for (const char* typed : {"n2", "2", "beta", "id:2", "name:beta"}) {
     const auto id = node_named(typed, view);
     ASSERT_TRUE(id) << typed;
     EXPECT_EQ(*id, node_id{2}) << typed;
   }
   // A removed one has no row any more; the cluster knows it.
   EXPECT_EQ(*node_named("id:7", view), node_id{7});
-  for (const char* typed : {"gamma", "", "n", "0", "n0", "n2", "-1", "4294967296", "id:", "id:0",
-                            "id:beta", "id:n2", "name:", "name:2"})
+  for (const char* typed : {"gamma", "", "n", "0", "n0", "name:n2", "-1", "4294967296",
+                            "id:", "id:0", "id:beta", "id:n2", "name:", "name:2"})
     EXPECT_EQ(node_named(typed, view).error().code, errc::unknown_node) << typed;
 }
 
@@ -90,7 +90,7 @@ TEST(a_node, is_found_by_a_name_that_resembles_the_id_of_another_node) {
 }
 
 TEST(a_node, whose_id_is_typed_like_a_name_is_suggested) {
-  const auto view = two_nodes("alpha", "beta");
+  const auto view = two_nodes("n1", "beta");
   EXPECT_EQ(node_named("n2", view).error().message,
             "No node has the name 'n2'. For the node with the id 2, whose name is beta, write "
             "'id:2'.");

@@ -151,9 +151,9 @@ TEST_F(a_node_with_a_service, writes_its_life_down) {
     wait_until([&] { return lines.has("event=http address=" + beside->http_address()); }));
   found();
   EXPECT_TRUE(wait_until([&] { return lines.has("event=table version=1 nodes=1"); }));
-  EXPECT_TRUE(wait_until([&] { return lines.has("event=leader leader=n1 "); }));
+  EXPECT_TRUE(wait_until([&] { return lines.has("event=leader leader=id:1 "); }));
   EXPECT_FALSE(of->membership().park({node_id{1}}));
-  EXPECT_TRUE(wait_until([&] { return lines.has("event=refusal what=park node=n1 "); }));
+  EXPECT_TRUE(wait_until([&] { return lines.has("event=refusal what=park node=id:1 "); }));
   beside->log().stopping("SIGTERM");
   beside->log().stopped(of->stop());
   EXPECT_TRUE(wait_until([&] { return lines.has("event=stop"); }));

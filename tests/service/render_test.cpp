@@ -23,7 +23,7 @@ nlohmann::json valid(const std::string& text) {
 TEST(json_of_a_status, says_what_the_node_said) {
   const auto x = valid(status_json(good_status()));
   EXPECT_EQ(x["schema"], "http-status/1");
-  EXPECT_EQ(x["id"], "id:1");
+  EXPECT_EQ(x["id"], "n1");
   EXPECT_EQ(x["cluster"], "shop");
   EXPECT_EQ(x["position"], "member/voter");
   EXPECT_EQ(x["term"], 4);
@@ -65,7 +65,7 @@ TEST(json_of_the_nodes, has_a_row_for_each_of_them) {
   EXPECT_EQ(x["version"], 9);
   ASSERT_EQ(x["nodes"].size(), 5u);
   const auto& third = x["nodes"][2];
-  EXPECT_EQ(third["id"], "id:3");
+  EXPECT_EQ(third["id"], "n3");
   EXPECT_EQ(third["state"], "member");
   EXPECT_EQ(third["role"], "voter");
   EXPECT_EQ(third["lost"], true);
@@ -90,7 +90,7 @@ TEST(json_of_the_nodes, says_who_asked_for_a_transition) {
   auto table = good_table();
   table.history = {promotion()};
   auto x = valid(nodes_json(table))["history"][0];
-  EXPECT_EQ(x["nodes"], (nlohmann::json{"id:3", "id:4"}));
+  EXPECT_EQ(x["nodes"], (nlohmann::json{"n3", "n4"}));
   EXPECT_EQ(x["by"], "policy");
   EXPECT_TRUE(x["op_id"].is_null());
   table.history[0].op = op_id{0, 255};
@@ -103,7 +103,7 @@ TEST(json_of_an_error, has_the_hint_if_there_is_one) {
   EXPECT_FALSE(valid(error_json(why))["error"].contains("leader"));
   why.leader = node_id{2};
   why.leader_address = "10.0.0.2:7400";
-  EXPECT_EQ(valid(error_json(why))["error"]["leader"], "id:2");
+  EXPECT_EQ(valid(error_json(why))["error"]["leader"], "n2");
 }
 
 TEST(json_of_an_error, of_the_server_itself_has_the_same_form) {

@@ -4,6 +4,7 @@
 #include "quorate/error_kind.hpp"
 #include "quorate/internal/addresses.hpp"
 #include "quorate/internal/errors.hpp"
+#include "service/json.hpp"
 #include "apps/quorate/command/options.hpp"
 #include "apps/quorate/command/words.hpp"
 
@@ -50,7 +51,7 @@ json_object error_object(const std::string& path, const quorate::error& reason,
   inner["message"] = reason.message;
   inner["advice"] = advice;
   if (reason.leader)
-    inner["leader"] = to_string(reason.leader);
+    inner["leader"] = service::node_key(reason.leader);
   if (!reason.leader_address.empty())
     inner["leader_address"] = reason.leader_address;
   if (names_revision(reason.code))

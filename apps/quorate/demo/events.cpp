@@ -1,5 +1,7 @@
 #include "apps/quorate/demo/events.hpp"
 
+#include "service/json.hpp"
+
 #include <algorithm>
 
 namespace quorate::app {
@@ -79,11 +81,11 @@ event_object act_event(int number, const std::string& title) {
 event_object transition_event(const transition& x) {
   auto nodes = event_object::array();
   for (auto id : x.nodes)
-    nodes.push_back(to_string(id));
+    nodes.push_back(service::node_key(id));
   return {{"event", "transition"},
           {"version", x.version.value},
           {"kind", string_of(to_string(x.event))},
-          {"node", to_string(x.node)},
+          {"node", service::node_key(x.node)},
           {"from", x.from},
           {"to", x.to},
           {"why", x.why},
@@ -95,7 +97,7 @@ event_object transition_event(const transition& x) {
 event_object nodes_event(const nodes_view& view, const std::set<std::string>& ended) {
   auto rows = event_object::array();
   for (const auto& row : view.rows)
-    rows.push_back({{"id", to_string(row.record.id)},
+    rows.push_back({{"id", service::node_key(row.record.id)},
                     {"name", row.record.name},
                     {"state", string_of(to_string(row.record.state))},
                     {"role", string_of(to_string(row.role))},

@@ -35,9 +35,15 @@ node_argument parse_node_argument(std::string_view typed) {
   return {id, typed};
 }
 
-/// Returns the id 4 for the name `n4`, which a user may have mistaken for an id.
+/// Returns the id 4 for `n4`, which is the form of an id in JSON, and also a usual name.
 node_id id_resembling(std::string_view name) {
   return name.substr(0, 1) == "n" ? node_id_in(name.substr(1)) : node_id{};
+}
+
+bool has_names_like_ids(const nodes_view& view) {
+  return std::any_of(view.rows.begin(), view.rows.end(), [](const node_row& row) {
+    return static_cast<bool>(id_resembling(row.record.name));
+  });
 }
 
 quorate::error make_unknown_name_error(std::string_view name, const nodes_view& view) {
@@ -61,6 +67,9 @@ result<node_id> node_named(std::string_view typed, const nodes_view& view) {
                                                 + "'.");
   if (id || by_name)
     return id ? id : by_name;
+  // An id from JSON is accepted where nobody could have meant a name.
+  if (const auto resembled = id_resembling(typed); resembled && !has_names_like_ids(view))
+    return resembled;
   return make_unknown_name_error(*name, view);
 }
 

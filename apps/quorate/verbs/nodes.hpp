@@ -12,9 +12,10 @@
 
 namespace quorate::app {
 
-/// Resolves an argument: `id:3` and `3` are ids, and any other word is a name. The prefix `name:`
-/// marks a name that looks like an id. An id needs no row, because the cluster also knows removed
-/// nodes. Errors: `unknown_node`; `invalid_argument` for a number that is another node's name.
+/// Resolves an argument: `id:3` and `3` are ids, and any other word is a name. `n3` is an id only
+/// if no row has such a name. The prefix `name:` marks a name that looks like an id. An id needs no
+/// row, because the cluster also knows removed nodes. Errors: `unknown_node`; `invalid_argument`
+/// for a number that is another node's name.
 result<node_id> node_named(std::string_view typed, const nodes_view& view);
 
 /// The leader's table, of which verbs need a few rows: those that take part, and those for which

@@ -47,7 +47,7 @@ object to_json_object(const transition_report& report) {
 }
 
 object to_json_object(const explanation& report) {
-  return {{"node", to_string(report.node)},
+  return {{"node", service::node_key(report.node)},
           {"name", report.name},
           {"position", report.position},
           {"version", report.version.value},
