@@ -82,6 +82,9 @@ driver::options driver_options(const Options& from) {
                             && !from.peer_tls.wanted();
     to.archive.retention_ms = in_ms(from.history_on_disk);
     to.history_age_ms_max = in_ms(from.history_age_max);
+    to.handover_timeout_ms = in_ms(from.handover_timeout);
+  } else {
+    to.handover_timeout_ms = in_ms(from.deadline);
   }
   return to;
 }

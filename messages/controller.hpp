@@ -56,6 +56,7 @@ struct replica_seen {
   std::uint64_t snapshot_bytes = 0; ///< It has so much of the image that is on its way to it.
   bool awaits_promotion = false;    ///< A learner that only an operator may promote.
   replica_condition condition = replica_condition::ready;
+  bool has_full_disk = false;
 };
 
 /// An outsider that sent its heartbeat.
@@ -64,6 +65,7 @@ struct outsider_seen {
   config_version known{};         ///< The version of its view.
   bool wants_join = true;         ///< By its own view. Nothing is decided by it.
   std::uint64_t heartbeat_ms = 0; ///< How soon it was told to send the next; 0: as it likes.
+  bool has_full_disk = false;
 };
 
 /// Sent regularly while the node leads.
@@ -78,6 +80,7 @@ struct nodes_seen {
                                 ///< may have been told yet.
   /// The share of the memory limit that the data needs if it counts twice. Unset: unchanged.
   std::optional<std::uint64_t> doubled_memory_percent{};
+  std::vector<node_id> stopping{}; ///< All nodes that have begun a shutdown, and aren't `gone` yet.
 };
 
 /// A known node says of itself what its row doesn't say: it has moved, or runs another build.
@@ -98,6 +101,11 @@ struct intent_received {
 struct registration_received {
   std::string reply_to;
   register_request request;
+};
+
+struct stop_requested {
+  std::string reply_to;
+  stop_request request;
 };
 
 /// What a leader's core knows of who has an entry.
@@ -123,7 +131,7 @@ struct controller_tick {
 
 using controller_input = std::variant<
   leadership_gained, leadership_lost, delta_applied, change_proposed, nodes_seen, intent_received,
-  registration_received, node_news, question_received, controller_tick>;
+  registration_received, node_news, question_received, controller_tick, stop_requested>;
 
 // -- from the controller --------------------------------------------------------------------------
 
@@ -155,6 +163,11 @@ struct registration_answered {
   register_reply reply;
 };
 
+struct stop_answered {
+  std::string reply_to;
+  stop_reply reply;
+};
+
 /// Something was refused: counted by code, and logged.
 struct refused {
   lifecycle_event event = lifecycle_event::provision;
@@ -167,6 +180,7 @@ struct refused {
 };
 
 using controller_output = std::variant<propose_change, hand_over, intent_answered,
-                                       registration_answered, question_answered, refused>;
+                                       registration_answered, question_answered, refused,
+                                       stop_answered>;
 
 } // namespace quorate::membership

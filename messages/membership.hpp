@@ -132,6 +132,7 @@ struct join_request {
   bool has_log = false;   ///< Asks for a confirmed answer, on which it may retire its log.
   std::string zone{};
   std::optional<std::string> client_url{}; ///< None: not known yet, so the recorded URL stays.
+  bool has_full_disk = false;
 };
 
 /// What an outsider knows of the cluster.
@@ -152,6 +153,23 @@ struct join_reply {
   quorate::term leader_term{};          ///< Of the leader that answers.
   bool confirmed = false;     ///< The leader had a quorum's word that it leads when it read this.
   raft::log_position applied; ///< How far the leader had applied when it read this.
+};
+
+/// A stopping replica asks whether it may exit. It sends this to all replicas, so that a new leader
+/// knows of the shutdown; only the leader replies.
+struct stop_request {
+  fingerprint cluster;
+  raft::replica from;
+  boot_number boot;
+  std::vector<node_id> successors; ///< From the last reply.
+};
+
+struct stop_reply {
+  boot_number boot; ///< From the request.
+  node_id leader{};
+  config_version version{};
+  bool may_stop = false;
+  std::vector<node_id> successors; ///< The nodes that are waiting for the requester's vote.
 };
 
 /// An operator's intent. Can be repeated with the same `op`: it takes effect once.
@@ -335,6 +353,7 @@ template <class Visitor>
 void late_fields(Visitor& f, join_request& x) {
   f(1, x.zone);
   f(2, x.client_url);
+  f(3, x.has_full_disk);
 }
 
 template <class Inspector>
@@ -350,6 +369,19 @@ inspected<Inspector, join_reply> inspect(Inspector& f, join_reply& x) {
                             f.field("heartbeat_ms", x.heartbeat_ms), f.field("role", x.role),
                             f.field("leader_term", x.leader_term),
                             f.field("confirmed", x.confirmed), f.field("applied", x.applied));
+}
+
+template <class Inspector>
+inspected<Inspector, stop_request> inspect(Inspector& f, stop_request& x) {
+  return f.object(x).fields(f.field("cluster", x.cluster), f.field("from", x.from),
+                            f.field("boot", x.boot), f.field("successors", x.successors));
+}
+
+template <class Inspector>
+inspected<Inspector, stop_reply> inspect(Inspector& f, stop_reply& x) {
+  return f.object(x).fields(f.field("boot", x.boot), f.field("leader", x.leader),
+                            f.field("version", x.version), f.field("may_stop", x.may_stop),
+                            f.field("successors", x.successors));
 }
 
 template <class Inspector>

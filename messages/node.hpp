@@ -34,12 +34,12 @@ struct storage_in_use {
   std::string other_address;
 };
 
-/// "This life of my process ends, in order: count on nothing more from it." Its last word. A
-/// restart follows, as a rule, so nobody's place in the cluster changes.
+/// The shutdown notice: the last message of a process that stops gracefully.
 struct goodbye {
   fingerprint cluster;
   raft::replica from;
-  boot_number boot; ///< The life that ends. A later one is back.
+  boot_number boot;                 ///< The life that ends. A later one is back.
+  bool has_failed_handover = false; ///< The sender keeps a vote that another node is waiting for.
 };
 
 /// "These are my procedures." Said to the leader now and then, by each replica that has some: so it
@@ -84,7 +84,8 @@ using node_message = std::variant<
   raft::envelope, membership::register_request, membership::register_reply,
   membership::join_request, membership::join_reply, discover_request, discover_reply,
   storage_in_use, goodbye, membership::founder_word, membership::first_entry, procedure_list,
-  kv::archive_message, faulty_call, tls_required, hash_report>;
+  kv::archive_message, faulty_call, tls_required, hash_report, membership::stop_request,
+  membership::stop_reply>;
 
 /// A message on its way from one address to another.
 struct node_mail {
@@ -120,6 +121,12 @@ template <class Inspector>
 inspected<Inspector, goodbye> inspect(Inspector& f, goodbye& x) {
   return f.object(x).fields(f.field("cluster", x.cluster), f.field("from", x.from),
                             f.field("boot", x.boot));
+}
+
+/// See runtime/wire/late_fields.hpp.
+template <class Visitor>
+void late_fields(Visitor& f, goodbye& x) {
+  f(3, x.has_failed_handover);
 }
 
 template <class Inspector>

@@ -177,13 +177,16 @@ struct envelope {
   body content;
   sender_state state{};
   // The driver sets and reads the remaining members.
-  /// Never `slow_disk`, which `has_slow_disk` reports.
+  /// Never `slow_disk` or `lagging`, which have their own flags.
   replica_condition sender_condition = replica_condition::ready;
   /// From a leader: the result of comparing the state hashes, if it changes the receiver's
   /// condition.
   std::optional<bool> is_receiver_diverged{};
   bool has_slow_disk = false;
   std::uint64_t commit_latency_ms = 0; ///< From a leader. Zero if commits take less than a tick.
+  bool is_lagging = false;
+  /// In a heartbeat to a peer that lacks entries: the leader's applied index. Otherwise zero.
+  log_index leader_applied{};
 };
 
 /// `append 7@3 +2 commit 6`: for traces and golden files.
@@ -299,11 +302,13 @@ void late_fields(Visitor& f, envelope& x) {
   f(101, x.is_receiver_diverged);
   f(102, x.has_slow_disk);
   f(103, x.commit_latency_ms);
+  f(104, x.is_lagging);
+  f(105, x.leader_applied);
 }
 
 inline bool has_usual_late_fields(const envelope& x) noexcept {
   return x.sender_condition == replica_condition::ready && !x.is_receiver_diverged
-         && !x.has_slow_disk && x.commit_latency_ms == 0;
+         && !x.has_slow_disk && x.commit_latency_ms == 0 && !x.is_lagging && !x.leader_applied;
 }
 
 } // namespace quorate::raft

@@ -111,14 +111,17 @@ public:
     const bool hangs = disk_hangs(status);
     const bool crowded = memory_taken(status) >= memory_taken_alarm;
     const bool is_slow = condition_of(status) == replica_condition::slow_disk;
+    const bool is_lagging = condition_of(status) == replica_condition::lagging;
     bool hung_before = false;
     bool was_slow = false;
+    bool was_lagging = false;
     bool crowded_before = false;
     std::vector<shard_log_filter::line> shard_changes;
     {
       std::lock_guard<std::mutex> guard{mutex_};
       hung_before = std::exchange(disk_hangs_, hangs);
       was_slow = std::exchange(is_disk_slow_, is_slow);
+      was_lagging = std::exchange(is_lagging_, is_lagging);
       crowded_before = std::exchange(memory_crowded_, crowded);
       before = std::move(status_);
       shard_changes = shard_lines_.next_lines_to_log(status);
@@ -147,6 +150,9 @@ public:
       write(hangs ? level::warn : level::info, {{"event", "disk"}, {"hangs", hangs}});
     if (is_slow != was_slow)
       write(is_slow ? level::warn : level::info, {{"event", "disk"}, {"slow", is_slow}});
+    if (is_lagging != was_lagging)
+      write(is_lagging ? level::warn : level::info,
+            {{"event", "replica"}, {"lagging", is_lagging}});
     if (crowded != crowded_before)
       write(crowded ? level::warn : level::info,
             {{"event", "memory"}, {"taken_percent", static_cast<int>(100 * memory_taken(status))}});
@@ -257,6 +263,7 @@ private:
   shard_log_filter shard_lines_;
   bool disk_hangs_ = false;
   bool is_disk_slow_ = false;
+  bool is_lagging_ = false;
   bool memory_crowded_ = false;
   std::string certificate_failure_;
   diagnostics_log trouble_lines_;

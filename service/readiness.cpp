@@ -39,11 +39,18 @@ check knows_leader(const node_status& status, const error& waits_for) {
   return {"knows_leader", ok, ok ? to_string(status.leader) : with_reason("none", waits_for)};
 }
 
+std::string describe_lag(const node_status& status) {
+  return status.room == disk_room::none ? "the disk is full, so the node takes no entries"
+                                        : "the node doesn't keep up with the leader";
+}
+
 check applied_is_current(const node_status& status, std::uint64_t lag_max) {
   if (condition_of(status) == replica_condition::diverged)
     return {"applied_is_current", false, "the data differs from the data of a majority"};
   if (condition_of(status) == replica_condition::loading)
     return {"applied_is_current", false, with_reason("loading", status.waits_for)};
+  if (condition_of(status) == replica_condition::lagging)
+    return {"applied_is_current", false, describe_lag(status)};
   if (!status.has_log)
     return {"applied_is_current", true, "the node has no log"};
   const auto lag = status.commit > status.applied ? status.commit.value - status.applied.value : 0;

@@ -17,15 +17,20 @@ result<void> disk::write(storage::write_batch batch) {
 
 result<storage::write_sequence> disk::sync() {
   std::this_thread::sleep_for(random_.between(200us, random_.one_in(100) ? 50ms : 2ms));
-  if (slowdown_.latency > nanos::zero())
+  if (faults_.latency > nanos::zero())
     std::this_thread::sleep_until(
-      std::min(std::chrono::steady_clock::now() + slowdown_.latency, slowdown_.until));
+      std::min(std::chrono::steady_clock::now() + faults_.latency, faults_.slow_until));
   persist_prefix(unsynced_.size());
   return last_accepted_;
 }
 
 void disk::abandon() {
   crash();
+}
+
+std::optional<disk_room> disk::room() {
+  return std::chrono::steady_clock::now() < faults_.full_until ? disk_room::none
+                                                               : disk_room::enough;
 }
 
 std::size_t disk::crash() {

@@ -5,20 +5,20 @@
 #include "quorate/storage_image.hpp"
 #include "simulation/kernel/random_stream.hpp"
 
+#include <optional>
 #include <vector>
 
 namespace quorate::simulated {
 
-struct disk_slowdown {
+struct disk_faults {
   nanos latency{};
-  std::chrono::steady_clock::time_point until{};
+  std::chrono::steady_clock::time_point slow_until{};
+  std::chrono::steady_clock::time_point full_until{};
 };
 
 class disk final : public storage::store {
 public:
-  disk(random_stream& random, const disk_slowdown& slowdown)
-    : random_(random),
-      slowdown_(slowdown) {
+  disk(random_stream& random, const disk_faults& faults) : random_(random), faults_(faults) {
     // nop
   }
 
@@ -27,6 +27,7 @@ public:
   /// Takes virtual time, during which a crash can lose the writes.
   result<storage::write_sequence> sync() override;
   void abandon() override;
+  std::optional<disk_room> room() override;
 
   /// Keeps a random prefix of the unsynced writes, and returns the number of lost writes.
   std::size_t crash();
@@ -35,7 +36,7 @@ private:
   void persist_prefix(std::size_t count);
 
   random_stream& random_;
-  const disk_slowdown& slowdown_;
+  const disk_faults& faults_;
   storage::image durable_;
   std::vector<storage::write_batch> unsynced_;
   storage::write_sequence last_accepted_{};

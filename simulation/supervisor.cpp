@@ -77,13 +77,13 @@ std::vector<std::string> supervisor::enabled_processes() const {
 std::shared_ptr<disk> supervisor::open_disk(const std::string& path) {
   auto& opened = disks_[os().current_host().name][path];
   if (opened == nullptr)
-    opened = std::make_shared<disk>(disk_random_, disk_slowdowns_[os().current_host().name]);
+    opened = std::make_shared<disk>(disk_random_, disk_faults_[os().current_host().name]);
   return opened;
 }
 
-void supervisor::slow_down_disks(const std::string& name, disk_slowdown slowdown) {
+disk_faults& supervisor::faults_of_disks(const std::string& name) {
   require_known(name);
-  disk_slowdowns_[name] = slowdown;
+  return disk_faults_[name];
 }
 
 /// A node recovers from each of these faults by itself, so every simulation has them. They become

@@ -42,7 +42,7 @@ public:
 
   /// Returns the calling process's disk for a data directory.
   std::shared_ptr<disk> open_disk(const std::string& path);
-  void slow_down_disks(const std::string& name, disk_slowdown slowdown);
+  disk_faults& faults_of_disks(const std::string& name);
   std::uint64_t draw_file_fault();
   /// Returns the processes that are started and not stopped.
   std::vector<std::string> enabled_processes() const;
@@ -87,7 +87,7 @@ private:
   std::deque<std::function<int()>> programs_;
   /// By host name and path.
   std::map<std::string, std::map<std::string, std::shared_ptr<disk>>> disks_;
-  std::map<std::string, disk_slowdown> disk_slowdowns_; ///< By process.
+  std::map<std::string, disk_faults> disk_faults_; ///< By process.
   nanos faults_end_{-1};
   nanos last_disturbance_{};
   bool has_permanent_fault_ = false;

@@ -250,7 +250,16 @@ void simulation::slow_disk(const std::string& name, milliseconds latency, millis
   note("the disk of " + name + " becomes slow");
   const auto until = std::chrono::steady_clock::now() + saturate(duration);
   const system_call call;
-  state_.processes.slow_down_disks(name, {saturate(latency), until});
+  auto& faults = state_.processes.faults_of_disks(name);
+  faults.latency = saturate(latency);
+  faults.slow_until = until;
+}
+
+void simulation::fill_disk(const std::string& name, milliseconds duration) {
+  note("the disk of " + name + " becomes full");
+  const auto until = std::chrono::steady_clock::now() + saturate(duration);
+  const system_call call;
+  state_.processes.faults_of_disks(name).full_until = until;
 }
 
 void simulation::crash(const std::string& name, milliseconds downtime) {

@@ -213,18 +213,20 @@ result<void> node::state::stop(std::optional<std::chrono::milliseconds> job_time
   api::reply_promise<void> promise;
   auto future = promise.future();
   // If the node has exited, dropping the message fails the promise.
-  actors::anon_send(actor, actors::stop_node{[done = std::exchange(promise, {})] { done({}); }});
-  const bool in_time = future.wait_for(options_.deadline) == std::future_status::ready;
+  actors::anon_send(actor, actors::stop_node{std::exchange(promise, {})});
+  const bool in_time = future.wait_for(options_.handover_timeout + options_.deadline)
+                       == std::future_status::ready;
   if (!in_time)
     system_.kill_node(actor);
   system_.close_clients();
   const std::lock_guard guard{mutex_};
   node_ = nullptr;
-  if (in_time && !handed_off)
-    return handed_off.error();
-  return in_time ? future.get()
-                 : make_error(errc::deadline_exceeded,
-                              "The node was killed: its graceful shutdown timed out.");
+  if (!in_time)
+    return make_error(errc::deadline_exceeded,
+                      "The node was killed: its graceful shutdown timed out.");
+  // An incomplete hand-over is reported first, because it endangers the data.
+  auto stopped = future.get();
+  return stopped ? handed_off : stopped;
 }
 
 client_side::caller_options node::state::client_options() const {

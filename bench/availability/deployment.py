@@ -145,11 +145,13 @@ class Deployment:
         self.members = [Host(network, f"n{i}", logs) for i in (1, 2, 3)]
         self.workers = [Host(network, f"w{i}", logs) for i in (1, 2, 3) if layout == "workers"]
         self.hosts = self.members + self.workers
-        self.extra = Host(network, "w4" if self.workers else "n4", logs)  # For scaling out.
-        self.backends = (self.workers or self.members) + [self.extra]
+        # For scaling out, and for a release that replaces the members.
+        self.unused = [Host(network, name, logs) for name in (["w4"] if self.workers else ["n4", "n5", "n6"])]
+        self.extra = self.unused[0]
+        self.backends = (self.workers or self.members) + self.unused
         self.seeds = ",".join(f"{x.address}:{NODE_PORT}" for x in self.members)
         initial = ",".join(f"{x.name}={x.address}:{NODE_PORT}" for x in self.members)
-        for host in self.hosts + [self.extra]:
+        for host in self.hosts + self.unused:
             is_worker = self.workers and host not in self.members
             host.command += [*saga, "--api", f":{API_PORT}"] if host in self.backends else [quorate, "serve"]
             host.command += ["--name", host.name, "--insecure", "--listen", f"{host.address}:{NODE_PORT}",
@@ -170,6 +172,10 @@ class Deployment:
         for host in self.hosts:
             host.wait_until_ready()
         wait_until(self.is_balanced, "the shards are balanced", 0.5)
+
+    def adopt_unused_hosts(self) -> None:
+        self.members = self.hosts = self.unused
+        self.seeds = ",".join(f"{x.address}:{NODE_PORT}" for x in self.members)
 
     def is_balanced(self) -> bool:
         names = {x.name for x in self.backends if x.process}

@@ -73,6 +73,18 @@ class Faults:
         time.sleep(2)  # The new process gets its share of the load.
         self.stop(SIGTERM, self.deployment.extra)
 
+    def blue_green(self, at_once: bool) -> None:
+        """The old members never return, so their disks might as well be deleted."""
+        old = self.deployment.members
+        for host in self.deployment.unused:
+            host.start()
+        for host in self.deployment.unused:
+            host.wait_until_ready()
+        time.sleep(2)  # haproxy notices the new processes.
+        self.deployment.adopt_unused_hosts()
+        for victims in [old] if at_once else [[x] for x in old]:
+            self.stop(SIGTERM, *victims)
+
     def kill(self, host: Host) -> None:
         with self.outage(host):
             self.stop(SIGKILL, host)
@@ -147,6 +159,9 @@ def events_of(layout: str) -> Iterator[Event]:
     yield Event("healthy", Faults.nothing, [], forbidden=any_failure)
     yield Event("rolling-restart", Faults.rolling_restart, [], forbidden=any_failure)
     yield Event("scale", Faults.scale, [], forbidden=any_failure)
+    if not has_workers:
+        yield Event("blue-green-in-turn", lambda x: x.blue_green(at_once=False), [], forbidden=any_failure)
+        yield Event("blue-green-at-once", lambda x: x.blue_green(at_once=True), [], forbidden=any_failure)
     for role in ["leader", "follower"] + ["worker"] * has_workers:
         yield Event("kill", Faults.kill, [role], 1)
         yield Event("kill-restart", Faults.restart, [role], 1)

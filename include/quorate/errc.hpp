@@ -154,6 +154,7 @@ enum class errc : std::uint16_t {
   too_many_nodes = 188,      ///< The cluster has as many nodes as it takes (`limits::nodes_max`).
   is_worker = 189,   ///< The node has the role `worker`, so it never becomes a learner or voter.
   not_durable = 190, ///< Automation doesn't give a durable voter's place to an in-memory node.
+  handover_incomplete = 191, ///< A member stopped before a waiting node had taken over its vote.
 };
 
 /// Returns the code's name in JSON, logs and metrics, which is the name of its enumerator.

@@ -60,15 +60,12 @@ public:
   /// writes are lost. Others see its connections close. Errors: `unknown_node`.
   result<void> kill(const std::string& name);
 
-  /// Ends the node in order, and returns when it has ended. A leader hands over first; what the
-  /// node was about to write is on its disk; and it says goodbye, so that nobody waits for a
-  /// timeout to learn that it's gone. It stays what it is, and is replaced no sooner than a silent
-  /// one: this is one half of a restart. Writes that are acknowledged are kept; those under way are
-  /// retried by their clients.
+  /// Stops a node gracefully, as `node::stop` does: a member hands its vote to a waiting node, and
+  /// a leader transfers its leadership. Acknowledged writes are kept, and clients retry the others.
   ///
-  /// Takes an election timeout at most if nobody can take over, and two if the disk doesn't answer;
-  /// a node that hasn't ended by the cluster's deadline is killed. Errors: `unknown_node`, also if
-  /// it is killed meanwhile; `deadline_exceeded`.
+  /// The hand-over may take the cluster's `deadline`, and a node that hasn't stopped after a second
+  /// `deadline` is killed. Errors: `unknown_node`, also if the node is killed meanwhile;
+  /// `handover_incomplete`; `deadline_exceeded`.
   result<void> stop(const std::string& name);
 
   /// Starts a killed or stopped node again on what its storage kept. Errors: `unknown_node`,

@@ -117,10 +117,11 @@ public:
   /// when it is founded.
   result<membership_change> provision(const membership_policy& policy, bool force);
 
-  /// Ends the node in order: a leader hands over first, what it was about to write is on its disk,
-  /// and it says goodbye. Takes an election timeout at most if nobody can take over, two if the
-  /// disk doesn't answer. Errors: `deadline_exceeded`, and then it is killed; `shutting_down` if it
-  /// ended before.
+  /// Stops the node gracefully. If another node is waiting to join, a member hands its vote over,
+  /// within `node_options::handover_timeout`. Then a leader transfers its leadership, and pending
+  /// writes become durable, within two election timeouts. Errors: `handover_incomplete`, and then
+  /// the node's disk must be kept; `deadline_exceeded`, and then the node is killed;
+  /// `shutting_down` if the node has stopped before.
   ///
   /// First the queue workers stop taking jobs, and the running jobs get `node_options::deadline` to
   /// finish. If a job is abandoned, and will run again, the result is `deadline_exceeded`.

@@ -152,6 +152,10 @@ struct node_options {
   /// restart of a majority of the voters loses the cluster. For tests and disposable data.
   bool in_memory = false;
 
+  /// How long a stopping member waits until a waiting node has its data and its vote
+  /// (docs/deployment.md); 1 s to 24 h.
+  std::chrono::milliseconds handover_timeout{20'000};
+
   /// Where it listens, and where others reach it, by all of these.
   QUORATE_EXPORT std::string listen_address() const;
   QUORATE_EXPORT std::string advertised_address() const;

@@ -84,6 +84,7 @@ enum class replica_condition : std::uint8_t {
   loading = 2,   ///< The replica loads its snapshot, or replays its log.
   diverged = 3,  ///< The replica's data differs from the data of a majority of the voters.
   slow_disk = 4, ///< The replica's disk is stuck, or much slower than the disks of a quorum.
+  lagging = 5,   ///< The replica doesn't keep up with the leader, for example with a full disk.
 };
 
 /// One row of the nodes table.

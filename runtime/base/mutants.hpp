@@ -273,6 +273,10 @@ enum class mutant : std::uint16_t {
   witness_is_a_quorum,
   witness_before_own_term,
   learner_blocks_election,
+  member_exits_before_handover,
+  new_leader_permits_stop,
+  lagging_replica_serves,
+  new_leader_strands_outsiders,
   count, ///< The number of enumerators.
 };
 

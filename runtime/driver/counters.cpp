@@ -61,6 +61,12 @@ struct message_size_estimator {
   std::uint64_t operator()(const storage_in_use& m) const {
     return small_message_bytes + m.other_address.size();
   }
+  std::uint64_t operator()(const membership::stop_request&) const {
+    return small_message_bytes;
+  }
+  std::uint64_t operator()(const membership::stop_reply&) const {
+    return small_message_bytes;
+  }
   std::uint64_t operator()(const goodbye&) const {
     return small_message_bytes;
   }
@@ -221,8 +227,10 @@ replica_condition condition_of(const node_status& x) noexcept {
     return replica_condition::loading;
   if (counter_value(x, metric::local_state_diverged) != 0)
     return replica_condition::diverged;
-  return counter_value(x, metric::storage_slow) != 0 ? replica_condition::slow_disk
-                                                     : replica_condition::ready;
+  if (counter_value(x, metric::storage_slow) != 0)
+    return replica_condition::slow_disk;
+  return counter_value(x, metric::replica_lagging) != 0 ? replica_condition::lagging
+                                                        : replica_condition::ready;
 }
 
 std::string served_at(const node_status& x, std::string_view protocol) {

@@ -38,9 +38,7 @@ bool disk_space::quorum_has_enough_space(const raft::configuration& active, node
 bool disk_space::quorum_has_reserve(const raft::configuration& active, node_id self) const {
   return local_space_ != disk_room::none
          && raft::is_quorum(active, [&](const raft::replica& voter) {
-              const auto report = peers_low_on_space_.find(voter.id);
-              return voter.id == self || report == peers_low_on_space_.end()
-                     || report->second.space != disk_room::none;
+              return voter.id == self || !is_full(voter.id);
             });
 }
 

@@ -33,6 +33,10 @@ public:
   bool has_enough_space(node_id peer) const {
     return peers_low_on_space_.count(peer) == 0;
   }
+  bool is_full(node_id peer) const {
+    const auto report = peers_low_on_space_.find(peer);
+    return report != peers_low_on_space_.end() && report->second.space == disk_room::none;
+  }
   /// Returns whether the voters with enough space form a quorum of `active`, so that a proposal can
   /// commit without the almost full disks.
   bool quorum_has_enough_space(const raft::configuration& active, node_id self) const;

@@ -137,7 +137,7 @@ void driver::tick(std::uint64_t now_ms) {
     node_.replica->disk_speed.tick(disk_, log);
     if (!node_.can_serve()) { // Another node can serve these clients sooner.
       fail_confirmed_reads();
-      if (node_.replica->disk_speed.is_slow())
+      if (node_.replica->is_behind())
         watches_.cancel_all(node_.not_leader());
     }
   }
@@ -152,6 +152,9 @@ void driver::tick(std::uint64_t now_ms) {
   node_.bootstrapper.tick(node_.now_ms);
   advance_group_bootstrap();
   contact_leader();
+  if (boot_number_.counter > 1 && has_joined())
+    for (const auto& address : node_.take_followers_to_greet())
+      send(address, node_.make_heartbeat(boot_number_));
   if (is_established_leader()) {
     node_.leadership->tick();
     procedures_.discard_applied_writes();

@@ -108,10 +108,11 @@ public:
   /// Reports that the peer at `address` rejected the handshake.
   void on_handshake_refused(const std::string& address, const error& reason);
   void on_controller_output(const membership::controller_output& output);
-  /// Starts a graceful shutdown. A leader first transfers leadership to the most up-to-date voter,
-  /// and waits up to an election timeout for the successor's first message. The node then sends a
-  /// shutdown notice to all members, and nothing afterwards. It has `stopped` when all its writes
-  /// are durable, or after another election timeout. Idempotent.
+  /// Starts a graceful shutdown. A member first hands its vote to a waiting node (`vote_handover`).
+  /// A leader then transfers leadership to the most up-to-date voter, and waits up to an election
+  /// timeout for the successor's first message. The node then sends a shutdown notice to all
+  /// members, and nothing afterwards. It has `stopped` when all its writes are durable, or after
+  /// another election timeout. Idempotent.
   void stop();
 
   // -- requests: each token gets exactly one reply ------------------------------------------------
@@ -263,12 +264,21 @@ public:
   bool stopping() const noexcept {
     return shutdown_.has_value();
   }
+  /// Returns whether the shutdown waits for the `vote_handover`.
+  bool is_handing_over() const noexcept {
+    return shutdown_ && shutdown_->handover;
+  }
   /// Returns whether the node has sent its shutdown notice and only waits for its disk.
   bool has_announced_shutdown() const noexcept {
     return shutdown_ && shutdown_->shutdown_announced;
   }
   /// Returns whether the shutdown is complete, so that the process may exit.
   bool stopped() const noexcept;
+  /// Returns `handover_incomplete` if the node has stopped waiting although other nodes were still
+  /// waiting for its vote.
+  result<void> shutdown_outcome() const;
+  /// See `vote_handover::describe_wait`.
+  error describe_handover_wait() const;
   /// Returns whether the node's id is durable and the node has seen itself listed in the cluster's
   /// nodes config.
   bool has_joined() const noexcept;
@@ -339,8 +349,6 @@ private:
   void on_reply_from_other_cluster(const std::string& from, const discover_reply& other);
   void probe_for_other_clusters();
   void contact_leader();
-  bool is_own_node_record_outdated() const;
-  membership::node_news local_node_info() const;
   void on(const std::string& from, membership::register_reply& m);
   void on(const std::string& from, membership::join_reply& m);
   void register_again();
@@ -377,11 +385,13 @@ private:
   // -- leadership transfer and shutdown (driver_stopping.cpp) -------------------------------------
   bool transfer_leadership(const std::vector<node_id>& successors);
   void fail_timed_out_leader_transfer();
-  void update_entry_acceptance();
   void transfer_leader_if_disk_full();
   void advance_shutdown();
-  bool advance_shutdown_handover();
+  bool advance_vote_handover();
+  bool advance_leader_transfer();
   void announce_shutdown();
+  void on(const std::string& from, membership::stop_request& m);
+  void on(const std::string& from, const membership::stop_reply& m);
   void on(const std::string& from, goodbye& m);
 
   local_node node_;

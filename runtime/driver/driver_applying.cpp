@@ -33,7 +33,7 @@ void driver::apply_committed(std::vector<raft::entry>& entries) {
     apply(entries[i]);
   }
   if (!entries.empty())
-    update_entry_acceptance();
+    node_.update_entry_acceptance();
 }
 
 /// Continues a partly applied entry, and then applies the queued entries. Reads are served between
@@ -59,7 +59,7 @@ void driver::resume_applying() {
     apply(local.take_unapplied());
   if (!is_active())
     return;
-  update_entry_acceptance();
+  node_.update_entry_acceptance();
   serve_confirmed_reads();
   update_leadership();
   leave_joint_config();

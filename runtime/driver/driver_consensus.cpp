@@ -88,7 +88,7 @@ void driver::start_replica(raft::boot_state from, machine::machine state,
                                             rng_.fork(rng_.next()), node_.now_ms, node_.io);
   if (loader)
     node_.replica->loader.emplace(std::move(*loader));
-  update_entry_acceptance();
+  node_.update_entry_acceptance();
   hashes_.on_state_replaced();
   archive_.on_log_started();
 }
@@ -121,13 +121,15 @@ void driver::on(const std::string& from, raft::envelope& m) {
   if (is_leader_message(m.content)) {
     node_.last_leader_contact.record_message(m, node_.now_ms);
     node_.replica->disk_speed.set_commit_latency_ms(m.commit_latency_ms);
+    if (!mutated(mutant::lagging_replica_serves))
+      node_.replica->lag.record_leader_applied(m.leader_applied);
   }
   node_.space.set_peer_space(node_.replica->core.active_config(), m.from, m.state.room);
   node_.replica->record_peer_condition(m);
   if (m.state.watched)
     housekeeper_.record_watch_activity();
   if (m.is_receiver_diverged && hashes_.accept_result(m)) {
-    update_entry_acceptance();
+    node_.update_entry_acceptance();
     scans_.fail_all(errc::no_leader);
     archive_.fail_reads(errc::no_leader);
     watches_.cancel_all(make_error(errc::no_leader, "This node's data has diverged."));
@@ -152,6 +154,9 @@ void driver::send_raft_message(raft::envelope m) {
     node_.replica->add_condition_to(m);
   if (is_leader_message(m.content))
     m.commit_latency_ms = node_.replica->disk_speed.commit_latency_ms();
+  if (const auto* beat = std::get_if<raft::heartbeat>(&m.content);
+      beat != nullptr && beat->commit < node_.replica->state.applied().index)
+    m.leader_applied = node_.replica->state.applied().index;
   m.is_receiver_diverged = hashes_.result_for(m.to);
   send(to, std::move(m));
 }
@@ -210,7 +215,7 @@ void driver::process_raft_ready() {
     local.begin_snapshot_if_due(node_.now_ms, space); // Also if there is nothing to apply.
     if (const auto replayed = local.replay.advance(local.core, local.unapplied_bytes); !replayed)
       halt(replayed.error());
-    update_entry_acceptance();
+    node_.update_entry_acceptance();
   }
   while (node_.replica != nullptr && node_.replica->core.has_ready() && is_active()) {
     auto ready = node_.replica->core.take_ready();
@@ -284,7 +289,8 @@ void driver::drop_log(const membership::join_reply& confirmed) {
   node_.io.release_files_except({});
   auth_.on_log_dropped();
   archive_.on_log_dropped();
-  watches_.cancel_all(make_error(errc::no_leader, "This node no longer has a log."));
+  watches_.cancel_all(node_.redirect_to_staying_member(
+    make_error(errc::no_leader, "This node no longer has a log.")));
   auto batch = new_write_batch();
   batch.drop_log = node_.floor;
   batch.state = saved_hard_state_;

@@ -128,13 +128,13 @@ void driver::on_first_entry_durable() {
 
 void driver::contact_leader() {
   const bool in_consensus = node_.replica != nullptr && !has_lost_leader_contact(node_)
-                            && !is_own_node_record_outdated();
+                            && !node_.is_own_record_outdated(boot_number_);
   if (in_consensus || solo_bootstrap_ || restored_cluster_
       || node_.bootstrapper.has_undecided_entry())
     return;
   // Report to the leader right away, without the backoff that the bootstrap or an election has
   // left.
-  if (is_own_node_record_outdated() && !has_lost_leader_contact(node_))
+  if (node_.is_own_record_outdated(boot_number_) && !has_lost_leader_contact(node_))
     if (const auto leader = node_.replica->core.current_status().leader)
       node_.outsider.leader_discovery().on_leader_hint(node_.address_of(leader), node_.now_ms);
   auto target = node_.outsider.leader_discovery().take_target_if_request_due(
@@ -142,27 +142,9 @@ void driver::contact_leader() {
   if (!target)
     return;
   if (node_.marker.id)
-    send(*target,
-         node_.outsider.make_heartbeat(node_.marker, boot_number_, node_.replica != nullptr));
+    send(*target, node_.make_heartbeat(boot_number_));
   else
     send(*target, node_.outsider.make_register_request(node_.marker, boot_number_));
-}
-
-/// Returns whether this node's record in the nodes config has an outdated address, version or
-/// label. If so, the node sends heartbeats until the leader updates the record. Always false on the
-/// leader, which notifies its controller directly.
-bool driver::is_own_node_record_outdated() const {
-  if (node_.replica == nullptr
-      || node_.replica->core.current_status().role == raft::role_kind::leader)
-    return false; // An outsider reports these fields in every heartbeat.
-  const auto* row = node_.replica->state.nodes().find(node_.marker.id);
-  return row != nullptr
-         && membership::is_row_outdated(node_.replica->state.nodes(), *row, local_node_info());
-}
-
-membership::node_news driver::local_node_info() const {
-  return {node_.marker.id,         boot_number_,        node_.settings.address,
-          node_.settings.versions, node_.settings.zone, node_.settings.client_url};
 }
 
 /// The etcd endpoint opens after the node starts and closes before the node stops. The empty URL

@@ -34,11 +34,13 @@ error make_leader_hint(node_id leader, const std::string& address) {
   return out;
 }
 
-membership::replica_seen to_replica_report(const raft::peer_status& peer, const replica& local) {
+membership::replica_seen to_replica_report(const raft::peer_status& peer, const local_node& node) {
+  const auto& local = *node.replica;
   membership::replica_seen out{
     peer.peer.id,     peer.match,     peer.ticks_since_contact * local.settings.tick_ms,
     peer.has_replied, peer.caught_up, peer.acked_snapshot_bytes};
   out.condition = local.condition_of_peer(peer.peer.id);
+  out.has_full_disk = node.space.is_full(peer.peer.id);
   return out;
 }
 
@@ -101,6 +103,10 @@ void driver::establish_leadership() {
   // all earlier leaders have been applied.
   node_.leadership->establish(node_.log_time_ms(), node_.now_ms);
   leases_.on_leadership_established(last_led_ms_);
+  // The member whose vote this node has taken may have exited already.
+  if (const auto* own = node_.replica->state.nodes().find(node_.marker.id);
+      own != nullptr && own->why == lifecycle_event::replace)
+    node_.leadership->begin_introductions();
   auto table = std::make_shared<const membership::nodes_table>(
     node_.replica->state.nodes().to_table());
   outbox_.pending().controller_inputs.push_back(
@@ -151,13 +157,15 @@ void driver::report_to_controller() {
   membership::nodes_seen seen;
   seen.now_ms = node_.awake_ms;
   seen.last = node_.replica->core.current_status().last_log_position.index;
-  seen.gone = node_.processes.collect_stopped_nodes(node_.replica->state.nodes());
+  node_.processes.report_shutdowns(node_.replica->state.nodes(), seen);
+  if (shutdown_)
+    seen.stopping.push_back(node_.marker.id);
   std::set<node_id> caught_up;
   for (const auto& peer : node_.replica->core.peers()) {
     if (peer.caught_up)
       caught_up.insert(peer.peer.id);
     if (!node_.processes.has_shut_down(peer.peer.storage))
-      seen.replicas.push_back(to_replica_report(peer, *node_.replica));
+      seen.replicas.push_back(to_replica_report(peer, node_));
   }
   mark_learners_awaiting_promotion(seen.replicas, node_.replica->state);
   node_.leadership->record_controller_report(std::move(caught_up), node_.now_ms);
@@ -167,8 +175,9 @@ void driver::report_to_controller() {
   outbox_.pending().controller_inputs.push_back(std::move(seen));
   const auto* local_row = node_.replica->state.nodes().find(node_.marker.id);
   if (local_row != nullptr
-      && membership::is_row_outdated(node_.replica->state.nodes(), *local_row, local_node_info()))
-    outbox_.pending().controller_inputs.push_back(local_node_info());
+      && membership::is_row_outdated(node_.replica->state.nodes(), *local_row,
+                                     node_.own_info(boot_number_)))
+    outbox_.pending().controller_inputs.push_back(node_.own_info(boot_number_));
   outbox_.pending().controller_inputs.push_back(
     membership::controller_tick{node_.awake_ms, node_.log_time_ms()});
   leave_joint_config();
@@ -192,7 +201,7 @@ result<membership::log_seen> driver::probe_replication(const ops::health_request
   }
   out.durable = now.durable_index;
   for (const auto& peer : node_.replica->core.peers())
-    out.replicas.push_back(to_replica_report(peer, *node_.replica));
+    out.replicas.push_back(to_replica_report(peer, node_));
   return out;
 }
 // -- other nodes ----------------------------------------------------------------------------------
@@ -221,6 +230,7 @@ void driver::on(const std::string& from, membership::join_request& m) {
     if (node_.leadership && m.cluster == node_.marker.cluster
         && raft::has_replica(node_.replica->core.active_config(), m.from))
       node_.leadership->gate().record_report(m.from.id, m.versions);
+    node_.record_waiting_node(m);
     membership::join_reply reply;
     reply.refusal = node_.not_leader();
     reply.to = m.from.id;
@@ -240,8 +250,8 @@ void driver::on(const std::string& from, membership::join_request& m) {
     // entries that the leader relies on (docs/internals/adr/0003). Reporting config version 0 for
     // the node keeps the controller from admitting it.
     const auto known = m.has_log ? config_version{} : m.known;
-    node_.leadership->record_outsider_heartbeat({m.from.id, known, m.wants_join, every_ms},
-                                                node_.now_ms);
+    node_.leadership->record_outsider_heartbeat(
+      {m.from.id, known, m.wants_join, every_ms, m.has_full_disk}, node_.now_ms);
     const bool has_vacancy = node_.replica->core.active_config().voters.size()
                              < nodes.policy().target_members;
     if (!m.has_log && m.wants_join && m.known == nodes.version() && has_vacancy)
@@ -281,16 +291,19 @@ void driver::confirm_join(const membership_check& confirmation) {
 /// contacts only its seeds and the members that it last knew, all of which may have left the
 /// cluster. The hint needs no reply, and is harmless if it is late or misdelivered.
 void driver::announce_leader_to_outsiders() {
-  const auto every_ms = node_.heartbeat_ms();
-  if (!node_.leadership->start_leader_hint_round_if_due(node_.now_ms, every_ms))
-    return;
-  membership::join_reply hint;
-  hint.refusal = make_leader_hint(node_.marker.id, node_.settings.address);
-  for (const auto* row : node_.leadership->next_silent_outsiders(
-         node_.replica->state.nodes(), node_.replica->core.active_config(),
-         outsider_missed_heartbeats_max * every_ms, node_.now_ms)) {
+  const auto& nodes = node_.replica->state.nodes();
+  auto recipients = node_.leadership->next_unintroduced_outsiders(nodes);
+  if (const auto every_ms = node_.heartbeat_ms();
+      node_.leadership->start_leader_hint_round_if_due(node_.now_ms, every_ms))
+    for (const auto* row : node_.leadership->next_silent_outsiders(
+           nodes, node_.replica->core.active_config(), outsider_missed_heartbeats_max * every_ms,
+           node_.now_ms))
+      recipients.push_back(row);
+  for (const auto* row : recipients) {
+    membership::join_reply hint;
+    hint.refusal = make_leader_hint(node_.marker.id, node_.settings.address);
     hint.to = row->id;
-    send(row->address, hint);
+    send(row->address, std::move(hint));
   }
 }
 
@@ -328,6 +341,11 @@ void driver::on_controller_output(const membership::controller_output& output) {
     outbox_.respond(question->token, question->reply);
   } else if (const auto* node = std::get_if<membership::registration_answered>(&output)) {
     send(node->reply_to, node->reply);
+  } else if (const auto* stop = std::get_if<membership::stop_answered>(&output)) {
+    if (stop->reply_to == node_.settings.address)
+      on(stop->reply_to, stop->reply);
+    else
+      send(stop->reply_to, stop->reply);
   } else {
     const auto& refusal = std::get<membership::refused>(output);
     outbox_.stats().count(refusal.why.code);

@@ -110,7 +110,7 @@ void driver::install_snapshot(std::shared_ptr<const raft::snapshot> image) {
   advance_loading(base::work_budget{node_.settings.loaded_keys_per_step});
   if (!is_active() || !is_loading_snapshot())
     return;
-  update_entry_acceptance();
+  node_.update_entry_acceptance();
   archive_.fail_reads(errc::no_leader);
   watches_.cancel_all(make_error(errc::no_leader, "This node is loading a snapshot."));
 }
@@ -139,7 +139,7 @@ void driver::advance_loading(base::work_budget budget) {
   local.state = std::move(state);
   local.loader.reset();
   local.update_memory_model();
-  update_entry_acceptance();
+  node_.update_entry_acceptance();
   hashes_.on_state_replaced();
   archive_.restart();
   enforce_auth_change();

@@ -24,6 +24,11 @@ void add_consensus_counters(const raft::core& core, ops::node_status& out) {
   append_counter(out.counters, metric::snapshots_installed_total, counts.snapshots_installed);
 }
 
+void add_condition_counters(const replica& local, ops::node_status& out) {
+  append_counter(out.counters, base::metric::storage_slow, local.disk_speed.is_slow() ? 1U : 0U);
+  append_counter(out.counters, base::metric::replica_lagging, local.lag.is_lagging() ? 1U : 0U);
+}
+
 } // namespace
 
 // -- request forwarding ---------------------------------------------------------------------------
@@ -171,7 +176,7 @@ ops::node_status driver::status() const {
   }
   queues_.add_counters(out.counters);
   hashes_.add_counters(out.counters);
-  append_counter(out.counters, metric::storage_slow, node_.replica->disk_speed.is_slow() ? 1U : 0U);
+  add_condition_counters(*node_.replica, out);
   append_counter(out.counters, metric::memory_limit_bytes, context_.memory_limit());
   append_counter(out.counters, metric::memory_reclaimable_bytes, memory_.reclaimable_bytes());
   add_consensus_counters(node_.replica->core, out);

@@ -2,20 +2,16 @@
 #include "runtime/base/check.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/driver/driver.hpp"
+#include "runtime/membership/handover.hpp"
 #include "runtime/raft/configurations.hpp"
 
 #include <algorithm>
-#include <set>
 #include <string>
 #include <utility>
 
 namespace quorate::driver {
 
 namespace {
-
-/// Maximum number of election timeouts for which a shutdown waits for pending disk writes. Exiting
-/// without them is safe, because it is equivalent to a crash.
-constexpr std::uint64_t flush_wait_election_timeouts = 2;
 
 /// Returns the transfer target: `wanted` if it is set, otherwise the best candidate. Errors:
 /// `unknown_node`, `no_successor`.
@@ -35,7 +31,9 @@ result<node_id> choose_successor(const local_node& node, node_id wanted) {
     return make_error(errc::no_successor,
                       row->name
                         + (condition == replica_condition::loading ? " is still loading its data."
-                                                                   : " has diverged data."));
+                           : condition == replica_condition::diverged
+                             ? " has diverged data."
+                             : " doesn't keep up with the leader."));
   return make_error(errc::no_successor,
                     wanted
                       ? row->name + " hasn't responded for an election timeout."
@@ -108,16 +106,11 @@ void driver::on_disk_space_changed(disk_room space) {
   if (space == disk_room::enough && mutated(mutant::room_never_returns))
     return;
   node_.space.set_local_space(space, node_.awake_ms);
-  update_entry_acceptance();
-}
-
-void driver::update_entry_acceptance() {
-  if (node_.replica != nullptr)
-    node_.replica->update_core(node_.space.local_space());
+  node_.update_entry_acceptance();
 }
 
 void driver::transfer_leader_if_disk_full() {
-  if (!shutdown_ && node_.space.is_leader_transfer_due(node_.awake_ms))
+  if ((!shutdown_ || is_handing_over()) && node_.space.is_leader_transfer_due(node_.awake_ms))
     node_.space.record_leader_transfer_attempt(transfer_leadership(node_.successors(true)),
                                                node_.awake_ms, node_.election_timeout_ms());
 }
@@ -127,25 +120,61 @@ void driver::transfer_leader_if_disk_full() {
 void driver::stop() {
   if (shutdown_)
     return;
-  const auto timeout_ms = node_.election_timeout_ms();
-  shutdown_ = shutdown_state{node_.awake_ms + timeout_ms,
-                             node_.awake_ms + flush_wait_election_timeouts * timeout_ms};
+  shutdown_.emplace();
+  if (node_.replica != nullptr
+      && node_.replica->state.nodes().feature_level() >= membership::handover_feature_level)
+    shutdown_->handover.emplace(node_);
+  else
+    shutdown_->start_deadlines(node_);
 }
 
 /// Advances a graceful shutdown. Call it after the Raft core's ready state was processed.
 void driver::advance_shutdown() {
   if (!shutdown_ || has_announced_shutdown())
     return;
-  if (is_online() && node_.awake_ms < shutdown_->handover_deadline_ms
-      && advance_shutdown_handover())
+  if (shutdown_->handover) {
+    if (is_online() && node_.replica != nullptr && advance_vote_handover())
+      return;
+    shutdown_->start_deadlines(node_);
+  }
+  if (is_online() && node_.awake_ms < shutdown_->transfer_deadline_ms && advance_leader_transfer())
     return;
   announce_shutdown();
+}
+
+/// Returns whether the shutdown must keep waiting.
+bool driver::advance_vote_handover() {
+  auto& handover = *shutdown_->handover;
+  const auto last_leader_ms = std::max(last_led_ms_, node_.last_leader_contact.received_ms);
+  const bool has_leader = static_cast<bool>(node_.replica->core.current_status().leader);
+  if (auto outcome = handover.outcome(node_, has_leader ? 0 : node_.now_ms - last_leader_ms)) {
+    shutdown_->failure = std::move(*outcome);
+    return false;
+  }
+  if (auto request = handover.take_request_if_due(node_, boot_number_)) {
+    for (const auto& address : node_.replica_addresses())
+      send(address, *request);
+    on(node_.settings.address, *request);
+  }
+  // A leader that stays is better placed to make the change. If all voters are stopping, this
+  // leader moves their votes first.
+  if (handover.is_leader_transfer_due(node_)) {
+    auto staying = node_.successors(true);
+    const auto is_stopping = [this](node_id id) {
+      const auto* row = node_.replica->state.nodes().find(id);
+      return row == nullptr || node_.processes.is_stopping(row->storage);
+    };
+    staying.erase(std::remove_if(staying.begin(), staying.end(), is_stopping), staying.end());
+    if (transfer_leadership(staying))
+      handover.record_leader_transfer(node_);
+  }
+  return true;
 }
 
 /// Transfers leadership, and returns whether the shutdown must keep waiting. A former leader keeps
 /// running until it hears from the new leader, because the election may need the former leader's
 /// vote.
-bool driver::advance_shutdown_handover() {
+bool driver::advance_leader_transfer() {
   if (node_.replica == nullptr || mutated(mutant::leader_stops_at_once))
     return false;
   const auto now = node_.replica->core.current_status();
@@ -167,23 +196,14 @@ void driver::announce_shutdown() {
   if (is_online()) {
     process_raft_ready();
     fail_pending_requests(errc::outcome_unknown, errc::no_leader);
-    std::set<std::string> recipients;
-    if (node_.replica != nullptr) {
-      const auto& nodes = node_.replica->state.nodes();
-      for (const auto* ids : {&nodes.members(), &nodes.learners()})
-        for (auto id : *ids)
-          recipients.insert(node_.address_of(id));
-    }
-    for (const auto& row : node_.outsider.cluster_view().members)
-      recipients.insert(row.address);
-    recipients.erase(node_.settings.address);
     if (node_.marker.id)
-      for (const auto& address : recipients)
-        send(address, goodbye{node_.marker.cluster, node_.self(), boot_number_});
+      for (const auto& address : node_.replica_addresses())
+        send(address, goodbye{node_.marker.cluster, node_.self(), boot_number_,
+                              shutdown_->failure.code != errc::none});
   }
   shutdown_->shutdown_announced = true;
   end_leadership({});
-  watches_.cancel_all(make_error(errc::shutting_down));
+  watches_.cancel_all(node_.redirect_to_staying_member(make_error(errc::shutting_down)));
 }
 
 bool driver::stopped() const noexcept {
@@ -192,7 +212,38 @@ bool driver::stopped() const noexcept {
              || halt_reason().code != errc::none || mutated(mutant::stops_before_durable));
 }
 
+result<void> driver::shutdown_outcome() const {
+  if (shutdown_ && shutdown_->failure.code != errc::none)
+    return shutdown_->failure;
+  return {};
+}
+
+error driver::describe_handover_wait() const {
+  return is_handing_over() && node_.replica != nullptr ? shutdown_->handover->describe_wait(node_)
+                                                       : error{};
+}
+
+void driver::on(const std::string&, const membership::stop_reply& m) {
+  if (m.boot == boot_number_ && is_handing_over() && node_.replica != nullptr)
+    shutdown_->handover->on_reply(node_, m);
+}
+
 // -- shutdown of other nodes ----------------------------------------------------------------------
+
+void driver::on(const std::string& from, membership::stop_request& m) {
+  if (!node_.marker.id || m.cluster != node_.marker.cluster || node_.replica == nullptr)
+    return;
+  if (m.from != node_.self()
+      && node_.replica->state.nodes().find_by_storage_id(m.from.storage) != nullptr)
+    node_.processes.on_stop_request(m.from.storage, m.boot);
+  if (!is_established_leader())
+    return;
+  // Hand-overs can replace all members that an outsider knows within one heartbeat interval.
+  if (node_.leadership->begin_introductions())
+    announce_leader_to_outsiders();
+  report_to_controller(); // So that the controller decides with current observations.
+  outbox_.pending().controller_inputs.push_back(membership::stop_requested{from, std::move(m)});
+}
 
 /// Treats a shutdown notice like a closed connection.
 void driver::on(const std::string& from, goodbye& m) {
@@ -203,13 +254,15 @@ void driver::on(const std::string& from, goodbye& m) {
   if (row == nullptr || row->storage != m.from.storage)
     return;
   const bool is_first_notice = !node_.processes.has_shut_down(m.from.storage, m.boot);
-  node_.processes.on_shutdown_notice(m.from.storage, m.boot);
+  node_.processes.on_shutdown_notice(m.from.storage, m.boot, m.has_failed_handover);
   if (!is_established_leader())
     return;
   node_.leadership->on_shutdown_notice(m.from.id);
   membership::nodes_seen seen;
   seen.now_ms = node_.awake_ms;
-  seen.gone = node_.processes.collect_stopped_nodes(node_.replica->state.nodes());
+  node_.processes.report_shutdowns(node_.replica->state.nodes(), seen);
+  if (shutdown_)
+    seen.stopping.push_back(node_.marker.id);
   if (is_first_notice)
     seen.parting.push_back(m.from.id);
   outbox_.pending().controller_inputs.push_back(std::move(seen));

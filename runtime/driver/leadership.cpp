@@ -1,5 +1,6 @@
 #include "runtime/driver/leadership.hpp"
 
+#include "runtime/base/mutants.hpp"
 #include "runtime/raft/configurations.hpp"
 
 #include <algorithm>
@@ -22,6 +23,8 @@ constexpr std::size_t leader_hints_per_round_max = 16;
 /// The maximum backoff between leader hints to an unresponsive node, as a multiple of the silence
 /// threshold. The backoff exists because each hint opens a connection, which takes memory.
 constexpr std::uint64_t hint_backoff_factor_max = 10;
+/// With the default tick, the replies stay below `options::heartbeats_per_second_max`.
+constexpr std::size_t introductions_per_tick_max = 64;
 
 } // namespace
 
@@ -107,6 +110,22 @@ std::vector<const node_record*> leadership::next_silent_outsiders(
       continue;
     next_ms = now_ms + std::min(silence_ms, hint_backoff_factor_max * silent_ms);
     out.push_back(&row);
+  }
+  return out;
+}
+
+std::vector<const node_record*> leadership::next_unintroduced_outsiders(
+  const membership::nodes_config& nodes) {
+  std::vector<const node_record*> out;
+  if (!introduces_itself_ || mutated(mutant::new_leader_strands_outsiders))
+    return out;
+  auto next = nodes.rows().upper_bound(last_introduced_node_);
+  for (std::size_t i = 0; i < introductions_per_tick_max && next != nodes.rows().end();
+       ++i, ++next) {
+    last_introduced_node_ = next->first;
+    if (nodes.role_of(next->first) == node_role::outsider
+        && last_contact_ms_.count(next->first) == 0)
+      out.push_back(&next->second);
   }
   return out;
 }

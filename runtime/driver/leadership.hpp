@@ -84,6 +84,14 @@ public:
                                                         const raft::configuration& active,
                                                         std::uint64_t silent_ms,
                                                         std::uint64_t now_ms);
+  /// Enables `next_unintroduced_outsiders`. Returns false if it was enabled already.
+  bool begin_introductions() noexcept {
+    return !std::exchange(introduces_itself_, true);
+  }
+  /// Returns the outsiders among the next 64 node records that have never sent this leader a
+  /// heartbeat. Each record is scanned once per leadership.
+  std::vector<const node_record*> next_unintroduced_outsiders(
+    const membership::nodes_config& nodes);
 
 private:
   quorate::term elected_term_{};
@@ -105,6 +113,8 @@ private:
   std::map<node_id, std::uint64_t> next_leader_hint_ms_; ///< When each node's next hint is due.
   std::uint64_t last_leader_hint_round_ms_ = 0;
   node_id last_scanned_node_{}; ///< The round-robin cursor of `next_silent_outsiders`.
+  bool introduces_itself_ = false;
+  node_id last_introduced_node_{};
 };
 
 } // namespace quorate::driver

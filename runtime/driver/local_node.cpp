@@ -2,6 +2,8 @@
 
 #include "runtime/base/mutants.hpp"
 #include "runtime/membership/feature_levels.hpp"
+#include "runtime/membership/handover.hpp"
+#include "runtime/membership/registrations.hpp"
 
 #include <algorithm>
 #include <tuple>
@@ -75,6 +77,69 @@ error local_node::not_leader() const {
   return out;
 }
 
+error local_node::redirect_to_staying_member(error reason) const {
+  // Of these members, the one with the highest id is the least likely to be retired next.
+  for (const auto& row : outsider.cluster_view().members)
+    if (row.id != marker.id && !processes.is_stopping(row.storage)
+        && !processes.has_shut_down(row.storage))
+      reason.leader_address = row.address;
+  return reason;
+}
+
+membership::join_request local_node::make_heartbeat(boot_number boot) const {
+  auto out = outsider.make_heartbeat(marker, boot, replica != nullptr);
+  out.has_full_disk = space.local_space() == disk_room::none;
+  return out;
+}
+
+membership::node_news local_node::own_info(boot_number boot) const {
+  return {marker.id, boot, settings.address, settings.versions, settings.zone, settings.client_url};
+}
+
+bool local_node::is_own_record_outdated(boot_number boot) const {
+  if (replica == nullptr || replica->core.current_status().role == raft::role_kind::leader)
+    return false; // An outsider reports these fields in every heartbeat.
+  const auto* row = replica->state.nodes().find(marker.id);
+  return row != nullptr
+         && membership::is_row_outdated(replica->state.nodes(), *row, own_info(boot));
+}
+
+std::set<std::string> local_node::replica_addresses() const {
+  std::set<std::string> out;
+  if (replica != nullptr) {
+    const auto& nodes = replica->state.nodes();
+    for (const auto* ids : {&nodes.members(), &nodes.learners()})
+      for (auto id : *ids)
+        out.insert(address_of(id));
+  }
+  for (const auto& row : outsider.cluster_view().members)
+    out.insert(row.address);
+  // A node that lags may not know the leader as a member yet.
+  if (auto address = address_of(outsider.cluster_view().leader); !address.empty())
+    out.insert(std::move(address));
+  out.erase(settings.address);
+  return out;
+}
+
+std::set<std::string> local_node::take_followers_to_greet() {
+  const auto leader = outsider.cluster_view().leader;
+  if (!leader || (replica != nullptr && replica->is_loading())
+      || std::exchange(has_greeted_followers, true) || leadership)
+    return {};
+  auto out = replica_addresses();
+  out.erase(address_of(leader));
+  return out;
+}
+
+void local_node::record_waiting_node(const membership::join_request& heartbeat) {
+  if (replica == nullptr)
+    return;
+  const auto& nodes = replica->state.nodes();
+  const auto* row = nodes.find_by_storage_id(heartbeat.from.storage);
+  if (row != nullptr && membership::may_succeed(nodes, marker.id, *row))
+    last_waiting_node = {row->id, now_ms};
+}
+
 std::uint64_t local_node::log_time_ms() const {
   if (mutated(mutant::stamps_own_clock))
     return now_ms;
@@ -89,18 +154,20 @@ std::uint64_t local_node::heartbeat_ms() const {
 
 std::vector<node_id> local_node::successors(bool only_sound_disks) const {
   auto peers = replica->core.peers();
-  const auto is_slow = [this](const raft::peer_status& x) {
-    return replica->condition_of_peer(x.peer.id) == replica_condition::slow_disk;
+  const auto is_behind = [this](const raft::peer_status& x) {
+    const auto condition = replica->condition_of_peer(x.peer.id);
+    return condition == replica_condition::slow_disk || condition == replica_condition::lagging;
   };
   const auto is_ineligible = [&](const raft::peer_status& x) {
     return x.ticks_since_contact >= settings.consensus.election_ticks
            || processes.has_shut_down(x.peer.storage)
-           || (replica->condition_of_peer(x.peer.id) != replica_condition::ready && !is_slow(x))
-           || (only_sound_disks && (is_slow(x) || !space.has_enough_space(x.peer.id)));
+           || (replica->condition_of_peer(x.peer.id) != replica_condition::ready && !is_behind(x))
+           || (only_sound_disks && (is_behind(x) || !space.has_enough_space(x.peer.id)));
   };
   peers.erase(std::remove_if(peers.begin(), peers.end(), is_ineligible), peers.end());
   const auto rank = [&](const raft::peer_status& x) {
-    return std::tuple{!x.is_stalled, !is_slow(x), space.has_enough_space(x.peer.id), x.match};
+    return std::tuple{!processes.is_stopping(x.peer.storage), !x.is_stalled, !is_behind(x),
+                      space.has_enough_space(x.peer.id), x.match};
   };
   std::stable_sort(peers.begin(), peers.end(),
                    [&](const auto& a, const auto& b) { return rank(a) > rank(b); });

@@ -18,6 +18,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -56,6 +57,29 @@ struct local_node {
   /// Returns the error that redirects a client, with a leader hint if a leader is known.
   error not_leader() const;
 
+  /// Adds the address of a member that isn't stopping, because the client may know no such member.
+  error redirect_to_staying_member(error reason) const;
+
+  membership::join_request make_heartbeat(boot_number boot) const;
+  membership::node_news own_info(boot_number boot) const;
+  /// Returns whether this node's record in the nodes config has an outdated address, version or
+  /// label. If so, the node sends heartbeats until the leader updates the record. Always false on
+  /// the leader, which notifies its controller directly.
+  bool is_own_record_outdated(boot_number boot) const;
+
+  /// Returns the addresses of the other members and learners that this node knows.
+  std::set<std::string> replica_addresses() const;
+  /// Returns the followers once, as soon as a restarted node knows them. They have no other contact
+  /// with this node, so a later leader would rely on the shutdown notice of the previous process.
+  std::set<std::string> take_followers_to_greet();
+  /// Updates `last_waiting_node`.
+  void record_waiting_node(const membership::join_request& heartbeat);
+
+  void update_entry_acceptance() {
+    if (replica != nullptr)
+      replica->update_core(space.local_space());
+  }
+
   // -- queries that require a log -----------------------------------------------------------------
 
   /// Returns the timestamp for a new log entry.
@@ -65,9 +89,9 @@ struct local_node {
   /// receives at most `heartbeats_per_second_max` in total.
   std::uint64_t heartbeat_ms() const;
 
-  /// Returns the candidates for a leadership transfer, best first. Peers whose disk is neither
-  /// stalled nor slow are preferred, then peers with enough free space, then peers with the longest
-  /// log. A sound disk has enough free space, and isn't slow.
+  /// Returns the candidates for a leadership transfer, best first. Peers that aren't stopping are
+  /// preferred, then peers that are neither stalled nor behind, then peers with enough free space,
+  /// then peers with the longest log. A sound disk has enough free space, and keeps up.
   std::vector<node_id> successors(bool only_sound_disks) const;
 
   /// Advances the `level_gate` of a leader whose leadership isn't established. Returns the change
@@ -123,6 +147,12 @@ struct local_node {
   // -- other nodes --------------------------------------------------------------------------------
 
   leader_contact last_leader_contact;
+  /// The last node that could take this node's vote, and that asked this node for the leader.
+  struct {
+    node_id id{};
+    std::uint64_t received_ms = 0;
+  } last_waiting_node;
+  bool has_greeted_followers = false;
   peer_processes processes;
   disk_space space; ///< Free space of the local disk and of the peers' disks.
 };

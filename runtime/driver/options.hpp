@@ -95,6 +95,8 @@ struct options {
   std::uint64_t tolerated_garbage_bytes = std::uint64_t{32} << 20;
   /// The leader compacts history of this age. Zero means no limit.
   std::uint64_t history_age_ms_max = 0;
+  /// How long a stopping member waits until a waiting node has its vote.
+  std::uint64_t handover_timeout_ms = 20'000;
 
   /// A page of the log fills at most one burst of appends.
   std::size_t log_page_entries_max() const noexcept {

@@ -55,7 +55,9 @@ replica::replica(const options& config, raft::boot_state from, machine::machine 
 /// Advances the Raft core by one tick, and frees old log entries and unused files.
 void replica::tick(std::uint64_t now_ms, disk_room space) {
   core.tick();
-  recent_tick_times.add(core.current_status().now_tick, now_ms);
+  const auto log = core.current_status();
+  recent_tick_times.add(log.now_tick, now_ms);
+  lag.tick(state.applied().index, !log.leader || is_loading() || !state.applied().index);
   snapshots.download().tick(now_ms);
   replay.tick();
   if (!is_loading())
@@ -162,7 +164,9 @@ replica_condition replica::condition() const noexcept {
     return replica_condition::loading;
   if (is_diverged)
     return replica_condition::diverged;
-  return disk_speed.is_slow() ? replica_condition::slow_disk : replica_condition::ready;
+  if (disk_speed.is_slow())
+    return replica_condition::slow_disk;
+  return lag.is_lagging() ? replica_condition::lagging : replica_condition::ready;
 }
 
 replica_condition replica::condition_of_peer(node_id peer) const {
@@ -173,6 +177,8 @@ replica_condition replica::condition_of_peer(node_id peer) const {
 void replica::add_condition_to(raft::envelope& outgoing) const {
   if (const auto own = condition(); own == replica_condition::slow_disk)
     outgoing.has_slow_disk = true;
+  else if (own == replica_condition::lagging)
+    outgoing.is_lagging = true;
   else
     outgoing.sender_condition = own;
 }
@@ -180,6 +186,7 @@ void replica::add_condition_to(raft::envelope& outgoing) const {
 void replica::record_peer_condition(const raft::envelope& incoming) {
   const auto& peer = incoming.from;
   const auto reported = incoming.has_slow_disk ? replica_condition::slow_disk
+                        : incoming.is_lagging  ? replica_condition::lagging
                                                : incoming.sender_condition;
   if (reported == replica_condition::ready)
     unready_peers.erase(peer.id);

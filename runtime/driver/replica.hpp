@@ -6,6 +6,7 @@
 #include "runtime/base/work_budget.hpp"
 #include "runtime/driver/auth_replay.hpp"
 #include "runtime/driver/effects.hpp"
+#include "runtime/driver/health/lag_detector.hpp"
 #include "runtime/driver/health/slow_disk_detector.hpp"
 #include "runtime/driver/options.hpp"
 #include "runtime/driver/pending_requests.hpp"
@@ -113,6 +114,10 @@ struct replica {
   // -- the conditions of this replica and of its peers --------------------------------------------
 
   replica_condition condition() const noexcept;
+  /// Returns whether the disk is slow, or the replica lags for any other reason.
+  bool is_behind() const noexcept {
+    return disk_speed.is_slow() || lag.is_lagging();
+  }
   /// Returns what the peer has reported in its last message. Older releases report nothing.
   replica_condition condition_of_peer(node_id peer) const;
   void add_condition_to(raft::envelope& outgoing) const;
@@ -133,6 +138,7 @@ struct replica {
   std::map<node_id, replica_condition> unready_peers;
   bool is_diverged = false; ///< See `hash_comparer`.
   slow_disk_detector disk_speed{settings.tick_ms, settings.consensus.election_ticks};
+  lag_detector lag{settings.consensus.election_ticks};
 
   // -- pending requests ---------------------------------------------------------------------------
 

@@ -33,6 +33,12 @@ struct sender_extractor {
   claimed_sender operator()(const membership::join_reply& m) const {
     return {{}, {m.current.leader, storage_id{}}, {}};
   }
+  claimed_sender operator()(const membership::stop_request& m) const {
+    return {m.cluster, m.from, m.boot};
+  }
+  claimed_sender operator()(const membership::stop_reply& m) const {
+    return {{}, {m.leader, storage_id{}}, {}};
+  }
   claimed_sender operator()(const goodbye& m) const {
     return {m.cluster, m.from, m.boot};
   }
@@ -88,9 +94,13 @@ std::optional<storage_in_use> peer_processes::check_sender(const node_mail& inco
   const auto sender = std::visit(sender_extractor{}, incoming.message);
   const auto& storage = sender.node.storage;
   const bool is_local_storage = storage == self.identity.storage;
-  // Only the leader processes heartbeats and registrations; other nodes just reply with a hint.
+  // Only the leader processes heartbeats and registrations; other nodes just reply with a hint,
+  // unless the heartbeat shows that a stopped node is back.
   const bool counts_everywhere = std::holds_alternative<raft::envelope>(incoming.message)
-                                 || std::holds_alternative<goodbye>(incoming.message);
+                                 || std::holds_alternative<goodbye>(incoming.message)
+                                 || std::holds_alternative<membership::stop_request>(
+                                   incoming.message)
+                                 || shutdowns_.count(storage) != 0;
   if (!sender.boot || (!self.is_leader && !counts_everywhere && !is_local_storage))
     return std::nullopt;
   // Ignore other clusters: the directory from which this cluster was recovered may still be in use.
@@ -146,34 +156,51 @@ void peer_processes::evict_silent_processes(std::uint64_t now_ms, std::uint64_t 
 
 // -- shutdown notices -----------------------------------------------------------------------------
 
-void peer_processes::on_shutdown_notice(const storage_id& disk, const boot_number& boot) {
-  stopped_processes_[disk] = boot;
+void peer_processes::on_stop_request(const storage_id& disk, const boot_number& boot) {
+  shutdowns_.try_emplace(disk, shutdown{boot}); // The request may arrive after the notice.
+}
+
+bool peer_processes::is_stopping(const storage_id& disk) const {
+  const auto found = shutdowns_.find(disk);
+  return found != shutdowns_.end() && !found->second.is_complete;
+}
+
+void peer_processes::on_shutdown_notice(const storage_id& disk, const boot_number& boot,
+                                        bool has_failed_handover) {
+  shutdowns_[disk] = {boot, true, has_failed_handover};
+}
+
+bool peer_processes::has_failed_handover(const storage_id& disk) const {
+  return has_shut_down(disk) && shutdowns_.at(disk).has_failed_handover;
+}
+
+bool peer_processes::has_shut_down(const storage_id& disk) const {
+  const auto found = shutdowns_.find(disk);
+  return found != shutdowns_.end() && found->second.is_complete;
 }
 
 bool peer_processes::has_shut_down(const storage_id& disk, const boot_number& boot) const {
-  const auto found = stopped_processes_.find(disk);
-  return found != stopped_processes_.end() && found->second == boot;
+  return has_shut_down(disk) && shutdowns_.at(disk).boot == boot;
 }
 
 void peer_processes::clear_shutdown_if_restarted(const storage_id& disk, const boot_number& boot) {
-  const auto found = stopped_processes_.find(disk);
-  if (found != stopped_processes_.end() && !(found->second == boot)
+  const auto found = shutdowns_.find(disk);
+  if (found != shutdowns_.end() && !(found->second.boot == boot)
       && !mutated(mutant::goodbye_trusted_for_ever))
-    stopped_processes_.erase(found);
+    shutdowns_.erase(found);
 }
 
-std::vector<node_id> peer_processes::collect_stopped_nodes(const membership::nodes_config& nodes) {
-  std::vector<node_id> out;
-  for (auto it = stopped_processes_.begin(); it != stopped_processes_.end();) {
+void peer_processes::report_shutdowns(const membership::nodes_config& nodes,
+                                      membership::nodes_seen& report) {
+  for (auto it = shutdowns_.begin(); it != shutdowns_.end();) {
     const auto* row = nodes.find_by_storage_id(it->first);
     if (row == nullptr) {
-      it = stopped_processes_.erase(it);
+      it = shutdowns_.erase(it);
       continue;
     }
-    out.push_back(row->id);
+    (it->second.is_complete ? report.gone : report.stopping).push_back(row->id);
     ++it;
   }
-  return out;
 }
 
 } // namespace quorate::driver

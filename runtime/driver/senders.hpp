@@ -9,6 +9,7 @@
 // network may delay, duplicate and reorder their messages.
 #pragma once
 
+#include "messages/controller.hpp"
 #include "messages/node.hpp"
 #include "runtime/membership/answers/replies.hpp"
 #include "runtime/membership/nodes_config.hpp"
@@ -78,25 +79,33 @@ public:
 
   // -- shutdown notices ---------------------------------------------------------------------------
 
+  /// Marks the node with this storage as stopping, until its shutdown notice or its restart.
+  void on_stop_request(const storage_id& disk, const boot_number& boot);
+  bool is_stopping(const storage_id& disk) const;
   /// Marks the node with this storage as shut down, until a restarted process of that node sends a
   /// message. Delayed messages from the stopped process don't clear the mark.
-  void on_shutdown_notice(const storage_id& disk, const boot_number& boot);
-  bool has_shut_down(const storage_id& disk) const {
-    return stopped_processes_.count(disk) != 0;
-  }
+  void on_shutdown_notice(const storage_id& disk, const boot_number& boot,
+                          bool has_failed_handover = false);
+  bool has_failed_handover(const storage_id& disk) const;
+  bool has_shut_down(const storage_id& disk) const;
   bool has_shut_down(const storage_id& disk, const boot_number& boot) const;
-  /// Returns the nodes that have announced their shutdown. Also forgets the shutdown notices of
-  /// nodes that are no longer in `nodes`.
-  std::vector<node_id> collect_stopped_nodes(const membership::nodes_config& nodes);
+  /// Adds the nodes that are stopping or have shut down to the report. Also forgets the shutdowns
+  /// of nodes that are no longer in `nodes`.
+  void report_shutdowns(const membership::nodes_config& nodes, membership::nodes_seen& report);
 
 private:
+  struct shutdown {
+    boot_number boot;
+    bool is_complete = false; ///< The process has sent its shutdown notice.
+    bool has_failed_handover = false;
+  };
+
   void evict_silent_processes(std::uint64_t now_ms, std::uint64_t window_ms);
   void clear_shutdown_if_restarted(const storage_id& disk, const boot_number& boot);
 
   std::map<storage_id, process> process_by_storage_;
   std::uint64_t last_eviction_ms_ = 0;
-  std::map<storage_id, boot_number> stopped_processes_; ///< The processes that sent a shutdown
-                                                        ///< notice.
+  std::map<storage_id, shutdown> shutdowns_;
 };
 
 } // namespace quorate::driver

@@ -86,6 +86,7 @@ private:
   void on(const node_news& update, outputs& out);
   void on(const question_received& x, outputs& out);
   void on(const controller_tick& event, outputs& out);
+  void on(const stop_requested& event, outputs& out);
 
   void start_next_change(outputs& out);
   bool process_next_intent(outputs& out);

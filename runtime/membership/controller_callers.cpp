@@ -1,11 +1,12 @@
-// The controller's handling of registrations, re-registrations after a disk loss, node updates and
-// operator queries.
+// The controller's handling of registrations, re-registrations after a disk loss, node updates,
+// stop requests and operator queries.
 #include "runtime/base/check.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/membership/answers/explain.hpp"
 #include "runtime/membership/answers/replies.hpp"
 #include "runtime/membership/controller.hpp"
+#include "runtime/membership/handover.hpp"
 #include "runtime/membership/intents.hpp"
 #include "runtime/membership/node_kinds.hpp"
 #include "runtime/membership/registrations.hpp"
@@ -43,6 +44,18 @@ void controller::on(const node_news& update, outputs& out) {
   node_updates_[update.id] = update;
   has_new_updates_ = true;
   start_next_change(out);
+}
+
+/// The controller replies itself, so that no change that it has proposed can contradict the reply.
+void controller::on(const stop_requested& event, outputs& out) {
+  if (!active_)
+    return;
+  const bool changes_voters = config_.is_joint()
+                              || (change_in_flight_
+                                  && change_in_flight_->change.config.voters
+                                       != config_.configuration().voters);
+  out.push_back(stop_answered{event.reply_to,
+                              decide_stop(config_, observations_, event.request, changes_voters)});
 }
 
 bool controller::try_propose_registrations(outputs& out) {

@@ -2,6 +2,7 @@
 
 #include "runtime/base/check.hpp"
 #include "runtime/base/limits.hpp"
+#include "runtime/membership/handover.hpp"
 #include "runtime/membership/memory_capacity.hpp"
 #include "runtime/membership/node_kinds.hpp"
 #include "runtime/membership/plan.hpp"
@@ -223,7 +224,8 @@ bool observation_guard_holds(guard g, const move& subject, const guard_context& 
   case guard::node_stable:
     if (context.op->by == initiator::operator_)
       return seen.has_recent_contact(subject.id);
-    return seen.is_live(subject.id) && seen.healthy_for_ms(subject.id) >= policy.stabilization_ms;
+    return seen.is_live(subject.id)
+           && seen.healthy_for_ms(subject.id) >= required_stabilization_ms(config, seen);
   case guard::node_knows_latest_record: {
     const auto* node = seen.find(subject.id);
     return row != nullptr && node != nullptr && node->known_config_version >= row->since;
@@ -244,8 +246,12 @@ bool observation_guard_holds(guard g, const move& subject, const guard_context& 
     return (row != nullptr && row->lost)
            || (seen.is_unresponsive(subject.id)
                && seen.ms_since_last_contact(subject.id) >= policy.replace_after_ms)
-           || seen.slow_disk_for_ms(subject.id) >= policy.replace_after_ms
+           || seen.behind_for_ms(subject.id) >= policy.replace_after_ms
            || improves_zone_balance(subject, context);
+  case guard::member_yields:
+    return is_departing(config, seen, subject.id)
+           || (improves_zone_balance(subject, context)
+               && seen.leadership_age_ms() >= policy.leader_settle_ms);
   case guard::replacement_on:
     return policy.replace_after_ms != 0;
   case guard::leader_settled:

@@ -63,8 +63,11 @@ bool is_eviction(const nodes_config& before, const operation& op, const std::vec
     return false;
   node_id member{};
   node_id learner{};
-  for (const auto& m : moves)
+  for (const auto& m : moves) {
+    if (m.to == position::auto_join_learner)
+      return false; // The member yields its vote, and nobody presumes it dead.
     (m.from == position::member_voter ? member : learner) = m.id;
+  }
   return !member || spends_eviction_budget(before, member, learner);
 }
 

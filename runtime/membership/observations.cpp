@@ -13,6 +13,10 @@ namespace {
 /// lost heartbeat and 25 % jitter per interval.
 constexpr std::uint64_t heartbeats_missed_max = 3;
 
+bool is_behind(replica_condition condition) {
+  return condition == replica_condition::slow_disk || condition == replica_condition::lagging;
+}
+
 } // namespace
 
 void observations::reset(node_id leader, std::uint64_t now_ms, std::uint64_t live_window_ms,
@@ -28,6 +32,7 @@ void observations::reset(node_id leader, std::uint64_t now_ms, std::uint64_t liv
   last_index_ = log_index{};
   doubled_memory_percent_ = 0;
   nodes_.clear();
+  stopping_.clear();
   registration_times_ms_.clear();
 }
 
@@ -63,6 +68,7 @@ void observations::record_report(const nodes_seen& report) {
   last_index_ = std::max(last_index_, report.last);
   outsider_heartbeat_ms_ = report.heartbeat_ms;
   doubled_memory_percent_ = report.doubled_memory_percent.value_or(doubled_memory_percent_);
+  stopping_ = {report.stopping.begin(), report.stopping.end()};
   for (const auto& replica : report.replicas) {
     if (replica.id == leader_)
       continue;
@@ -86,9 +92,10 @@ void observations::record_report(const nodes_seen& report) {
     if (replica.caught_up && !node.caught_up)
       node.caught_up_since_ms = now_ms_;
     node.caught_up = replica.caught_up;
-    if (replica.condition != node.condition)
-      node.condition_since_ms = now_ms_;
+    if (is_behind(replica.condition) != is_behind(node.condition))
+      node.behind_since_ms = now_ms_;
     node.condition = replica.condition;
+    node.has_full_disk = replica.has_full_disk;
     node.needs_manual_promotion = replica.awaits_promotion;
   }
   for (const auto& outsider : report.outsiders) {
@@ -97,6 +104,7 @@ void observations::record_report(const nodes_seen& report) {
       std::max(liveness_window_ms_, heartbeats_missed_max * outsider.heartbeat_ms));
     node.known_config_version = outsider.known;
     node.wants_join = outsider.wants_join;
+    node.has_full_disk = outsider.has_full_disk;
   }
   for (auto id : report.gone) {
     const auto* known = find(id);
@@ -147,11 +155,11 @@ bool observations::is_ready(node_id id) const {
   return id == leader_ || (is_live(id) && find(id)->condition == replica_condition::ready);
 }
 
-std::optional<std::uint64_t> observations::slow_disk_for_ms(node_id id) const {
+std::optional<std::uint64_t> observations::behind_for_ms(node_id id) const {
   const auto* node = find(id);
-  if (node == nullptr || node->condition != replica_condition::slow_disk || !is_live(id))
+  if (node == nullptr || !is_behind(node->condition) || !is_live(id))
     return std::nullopt;
-  return now_ms_ - node->condition_since_ms;
+  return now_ms_ - node->behind_since_ms;
 }
 
 bool observations::is_unresponsive(node_id id) const {

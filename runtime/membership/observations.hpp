@@ -37,8 +37,9 @@ struct node_observation {
   /// Whether the node wants to join, according to its own view. Informational only.
   bool wants_join = true;
   bool needs_manual_promotion = false;
+  bool has_full_disk = false; ///< The node can store no entries.
   replica_condition condition = replica_condition::ready;
-  std::uint64_t condition_since_ms = 0;
+  std::uint64_t behind_since_ms = 0; ///< Valid while the condition is `slow_disk` or `lagging`.
 };
 
 /// Thread safety: not thread-safe. Complexity: O(log nodes) per call; memory O(observed nodes).
@@ -86,11 +87,16 @@ public:
   bool is_live(node_id id) const;
   /// Returns whether the node is live, and its condition is `ready`.
   bool is_ready(node_id id) const;
-  /// Returns how long a live node has reported a slow disk; nullopt if it doesn't report that.
-  std::optional<std::uint64_t> slow_disk_for_ms(node_id id) const;
+  /// Returns how long a live node has reported a slow disk or a lag; nullopt if it reports neither.
+  std::optional<std::uint64_t> behind_for_ms(node_id id) const;
   /// Returns whether the node has had no contact within its window. A shutdown notice counts as
   /// contact, so a restarting node gets the same grace period as a crashed node.
   bool is_unresponsive(node_id id) const;
+  /// Returns whether the node has begun a graceful shutdown, and hasn't sent its shutdown notice.
+  /// That remains true if the process is killed meanwhile.
+  bool is_stopping(node_id id) const {
+    return stopping_.count(id) != 0;
+  }
   /// Returns whether the node has sent a shutdown notice, and hasn't returned.
   bool has_shut_down(node_id id) const;
   /// Returns whether the last contact is within the controller's window, regardless of the node's
@@ -133,6 +139,7 @@ private:
   log_index last_index_{}; ///< The last index of the leader's own log.
   std::uint64_t doubled_memory_percent_ = 0;
   std::map<node_id, node_observation> nodes_;
+  std::set<node_id> stopping_; ///< May include the leader.
   /// Registration times of the nodes that have sent no message since they registered.
   std::map<node_id, std::uint64_t> registration_times_ms_;
 };

@@ -36,7 +36,8 @@ position target_position_of(const proposal& proposed) {
   case lifecycle_event::reconfigure:
     return position::member_voter;
   case lifecycle_event::replace:
-    return position_after_replacement(proposed.replaced_member_state);
+    return proposed.keeps_log ? position::auto_join_learner
+                              : position_after_replacement(proposed.replaced_member_state);
   case lifecycle_event::park:
     return position::standby_outsider;
   case lifecycle_event::remove:

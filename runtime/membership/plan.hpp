@@ -24,6 +24,8 @@ struct proposal {
   bool force = false;
   /// For `give_up`: the learner is healthy and only yields its place, so no failure is recorded.
   bool yields_place = false;
+  /// For `replace`: the replaced member becomes a learner, so `replaced_member_state` is ignored.
+  bool keeps_log = false;
   /// The nodes that the event applies to. For `reconfigure`: the complete new member set.
   std::vector<node_id> target_nodes;
   /// The learners that become members in the same change, replacing `target_nodes`.

@@ -4,6 +4,7 @@
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/membership/guards.hpp"
+#include "runtime/membership/handover.hpp"
 #include "runtime/membership/memory_capacity.hpp"
 #include "runtime/membership/node_kinds.hpp"
 #include "runtime/membership/repair.hpp"
@@ -69,8 +70,8 @@ proposal make_replacement_proposal(node_id member, node_id learner, std::string 
   return proposed;
 }
 
-/// Replaces lost voters first, then dead voters, voters with a slow disk, and voters of a zone that
-/// has too many.
+/// Replaces lost voters first, then departing voters, dead voters, voters that don't keep up, and
+/// voters of a zone that has too many.
 std::optional<proposal> propose_member_replacement(const nodes_config& config,
                                                    const observations& observed,
                                                    const std::vector<node_id>& ready) {
@@ -88,6 +89,11 @@ std::optional<proposal> propose_member_replacement(const nodes_config& config,
   for (auto id : config.members())
     if (config.find(id)->lost && is_allowed(id, successor_of(id)))
       return make_replacement_proposal(id, successor_of(id), "its disk is lost");
+  for (auto id : departing_members(config, observed))
+    if (may_replace_member(config, id, successor_of(id)))
+      return make_exchange_proposal(config, id, successor_of(id),
+                                    observed.is_stopping(id) ? "it is stopping"
+                                                             : "it has shut down");
   if (observed.leadership_age_ms() < policy.leader_settle_ms
       && !mutated(mutant::unsettled_leader_replaces))
     return std::nullopt;
@@ -100,14 +106,14 @@ std::optional<proposal> propose_member_replacement(const nodes_config& config,
                                        "silent for " + std::to_string(silent_ms) + " ms");
   }
   for (auto id : config.members())
-    if (const auto slow_ms = observed.slow_disk_for_ms(id);
-        slow_ms >= policy.replace_after_ms && is_allowed(id, successor_of(id)))
+    if (const auto behind_ms = observed.behind_for_ms(id);
+        behind_ms >= policy.replace_after_ms && is_allowed(id, successor_of(id)))
       return make_replacement_proposal(id, successor_of(id),
-                                       "slow disk for " + std::to_string(*slow_ms) + " ms");
+                                       "behind for " + std::to_string(*behind_ms) + " ms");
   for (const auto learner : ready)
     if (const auto voter = voter_in_overfull_zone(config, observed, learner);
         voter && is_allowed(voter, learner))
-      return make_replacement_proposal(voter, learner, "its zone has too many voters");
+      return make_exchange_proposal(config, voter, learner, "its zone has too many voters");
   return std::nullopt;
 }
 
@@ -152,7 +158,9 @@ std::optional<proposal> propose_dropping_learner(const nodes_config& config,
     return std::nullopt;
   auto proposed = make_policy_proposal(lifecycle_event::give_up, {displaced},
                                        learner_eviction_reason(config, observed));
-  proposed.yields_place = observed.is_live(displaced);
+  proposed.yields_place = observed.has_shut_down(displaced)
+                          || (observed.is_live(displaced)
+                              && !is_faulty_learner(observed, displaced));
   return proposed;
 }
 
@@ -179,6 +187,7 @@ bool would_improve_zone_balance(const nodes_config& config, const observations& 
 /// fewest live replicas in the node's zone, and the lowest id.
 const node_record* pick_next_learner(const nodes_config& config, const observations& observed) {
   const auto level = config.feature_level();
+  const auto stabilization_ms = required_stabilization_ms(config, observed);
   std::set<node_id> live_replicas;
   for (const auto* ids : {&config.members(), &config.learners()})
     for (const auto id : *ids)
@@ -193,8 +202,9 @@ const node_record* pick_next_learner(const nodes_config& config, const observati
   decltype(rank(*best)) best_rank;
   for (const auto& [id, row] : config.rows()) {
     const auto* node = observed.find(id);
-    if (node == nullptr || !awaits_admission(row, *node) || !observed.has_recent_contact(id)
-        || observed.healthy_for_ms(id) < config.policy().stabilization_ms
+    if (node == nullptr || !awaits_admission(row, *node) || node->has_full_disk
+        || !observed.has_recent_contact(id) || observed.healthy_for_ms(id) < stabilization_ms
+        || observed.is_stopping(id)
         || !has_memory_for_learner(config, observed, id, initiator::policy)
         || (row.versions.kind == node_kind::worker && !mutated(mutant::worker_admitted))
         || (row.versions.feature_level < level && !mutated(mutant::feature_level_unchecked)))
@@ -221,6 +231,13 @@ node_id dead_learner_blocking_admission(const nodes_config& config, const observ
   if (dead == learners.end() || has_room_for_learner(config))
     return {};
   return pick_next_learner(config, observed) != nullptr ? *dead : node_id{};
+}
+
+node_id learner_blocking_handover(const nodes_config& config, const observations& observed) {
+  const auto useless = learner_useless_for_handover(config, observed);
+  return useless && !has_room_for_learner(config) && pick_next_learner(config, observed) != nullptr
+           ? useless
+           : node_id{};
 }
 
 /// Returns whether an operator's `replace` has admitted the learner, and may be about to promote
@@ -307,11 +324,19 @@ std::optional<proposal> propose_outsider_expiry(const nodes_config& config,
 
 } // namespace
 
+proposal make_exchange_proposal(const nodes_config& config, node_id member, node_id learner,
+                                std::string reason) {
+  auto proposed = make_replacement_proposal(member, learner, std::move(reason));
+  proposed.keeps_log = config.feature_level() >= handover_feature_level;
+  return proposed;
+}
+
 std::vector<node_id> promotion_candidates(const nodes_config& config,
                                           const observations& observed) {
   std::vector<node_id> ready;
   for (auto id : config.learners())
-    if (observed.is_caught_up(id) && !observed.needs_manual_promotion(id))
+    if (observed.is_caught_up(id) && !observed.needs_manual_promotion(id)
+        && !is_faulty_learner(observed, id) && !observed.is_stopping(id))
       ready.push_back(id);
   std::stable_sort(ready.begin(), ready.end(), [&observed](node_id a, node_id b) {
     return observed.caught_up_for_ms(a) > observed.caught_up_for_ms(b);
@@ -345,6 +370,8 @@ bool may_displace(const nodes_config& config, const observations& observed, node
 node_id learner_to_evict(const nodes_config& config, const observations& observed) {
   if (const auto costly = learner_costing_memory(config, observed))
     return costly;
+  if (const auto useless = learner_blocking_handover(config, observed))
+    return useless;
   if (const auto dead = dead_learner_blocking_admission(config, observed))
     return dead;
   const auto in_memory = learner_blocking_durable_node(config, observed);
@@ -354,6 +381,8 @@ node_id learner_to_evict(const nodes_config& config, const observations& observe
 std::string learner_eviction_reason(const nodes_config& config, const observations& observed) {
   if (learner_costing_memory(config, observed))
     return "it makes the data count twice against the memory limit";
+  if (learner_blocking_handover(config, observed))
+    return "it can't take the vote of a stopping member, and another node can";
   if (dead_learner_blocking_admission(config, observed))
     return "it is unreachable, and a live node needs its place";
   return learner_blocking_durable_node(config, observed) ? "a durable node needs its place"

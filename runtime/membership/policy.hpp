@@ -17,6 +17,11 @@ namespace quorate::membership {
 /// O(members + learners); O(rows) if a node can be admitted or outsiders may have expired.
 std::optional<proposal> next_transition(const nodes_config& config, const observations& observed);
 
+/// Returns the policy's proposal that a member yields its vote to a learner, and becomes a learner
+/// if the feature level allows that.
+proposal make_exchange_proposal(const nodes_config& config, node_id member, node_id learner,
+                                std::string reason);
+
 /// Returns the caught-up learners that automation may promote, in `sort_for_promotion`. Among
 /// equals, the one that has waited longest is first.
 std::vector<node_id> promotion_candidates(const nodes_config& config, const observations& observed);
@@ -37,8 +42,8 @@ bool is_within_eviction_budget(const nodes_config& config, const observations& o
 bool may_displace(const nodes_config& config, const observations& observed, node_id learner);
 
 /// Returns the learner that should yield its slot to a waiting node: because the learner is dead,
-/// or because only that node can replace a durable voter or improve the spread over zones. Returns
-/// zero if there is none.
+/// or because only that node can replace a departing or a durable voter, or improve the spread over
+/// zones. Returns zero if there is none.
 node_id learner_to_evict(const nodes_config& config, const observations& observed);
 std::string learner_eviction_reason(const nodes_config& config, const observations& observed);
 

@@ -75,6 +75,7 @@ constexpr guard_info guard_infos[] = {
   {guard::live_quorum_before, "live_quorum_before", errc::no_live_quorum},
   {guard::learner_stuck, "stuck", errc::still_progressing},
   {guard::member_replaceable, "dead", errc::not_dead},
+  {guard::member_yields, "yields", errc::not_dead},
   {guard::replacement_on, "replacement_on", errc::replacement_off},
   {guard::leader_settled, "leader_settled", errc::leader_not_settled},
   {guard::eviction_budget_left, "budget_left", errc::budget_spent},

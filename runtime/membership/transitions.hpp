@@ -77,8 +77,8 @@ enum class guard : std::uint8_t {
   no_cluster_known, ///< No reachable seed has a cluster.
   cluster_name_same,
   fingerprint_same, ///< The node's cluster fingerprint matches, or the node's storage is empty.
-  /// The node has been healthy for at least `stabilization_ms`. If an operator names the node,
-  /// recent contact is enough.
+  /// The node has been healthy for at least `stabilization_ms`. If an operator names the node, or a
+  /// member is stopping, recent contact is enough.
   node_stable,
   node_knows_latest_record, ///< The node has seen the latest version of its own record.
   caught_up,                ///< The learner is live and has caught up with the leader's log.
@@ -87,9 +87,12 @@ enum class guard : std::uint8_t {
   /// The learner is unreachable or lags without progress for `transition_timeout`, or a better
   /// candidate needs its slot (`learner_to_evict`).
   learner_stuck,
-  /// The member has been unresponsive or had a slow disk for `replace_after_ms`, has lost its disk,
+  /// The member has been unresponsive or hasn't kept up for `replace_after_ms`, has lost its disk,
   /// or is in a zone with too many voters (zones.hpp).
   member_replaceable,
+  /// The member is stopping or has shut down (handover.hpp), or a settled leader finds it in a zone
+  /// with too many voters.
+  member_yields,
   replacement_on, ///< Automatic replacement is enabled (`replace_after_ms` is not zero).
   leader_settled, ///< The leader has been leading for at least `leader_settle_ms`.
   /// The eviction budget allows the replacement (`is_within_eviction_budget`).
@@ -175,6 +178,7 @@ inline constexpr auto lifecycle_table = [] {
     transition_rule{e::replace,       p::member_voter,       p::standby_outsider,   op,     1, {g::named_by_operator, g::member_count_unchanged, g::live_quorum, g::live_quorum_before}},
     transition_rule{e::replace,       p::member_voter,       p::removed,            op,     1, {g::named_by_operator, g::member_count_unchanged, g::live_quorum, g::live_quorum_before}},
     transition_rule{e::replace,       p::member_voter,       p::removed,            policy, 2, {g::member_count_unchanged, g::replacement_on, g::disk_lost, g::eviction_budget_left, g::live_quorum, g::not_paused, g::durable_voters_preserved}},
+    transition_rule{e::replace,       p::member_voter,       p::auto_join_learner,  policy, 9, {g::member_count_unchanged, g::member_yields, g::live_quorum, g::not_paused, g::durable_voters_preserved}},
     transition_rule{e::replace,       p::auto_join_learner,  p::member_voter,       operator_or_policy,   1, {g::member_count_unchanged, g::caught_up}},
 
     transition_rule{e::release,       p::member_voter,       p::auto_join_outsider, policy, 1, {g::at_least_target_size, g::not_the_leader, g::live_quorum, g::not_paused}},
@@ -217,6 +221,7 @@ inline constexpr auto lifecycle_table = [] {
     transition_rule{e::resume,        p::whole_cluster,      p::whole_cluster,      op,     1, {}},
 
     transition_rule{e::leave,         p::auto_join_leaving,  p::auto_join_outsider, policy, 1, {}},
+    transition_rule{e::leave,         p::auto_join_leaving,  p::auto_join_learner,  policy, 9, {}},
     transition_rule{e::leave,         p::standby_leaving,    p::standby_outsider,   policy, 1, {}},
     transition_rule{e::leave,         p::removed_leaving,    p::removed,            policy, 1, {}},
   };

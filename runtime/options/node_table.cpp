@@ -112,6 +112,11 @@ node_option_specs data_option_specs() {
        "The leader compacts history of this age, so that new backups lack deleted and replaced "
        "values; set it on all servers; 0s: no limit."},
       duration_range_rule(milliseconds{0}, hours{365 * 24})),
+    option<&node_options::handover_timeout>(
+      {"handover-timeout", "handover_timeout",
+       "How long a stopping member waits until a waiting node has its data and its vote "
+       "(docs/deployment.md)."},
+      duration_range_rule(milliseconds{1'000}, hours{24})),
     snapshot_entries_option<node_options>(),
     snapshot_log_ratio_option<node_options>(),
     option<&node_options::feature_level>(

@@ -304,6 +304,11 @@ result<void> apply_source_values(const raw_values_by_option& from, option_source
         continue;
       return detail::refuse_empty_value(empty->origin, empty->text);
     }
+    if (source == option_source::command_line && !texts.empty()
+        && texts.front().text.rfind("--", 0) == 0)
+      return make_error(errc::invalid_argument, texts.front().origin
+                                                  + ": the value is missing, because '"
+                                                  + texts.front().text + "' is another option.");
     auto value = parse_values(r, texts);
     if (!value)
       return value.error();

@@ -17,8 +17,8 @@ remote_option_specs remote_identity_options() {
   return {
     option<&remote_options::addresses>(
       {"addresses", "addresses",
-       "Addresses of cluster nodes; one reachable node is enough, because the client discovers "
-       "the others.",
+       "Addresses of cluster nodes; one reachable node is enough, because the client finds "
+       "the leader.",
        "address"},
       address_list_rule(1, limits::seeds_max)),
     option<&remote_options::cluster_name>(

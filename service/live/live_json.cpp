@@ -54,7 +54,7 @@ const member_health* health_of(const cluster_overview& cluster, node_id node) {
 json node_json_without_health(const dashboard_inputs& inputs, const node_row& row) {
   const auto& record = row.record;
   const auto page = inputs.dashboard_addresses.find(record.id);
-  return {{"id", to_string(record.id)},
+  return {{"id", node_key(record.id)},
           {"name", record.name},
           {"address", record.address},
           {"state", text_of(to_string(record.state))},
@@ -273,6 +273,9 @@ std::string local_node_problem_message(const dashboard_inputs& inputs) {
     return "This node's disk is stuck.";
   if (condition_of(*inputs.node) == replica_condition::slow_disk)
     return "This node's disk is much slower than the other disks.";
+  if (condition_of(*inputs.node) == replica_condition::lagging
+      && inputs.wait_reason.code == errc::none)
+    return "This node serves no requests, because it doesn't keep up with the leader.";
   return inputs.wait_reason.code != errc::none ? inputs.wait_reason.message : std::string{};
 }
 

@@ -37,18 +37,17 @@ TEST(a_leader_that_stops, is_succeeded_before_anybody_waits_for_a_timeout) {
   });
 }
 
-TEST(a_node_that_stops, can_be_restarted_and_is_what_it_was) {
+TEST(a_node_that_stops, can_be_restarted_and_returns_as_the_spare) {
   for_seeds(seeds, [](std::uint64_t seed) {
     deterministic_cluster cluster{seed};
     cluster.grow(4, 3);
     for (const std::string name : {"n1", "n2", "n3", "n4"}) {
-      const auto before = cluster.row(name)->state;
       ASSERT_TRUE(stop(cluster, name)) << name;
       EXPECT_EQ(cluster.pure(name), nullptr);
       ASSERT_TRUE(cluster.nodes().restart(name));
       ASSERT_TRUE(cluster.run_until([&] { return cluster.members() == 3; }));
       cluster.run_for(300);
-      EXPECT_EQ(cluster.row(name)->state, before) << name;
+      EXPECT_TRUE(cluster.row(name)->learner) << name;
     }
   });
 }

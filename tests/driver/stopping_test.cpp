@@ -134,8 +134,9 @@ TEST(a_goodbye, is_over_when_the_node_is_back) {
     << c.lines.tail();
 }
 
-TEST(a_goodbye, is_a_restart_and_replaces_nobody_sooner) {
+TEST(a_goodbye, replaces_nobody_sooner_while_a_downgrade_is_possible) {
   cluster c;
+  c.defaults.versions.feature_level = membership::feature_level_min;
   c.policy.replace_after_ms = 2'000;
   c.found(4);
   const auto f = c.follower();
@@ -161,10 +162,9 @@ TEST(a_goodbye, that_is_believed_for_ever_is_found) {
 
 // -- a rolling restart ----------------------------------------------------------------------------
 
-TEST(a_rolling_restart, in_order_loses_no_write_and_replaces_nobody) {
+TEST(a_rolling_restart, in_order_loses_no_write_and_no_log) {
   cluster c;
   c.found(5);
-  const auto version = c.nodes().version();
   std::uint64_t writes = 0;
   for (std::size_t i = 0; i < c.world.size(); ++i) {
     c.put("k" + std::to_string(writes), std::to_string(writes));
@@ -174,10 +174,11 @@ TEST(a_rolling_restart, in_order_loses_no_write_and_replaces_nobody) {
     ++writes;
     c.world.start(i);
     ASSERT_TRUE(c.settles()) << c.lines.tail();
+    c.world.run_for(sim::ms(50)); // The leader learns that the node is back.
   }
   for (std::uint64_t i = 0; i < writes; ++i)
     EXPECT_EQ(c.get("k" + std::to_string(i)).value->view(), std::to_string(i));
-  EXPECT_EQ(c.nodes().version(), version) << "nobody was replaced";
+  EXPECT_EQ(c.times(sim::situation::log_retired), 0U);
 }
 
 TEST(a_rolling_restart, costs_each_leader_less_than_an_election_timeout) {

@@ -5,5 +5,5 @@ quorate_test(
           new_leader_test.cpp node_situations.cpp node_kinds_test.cpp nodes_config_test.cpp observations_test.cpp observing_leader.cpp policy_members_test.cpp policy_test.cpp
           random_walk_test.cpp records_test.cpp refusal_rate_limiter_test.cpp registration_queue_test.cpp situation_set.cpp situations.cpp stand_in_driver.cpp
           table_situations.cpp table_test.cpp transition_order_test.cpp unnamed_node_test.cpp
-          added_learners_test.cpp labels_test.cpp repair_test.cpp rollout_test.cpp zones_test.cpp)
+          added_learners_test.cpp handover_test.cpp labels_test.cpp repair_test.cpp rollout_test.cpp zones_test.cpp)
 quorate_even_parts(membership_tests 2) # Two of the files define the same name.

@@ -67,6 +67,8 @@ written_cluster cluster_with_the_node(const golden_cell& cell) {
     cluster.members({the_node});
   else if (cell.at == position::standby_outsider || cell.at == position::standby_leaving)
     cluster.parked({the_node});
+  if (cell.event == "replace_stopping")
+    cluster.feature_level(9);
   EXPECT_EQ(cluster.config().position_of(node_id{number_of(cell)}), cell.at);
   return cluster;
 }
@@ -76,6 +78,8 @@ sight favourable(const golden_cell& cell) {
   sight what;
   if (cell.event == "replace_by_policy")
     what.dead = {the_node};
+  if (cell.event == "replace_stopping")
+    what.stopping = {the_node};
   if (cell.event == "give_up")
     what.behind = {the_node};
   return what;
@@ -83,7 +87,7 @@ sight favourable(const golden_cell& cell) {
 
 bool asked_by_policy(const std::string& event) {
   return event == "admit" || event == "promote" || event == "give_up" || event == "release"
-         || event == "replace_by_policy";
+         || event == "replace_by_policy" || event == "replace_stopping";
 }
 
 proposal asked_naturally(const golden_cell& cell) {
@@ -92,6 +96,7 @@ proposal asked_naturally(const golden_cell& cell) {
   auto want = wanted(event_named(cell.event), by, {node});
   if (want.event == lifecycle_event::replace) {
     want.replacement_learners = ids({successor});
+    want.keeps_log = cell.event == "replace_stopping";
     want.replaced_member_state = cell.event == "replace_to_standby"   ? replaced_fate::standby
                                  : cell.event == "replace_to_removed" ? replaced_fate::removed
                                                                       : replaced_fate::auto_join;
@@ -232,6 +237,7 @@ std::set<triple> moves_of_the_text() {
     {e::pause, p::whole_cluster, p::whole_cluster},
     {e::resume, p::whole_cluster, p::whole_cluster},
     {e::leave, p::auto_join_leaving, p::auto_join_outsider},
+    {e::leave, p::auto_join_leaving, p::auto_join_learner},
     {e::leave, p::standby_leaving, p::standby_outsider},
     {e::leave, p::removed_leaving, p::removed},
   };
@@ -278,7 +284,7 @@ TEST(lifecycle_cells, cover_each_event_in_each_position_once) {
       << cell.event << " stands twice at " << to_string(cell.at);
     events.insert(cell.event);
   }
-  EXPECT_EQ(events.size(), 20U);
+  EXPECT_EQ(events.size(), 21U);
   EXPECT_EQ(cells.size(), events.size() * (all_positions.size() - 1)); // Not `whole_cluster`.
 }
 

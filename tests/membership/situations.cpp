@@ -140,11 +140,14 @@ nodes_seen report(const nodes_config& config, const sight& what, std::uint64_t n
     if (row.state == node_state::member || row.learner) {
       const bool ready = what.behind.count(id.value) == 0;
       seen.replicas.push_back({id, log_index{100}, 0, true, ready});
+      seen.replicas.back().has_full_disk = what.full_disks.count(id.value) != 0;
     } else {
       const auto known = what.outdated.count(id.value) != 0 ? config_version{1} : config.version();
-      seen.outsiders.push_back({id, known, true});
+      seen.outsiders.push_back({id, known, true, 0, what.full_disks.count(id.value) != 0});
     }
   }
+  for (const auto id : what.stopping)
+    seen.stopping.push_back(node_id{id});
   seen.doubled_memory_percent = what.doubled_memory_percent;
   return seen;
 }

@@ -76,6 +76,8 @@ struct sight {
   std::set<std::uint32_t> behind;   ///< Heard of, and not caught up, and without progress.
   std::set<std::uint32_t> outdated; ///< Outsiders whose view is of version 1.
   std::uint64_t doubled_memory_percent = 0;
+  std::set<std::uint32_t> stopping{};
+  std::set<std::uint32_t> full_disks{};
 };
 observations see(const nodes_config& config, const sight& what = {});
 

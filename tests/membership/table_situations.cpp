@@ -172,6 +172,35 @@ many replacement_by_policy() {
   };
 }
 
+many handover_by_policy() {
+  auto yields = legal(e::replace, initiator::policy, usual().feature_level(9), 3, p::member_voter,
+                      p::auto_join_learner);
+  yields.members_after = set_of({1, 2, 4});
+  yields.seen.stopping = {3};
+  auto rebalances = yields;
+  rebalances.seen.stopping.clear();
+  rebalances.cluster.zones("abbc");
+  rebalances.moves.push_back({node_id{4}, p::auto_join_learner, p::member_voter});
+  return {
+    yields,
+    rebalances,
+    but(yields, errc::not_one_for_one,
+        [](situation& x) {
+          x.members_after = set_of({1, 2});
+        }),
+    but(yields, errc::not_dead, [](situation& x) { x.cluster.policy().replace_after_ms = 0; }),
+    but(yields, errc::not_dead, [](situation& x) { x.seen.stopping.clear(); }),
+    but(rebalances, errc::not_dead, [](situation& x) { x.seen.for_ms = 29'000; }),
+    but(yields, errc::no_live_quorum,
+        [](situation& x) {
+          x.seen.dead = {2, 4};
+        }),
+    paused(yields),
+    but(yields, errc::not_durable,
+        [](situation& x) { x.cluster.row(4).versions.kind = node_kind::in_memory; }),
+  };
+}
+
 many replacement_by_an_operator(p fate) {
   auto replace = legal(e::replace, initiator::operator_, usual(), 3, p::member_voter, fate);
   replace.members_after = set_of({1, 2, 4});
@@ -341,6 +370,8 @@ many of_a_lost_member() {
 many leaving_a_joint_change() {
   auto cluster = written_cluster{}.members({1, 2, 3}).outgoing({1, 2, 4});
   return {
+    legal(e::leave, initiator::policy, written_cluster{cluster}.learners({4}).feature_level(9), 4,
+          p::auto_join_leaving, p::auto_join_learner),
     legal(e::leave, initiator::policy, cluster, 4, p::auto_join_leaving, p::auto_join_outsider),
     legal(e::leave, initiator::policy, cluster, 4, p::standby_leaving, p::standby_outsider),
     legal(e::leave, initiator::policy, cluster, 4, p::removed_leaving, p::removed)};
@@ -385,8 +416,8 @@ many all_situations() {
   auto all = founding();
   for (const auto& more :
        {of_nodes(), admission(), admission_by_an_operator(), growth(), replacement_by_policy(),
-        successor(e::replace, initiator::policy), releasing(), of_operators(), of_a_lost_member(),
-        of_the_whole_cluster(), leaving_a_joint_change(), forgetting()})
+        handover_by_policy(), successor(e::replace, initiator::policy), releasing(), of_operators(),
+        of_a_lost_member(), of_the_whole_cluster(), leaving_a_joint_change(), forgetting()})
     append(all, more);
   return all;
 }

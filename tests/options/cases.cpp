@@ -76,6 +76,7 @@ const std::vector<range_case>& node_ranges() {
     {"process-ttl", "1s", "1h", "999ms", "3600001ms"},
     {"history-on-disk", "0s", "1d", "-1ms", "86400001ms"},
     {"history-age-max", "0s", "365d", "-1ms", "366d"},
+    {"handover-timeout", "1s", "1d", "999ms", "25h"},
     {"feature-level", "8", "9", "7", "10"},
     {"initial-nodes", "", initial_nodes_of(9), "n1:7400", initial_nodes_of(10)},
     {"initial-policy", "", "target_members=5,lease=1s", "target_members", "targets=5"},

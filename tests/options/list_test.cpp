@@ -254,6 +254,15 @@ TEST(options, refuse_an_empty_value_from_outside_of_the_program) {
   expect_empty_values_refused<membership_policy>();
 }
 
+TEST(options, refuse_another_option_as_a_value) {
+  option_list<node_options> list;
+  const auto set = list.set_from(option_source::command_line, "data-dir", {"--in-memory"},
+                                 "--data-dir");
+  ASSERT_FALSE(set);
+  EXPECT_EQ(set.error().message,
+            "--data-dir: the value is missing, because '--in-memory' is another option.");
+}
+
 TEST(options, take_an_empty_zone_as_unset) {
   node_list list;
   ASSERT_TRUE(list.read_text("zone = a", "f"));

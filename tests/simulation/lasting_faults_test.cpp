@@ -1,4 +1,4 @@
-// Tests what callers notice while a fault lasts: overload, a slow or hung disk, or a hung handler.
+// Tests what callers notice while a fault lasts: overload, a faulty disk, or a hung handler.
 #include "tests/simulation/loaded_service.hpp"
 #include "tests/simulation/overloaded_service.hpp"
 
@@ -133,6 +133,22 @@ void hung_disk(simulation& world) {
   service.finish({5s, false});
 }
 
+void full_disk(simulation& world) {
+  loaded_service service{world, random_worker_count(world)};
+  service.start_orders();
+  for (const auto& name : service.hosts())
+    service.await_ready(name);
+  const auto full = random_name(world, three_names);
+  world.fill_disk(full, permanently);
+  sleep_for(8s);
+  const auto settled = world.elapsed();
+  sleep_for(6s);
+  for (const auto& name : service.hosts())
+    EXPECT_EQ(loaded_service::is_ready(name), name != full) << name;
+  EXPECT_LE(service.median_latency(settled, true), 500ms);
+  service.finish({8s, false});
+}
+
 void one_slow_disk(simulation& world) {
   loaded_service service{world, random_worker_count(world)};
   service.start_orders();
@@ -188,6 +204,10 @@ TEST(lasting_faults, a_hung_disk_costs_one_pause) {
   expect_pass(hung_disk);
 }
 
+TEST(lasting_faults, a_full_disk_costs_one_pause) {
+  expect_pass(full_disk);
+}
+
 TEST(lasting_faults, one_slow_disk_is_avoided) {
   expect_pass(one_slow_disk);
 }
@@ -198,9 +218,9 @@ TEST(lasting_faults, nothing_moves_if_all_disks_are_slow) {
 
 TEST(any_lasting_fault, stays_within_its_bounds) {
   expect_pass([](simulation& world) {
-    constexpr std::array faults{overloaded_key, overloaded_set, retry_storm,
-                                hung_handler,   long_job,       hung_job,
-                                hung_disk,      one_slow_disk,  all_disks_slow};
+    constexpr std::array faults{overloaded_key, overloaded_set, retry_storm, hung_handler,
+                                long_job,       hung_job,       hung_disk,   full_disk,
+                                one_slow_disk,  all_disks_slow};
     faults.at(world.random(faults.size()))(world);
   });
 }

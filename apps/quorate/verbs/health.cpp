@@ -70,6 +70,16 @@ int memory_usage_percent(const node_status& x) {
   return static_cast<int>(100 * memory_taken(x));
 }
 
+/// A lagging spare is only a warning, because it may be receiving a snapshot.
+void add_lag(cluster_health& summary, const std::string& label, const node_row& row,
+             const node_status& status) {
+  if (status.room == disk_room::none)
+    summary.reasons.push_back("The disk of " + label + " is full, so the node takes no entries.");
+  else
+    (row.role == node_role::learner ? summary.warnings : summary.reasons)
+      .push_back(label + " serves no requests, because it doesn't keep up with the leader.");
+}
+
 void add_node_problems(cluster_health& summary, const node_row& row, const nodes_view& view,
                        const answers& replies) {
   const auto health = health_of(row, replies);
@@ -90,6 +100,8 @@ void add_node_problems(cluster_health& summary, const node_row& row, const nodes
   else if (health == "loading")
     (row.role == node_role::learner ? summary.warnings : summary.reasons)
       .push_back(label + " is loading its data.");
+  else if (health == "lagging")
+    add_lag(summary, label, row, *status_of(row.record.id, replies));
   else if (health == "diverged")
     summary.reasons.push_back(
       label + " serves no requests, because its data differs from the data of a majority.");
@@ -220,11 +232,12 @@ std::string health_of(const node_row& row, const answers& replies) {
   if (disk_hangs(status))
     return "disk_hangs";
   if (const auto condition = condition_of(status); condition != replica_condition::ready)
-    return condition == replica_condition::loading    ? "loading"
-           : condition == replica_condition::diverged ? "diverged"
-                                                      : "disk_slow";
+    return condition == replica_condition::loading     ? "loading"
+           : condition == replica_condition::diverged  ? "diverged"
+           : condition == replica_condition::slow_disk ? "disk_slow"
+                                                       : "lagging";
   if (!has_persisted_health_probe(row, replies))
-    return "silent";
+    return status.room == disk_room::none ? "lagging" : "silent";
   if (status.room == disk_room::low)
     return "disk_low";
   if (status.room == disk_room::none)

@@ -31,9 +31,9 @@ struct answers {
 result<answers> ask_nodes(cluster_access& cluster, const nodes_view& view);
 
 /// One word for a node: `ok`, `halted`, `silent` if it doesn't answer, or doesn't write what its
-/// leader sends it, `lost`, `loading`, `diverged`, `disk_hangs`, `disk_slow`, `disk_low`,
-/// `disk_none`, `memory_low`, `mistaken` if another node answers at its address, or one on an empty
-/// disk; `-` if it wasn't asked.
+/// leader sends it, `lost`, `loading`, `diverged`, `lagging`, `disk_hangs`, `disk_slow`,
+/// `disk_low`, `disk_none`, `memory_low`, `mistaken` if another node answers at its address, or one
+/// on an empty disk; `-` if it wasn't asked.
 std::string health_of(const node_row& row, const answers& replies);
 
 /// Entries that the leader has committed and the node hasn't applied. None: nobody knows.

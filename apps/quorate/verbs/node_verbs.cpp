@@ -212,7 +212,7 @@ int explain(call& in) {
 
 constexpr const char* naming =
   "Specify a node by its name, or by its id, as in id:3 or 3. For a name that is a number, "
-  "write name:3.";
+  "write name:3. JSON's form of an id, n3, is accepted only if no member has such a name.";
 
 std::vector<option> with(std::vector<option> a, const std::vector<option>& b) {
   a.insert(a.end(), b.begin(), b.end());

@@ -5,14 +5,15 @@
 #define POSITION(n) \
   ((n) >= known -> UNKNOWN : \
   (HAS(member, n) -> MEMBER_VOTER : \
-  (HAS(learner, n) -> AUTO_JOIN_LEARNER : \
+  (HAS(learner & ~outgoing, n) -> AUTO_JOIN_LEARNER : \
   (HAS(removed, n) -> (HAS(outgoing, n) -> REMOVED_LEAVING : REMOVED) : \
   (HAS(standby, n) -> (HAS(outgoing, n) -> STANDBY_LEAVING : STANDBY_OUTSIDER) : \
   (HAS(outgoing, n) -> AUTO_JOIN_LEAVING : AUTO_JOIN_OUTSIDER))))))
 
 /* Where a node of the outgoing half stands once that is left. */
 #define POSITION_AFTER_LEAVE(n) \
-  (HAS(removed, n) -> REMOVED : (HAS(standby, n) -> STANDBY_OUTSIDER : AUTO_JOIN_OUTSIDER))
+  (HAS(removed, n) -> REMOVED : (HAS(standby, n) -> STANDBY_OUTSIDER : \
+  (HAS(learner, n) -> AUTO_JOIN_LEARNER : AUTO_JOIN_OUTSIDER)))
 
 #define GUARD_NAMED_BY_OPERATOR(n, members, learners) HAS(named, n)
 #define GUARD_ONE_FOR_ONE(n, members, learners) (COUNT(members) == COUNT(member))
@@ -47,6 +48,7 @@
 #define GUARD_LIVE_QUORUM_BEFORE(n, members, learners) MAJORITY(member)
 #define GUARD_STUCK(n, members, learners) (!HAS(live, n) || HAS(stalled, n))
 #define GUARD_DEAD(n, members, learners) (!HAS(live, n)) /* Nodes have no zones here. */
+#define GUARD_YIELDS(n, members, learners) HAS(departing, n)
 #define GUARD_NOT_THE_LEADER(n, members, learners) ((n) != leader)
 #define GUARD_NOT_A_WORKER(n, members, learners) true /* All nodes are durable servers here. */
 #define GUARD_MEMORY_FITS(n, members, learners) true

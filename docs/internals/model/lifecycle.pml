@@ -15,7 +15,8 @@
 #ifndef WARM_SPARES
 #define WARM_SPARES 1
 #endif
-#define FEATURE_LEVEL 8
+#define FEATURE_LEVEL 9
+#define departing (calm -> 0 : member) /* Any member may be stopping. */
 #define lost 0 /* Disks are lost in rollout.pml only. */
 #define NONE NODES
 
@@ -338,12 +339,21 @@ end:
       AUTO_JOIN_OUTSIDER, n, MEMBER_VOTER, m)
 #endif
 
+#define EXCHANGES(n, m) \
+  TWO(REPLACE, (LEGAL_REPLACE(POLICY, POSITION(n), AUTO_JOIN_LEARNER, n, \
+                              (member | BIT(m)) & ~BIT(n), learner) \
+                && LEGAL_REPLACE(POLICY, POSITION(m), MEMBER_VOTER, m, \
+                                 (member | BIT(m)) & ~BIT(n), learner)), \
+      AUTO_JOIN_LEARNER, n, MEMBER_VOTER, m)
+
 #define MAY_LEAVE(n) \
   (!HAS(outgoing & ~member, n) \
    || LEGAL_LEAVE(POLICY, POSITION(n), POSITION_AFTER_LEAVE(n), n, member, learner))
 
 #define WITH_NODE(n) ADMITS(n) GIVES_UP(n) PROMOTES(n) RELEASES(n)
-#define WITH_PAIR(n, m) PROMOTES_TWO(n, m) RELEASES_TWO(n, m) REPLACES(n, m) REPLACES(m, n)
+#define WITH_PAIR(n, m) \
+  PROMOTES_TWO(n, m) RELEASES_TWO(n, m) REPLACES(n, m) REPLACES(m, n) \
+  EXCHANGES(n, m) EXCHANGES(m, n)
 
 active proctype controller() {
 end:

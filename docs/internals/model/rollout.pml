@@ -7,7 +7,8 @@
 #ifndef WARM_SPARES
 #define WARM_SPARES 1
 #endif
-#define FEATURE_LEVEL 8
+#define FEATURE_LEVEL 8 /* Nobody hands a vote over; handover.pml has that. */
+#define departing 0
 #define IDS 7 /* NODES servers have an id at the start; each empty disk takes another. */
 
 #define BIT(n) (1 << (n))

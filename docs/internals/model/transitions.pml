@@ -147,6 +147,13 @@
       && GUARD_LIVE_QUORUM(n, members, learners) \
       && GUARD_NOT_PAUSED(n, members, learners) \
       && GUARD_DURABILITY_KEPT(n, members, learners)) \
+  || ((from) == MEMBER_VOTER && (to) == AUTO_JOIN_LEARNER && ((by) == POLICY) \
+      && FEATURE_LEVEL >= 9 \
+      && GUARD_ONE_FOR_ONE(n, members, learners) \
+      && GUARD_YIELDS(n, members, learners) \
+      && GUARD_LIVE_QUORUM(n, members, learners) \
+      && GUARD_NOT_PAUSED(n, members, learners) \
+      && GUARD_DURABILITY_KEPT(n, members, learners)) \
   || ((from) == AUTO_JOIN_LEARNER && (to) == MEMBER_VOTER && ((by) == OPERATOR || (by) == POLICY) \
       && FEATURE_LEVEL >= 1 \
       && GUARD_ONE_FOR_ONE(n, members, learners) \
@@ -343,6 +350,8 @@
   (false \
   || ((from) == AUTO_JOIN_LEAVING && (to) == AUTO_JOIN_OUTSIDER && ((by) == POLICY) \
       && FEATURE_LEVEL >= 1) \
+  || ((from) == AUTO_JOIN_LEAVING && (to) == AUTO_JOIN_LEARNER && ((by) == POLICY) \
+      && FEATURE_LEVEL >= 9) \
   || ((from) == STANDBY_LEAVING && (to) == STANDBY_OUTSIDER && ((by) == POLICY) \
       && FEATURE_LEVEL >= 1) \
   || ((from) == REMOVED_LEAVING && (to) == REMOVED && ((by) == POLICY) \

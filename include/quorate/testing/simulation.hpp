@@ -109,6 +109,8 @@ public:
   /// the fault ends, so a latency of at least `duration` makes the disk hang.
   void slow_disk(const std::string& name, std::chrono::milliseconds latency,
                  std::chrono::milliseconds duration);
+  /// Leaves the process's node no free disk space, so that its log takes no entries.
+  void fill_disk(const std::string& name, std::chrono::milliseconds duration);
   /// Kills a process without running destructors. Its connections close, and its disk keeps only a
   /// random prefix of the unsynced writes.
   void crash(const std::string& name, std::chrono::milliseconds downtime);

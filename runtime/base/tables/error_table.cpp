@@ -326,6 +326,9 @@ constexpr error_properties error_table[] = {
   {errc::not_durable, "not_durable", kind::refusal, no_trait,
    "Automation doesn't give a durable voter's place to an in-memory node.",
    "Start a node with --data-dir, or name the in-memory node in 'quorate node replace'."},
+  {errc::handover_incomplete, "handover_incomplete", kind::refusal, no_trait,
+   "The member stopped before a waiting node had taken over its vote.",
+   "Keep its disk, and start it again. Raise --handover-timeout and the platform's grace period."},
 };
 
 /// Checks that the rows are sorted for binary search, and that no row's columns contradict each

@@ -120,6 +120,7 @@ enum class metric : std::uint8_t {
   reads_total,
   refusals_total,
   registrations_sent_total,
+  replica_lagging,
   rights_enabled,
   shards_begun_total,
   shards_hanging,

@@ -74,8 +74,10 @@ void wait_reason::record_peer_reply(const node_mail& incoming) {
 
 error wait_reason::explain(const driver& node, const options& settings,
                            const connection_results& links) const {
-  if (node.halt_reason().code != errc::none || node.stopping())
+  if (node.halt_reason().code != errc::none)
     return {};
+  if (node.stopping())
+    return node.describe_handover_wait();
   if (auto snapshot = node.describe_snapshot_wait(); snapshot.code != errc::none)
     return snapshot;
   if (node.pending_restoration() != nullptr)

@@ -1,6 +1,7 @@
 #include "runtime/membership/answers/explain.hpp"
 
 #include "runtime/membership/answers/reports.hpp"
+#include "runtime/membership/handover.hpp"
 #include "runtime/membership/intents.hpp"
 #include "runtime/membership/memory_capacity.hpp"
 #include "runtime/membership/policy.hpp"
@@ -62,11 +63,13 @@ std::vector<node_id> replaceable_member(const nodes_config& config, const observ
 std::vector<proposal> proposals_for_learner(const nodes_config& config,
                                             const observations& observed, node_id id) {
   std::vector<proposal> options;
-  if (auto member = replaceable_member(config, observed); !member.empty())
+  if (const auto departing = departing_members(config, observed); !departing.empty())
+    options.push_back(make_exchange_proposal(config, departing.front(), id, {}));
+  else if (auto member = replaceable_member(config, observed); !member.empty())
     options.push_back(
       make_hypothetical_proposal(lifecycle_event::replace, std::move(member), {id}));
   else if (const auto voter = voter_in_overfull_zone(config, observed, id))
-    options.push_back(make_hypothetical_proposal(lifecycle_event::replace, {voter}, {id}));
+    options.push_back(make_exchange_proposal(config, voter, id, {}));
   // List the promotion first only if the cluster is below its target size; otherwise the
   // replacement is more relevant.
   const bool grows = config.members().size() < config.policy().target_members;
@@ -82,12 +85,15 @@ std::vector<proposal> proposals_for_member(const nodes_config& config, const obs
   std::vector<proposal> options;
   if (config.members().size() > config.policy().target_members)
     options.push_back(make_hypothetical_proposal(lifecycle_event::release, {id}));
-  if (is_unhealthy(config, observed, id))
+  const bool departs = is_departing(config, observed, id);
+  if (departs || is_unhealthy(config, observed, id)) {
     options.push_back(make_hypothetical_proposal(lifecycle_event::replace, {id},
                                                  likely_replacement_learner(config, observed)));
+    options.back().keeps_log = departs;
+  }
   for (const auto learner : promotion_candidates(config, observed))
     if (options.empty() && voter_in_overfull_zone(config, observed, learner) == id)
-      options.push_back(make_hypothetical_proposal(lifecycle_event::replace, {id}, {learner}));
+      options.push_back(make_exchange_proposal(config, id, learner, {}));
   return options;
 }
 
@@ -188,9 +194,9 @@ node_id best_admission_candidate(const nodes_config& config, const observations&
       continue;
     const auto* node = observed.find(id);
     const bool stale = node == nullptr || node->known_config_version < row.since;
-    const auto needed_ms = config.policy().stabilization_ms;
+    const auto needed_ms = required_stabilization_ms(config, observed);
     const auto lacks_ms = needed_ms - std::min(needed_ms, observed.healthy_for_ms(id));
-    const key lacks{!observed.has_recent_contact(id)
+    const key lacks{!observed.has_recent_contact(id) || (node != nullptr && node->has_full_disk)
                       || !has_memory_for_learner(config, observed, id, initiator::policy),
                     stale, lacks_ms, row.give_ups};
     if (!best || lacks < best_key) {

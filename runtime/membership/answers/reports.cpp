@@ -1,5 +1,6 @@
 #include "runtime/membership/answers/reports.hpp"
 
+#include "runtime/membership/handover.hpp"
 #include "runtime/membership/memory_capacity.hpp"
 #include "runtime/membership/policy.hpp"
 #include "runtime/membership/repair.hpp"
@@ -28,9 +29,11 @@ std::string describe_log_progress(const observations& seen, node_id id) {
   const auto* node = seen.find(id);
   if (!seen.is_live(id) || node == nullptr)
     return describe_last_contact(seen, id);
-  if (seen.slow_disk_for_ms(id))
+  if (node->has_full_disk)
+    return "its disk is full";
+  if (node->condition == replica_condition::slow_disk)
     return "its disk is slow";
-  if (!seen.is_ready(id))
+  if (!seen.is_ready(id) && node->condition != replica_condition::lagging)
     return node->condition == replica_condition::loading ? "loading its data"
                                                          : "its data has diverged";
   if (node->acknowledged_snapshot_bytes != 0)
@@ -147,8 +150,8 @@ std::string describe_member_failure(const move& subject, const guard_context& co
   const auto* row = context.config->find(subject.id);
   if (row != nullptr && row->lost)
     return "its disk is lost";
-  if (const auto slow_ms = seen.slow_disk_for_ms(subject.id))
-    return "slow disk for " + duration_text(*slow_ms) + " of "
+  if (const auto behind_ms = seen.behind_for_ms(subject.id))
+    return "behind for " + duration_text(*behind_ms) + " of "
            + duration_text(context.config->policy().replace_after_ms);
   if (!seen.is_unresponsive(subject.id))
     return guard_holds(guard::member_replaceable, subject, context)
@@ -156,6 +159,19 @@ std::string describe_member_failure(const move& subject, const guard_context& co
              : describe_last_contact(seen, subject.id);
   return "silent for " + duration_text(seen.ms_since_last_contact(subject.id)) + " of "
          + duration_text(context.config->policy().replace_after_ms);
+}
+
+std::string describe_yielding_member(const move& subject, const guard_context& context) {
+  const auto& seen = *context.leader_observations;
+  if (!guard_holds(guard::member_yields, subject, context) && !allows_handover(*context.config))
+    return "replace_after, eviction_budget or warm_spares is 0";
+  if (seen.is_stopping(subject.id))
+    return "it is stopping";
+  if (seen.has_shut_down(subject.id))
+    return describe_last_contact(seen, subject.id);
+  return guard_holds(guard::member_yields, subject, context)
+           ? "its zone has too many voters"
+           : "it isn't stopping, and a leader rebalances zones only after leader_settle";
 }
 
 std::string describe_node_absence(const observations& seen, node_id id,
@@ -189,7 +205,7 @@ std::string describe_observed_guard(guard g, const move& subject, const guard_co
   const auto& seen = *context.leader_observations;
   switch (g) {
   case guard::node_stable:
-    return describe_healthy_duration(seen, subject.id, policy.stabilization_ms);
+    return describe_healthy_duration(seen, subject.id, required_stabilization_ms(config, seen));
   case guard::node_knows_latest_record:
     return describe_view_freshness(subject, context);
   case guard::caught_up:
@@ -206,6 +222,8 @@ std::string describe_observed_guard(guard g, const move& subject, const guard_co
     return describe_learner_stall(seen, subject.id, policy.transition_timeout_ms);
   case guard::member_replaceable:
     return describe_member_failure(subject, context);
+  case guard::member_yields:
+    return describe_yielding_member(subject, context);
   case guard::replacement_on:
     return policy.replace_after_ms != 0 ? "after " + duration_text(policy.replace_after_ms)
                                         : "replace_after is off";
@@ -303,6 +321,8 @@ void report_admission_conditions(transition_report& report, const nodes_config& 
   if (row != nullptr && row->lost)
     add_guard_result(report, {"disk_kept", false, errc::none, id,
                               "its disk is lost; it comes back under a new id"});
+  if (const auto* node = seen.find(id); node != nullptr && node->has_full_disk)
+    add_guard_result(report, {"disk_space", false, errc::none, id, "its disk is full"});
   add_guard_result(report,
                    {"heard_lately", seen.has_recent_contact(id), errc::none, id,
                     seen.find(id) == nullptr

@@ -59,6 +59,19 @@ void change_checks::ticked(const process& p) {
   m.ticked = true;
   if (p.slow_until != 0 || p.stuck_until != 0 || p.hangs)
     record_disk_fault(p);
+  record_lag(p, m);
+}
+
+void change_checks::record_lag(const process& p, memory& m) {
+  const auto* state = p.node->state_machine();
+  const auto applied = state != nullptr ? state->applied().index : highest_applied_;
+  highest_applied_ = std::max(highest_applied_, applied);
+  if (applied >= m.awaited) {
+    m.awaited = highest_applied_;
+    m.awaited_since = m.ticks;
+  } else if (m.ticks - m.awaited_since >= p.options.consensus.election_ticks / 2) {
+    record_disk_fault(p);
+  }
 }
 
 void change_checks::record_disk_fault(const process& p) {
@@ -88,6 +101,9 @@ void change_checks::received(const process& p, const node_mail& mail) {
   } else if (const auto* bye = std::get_if<goodbye>(&mail.message)) {
     if (bye->boot.counter >= m.boots[bye->from])
       m.gone[bye->from] = bye->boot.counter;
+    m.stopping.insert(bye->from);
+  } else if (const auto* stop = std::get_if<membership::stop_request>(&mail.message)) {
+    m.stopping.insert(stop->from);
   }
 }
 
@@ -275,6 +291,19 @@ void change_checks::check_identity(const process& p, const memory& m,
   }
 }
 
+/// Returns whether the voter gives up its vote because of its shutdown.
+bool change_checks::check_yielding(const process& p, const memory& m,
+                                   const membership::delta& change, const raft::replica& who) {
+  if (!raft::contains_replica(change.config.learners, who))
+    return false;
+  if (who == p.core()->self() ? p.node->stopping() : m.stopping.count(who) != 0)
+    return true;
+  require(improves_zone_spread(p.node->state_machine()->nodes(), who.id, change.op.named.back()),
+          "a voter becomes a learner only for its shutdown or its zone", p.options.name, "node",
+          who.id.value);
+  return false;
+}
+
 /// Automation waits: for silence, for its own experience.
 void change_checks::check_patience(const process& p, const memory& m,
                                    const membership::delta& change,
@@ -282,6 +311,8 @@ void change_checks::check_patience(const process& p, const memory& m,
   if (change.op.by != initiator::policy || change.op.event == lifecycle_event::leave)
     return;
   const auto gone = without(before.voters, change.config.voters);
+  if (gone.size() == 1 && check_yielding(p, m, change, gone.front()))
+    return;
   for (const auto& who : gone)
     require(who != p.core()->self(), "the policy doesn't take out the leader", p.options.name,
             to_string(change.op.event));
@@ -303,9 +334,9 @@ void change_checks::check_patience(const process& p, const memory& m,
         joining.size() == 1
         && improves_zone_spread(p.node->state_machine()->nodes(), who.id, joining[0].id))
       continue;
-    if (change.op.why.rfind("slow disk", 0) == 0) {
+    if (change.op.why.rfind("behind", 0) == 0) {
       require(faulty_disks_.count(who.storage) != 0,
-              "a member with a sound disk isn't replaced as slow", p.options.name, "node",
+              "a member that keeps up isn't replaced as behind", p.options.name, "node",
               who.id.value);
       continue;
     }

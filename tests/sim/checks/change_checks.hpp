@@ -26,7 +26,7 @@ public:
 
   /// Before its clock ticks.
   void ticked(const process& p);
-  /// Allows the replacement of the process's current disk as slow.
+  /// Allows the replacement of the process's current disk as behind.
   void record_disk_fault(const process& p);
   /// Before a message is heard.
   void received(const process& p, const node_mail& mail);
@@ -61,9 +61,13 @@ private:
     std::map<node_id, gap> gaps;
     std::map<raft::replica, std::uint64_t> boots; ///< The newest that was heard of each,
     std::map<raft::replica, std::uint64_t> gone;  ///< and that of its goodbye.
+    std::set<raft::replica> stopping; ///< The nodes whose shutdown this process has heard of.
+    log_index awaited{};              ///< The cluster had applied this index at `awaited_since`.
+    std::uint64_t awaited_since = 0;  ///< In ticks.
   };
 
   memory& of(const process& p);
+  void record_lag(const process& p, memory& m);
   static bool is_gone(const memory& m, const raft::replica& who);
   static gap& gap_of(memory& m, node_id id, micros now);
   void remember_silence(const process& p, memory& m, micros now) const;
@@ -77,10 +81,14 @@ private:
   std::uint64_t silent_ms(const process& p, const memory& m, node_id id, micros now) const;
   void check_patience(const process& p, const memory& m, const membership::delta& change,
                       const raft::configuration& before, micros now) const;
+  static bool check_yielding(const process& p, const memory& m, const membership::delta& change,
+                             const raft::replica& who);
   std::uint64_t slack_ms(const process& p) const;
 
   std::uint64_t live_window_ms_;
-  std::set<storage_id> faulty_disks_; ///< The disks that have ever been slow or stuck.
+  /// The disks that have ever been slow or stuck, or whose node has lagged.
+  std::set<storage_id> faulty_disks_;
+  log_index highest_applied_{};
   std::vector<memory> memories_;
 };
 

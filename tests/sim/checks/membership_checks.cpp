@@ -241,7 +241,8 @@ void membership_checks::check_policy(const membership::nodes_config& before,
   if (event != lifecycle_event::replace || change.op.by != initiator::policy)
     return;
   const auto leaving = change.op.named.front();
-  if (is_lost(leaving) || improves_zone_spread(before, leaving, change.op.named.back()))
+  if (is_lost(leaving) || after.learners().count(leaving) != 0
+      || improves_zone_spread(before, leaving, change.op.named.back()))
     return;
   // A little less than the window: leaders disagree on what time it is.
   const auto window = policy.eviction_window_ms * 3 / 4;
@@ -308,6 +309,8 @@ void membership_checks::count(const membership::nodes_config& before,
     break;
   case lifecycle_event::replace:
     situations_.hit(by_operator ? situation::replaced_by_operator : situation::replaced_by_policy);
+    if (after.learners().count(change.op.named.front()) != 0)
+      situations_.hit(situation::voter_became_learner);
     break;
   case lifecycle_event::remove:
     situations_.hit(by_operator ? situation::removed : situation::outsider_forgotten);

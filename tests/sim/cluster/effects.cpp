@@ -16,6 +16,8 @@ void world::touch(process& p) {
   const auto held_until = p.node->round_due_us();
   if (conditions_.paces_rounds)
     p.node->set_round_clock(now());
+  if (p.node->is_handing_over()) // The deadlines of the other phases start after this one.
+    p.stop_asked_ms = local_ms(p);
   auto e = p.node->take_effects();
   if (const auto due = p.node->round_due_us(); due > now() && due != held_until)
     later(p, *due - now(), [this](process& x) { touch(x); });

@@ -109,6 +109,7 @@ struct process {
   std::map<storage_id, std::uint64_t> heard;  ///< In this life: the newest boot of each.
   bool said_goodbye = false;                  ///< In this life.
   std::optional<std::uint64_t> stop_asked_ms; ///< By its clock; none: it wasn't asked to stop.
+  std::optional<errc> exit_code;              ///< Set if its last process has stopped gracefully.
 
   std::set<std::pair<kv::watcher_id, kv::watch_id>> watches; ///< That it has begun.
 

@@ -58,7 +58,11 @@ void world::end_in_order(process& p) {
             || took_ms + 2 * p.options.tick_ms >= 2 * election_ms(p),
           "what a node that stops has written is durable", p.options.name);
   lines_.line(now(), p.index, "stops", "after ms ", took_ms);
+  const auto outcome = p.node->shutdown_outcome();
+  if (!outcome)
+    situations_.hit(situation::handover_incomplete);
   auto draw = end(p);
+  p.exit_code = outcome ? errc::none : outcome.error().code;
   p.disk.crash(draw);
   checks_.durable(p);
   tell_peers_down(p, draw);

@@ -383,6 +383,7 @@ driver::options quick_options() {
   o.discovery_timeout_ms = 200;
   o.controller_report_interval_ms = 100;
   o.snapshot_entries = 100;
+  o.handover_timeout_ms = 2'000;
   o.hash_report_interval_ms = 0;        // Seeds with scaled limits draw an interval.
   o.queues.result_retention_ms = 2'000; // A run ends when all leases have expired.
   return o;

@@ -172,6 +172,11 @@ enum class situation : std::uint8_t {
   rollout_completed,
   rollout_empty_disk,
   rollout_new_name,
+  voter_became_learner,
+  handover_incomplete,
+  blue_green_completed,
+  crash_during_handover,
+  follower_lags,
   // These situations need a paged disk.
   crash_while_loading,
   snapshot_file_refused,

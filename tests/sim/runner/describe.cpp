@@ -49,6 +49,13 @@ struct message_text {
     return "view v" + std::to_string(m.current.version.value) + ' ' + text(m.refusal) + " as "
            + std::string{to_string(m.role)} + (m.confirmed ? " confirmed" : "");
   }
+  std::string operator()(const membership::stop_request& m) const {
+    return "stop request of " + to_string(m.from.id);
+  }
+  std::string operator()(const membership::stop_reply& m) const {
+    return std::string{m.may_stop ? "may stop" : "must wait"} + " at v"
+           + std::to_string(m.version.value) + ", successors " + ids(m.successors);
+  }
   std::string operator()(const discover_request&) const {
     return "discover";
   }
@@ -255,6 +262,9 @@ struct output_text {
   }
   std::string operator()(const membership::registration_answered& x) const {
     return "registered " + to_string(x.reply.id) + ' ' + text(x.reply.refusal);
+  }
+  std::string operator()(const membership::stop_answered& x) const {
+    return x.reply_to + ' ' + message_text{}(x.reply);
   }
   std::string operator()(const membership::refused& x) const {
     return "refused " + std::string{to_string(x.event)} + ": " + to_string(x.why);

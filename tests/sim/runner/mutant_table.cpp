@@ -276,6 +276,10 @@ constexpr planted_bug mutant_table[] = {
   PLANTED(witness_is_a_quorum, "A witness confirms a read, although it forms no quorum with the leader."),
   PLANTED(witness_before_own_term, "A witness confirms a read before the new leader knows the commit index."),
   PLANTED(learner_blocks_election, "A learner whose newer log blocks an election never campaigns."),
+  PLANTED(member_exits_before_handover, "A stopping member exits before a waiting node has its vote."),
+  PLANTED(new_leader_permits_stop, "A new leader lets a member exit before it has heard from the waiting nodes."),
+  PLANTED(lagging_replica_serves, "A follower that takes no entries keeps serving."),
+  PLANTED(new_leader_strands_outsiders, "After hand-overs, outsiders only know members that have exited."),
 };
 // clang-format on
 

@@ -12,9 +12,11 @@
 #include "tests/sim/clients/store_clients.hpp"
 #include "tests/sim/clients/users.hpp"
 #include "tests/sim/cluster/world.hpp"
+#include "tests/sim/deployment_simulation.hpp"
 #include "tests/sim/faults/copies.hpp"
 #include "tests/sim/faults/faults.hpp"
 #include "tests/sim/faults/swarm.hpp"
+#include "tests/sim/lag_simulation.hpp"
 #include "tests/sim/rollout_simulation.hpp"
 #include "tests/sim/watches/etcd_watch_client.hpp"
 #include "tests/sim/watches/watch_users.hpp"
@@ -434,6 +436,9 @@ private:
 constexpr std::uint64_t founded_together_every = 8;
 /// In the same way, one seed begins with a rollout in a cluster of its own.
 constexpr std::uint64_t rollout_every = 8;
+/// And one seed begins with a deployment that never waits for the cluster.
+constexpr std::uint64_t deployment_every = 8;
+constexpr std::uint64_t lagging_follower_every = 16;
 
 run_result run(const run_order& order) {
   run_result out;
@@ -445,6 +450,10 @@ run_result run(const run_order& order) {
         simulate_bootstrap(order.seed, lines, out.situations);
       if (order.seed % rollout_every == rollout_every / 2 && order.seed < first_calls_seed)
         simulate_rollout(order.seed, lines, out.situations);
+      if (order.seed % deployment_every == 2 && order.seed < first_calls_seed)
+        simulate_deployment(order.seed, lines, out.situations);
+      if (order.seed % lagging_follower_every == 6 && order.seed < first_calls_seed)
+        simulate_lagging_follower(order.seed, lines, out.situations);
       play.play();
       play.give_second_opinion();
     } catch (const stall& late) {

@@ -1,0 +1,107 @@
+#include "tests/sim/lag_simulation.hpp"
+
+#include "service/readiness.hpp"
+#include "tests/sim/checks/violation.hpp"
+#include "tests/sim/small_cluster.hpp"
+
+#include <cstddef>
+#include <memory>
+#include <variant>
+
+namespace quorate::sim {
+
+namespace {
+
+enum class lag_cause : std::uint8_t {
+  full_disk,
+  hung_disk,
+  slow_disk,
+  lost_entries,  ///< The link passes heartbeats, but no appends.
+  lost_snapshot, ///< The follower needs a snapshot, which never arrives.
+  count,
+};
+
+template <class Body>
+std::size_t raft_message_type() {
+  raft::envelope example;
+  example.content = Body{};
+  return type_of({{}, {}, example});
+}
+
+void start_lag(small_cluster& cluster, std::size_t follower, lag_cause cause) {
+  auto& nodes = cluster.nodes();
+  switch (cause) {
+  case lag_cause::full_disk:
+    return nodes.set_room(follower, disk_room::none);
+  case lag_cause::hung_disk:
+    return nodes.hang(follower, true);
+  case lag_cause::slow_disk:
+    nodes.at(follower).slow_until = nodes.now() + seconds(3'600);
+    nodes.at(follower).slower = ms(600);
+    return;
+  case lag_cause::lost_snapshot:
+    nodes.net().lose(follower, raft_message_type<raft::install_snapshot>(), true);
+    nodes.time().after(seconds(4), [&nodes, follower] { // The leader has compacted its log by then.
+      nodes.net().lose(follower, raft_message_type<raft::append>(), false);
+    });
+    [[fallthrough]];
+  default:
+    nodes.net().lose(follower, raft_message_type<raft::append>(), true);
+  }
+}
+
+bool is_ready_to_serve(const process& p) {
+  return service::readiness_of(p.node->status(), {}, {}).ok;
+}
+
+/// Opens a watch at the process. The flag is set when the node ends that watch.
+std::shared_ptr<bool> open_watch(world& nodes, std::size_t process) {
+  auto has_ended = std::make_shared<bool>(false);
+  const auto watcher = nodes.connect(
+    process, nodes.stream(7'321),
+    [has_ended](const kv::watch_notification& update) {
+      *has_ended = *has_ended || std::holds_alternative<kv::watch_ended>(update);
+    },
+    [] {});
+  nodes.watch(watcher, {kv::watch_begin{kv::watch_id{1}, {"unused/", "unused0"}}});
+  return has_ended;
+}
+
+} // namespace
+
+void simulate_lagging_follower(std::uint64_t seed, trace& lines, coverage& situations) {
+  auto plan = draw_small_cluster(seed);
+  plan.policy.target_members = 3;
+  plan.policy.replace_after_ms = 5'000;
+  auto draw = base::random{seed}.fork(7'320);
+  const auto cause = static_cast<lag_cause>(
+    draw.below(static_cast<std::uint64_t>(lag_cause::count)));
+  plan.options.snapshot_entries = cause == lag_cause::lost_snapshot ? 3 : 10'000;
+  plan.options.snapshot_log_ratio = 0;
+  plan.options.log_memory_bytes_min = 0;
+  plan.options.consensus.retained_entries = 2;
+  small_cluster cluster{seed, plan, lines, situations};
+  auto& nodes = cluster.nodes();
+  const auto all = cluster.start_new(4);
+  cluster.await_settled();
+  auto follower = draw.below(all.size());
+  while (follower == nodes.leader() || !cluster.has_vote(follower))
+    follower = (follower + 1) % all.size();
+  const auto has_watch_ended = open_watch(nodes, follower);
+  cluster.await("a follower accepts a watch", [&] { return !nodes.at(follower).watches.empty(); });
+
+  start_lag(cluster, follower, cause);
+  cluster.await("a follower that doesn't keep up doesn't serve",
+                [&] { return *has_watch_ended && !is_ready_to_serve(nodes.at(follower)); });
+  require(cluster.has_vote(follower), "a follower stops serving before it is replaced");
+  situations.hit(situation::follower_lags);
+  cluster.await("a spare replaces a follower that doesn't keep up", [&] {
+    for (const auto i : all)
+      require(i == follower || is_ready_to_serve(nodes.at(i)),
+              "the members that keep up stay ready", nodes.at(i).options.name);
+    return !cluster.has_vote(follower);
+  });
+  cluster.await_write();
+}
+
+} // namespace quorate::sim
