@@ -196,8 +196,12 @@ void driver::announce_shutdown() {
   if (is_online()) {
     process_raft_ready();
     fail_pending_requests(errc::outcome_unknown, errc::no_leader);
+    auto recipients = node_.replica_addresses();
+    // An outsider may have only a hint from a new leader, which then counts on that outsider.
+    if (const auto& leader = node_.outsider.leader_discovery().presumed_leader(); !leader.empty())
+      recipients.insert(leader);
     if (node_.marker.id)
-      for (const auto& address : node_.replica_addresses())
+      for (const auto& address : recipients)
         send(address, goodbye{node_.marker.cluster, node_.self(), boot_number_,
                               shutdown_->failure.code != errc::none});
   }

@@ -31,6 +31,11 @@ public:
     return next_request_ms_;
   }
 
+  /// Returns the address of the presumed leader, or an empty string if there is none.
+  const std::string& presumed_leader() const noexcept {
+    return presumed_leader_;
+  }
+
   /// Makes the next request due immediately.
   void request_now(std::uint64_t now_ms);
 

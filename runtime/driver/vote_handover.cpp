@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace quorate::driver {
@@ -47,12 +48,19 @@ bool has_failed_voter(const local_node& node) {
   });
 }
 
+bool has_announced_exit(const local_node& node, node_id id) {
+  const auto* row = node.replica->state.nodes().find(id);
+  return row != nullptr
+         && (node.processes.has_shut_down(row->storage)
+             || node.processes.is_stopping(row->storage));
+}
+
 /// Returns whether a possible successor has searched for a leader since this node lost its leader.
 bool has_leaderless_successor(const local_node& node, std::uint64_t leaderless_ms) {
-  const auto* row = node.replica->state.nodes().find(node.last_waiting_node.id);
-  return row != nullptr && node.now_ms - node.last_waiting_node.received_ms < leaderless_ms
-         && !node.processes.has_shut_down(row->storage)
-         && !node.processes.is_stopping(row->storage);
+  const auto& waiting = node.last_waiting_node;
+  return node.replica->state.nodes().find(waiting.id) != nullptr
+         && node.now_ms - waiting.received_ms < leaderless_ms
+         && !has_announced_exit(node, waiting.id);
 }
 
 std::string join_names(const local_node& node, const std::vector<node_id>& ids) {
@@ -90,7 +98,12 @@ std::optional<membership::stop_request> vote_handover::take_request_if_due(const
                      + node.settings.consensus.heartbeat_ticks * node.settings.tick_ms;
   requested_leader_ = leader;
   requested_version_ = version;
-  return membership::stop_request{node.marker.cluster, node.self(), boot, last_reply_.successors};
+  // A new leader may have missed the shutdown notice of a successor.
+  std::vector<node_id> successors;
+  for (const auto id : last_reply_.successors)
+    if (!has_announced_exit(node, id))
+      successors.push_back(id);
+  return membership::stop_request{node.marker.cluster, node.self(), boot, std::move(successors)};
 }
 
 void vote_handover::on_reply(const local_node& node, const membership::stop_reply& reply) {
