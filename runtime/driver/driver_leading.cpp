@@ -106,7 +106,7 @@ void driver::establish_leadership() {
   // The member whose vote this node has taken may have exited already.
   if (const auto* own = node_.replica->state.nodes().find(node_.marker.id);
       own != nullptr && own->why == lifecycle_event::replace)
-    node_.leadership->begin_introductions();
+    node_.leadership->begin_introductions(node_.now_ms, node_.heartbeat_ms());
   auto table = std::make_shared<const membership::nodes_table>(
     node_.replica->state.nodes().to_table());
   outbox_.pending().controller_inputs.push_back(

@@ -242,8 +242,9 @@ void driver::on(const std::string& from, membership::stop_request& m) {
     node_.processes.on_stop_request(m.from.storage, m.boot);
   if (!is_established_leader())
     return;
-  // Hand-overs can replace all members that an outsider knows within one heartbeat interval.
-  if (node_.leadership->begin_introductions())
+  // Hand-overs can replace all members that an outsider knows within one heartbeat interval. An
+  // introduction can be lost, so it is repeated for as long as members are stopping.
+  if (node_.leadership->begin_introductions(node_.now_ms, node_.heartbeat_ms()))
     announce_leader_to_outsiders();
   report_to_controller(); // So that the controller decides with current observations.
   outbox_.pending().controller_inputs.push_back(membership::stop_requested{from, std::move(m)});

@@ -114,12 +114,20 @@ std::vector<const node_record*> leadership::next_silent_outsiders(
   return out;
 }
 
+bool leadership::begin_introductions(std::uint64_t now_ms, std::uint64_t every_ms) noexcept {
+  if (last_introduced_node_ || now_ms < next_introductions_ms_)
+    return false;
+  last_introduced_node_ = node_id{};
+  next_introductions_ms_ = now_ms + every_ms;
+  return true;
+}
+
 std::vector<const node_record*> leadership::next_unintroduced_outsiders(
   const membership::nodes_config& nodes) {
   std::vector<const node_record*> out;
-  if (!introduces_itself_ || mutated(mutant::new_leader_strands_outsiders))
+  if (!last_introduced_node_ || mutated(mutant::new_leader_strands_outsiders))
     return out;
-  auto next = nodes.rows().upper_bound(last_introduced_node_);
+  auto next = nodes.rows().upper_bound(*last_introduced_node_);
   for (std::size_t i = 0; i < introductions_per_tick_max && next != nodes.rows().end();
        ++i, ++next) {
     last_introduced_node_ = next->first;
@@ -127,6 +135,8 @@ std::vector<const node_record*> leadership::next_unintroduced_outsiders(
         && last_contact_ms_.count(next->first) == 0)
       out.push_back(&next->second);
   }
+  if (next == nodes.rows().end())
+    last_introduced_node_.reset();
   return out;
 }
 

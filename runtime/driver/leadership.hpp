@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -84,12 +85,11 @@ public:
                                                         const raft::configuration& active,
                                                         std::uint64_t silent_ms,
                                                         std::uint64_t now_ms);
-  /// Enables `next_unintroduced_outsiders`. Returns false if it was enabled already.
-  bool begin_introductions() noexcept {
-    return !std::exchange(introduces_itself_, true);
-  }
+  /// Starts a scan by `next_unintroduced_outsiders`. Returns false if a scan is in progress, or if
+  /// the last scan started less than `every_ms` ago.
+  bool begin_introductions(std::uint64_t now_ms, std::uint64_t every_ms) noexcept;
   /// Returns the outsiders among the next 64 node records that have never sent this leader a
-  /// heartbeat. Each record is scanned once per leadership.
+  /// heartbeat.
   std::vector<const node_record*> next_unintroduced_outsiders(
     const membership::nodes_config& nodes);
 
@@ -113,8 +113,8 @@ private:
   std::map<node_id, std::uint64_t> next_leader_hint_ms_; ///< When each node's next hint is due.
   std::uint64_t last_leader_hint_round_ms_ = 0;
   node_id last_scanned_node_{}; ///< The round-robin cursor of `next_silent_outsiders`.
-  bool introduces_itself_ = false;
-  node_id last_introduced_node_{};
+  std::optional<node_id> last_introduced_node_; ///< Has a value while a scan is in progress.
+  std::uint64_t next_introductions_ms_ = 0;
 };
 
 } // namespace quorate::driver
