@@ -206,7 +206,9 @@ void driver::on(const std::string& from, membership::register_reply& m) {
 void driver::on(const std::string& from, membership::join_reply& m) {
   if (m.to != node_.marker.id)
     return;
-  // A leader also sends this hint unsolicited; see `announce_leader_to_outsiders`.
+  // A leader sends this hint unsolicited; see `announce_leader_to_outsiders`.
+  if (m.refusal.code == errc::not_leader && m.refusal.leader_address == from)
+    return node_.outsider.leader_discovery().on_introduction(from, node_.now_ms);
   if (m.refusal.code == errc::not_leader)
     return node_.outsider.leader_discovery().on_leader_hint(m.refusal.leader_address, node_.now_ms);
   if (!(m.boot == boot_number_))

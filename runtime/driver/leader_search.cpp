@@ -44,6 +44,7 @@ std::optional<std::string> leader_search::take_target_if_request_due(std::uint64
   if (target.empty())
     return std::nullopt;
   ++unanswered_requests_;
+  has_untried_introduction_ = false;
   last_request_ms_ = now_ms;
   last_target_ = target;
   return target;
@@ -54,6 +55,8 @@ void leader_search::request_now(std::uint64_t now_ms) {
 }
 
 void leader_search::on_leader_hint(const std::string& leader_address, std::uint64_t now_ms) {
+  if (has_untried_introduction_)
+    return;
   if (leader_address.empty() || leader_address == options_.address)
     return on_leader_unknown(now_ms);
   if (leader_address == presumed_leader_)
@@ -70,9 +73,16 @@ void leader_search::on_leader_hint(const std::string& leader_address, std::uint6
                               std::max(now_ms, last_request_ms_ + options_.tick_ms));
 }
 
+void leader_search::on_introduction(const std::string& leader_address, std::uint64_t now_ms) {
+  abandon_target();
+  on_leader_hint(leader_address, now_ms);
+  has_untried_introduction_ = !presumed_leader_.empty();
+}
+
 void leader_search::on_reply(const std::string& from, std::uint64_t now_ms,
                              std::uint64_t heartbeat_ms) {
   presumed_leader_ = from;
+  has_untried_introduction_ = false;
   is_target_hinted_ = false;
   unanswered_requests_ = 0;
   leaderless_replies_ = 0;
@@ -97,6 +107,7 @@ void leader_search::on_registration_queued(const std::string& leader, std::uint6
 
 void leader_search::abandon_target() {
   presumed_leader_.clear();
+  has_untried_introduction_ = false;
   unanswered_requests_ = 0;
 }
 
@@ -106,6 +117,8 @@ void leader_search::on_peer_down(const std::string& address) {
 }
 
 void leader_search::on_leader_unknown(std::uint64_t now_ms) {
+  if (has_untried_introduction_)
+    return;
   abandon_target();
   if (++leaderless_replies_ >= options_.seeds.size() + member_addresses_.size()) {
     leaderless_replies_ = 0;

@@ -42,6 +42,10 @@ public:
   /// Directs the next request to the hinted leader.
   void on_leader_hint(const std::string& leader_address, std::uint64_t now_ms);
 
+  /// Handles a hint from the leader itself. Other nodes may know only a former leader, so their
+  /// replies are ignored until the next request was sent.
+  void on_introduction(const std::string& leader_address, std::uint64_t now_ms);
+
   /// Handles a reply from the leader: resets the backoff, and directs further requests to `from`.
   /// The leader of a large cluster requests a longer heartbeat interval through `heartbeat_ms`.
   void on_reply(const std::string& from, std::uint64_t now_ms, std::uint64_t heartbeat_ms);
@@ -85,6 +89,7 @@ private:
   std::uint64_t queued_registration_backoff_ms_ = 0;
   std::string presumed_leader_;   ///< The address of the presumed leader.
   bool is_target_hinted_ = false; ///< Whether a hint set `presumed_leader_`, rather than a reply.
+  bool has_untried_introduction_ = false;
   std::size_t leaderless_replies_ = 0; ///< Consecutive replies that named no leader.
   /// While a request is sent ahead of schedule, this holds the originally scheduled time, which is
   /// restored afterwards. Otherwise 0.
