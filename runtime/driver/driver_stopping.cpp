@@ -40,6 +40,15 @@ result<node_id> choose_successor(const local_node& node, node_id wanted) {
                       : "No other member is ready, and has responded within an election timeout.");
 }
 
+/// Returns whether a replica has just started, and may not know yet which nodes are waiting.
+bool is_catching_up_after_start(const local_node& node, bool has_led) {
+  const auto status = node.replica->core.current_status();
+  const bool has_known_leader = has_led || status.leader
+                                || node.last_leader_contact.leader_term != term{};
+  return node.awake_ms < node.election_timeout_ms()
+         && (!has_known_leader || status.applied < status.commit);
+}
+
 } // namespace
 
 /// Transfers leadership to the first candidate that is a voter. Returns false if there is none.
@@ -121,8 +130,7 @@ void driver::stop() {
   if (shutdown_)
     return;
   shutdown_.emplace();
-  if (node_.replica != nullptr
-      && node_.replica->state.nodes().feature_level() >= membership::handover_feature_level)
+  if (node_.replica != nullptr)
     shutdown_->handover.emplace(node_);
   else
     shutdown_->start_deadlines(node_);
@@ -133,7 +141,9 @@ void driver::advance_shutdown() {
   if (!shutdown_ || has_announced_shutdown())
     return;
   if (shutdown_->handover) {
-    if (is_online() && node_.replica != nullptr && advance_vote_handover())
+    if (is_active() && node_.replica != nullptr
+        && (is_catching_up_after_start(node_, last_led_ms_ != 0)
+            || (is_online() && advance_vote_handover())))
       return;
     shutdown_->start_deadlines(node_);
   }
@@ -144,6 +154,8 @@ void driver::advance_shutdown() {
 
 /// Returns whether the shutdown must keep waiting.
 bool driver::advance_vote_handover() {
+  if (node_.replica->state.nodes().feature_level() < membership::handover_feature_level)
+    return false;
   auto& handover = *shutdown_->handover;
   const auto last_leader_ms = std::max(last_led_ms_, node_.last_leader_contact.received_ms);
   const bool has_leader = static_cast<bool>(node_.replica->core.current_status().leader);

@@ -127,7 +127,8 @@ std::optional<error> vote_handover::outcome(const local_node& node,
                                             std::uint64_t leaderless_ms) const {
   if (last_reply_.may_stop || mutated(mutant::member_exits_before_handover))
     return error{};
-  if (may_have_vote(node) && (may_have_successor_ || !last_reply_.successors.empty()))
+  if (may_have_vote(node)
+      && (may_have_successor_ || !last_reply_.successors.empty() || has_possible_successor(node)))
     return outcome_for_voter(node, leaderless_ms);
   // As far as this node knows, no vote has to move. Only a leader could know better.
   const bool expects_reply = node.replica->core.current_status().leader || last_reply_.leader;

@@ -122,8 +122,10 @@ stop_reply decide_stop(const nodes_config& config, const observations& observed,
         break;
       if (!is_successor_candidate(config, observed, self, row))
         continue;
-      // A successor that fails during the hand-over may restart, so it keeps counting.
-      if (observed.is_live(id) || contains(request.successors, id))
+      // A successor that fails during the hand-over may restart, so it keeps counting. A silent
+      // outsider may instead have sent its shutdown notice to members that have left since.
+      if (observed.is_live(id)
+          || (contains(request.successors, id) && config.role_of(id) != node_role::outsider))
         out.successors.push_back(id);
       else if (!observed.is_presumed_dead(id) && !mutated(mutant::new_leader_permits_stop))
         is_uncertain = true;

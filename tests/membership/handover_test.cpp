@@ -103,6 +103,11 @@ TEST(a_stopping_member, waits_for_a_dead_node_only_if_that_failed_during_the_han
   EXPECT_EQ(answer_to_stop(cluster, 3, with_dead_nodes({4}), ids({4})).successors, ids({4}));
 }
 
+TEST(a_stopping_member, does_not_wait_for_a_dead_outsider) {
+  const auto cluster = with_handovers(written_cluster{}.members({1, 2, 3}).outsiders({4}));
+  EXPECT_TRUE(answer_to_stop(cluster, 3, with_dead_nodes({4}), ids({4})).may_stop);
+}
+
 TEST(a_stopping_member, waits_until_a_new_leader_has_heard_from_the_other_nodes) {
   auto seen = with_dead_nodes({4});
   seen.for_ms = 1 * seconds;

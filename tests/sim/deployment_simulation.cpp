@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <cstddef>
 #include <optional>
+#include <set>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -75,6 +77,10 @@ private:
   }
 
   void restart_in_turn() {
+    // A spare may drop its log while the votes are spread over the zones.
+    cluster_.await("votes spread over the zones", [&] { return has_spread_votes(); });
+    world_.run_for(seconds(1));
+    cluster_.await_settled();
     const auto dropped_logs = world_.situations().of(situation::log_retired);
     for (const auto i : old_) {
       stop_and_wait(i);
@@ -159,6 +165,14 @@ private:
     return std::any_of(members.begin(), members.end(), [&](const node_record& row) {
       return world_.at(world_.index_of(row.address)).running();
     });
+  }
+
+  bool has_spread_votes() const {
+    std::set<std::string> zones;
+    for (const auto i : old_)
+      if (cluster_.has_vote(i))
+        zones.insert(world_.at(i).options.zone);
+    return zones.size() >= std::min(zones_, target_);
   }
 
   bool is_up(std::size_t i) const {
