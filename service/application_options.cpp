@@ -215,6 +215,11 @@ result<application_settings> read_application_options(
     given, text, *file, is_dev ? dev_presets() : node_options{}, lookup, custom_options);
   if (!node_list)
     return node_list.error();
+  // A malformed value is reported before any missing option.
+  if (auto read = resolve_option_values<process_options>(given, text, *file, {}, lookup,
+                                                         custom_options);
+      !read)
+    return read.error();
   auto node = is_dev ? finish_dev_options(*node_list) : node_list->finish();
   if (!node)
     return node.error();

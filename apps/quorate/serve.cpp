@@ -109,6 +109,9 @@ void notify_systemd_when_ready(const std::string& socket_name, node& self,
 }
 
 result<serve_options> parse_serve_options(const po::variables_map& line, bool is_dev) {
+  // A malformed value is reported before any missing option.
+  if (auto read = detail::read_option_values(line, process_options{}, process_environment); !read)
+    return read.error();
   auto presets = is_dev ? dev::default_node_options() : node_options{};
   auto node = read_options(line, presets);
   if (auto restored = node ? read_restored_cluster_name(node->data_dir) : ""; !restored.empty()) {

@@ -123,15 +123,12 @@ inline result<boost::program_options::variables_map> parse_command_line(
   }
 }
 
-/// Takes what `parse_command_line` has found of `Options`, then the environment, and for a node and
-/// its process the file that `--config` or `QUORATE_CONFIG` names. The command line wins over the
-/// environment, that over the file, and that over `presets`.
-///
-/// Errors: `invalid_argument` as `option_list`, also for values that another source wins over.
+namespace detail {
+
+/// Like `read_options`, but checks only each value by itself.
 template <class Options>
-result<Options> read_options(const boost::program_options::variables_map& line,
-                             Options presets = {},
-                             const environment_lookup& lookup = process_environment) {
+result<option_list<Options>> read_option_values(const boost::program_options::variables_map& line,
+                                                Options presets, const environment_lookup& lookup) {
   option_list<Options> list{std::move(presets)};
   for (const auto& x : option_list<Options>::all())
     if (line.count(x.name) > 0)
@@ -152,7 +149,22 @@ result<Options> read_options(const boost::program_options::variables_map& line,
       if (auto read = list.read_file(*file); !read)
         return read.error();
   }
-  return list.finish();
+  return list;
+}
+
+} // namespace detail
+
+/// Takes what `parse_command_line` has found of `Options`, then the environment, and for a node and
+/// its process the file that `--config` or `QUORATE_CONFIG` names. The command line wins over the
+/// environment, that over the file, and that over `presets`.
+///
+/// Errors: `invalid_argument` as `option_list`, also for values that another source wins over.
+template <class Options>
+result<Options> read_options(const boost::program_options::variables_map& line,
+                             Options presets = {},
+                             const environment_lookup& lookup = process_environment) {
+  const auto list = detail::read_option_values(line, std::move(presets), lookup);
+  return list ? list->finish() : list.error();
 }
 
 } // namespace quorate

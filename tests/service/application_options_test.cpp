@@ -182,6 +182,7 @@ TEST_F(application_options, report_invalid_arguments) {
 TEST_F(application_options, refuse_a_node_that_would_vote_without_a_choice_of_storage) {
   environment_.clear();
   EXPECT_THAT(parse_error_message({"--name=n1"}), testing::StartsWith("--data-dir is missing"));
+  EXPECT_THAT(parse_error_message({"--name=n1", "--log-level=loud"}), testing::HasSubstr("loud"));
   EXPECT_TRUE(read({"--name=n1", "--in-memory"}));
   EXPECT_TRUE(read({"--name=n1", "--role=worker"}));
 }
