@@ -154,12 +154,8 @@ result<raft::log_position> driver::propose_membership_change(membership::delta c
 
 /// Sends the controller the replicas' progress and the outsiders' heartbeats.
 void driver::report_to_controller() {
-  membership::nodes_seen seen;
-  seen.now_ms = node_.awake_ms;
+  auto seen = make_shutdown_report();
   seen.last = node_.replica->core.current_status().last_log_position.index;
-  node_.processes.report_shutdowns(node_.replica->state.nodes(), seen);
-  if (shutdown_)
-    seen.stopping.push_back(node_.marker.id);
   std::set<node_id> caught_up;
   for (const auto& peer : node_.replica->core.peers()) {
     if (peer.caught_up)

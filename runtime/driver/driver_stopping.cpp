@@ -2,7 +2,6 @@
 #include "runtime/base/check.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/driver/driver.hpp"
-#include "runtime/membership/handover.hpp"
 #include "runtime/raft/configurations.hpp"
 
 #include <algorithm>
@@ -38,15 +37,6 @@ result<node_id> choose_successor(const local_node& node, node_id wanted) {
                     wanted
                       ? row->name + " hasn't responded for an election timeout."
                       : "No other member is ready, and has responded within an election timeout.");
-}
-
-/// Returns whether a replica has just started, and may not know yet which nodes are waiting.
-bool is_catching_up_after_start(const local_node& node, bool has_led) {
-  const auto status = node.replica->core.current_status();
-  const bool has_known_leader = has_led || status.leader
-                                || node.last_leader_contact.leader_term != term{};
-  return node.awake_ms < node.election_timeout_ms()
-         && (!has_known_leader || status.applied < status.commit);
 }
 
 } // namespace
@@ -101,10 +91,9 @@ void driver::fail_timed_out_leader_transfer() {
       || node_.replica->core.current_status().is_transferring_leadership)
     return;
   const auto ended = *std::exchange(node_.replica->leader_transfer, {});
-  const auto* row = node_.replica->state.nodes().find(ended.target);
   outbox_.respond(ended.token, ops::transfer_reply{
                                  make_error(errc::no_successor,
-                                            (row != nullptr ? row->name : to_string(ended.target))
+                                            node_.replica->state.nodes().name_or_id(ended.target)
                                               + " didn't take over within an election timeout."),
                                  {}});
 }
@@ -154,8 +143,6 @@ void driver::advance_shutdown() {
 
 /// Returns whether the shutdown must keep waiting.
 bool driver::advance_vote_handover() {
-  if (node_.replica->state.nodes().feature_level() < membership::handover_feature_level)
-    return false;
   auto& handover = *shutdown_->handover;
   const auto last_leader_ms = std::max(last_led_ms_, node_.last_leader_contact.received_ms);
   const bool has_leader = static_cast<bool>(node_.replica->core.current_status().leader);
@@ -262,6 +249,16 @@ void driver::on(const std::string& from, membership::stop_request& m) {
   outbox_.pending().controller_inputs.push_back(membership::stop_requested{from, std::move(m)});
 }
 
+/// Returns a report for the controller that lists the nodes that are stopping or have shut down.
+membership::nodes_seen driver::make_shutdown_report() {
+  membership::nodes_seen seen;
+  seen.now_ms = node_.awake_ms;
+  node_.processes.report_shutdowns(node_.replica->state.nodes(), seen);
+  if (shutdown_)
+    seen.stopping.push_back(node_.marker.id);
+  return seen;
+}
+
 /// Treats a shutdown notice like a closed connection.
 void driver::on(const std::string& from, goodbye& m) {
   if (!node_.marker.id || m.cluster != node_.marker.cluster || node_.replica == nullptr)
@@ -275,11 +272,7 @@ void driver::on(const std::string& from, goodbye& m) {
   if (!is_established_leader())
     return;
   node_.leadership->on_shutdown_notice(m.from.id);
-  membership::nodes_seen seen;
-  seen.now_ms = node_.awake_ms;
-  node_.processes.report_shutdowns(node_.replica->state.nodes(), seen);
-  if (shutdown_)
-    seen.stopping.push_back(node_.marker.id);
+  auto seen = make_shutdown_report();
   if (is_first_notice)
     seen.parting.push_back(m.from.id);
   outbox_.pending().controller_inputs.push_back(std::move(seen));

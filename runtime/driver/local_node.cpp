@@ -3,6 +3,7 @@
 #include "runtime/base/mutants.hpp"
 #include "runtime/membership/feature_levels.hpp"
 #include "runtime/membership/handover.hpp"
+#include "runtime/membership/observations.hpp"
 #include "runtime/membership/registrations.hpp"
 
 #include <algorithm>
@@ -80,8 +81,7 @@ error local_node::not_leader() const {
 error local_node::redirect_to_staying_member(error reason) const {
   // Of these members, the one with the highest id is the least likely to be retired next.
   for (const auto& row : outsider.cluster_view().members)
-    if (row.id != marker.id && !processes.is_stopping(row.storage)
-        && !processes.has_shut_down(row.storage))
+    if (row.id != marker.id && !processes.has_announced_exit(row.storage))
       reason.leader_address = row.address;
   return reason;
 }
@@ -155,8 +155,7 @@ std::uint64_t local_node::heartbeat_ms() const {
 std::vector<node_id> local_node::successors(bool only_sound_disks) const {
   auto peers = replica->core.peers();
   const auto is_behind = [this](const raft::peer_status& x) {
-    const auto condition = replica->condition_of_peer(x.peer.id);
-    return condition == replica_condition::slow_disk || condition == replica_condition::lagging;
+    return membership::is_behind(replica->condition_of_peer(x.peer.id));
   };
   const auto is_ineligible = [&](const raft::peer_status& x) {
     return x.ticks_since_contact >= settings.consensus.election_ticks

@@ -89,6 +89,10 @@ public:
   bool has_failed_handover(const storage_id& disk) const;
   bool has_shut_down(const storage_id& disk) const;
   bool has_shut_down(const storage_id& disk, const boot_number& boot) const;
+  /// Returns whether the node is stopping, or has shut down.
+  bool has_announced_exit(const storage_id& disk) const {
+    return shutdowns_.count(disk) != 0;
+  }
   /// Adds the nodes that are stopping or have shut down to the report. Also forgets the shutdowns
   /// of nodes that are no longer in `nodes`.
   void report_shutdowns(const membership::nodes_config& nodes, membership::nodes_seen& report);

@@ -32,7 +32,7 @@ bool may_have_vote(const local_node& node) {
          || raft::has_voter(core.committed_config(), node.self());
 }
 
-/// Returns whether so many voters have shut down that no election can succeed. The first campaign
+/// Returns whether the voters that have shut down leave no quorum. The first campaign
 /// must have had its time, because the replies reveal voters that have restarted.
 bool has_quorum_shut_down(const local_node& node, std::uint64_t leaderless_ms) {
   return leaderless_ms >= node.election_timeout_ms() / 2
@@ -50,9 +50,7 @@ bool has_failed_voter(const local_node& node) {
 
 bool has_announced_exit(const local_node& node, node_id id) {
   const auto* row = node.replica->state.nodes().find(id);
-  return row != nullptr
-         && (node.processes.has_shut_down(row->storage)
-             || node.processes.is_stopping(row->storage));
+  return row != nullptr && node.processes.has_announced_exit(row->storage);
 }
 
 /// Returns whether a possible successor has searched for a leader since this node lost its leader.
@@ -65,10 +63,8 @@ bool has_leaderless_successor(const local_node& node, std::uint64_t leaderless_m
 
 std::string join_names(const local_node& node, const std::vector<node_id>& ids) {
   std::string out;
-  for (const auto id : ids) {
-    const auto* row = node.replica->state.nodes().find(id);
-    out += (out.empty() ? "" : ", ") + (row != nullptr ? row->name : to_string(id));
-  }
+  for (const auto id : ids)
+    out += (out.empty() ? "" : ", ") + node.replica->state.nodes().name_or_id(id);
   return out;
 }
 
@@ -79,6 +75,14 @@ error make_handover_failure(const local_node& node, const std::string& cause) {
 }
 
 } // namespace
+
+bool is_catching_up_after_start(const local_node& node, bool has_led) {
+  const auto status = node.replica->core.current_status();
+  const bool has_known_leader = has_led || status.leader
+                                || node.last_leader_contact.leader_term != term{};
+  return node.awake_ms < node.election_timeout_ms()
+         && (!has_known_leader || status.applied < status.commit);
+}
 
 vote_handover::vote_handover(const local_node& node)
   : deadline_ms_(node.awake_ms + node.settings.handover_timeout_ms),
@@ -125,7 +129,8 @@ void vote_handover::record_leader_transfer(const local_node& node) noexcept {
 
 std::optional<error> vote_handover::outcome(const local_node& node,
                                             std::uint64_t leaderless_ms) const {
-  if (last_reply_.may_stop || mutated(mutant::member_exits_before_handover))
+  if (node.replica->state.nodes().feature_level() < membership::handover_feature_level
+      || last_reply_.may_stop || mutated(mutant::member_exits_before_handover))
     return error{};
   if (may_have_vote(node)
       && (may_have_successor_ || !last_reply_.successors.empty() || has_possible_successor(node)))

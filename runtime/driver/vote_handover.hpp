@@ -16,6 +16,9 @@
 
 namespace quorate::driver {
 
+/// Returns whether a replica has just started, and may not know yet which nodes are waiting.
+bool is_catching_up_after_start(const local_node& node, bool has_led);
+
 class vote_handover {
 public:
   /// The node must have a log here, and in each call that takes the node.

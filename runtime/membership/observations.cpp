@@ -13,10 +13,6 @@ namespace {
 /// lost heartbeat and 25 % jitter per interval.
 constexpr std::uint64_t heartbeats_missed_max = 3;
 
-bool is_behind(replica_condition condition) {
-  return condition == replica_condition::slow_disk || condition == replica_condition::lagging;
-}
-
 } // namespace
 
 void observations::reset(node_id leader, std::uint64_t now_ms, std::uint64_t live_window_ms,

@@ -13,6 +13,11 @@
 
 namespace quorate::membership {
 
+/// Returns whether a replica with this condition responds, but doesn't keep up with its leader.
+constexpr bool is_behind(replica_condition condition) noexcept {
+  return condition == replica_condition::slow_disk || condition == replica_condition::lagging;
+}
+
 struct node_observation {
   bool has_made_contact = false; ///< The node has sent a message during this leadership.
   /// The node sent a shutdown notice and hasn't returned, so it is not live.

@@ -1,4 +1,4 @@
-// One follower stops applying entries for good, while it still hears its leader. Whatever the
+// One follower permanently stops applying entries, while it still hears its leader. Whatever the
 // cause, the follower must end its watches, turn unready, and lose its vote to the spare. The other
 // members must stay ready.
 //

@@ -59,11 +59,17 @@ std::string rough_time(std::uint64_t ms) {
   return std::to_string(s / 86'400) + 'd';
 }
 
+const node_row* find_row(const nodes_view& view, node_id id) {
+  const auto found = std::find_if(view.rows.begin(), view.rows.end(),
+                                  [id](const node_row& x) { return x.record.id == id; });
+  return found == view.rows.end() ? nullptr : &*found;
+}
+
 std::string label_of(const nodes_view& view, node_id id) {
-  for (const auto& row : view.rows)
-    if (row.record.id == id)
-      return printable(row.record.name) + (row.record.lost ? " (" + to_string(id) + ')' : "");
-  return to_string(id);
+  const auto* row = find_row(view, id);
+  if (row == nullptr)
+    return to_string(id);
+  return printable(row->record.name) + (row->record.lost ? " (" + to_string(id) + ')' : "");
 }
 
 std::string list_text(const std::vector<node_id>& x, const nodes_view& view,

@@ -25,6 +25,9 @@ std::string text_of(const op_report& x);
 std::string text_of(const std::vector<transition>& history, const nodes_view& view);
 std::string text_of(const refusal_log& x, const nodes_view& view);
 
+/// Returns null if the view has no such node.
+const node_row* find_row(const nodes_view& view, node_id id);
+
 /// Returns the node's name, or its id if it has no row. A lost node is `gamma (id:3)`, because its
 /// successor has the same name.
 std::string label_of(const nodes_view& view, node_id id);

@@ -18,14 +18,16 @@ namespace {
 
 /// As in etcd, an empty value selects the default. The two paths below are exceptions, because the
 /// member would silently start on another directory.
-constexpr std::array variables_without_empty_value{"ETCD_DATA_DIR", "ETCD_CONFIG_FILE"};
+constexpr std::array<std::pair<const char*, const char*>, 2> paths_without_empty_value{
+  {{"data-dir", "ETCD_DATA_DIR"}, {"config-file", "ETCD_CONFIG_FILE"}}};
 
 bool refuses_empty_value(const std::string& flag) {
-  return flag == "data-dir" || flag == "config-file";
+  return std::any_of(paths_without_empty_value.begin(), paths_without_empty_value.end(),
+                     [&](const auto& path) { return flag == path.first; });
 }
 
 result<void> read_environment_variables(settings& target) {
-  for (const auto* variable : variables_without_empty_value)
+  for (const auto& [flag, variable] : paths_without_empty_value)
     if (const auto value = process_environment(variable))
       if (auto valid = detail::refuse_empty_value(variable, *value); !valid)
         return valid;

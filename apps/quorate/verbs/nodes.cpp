@@ -1,5 +1,6 @@
 #include "apps/quorate/verbs/nodes.hpp"
 
+#include "apps/quorate/command/text.hpp"
 #include "apps/quorate/command/words.hpp"
 
 #include <algorithm>
@@ -118,12 +119,6 @@ result<nodes_page> all_pages(membership_client& of, nodes_filter wanted) {
     all->next = more->next;
   }
   return all;
-}
-
-const node_row* find_row(const nodes_view& view, node_id id) {
-  const auto found = std::find_if(view.rows.begin(), view.rows.end(),
-                                  [id](const node_row& x) { return x.record.id == id; });
-  return found == view.rows.end() ? nullptr : &*found;
 }
 
 } // namespace quorate::app

@@ -29,6 +29,4 @@ result<nodes_view> table_with(membership_client& of, const std::set<node_id>& id
 /// version that is given or later.
 result<nodes_page> all_pages(membership_client& of, nodes_filter wanted);
 
-const node_row* find_row(const nodes_view& view, node_id id);
-
 } // namespace quorate::app
