@@ -2,6 +2,7 @@
 
 #include "quorate/access_control.hpp"
 #include "platform/hex_digits.hpp"
+#include "runtime/base/check.hpp"
 
 #include <crypt.h>
 #include <openssl/crypto.h>
@@ -79,6 +80,13 @@ bool password_matches(std::string_view password, const std::string& hash) {
   return is_known && !password.empty() && is_valid_bcrypt_input(password)
          && found.size() == hash.size()
          && CRYPTO_memcmp(found.data(), hash.data(), hash.size()) == 0;
+}
+
+std::uint64_t generate_secret_number() noexcept {
+  std::uint64_t out = 0;
+  const int status = RAND_bytes(reinterpret_cast<unsigned char*>(&out), sizeof(out));
+  QUORATE_CHECK(status == 1, "RAND_bytes", status);
+  return out;
 }
 
 result<std::string> generate_token() {

@@ -194,8 +194,8 @@ result<void> api::check_durable_options(const durable_options& options) {
   };
   if (options.idle_timeout.count() < 0)
     return refuse("idle_timeout must not be negative.");
-  if (options.staged_bytes_max == 0 || options.attempts_max == 0)
-    return refuse("staged_bytes_max and attempts_max must be greater than zero.");
+  if (options.staged_bytes_max == 0)
+    return refuse("staged_bytes_max must be greater than zero.");
   if (options.crashes_max <= durable::crash_guard::crashes_to_find_suspects)
     return refuse("crashes_max must be at least 3.");
   if (options.idempotency_retention < std::chrono::seconds{1})

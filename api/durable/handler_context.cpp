@@ -1,5 +1,6 @@
 #include "api/durable/handler_context.hpp"
 
+#include "api/auth/secrets.hpp"
 #include "api/durable/call_tracer.hpp"
 #include "api/queues/queue_requests.hpp"
 #include "api/queues/zones.hpp"
@@ -42,7 +43,7 @@ std::chrono::system_clock::time_point durable_context::now() const noexcept {
 }
 
 std::uint64_t durable_context::random() const noexcept {
-  return call_.rng.next();
+  return call_.input.has_seeded_random ? call_.rng.next() : api::generate_secret_number();
 }
 
 std::uint64_t durable_context::random(std::uint64_t bound) const {

@@ -28,7 +28,6 @@ void durable_context::add_question(std::string_view queue_name, const std::strin
                                type.tag, detail::reply_handler_kind::with_question)
                              || call_.handlers.find_reply_handler(type.tag,
                                                                   detail::reply_handler_kind::late);
-  record.is_strict = needs_message || !record.name.empty() || options.timeout_;
   if (needs_message || message->size() <= shown_bytes_max) {
     record.layout = type.layout;
     record.message = *message;
@@ -57,7 +56,6 @@ void durable_context::add_question(std::string_view queue_name, const std::strin
     question.id = kv::fixed_hex(host, 16) + '-' + std::to_string(call_number) + '-'
                   + std::to_string(output.messages.size());
     sent.question_id = question.id;
-    sent.is_strict = record.is_strict;
     record.receiver_set = sent.set;
     record.receiver = sent.key;
     call_.asked_outputs.emplace(question.id, output.messages.size() - 1);

@@ -483,7 +483,7 @@ std::optional<std::size_t> handler_table::select_reply_handler(
   if (const auto index = has_question ? timely : find_reply_handler(reply.subject, kind::plain))
     return index;
   return fail(errc::precondition_failed, "No question is recorded for ",
-              ". Add an on_reply that doesn't take the question.", failure_kind::permanent);
+              ". Add an on_reply that doesn't take the question.", failure_kind::invalid_action);
 }
 
 void handler_table::run_reply_handler(durable_context::call& current) const {

@@ -73,7 +73,6 @@ void durable_host::add_counters(std::vector<counter>& counters) {
   add(metric::durable_rows_loaded_total, counts.rows_loaded_total);
   add(metric::durable_scheduled, counts.scheduled);
   add(metric::durable_staged_bytes, counts.staged_bytes);
-  add(metric::durable_unreceived_refusals_total, counts.unreceived_refusals_total);
   add(metric::durable_waiting_requests, counts.waiting_requests);
   add(metric::durable_waits_total, counts.waits_total);
   add(metric::entities_active, counts.active);

@@ -139,12 +139,13 @@ std::vector<durable_item> items_in(const std::vector<kv::record>& records,
       const auto json = [&](durable::json_form form) {
         return is_internal ? "{}" : durable::value_as_json(layout, bytes, form).value_or("");
       };
-      out.push_back(
-        {*entity_key, is_internal ? internal_type : type.type, type.version,
-         std::string{is_text ? bytes : durable::split_tag(bytes).fields},
-         json(durable::json_form::inspection), each.reminder, each.due_ms, each.attempts,
-         each.cause, std::string{has_id ? durable::id_in(record.key) : ""}, note_of(opened),
-         json(durable::json_form::api), json(durable::json_form::display), opened.is_answered()});
+      out.push_back({*entity_key, is_internal ? internal_type : type.type, type.version,
+                     std::string{is_text ? bytes : durable::split_tag(bytes).fields},
+                     json(durable::json_form::inspection), each.reminder,
+                     each.is_held() ? 0 : each.due_ms, each.attempts, each.cause,
+                     std::string{has_id ? durable::id_in(record.key) : ""}, note_of(opened),
+                     json(durable::json_form::api), json(durable::json_form::display),
+                     opened.is_answered()});
       if (has_id && each.reminder.empty()) {
         out.back().since_ms = opened.period_ms;
         out.back().trace_id = trace_id_of(parse_traceparent(opened.traceparent));
@@ -153,6 +154,8 @@ std::vector<durable_item> items_in(const std::vector<kv::record>& records,
         out.back().note = "ends the waits of the erased entity";
       else if (listed == durable::folder::inbox && durable::is_parked(record.key))
         out.back().note += ", waits for a change";
+      else if (each.is_held())
+        out.back().note += ", held until an operator retries or removes it";
       if (listed == durable::folder::rows)
         locate_row(out.back(), std::string_view{record.key}.substr(
                                  std::min(record.key.size(), keys.rows(*entity_key).size())));

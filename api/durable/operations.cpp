@@ -93,6 +93,28 @@ result<std::map<std::string, durable::stored_reminders>> read_reminder_lists(
   return out;
 }
 
+/// Returns the number of messages that run again.
+result<std::uint64_t> retry_held_messages(set_operation& operation, const kv::key_range& inboxes) {
+  std::vector<std::pair<std::string, std::uint64_t>> held; // Keys and stamps.
+  const auto scanned = operation.for_each(inboxes, [&](const kv::record& message) {
+    if (durable::read_delivery(message.value).is_held())
+      held.emplace_back(message.key, durable::stamp_of(message));
+  });
+  if (!scanned)
+    return scanned.error();
+  std::uint64_t retried = 0;
+  for (const auto& [key, stamp] : held) {
+    const auto changed = operation.apply_to_listed(
+      key, stamp, [](const durable::set_editor& editor, const kv::record& message) {
+        return result<durable::edit>{editor.retry_held(message)};
+      });
+    if (!changed)
+      return changed.error();
+    retried += *changed ? 1 : 0;
+  }
+  return retried;
+}
+
 result<std::uint64_t> clear_folder(const client& store, const std::string& set,
                                    durable::folder kind, const std::string& key) {
   set_operation operation{store, set};
@@ -288,7 +310,11 @@ result<dead_letter_counts> redeliver_dead_letters(const client& store, const std
   };
   if (const auto scanned = operation.for_each(rest, add); !scanned)
     return scanned.error();
-  std::uint64_t retried = 0;
+  const auto held = retry_held_messages(operation,
+                                        durable::range_of(keys, durable::folder::inbox, key));
+  if (!held)
+    return held.error();
+  std::uint64_t retried = *held;
   std::uint64_t kept = 0;
   while (!kv::is_empty(rest)) {
     durable::retry_edit batch;

@@ -160,7 +160,8 @@ private:
       }
   }
 
-  durable::handler_result run_handler(const durable::invocation& input) {
+  durable::handler_result run_handler(durable::invocation input) {
+    input.has_seeded_random = true;
     try {
       auto out = handlers_.run(input);
       if (out.wait_delay_ms)

@@ -209,6 +209,11 @@ inline void on_charged(order_entity& self, const quorate::result<std::string>& r
   }
 }
 
+/// An operator has removed the order. The next order of that key takes its reservation over.
+inline void on_late_reservation(order_entity&, const reserve&, const quorate::result<void>&) {
+  // nop
+}
+
 /// Refunds the charge of an order that an operator has removed; its key may belong to a new order
 /// by now. An abandoned order has refunded its own payment.
 inline void on_late_charge(order_entity& self, const charge& asked,
@@ -250,6 +255,7 @@ inline quorate::durable_behavior<order> order_behavior() {
   return quorate::durable_behavior<order>{}
     .on<place>(on_place)
     .on_reply<reserve>(on_reserved)
+    .on_late_reply<reserve>(on_late_reservation)
     .on_reply<charge>(on_charged)
     .on_late_reply<charge>(on_late_charge)
     .on_read<show>(on_show)
@@ -280,6 +286,8 @@ inline quorate::result<void> on_reserve(stock_entity& self, const reserve& reque
 }
 
 inline void on_settle(stock_entity& self, const settle& request) {
+  if (!self.exists()) // Nobody has stocked the article.
+    return;
   const auto hold = self->held.extract(self.sender());
   if (!hold) // The reservation was refused.
     return;

@@ -57,8 +57,9 @@ struct durable_options {
   std::size_t staged_bytes_max = std::size_t{64} << 20;
   /// How long the reply to a request with an idempotency key is stored; at least one second.
   std::chrono::milliseconds idempotency_retention = std::chrono::minutes{10};
-  /// A reminder, or a message from an entity, is dead-lettered after this many failed attempts.
-  std::uint32_t attempts_max = 10;
+  /// A reminder, or a message from an entity, is dead-lettered after this many failed attempts, so
+  /// that later messages pass it. Zero: it is retried until it succeeds or an operator removes it.
+  std::uint32_t attempts_max = 0;
   /// The delay after the first failed attempt. It doubles up to `longest_backoff`.
   std::chrono::milliseconds first_backoff = std::chrono::seconds{1};
   std::chrono::milliseconds longest_backoff = std::chrono::minutes{10};
@@ -67,8 +68,9 @@ struct durable_options {
   /// is concerned. May block. Without this callback, they are logged
   /// (`node::set_problem_log`).
   std::function<void(const std::string& key, const error& reason)> on_problem{};
-  /// A reminder or message whose handler crashes its process is dead-lettered after this many
-  /// crashes. At least 3, because it takes two crashes to find the suspects.
+  /// A reminder or message whose handler crashes its process waits for an operator after this many
+  /// crashes, or one more (docs/durable-operations.md). At least 3, because it takes two crashes to
+  /// find the suspects.
   std::uint32_t crashes_max = 4;
   /// Attaches a database to the set once all hosts have one (docs/postgres.md). Every state is then
   /// copied to the database, and idle states are evicted from the store.

@@ -37,6 +37,13 @@ struct wait_state {
   }
 };
 
+/// What becomes of a reminder or message after a failed attempt.
+enum class failure_outcome : std::uint8_t {
+  retry, ///< It keeps its position, and is attempted again after a delay.
+  hold,  ///< The message keeps its position until an operator decides.
+  dead_letter,
+};
+
 /// A request, reminder, message or purge of rows, from its arrival until its changes are durable.
 struct task {
   enum class source : std::uint8_t { request, reminder, inbox, purge };
@@ -47,6 +54,7 @@ struct task {
   std::uint64_t deadline_ms = never;
   std::uint64_t arrived_ms = 0;      ///< See `incoming_request`.
   std::uint64_t start_by_ms = never; ///< Likewise.
+  std::uint64_t arrived_wall_ms = 0; ///< A request follows the reminders that were due by then.
   std::string idempotency_key;
   std::uint64_t request_hash = 0;
   std::optional<std::size_t> type_index; ///< See `incoming_request`.
@@ -72,13 +80,14 @@ struct task {
   bool is_settled = false; ///< The delivery has needed no handler, so it uses up no attempts.
   bool erases = false;     ///< The changes erase the entity, which ends its waits.
   shared_bytes reply;
-  /// The cause, if the changes record a failed attempt, or drop a refused delivery.
-  std::optional<error> failure;
-  bool is_dead = false;                   ///< That attempt was the last.
-  bool is_refused = false;                ///< No asker gets the handler's refusal.
+  std::optional<error> failure; ///< The cause, if the changes record a failed attempt.
+  failure_outcome after_failure = failure_outcome::retry;
   std::shared_ptr<committed_call> report; ///< See `handler_result`.
   std::shared_ptr<call_record> record;    ///< For the history. May be null.
 
+  bool is_dead() const noexcept {
+    return after_failure == failure_outcome::dead_letter;
+  }
   bool is_parked_question() const {
     return origin == source::inbox && is_parked(inbox_key);
   }
@@ -96,7 +105,7 @@ inline std::string describe_delivery(const task& x, const std::string& predicate
   if (x.origin == task::source::reminder)
     return "The reminder '" + x.content.reminder + "' " + predicate;
   return "The message " + std::string{id_in(x.inbox_key)} + ' ' + predicate
-         + (x.is_dead || x.is_refused ? "" : ", and blocks the entity's inbox");
+         + (x.is_dead() ? "" : ", and blocks the entity's inbox");
 }
 
 /// The reply that is stored or staged under an idempotency key.
@@ -111,7 +120,7 @@ struct reply_lookup {
 struct wakeup_state {
   std::uint64_t waiting_since_ms = 0; ///< Steady time, like the other times here.
   std::uint64_t started_wall_ms = 0;  ///< Reminders that are due later belong to the next wake-up.
-  bool is_for_request = false;        ///< A request waits for the entity's overdue expiry.
+  bool is_for_request = false;        ///< A request waits for the entity's due reminders.
   bool awaits_load = true;            ///< The reminders aren't among the `deliveries` yet.
   bool has_reminders = false;         ///< The `deliveries` include the due reminders.
   request_id inbox_read{};            ///< Set while the inbox is being read.
@@ -123,6 +132,7 @@ struct wakeup_state {
   bool is_inbox_blocked = false;       ///< A message has failed, and later messages must wait.
   bool holds_reminders = false;        ///< Later reminders must wait, too.
   bool is_stalled = false;             ///< A delivery can't be attempted now.
+  bool holds_expiry = false;           ///< The expiry is due, but waits for a failing reminder.
   bool has_backlog = false;            ///< The oldest waiting delivery remains after this wake-up.
   std::uint64_t next_inbox_ms = never; ///< When the inbox has to be read again.
   std::set<std::string> postponed_reminders{};
@@ -151,7 +161,8 @@ struct activation {
   entity_rows rows;
   bool keeps_rows = false;         ///< The next load needn't read the rows.
   std::set<folder> unread_folders; ///< During a load: their pages have to be read.
-  bool has_dead_letters = false;
+  /// The due reminders that can't be attempted now, and that requests may therefore pass.
+  std::set<std::string> stalled_reminders;
   std::multimap<std::string, std::string> dead_reminders; ///< Store keys, by the reminder's name.
   std::map<std::string, reply_lookup> lookups;
 
@@ -204,8 +215,7 @@ inline bool needs_handler(const activation& entity, const task& x) {
 /// Returns the questions as the handler of the first task sees them.
 inline question_view view_questions(const activation& entity) {
   const auto& next = entity.mailbox.front();
-  return entity.questions.view(next.origin != task::source::request ? next.content : delivery{},
-                               entity.exists());
+  return entity.questions.view(next.origin != task::source::request ? next.content : delivery{});
 }
 
 inline void remove_message(activation& entity, const std::string& inbox_key, change_set& changes) {

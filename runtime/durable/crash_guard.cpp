@@ -1,7 +1,6 @@
 #include "runtime/durable/crash_guard.hpp"
 
 #include "runtime/base/mutants.hpp"
-#include "runtime/base/tables/error_table.hpp"
 #include "runtime/durable/activation.hpp"
 #include "runtime/kv/txn_builder.hpp"
 
@@ -56,7 +55,6 @@ kv::txn_block crash_guard::remove_shard(std::uint32_t shard) {
   writes_.erase(guarded.write);
   has_progressed_ |= acquittals_.erase(shard) != 0;
   changed_shards_.erase(shard);
-  unwritten_shards_.erase(shard);
   shards_.erase(shard);
   return out;
 }
@@ -75,6 +73,14 @@ bool crash_guard::is_suspect(const address& entity) {
 }
 
 crash_guard::verdict crash_guard::admit(const address& entity, const task& next, bool has_handler) {
+  const auto out = decide(entity, next, has_handler);
+  if (out != verdict::wait || !shards_.at(entity.first).is_refused)
+    return out;
+  return has_handler ? verdict::postpone : verdict::run;
+}
+
+crash_guard::verdict crash_guard::decide(const address& entity, const task& next,
+                                         bool has_handler) {
   auto& shard = shards_.at(entity.first);
   if (shard.durable_version == 0)
     return verdict::wait;
@@ -104,12 +110,12 @@ crash_guard::verdict crash_guard::admit_suspect(const address& entity, listed_en
       leave(entity, false);
     const auto known = entry.crashes.find(delivery_hash);
     if (known != entry.crashes.end() && known->second + crashes_to_find_suspects >= crashes_max_)
-      return verdict::dead_letter;
-    const bool may_share = known == entry.crashes.end()
-                           && crashes_to_find_suspects + 1 < crashes_max_;
+      return verdict::poison;
+    const bool may_share = known == entry.crashes.end();
     if (turn_ == turn::granted) {
       turn_ = turn::used;
       turn_vacancies_ = may_share ? turn_size_ - 1 : 0;
+      is_turn_shared_ = turn_vacancies_ > 0;
     } else if (turn_ == turn::used && may_share && turn_vacancies_ > 0) {
       --turn_vacancies_;
     } else if (!mutated(mutant::durable_suspects_run_together)) {
@@ -118,7 +124,8 @@ crash_guard::verdict crash_guard::admit_suspect(const address& entity, listed_en
     }
     waiting_suspects_.erase(entity);
     isolated_.insert(entity);
-    ++entry.crashes[delivery_hash];
+    entry.earlier_crashes = may_share ? std::nullopt : std::optional{known->second};
+    entry.crashes[delivery_hash] += is_turn_shared_ ? 0 : 1;
     entry.counted = delivery_hash;
     entry.version = change(entity.first);
   }
@@ -133,8 +140,10 @@ void crash_guard::leave(const address& entity, bool has_returned) {
   const auto counted = entry->crashes.find(std::exchange(entry->counted, 0));
   if (counted == entry->crashes.end())
     return;
-  if (has_returned || --counted->second == 0)
+  if (has_returned || !entry->earlier_crashes)
     entry->crashes.erase(counted);
+  else
+    counted->second = *entry->earlier_crashes;
   acquittals_[entity.first] = change(entity.first);
 }
 
@@ -151,7 +160,7 @@ void crash_guard::end_abandoned(activation_id handler) {
   has_progressed_ |= abandoned_.erase(handler) != 0;
 }
 
-void crash_guard::on_dead_letter(const address& entity, std::uint64_t delivery_hash) {
+void crash_guard::forget_crashes(const address& entity, std::uint64_t delivery_hash) {
   if (auto* entry = find(entity); entry != nullptr && entry->crashes.erase(delivery_hash) != 0)
     change(entity.first);
 }
@@ -206,11 +215,6 @@ owner_record crash_guard::record_of(const guarded_shard& shard, bool only_suspec
 
 std::vector<change_set> crash_guard::take_writes(std::uint64_t now_ms) {
   std::vector<change_set> out;
-  if (now_ms >= rewrite_ms_) {
-    rewrite_ms_ = never;
-    for (const auto shard : std::exchange(unwritten_shards_, {}))
-      change(shard);
-  }
   if (changed_shards_.empty() || now_ms < retry_ms_)
     return out;
   retry_ms_ = 0;
@@ -231,15 +235,11 @@ void crash_guard::on_written(activation_id id, const error& failure, std::uint64
   if (!written)
     return;
   auto& shard = shards_.at(written.mapped());
-  // If even the reserve is used up, only deliveries can free memory, so they run unprotected.
-  if (failure.code == errc::none || base::has_trait(failure.code, base::out_of_space))
+  if (failure.code == errc::none)
     shard.durable_version = shard.staged_version;
   else
     retry_ms_ = retry_ms;
-  if (base::has_trait(failure.code, base::out_of_space)) {
-    unwritten_shards_.insert(written.mapped());
-    rewrite_ms_ = std::min(rewrite_ms_, retry_ms);
-  }
+  shard.is_refused = failure.code != errc::none && failure.code != errc::outcome_unknown;
   shard.staged_version = 0;
   if (const auto acquittal = acquittals_.find(written.mapped());
       acquittal != acquittals_.end() && acquittal->second <= shard.durable_version)

@@ -6,9 +6,11 @@
 // 1. Before it runs deliveries that it has inherited, it lists their entities in the record.
 // 2. Entities that the predecessor has listed are suspects. Their deliveries run one at a time, and
 //    the record counts a crash for each delivery before its handler starts. After each such turn,
-//    twice as many deliveries may share the next turn. A delivery that has a counted crash, or that
-//    one crash would dead-letter, always runs alone.
-// 3. A delivery with too many crashes is dead-lettered.
+//    twice as many deliveries may share the next turn. A crash in a shared turn counts against no
+//    delivery, but the deliveries of that turn run alone afterwards.
+// 3. A delivery with too many crashes is poison, and runs again only after an operator's retry.
+//
+// No handler runs before the record that it needs is stored, not even in a full store.
 //
 // Without a crash, a shard costs one write when it is acquired, and one when it is released.
 //
@@ -18,10 +20,10 @@
 #include "runtime/durable/agenda.hpp"
 #include "runtime/durable/group_commit.hpp"
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -39,7 +41,12 @@ public:
   /// The change sets of records have ids from here on, above those of all activations.
   static constexpr activation_id first_write{std::uint64_t{1} << 63};
 
-  enum class verdict : std::uint8_t { wait, run, dead_letter };
+  enum class verdict : std::uint8_t {
+    wait,
+    postpone, ///< The store refuses the record.
+    run,
+    poison,
+  };
 
   /// `keys` must outlive the guard.
   crash_guard(const set_keys& keys, std::uint32_t crashes_max) noexcept
@@ -74,7 +81,7 @@ public:
   /// Must be called when any handler has returned or is stuck.
   void end_abandoned(activation_id handler);
   /// Forgets a delivery's crashes, so that it runs again after an operator's retry.
-  void on_dead_letter(const address& entity, std::uint64_t delivery_hash);
+  void forget_crashes(const address& entity, std::uint64_t delivery_hash);
   /// Forgets an entity whose deliveries have been attempted. A suspect stays unless `is_complete`.
   void end_wakeup(const address& entity, bool is_complete);
 
@@ -95,7 +102,7 @@ public:
   /// A failed write is repeated at `retry_ms`.
   void on_written(activation_id id, const error& failure, std::uint64_t retry_ms);
   std::uint64_t due_ms() const noexcept {
-    return std::min(changed_shards_.empty() || retry_ms_ == 0 ? never : retry_ms_, rewrite_ms_);
+    return changed_shards_.empty() || retry_ms_ == 0 ? never : retry_ms_;
   }
 
 private:
@@ -104,12 +111,14 @@ private:
     bool is_suspect = false;
     std::map<std::uint64_t, std::uint32_t> crashes{}; ///< By delivery.
     std::uint64_t counted = 0; ///< The admitted delivery, whose crash is counted in advance.
+    std::optional<std::uint32_t> earlier_crashes{}; ///< The entry of `counted` before that.
     std::uint64_t version = 0; ///< The version of the record that has this entry.
   };
   struct guarded_shard {
     revision token{};
     bool is_read = false;
     bool has_crashed = false;
+    bool is_refused = false; ///< The store has refused the last write of the record.
     std::map<std::string, listed_entity> entities{};
     std::size_t key_bytes = 0; ///< The size of the keys in `entities`, without suspects.
     std::uint64_t version = 0;
@@ -123,6 +132,7 @@ private:
     return !isolated_.empty() || !abandoned_.empty() || !acquittals_.empty();
   }
   listed_entity* find(const address& entity);
+  verdict decide(const address& entity, const task& next, bool has_handler);
   verdict admit_suspect(const address& entity, listed_entity& entry, std::uint64_t delivery_hash);
   std::uint64_t change(std::uint32_t shard);
   static owner_record record_of(const guarded_shard& shard, bool only_suspects);
@@ -134,15 +144,13 @@ private:
   std::map<activation_id, std::uint32_t> writes_;
   std::uint64_t last_write_ = first_write.value;
   std::uint64_t retry_ms_ = 0;
-  /// A full store has refused these records. No delivery waits for them, but operators do.
-  std::set<std::uint32_t> unwritten_shards_;
-  std::uint64_t rewrite_ms_ = never;
 
   std::set<address> waiting_suspects_;
   std::set<address> isolated_;
   std::set<activation_id> abandoned_; ///< The isolated handlers that have outlasted their shards.
   std::size_t turn_size_ = 1;         ///< How many deliveries may share a turn.
-  std::size_t turn_vacancies_ = 0;    ///< How many more deliveries may join the used turn.
+  bool is_turn_shared_ = false;
+  std::size_t turn_vacancies_ = 0; ///< How many more deliveries may join the used turn.
   /// The shards whose stored record counts a crash that hasn't happened, and the version without
   /// it.
   std::map<std::uint32_t, std::uint64_t> acquittals_;

@@ -298,6 +298,13 @@ result<edit> set_editor::remove_reminder(const std::string& entity, const std::s
   return make_edit({entity}, changes);
 }
 
+edit set_editor::retry_held(const kv::record& message) const {
+  return make_edit({keys_.entity_of(folder::inbox, message.key).value_or("")},
+                   {{txns::mod_revision_equals(message.key, message.mod_revision)},
+                    {txns::put(message.key, as_inbox_record(message))},
+                    {}});
+}
+
 retry_edit set_editor::retry(const std::vector<kv::record>& letters,
                              const std::map<std::string, stored_reminders>& lists,
                              const letter_index& index) const {

@@ -137,6 +137,8 @@ public:
   retry_edit retry(const std::vector<kv::record>& letters,
                    const std::map<std::string, stored_reminders>& lists,
                    const letter_index& index) const;
+  /// Lets a held message run again, at its position in the inbox.
+  edit retry_held(const kv::record& message) const;
 
 private:
   explicit set_editor(const std::string& set) : set_(set), keys_(set), shard_keys_(set) {

@@ -38,7 +38,7 @@ engine::engine(engine_options options, base::random rng)
     monitor_(options_.handler_timeout_ms, effects_),
     cache_(options_.cache_bytes_max, options_.idle_timeout_ms, options_.memory_share_bytes),
     reader_(keys_, activations_, effects_, last_request_, reader_callbacks()),
-    wakeups_(clock_, agenda_, guard_, reader_),
+    wakeups_(clock_, agenda_, guard_, reader_, options_.store_retry_ms),
     mailboxes_(reader_, fence_, history_, effects_),
     outbox_(options_.set, clock_, writer_),
     waiters_({options_.set, options_.waiters_max, options_.staged_bytes_max}, clock_, mailboxes_,
@@ -142,6 +142,7 @@ bool engine::request(call_id call, std::string key, incoming_request content,
   added.call = call;
   added.deadline_ms = deadline_ms;
   added.arrived_ms = content.arrived_ms;
+  added.arrived_wall_ms = now().wall_ms;
   added.start_by_ms = content.start_by_ms;
   added.content.message = std::move(content.message);
   added.idempotency_key = std::move(content.idempotency_key);
@@ -202,7 +203,7 @@ void engine::advance(activation& entity) {
   if (entity.wakeup)
     wakeups_.collect_reminders(entity);
   bool can_start = next_turn(entity) != turn::none;
-  settle_expiry(entity, entity.wakeup && wakeups_.end_if_done(entity));
+  wake_for_request(entity, entity.wakeup && wakeups_.end_if_done(entity));
   if (wake_for_parked(entity))
     can_start = next_turn(entity) != turn::none;
   const bool needs_state = !entity.mailbox.empty() || (entity.wakeup && entity.wakeup->awaits_load);
@@ -324,10 +325,10 @@ void engine::start_wakeups() {
     database_->reminders.advance();
 }
 
-/// Starts a wake-up, even in a pause, if requests wait for an overdue expiry. Fails them if the
-/// last such wake-up `is_stalled`, because an undelivered message may renew the entity.
-void engine::settle_expiry(activation& entity, bool is_stalled) {
-  if (entity.wakeup || entity.is_running || entity.mailbox.empty() || !wakeups_.is_expired(entity))
+/// Starts a wake-up if a request waits for due reminders. If the last such wake-up `is_stalled`,
+/// fails the requests instead.
+void engine::wake_for_request(activation& entity, bool is_stalled) {
+  if (entity.wakeup || entity.is_running || !wakeups_.holds_request(entity, control_.is_paused))
     return;
   if (!is_stalled) {
     wakeups_.start(entity, {entity.location, true, now().steady_ms});
@@ -339,7 +340,7 @@ void engine::settle_expiry(activation& entity, bool is_stalled) {
       entity, entity.mailbox,
       make_error(
         errc::overloaded,
-        "The entity's expiry is overdue, but waits for the store, or for an earlier delivery that is paused or failing. See 'quorate entity show'."));
+        "A reminder of the entity is due, but waits for the store; or its expiry waits for an earlier delivery that is paused or failing. See 'quorate entity show'."));
 }
 
 /// Starts or schedules a wake-up for the due parked questions. Returns whether it has started.

@@ -50,7 +50,7 @@ struct engine_options {
   std::size_t cache_bytes_max = std::size_t{256} << 20;
   std::size_t staged_bytes_max = std::size_t{64} << 20;
   std::uint64_t reply_retention_ms = 600'000;
-  std::uint32_t attempts_max = 10;
+  std::uint32_t attempts_max = 0;
   base::backoff retry_backoff{1'000, 600'000};
   std::uint64_t handler_timeout_ms = 30'000; ///< A handler that runs longer is reported.
   std::uint64_t store_retry_ms = 5'000;      ///< The delay of a wake-up after the store failed it.
@@ -82,7 +82,6 @@ struct engine_counts {
   std::uint64_t waiting_requests = 0;
   std::uint64_t waits_total = 0;
   std::uint64_t rows_loaded_total = 0;
-  std::uint64_t unreceived_refusals_total = 0;
   std::uint64_t memory_bytes = 0;        ///< The entities and the agenda.
   std::uint64_t memory_budget_bytes = 0; ///< The limit of `memory_bytes`; zero if there is none.
   std::uint64_t displaced_total = 0;     ///< See `entity_cache`.
@@ -208,7 +207,7 @@ private:
   bool can_wake() const noexcept;
   std::optional<agenda::wakeup> pop_wakeup();
   void start_wakeups();
-  void settle_expiry(activation& entity, bool is_stalled);
+  void wake_for_request(activation& entity, bool is_stalled);
   bool wake_for_parked(activation& entity);
 
   // -- engine_handlers.cpp: from the mailbox to the commit
@@ -252,7 +251,10 @@ private:
                                    change_set& changes) const;
   void set_next_timeout(activation& entity, change_set& changes);
   void write_reminders(activation& entity, change_set& changes) const;
-  void stage_failed_attempt(activation& entity, error reason, bool is_final);
+  void stage_failed_attempt(activation& entity, error reason,
+                            failure_outcome next = failure_outcome::retry);
+  void write_dead_letter(activation& entity, delivery letter, const error& reason,
+                         change_set& changes);
 
   // -- engine_control.cpp
   void on_scanned(const shard_scanner::found_records& found);

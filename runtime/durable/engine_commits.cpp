@@ -30,7 +30,8 @@ void engine::on_commit(commit_result outcome) {
     guard_.on_written(id, failure, now().steady_ms + options_.store_retry_ms);
     if (failure.code != errc::none && failure.code != errc::outcome_unknown)
       report({}, failure.code,
-             "The record that detects crashes can't be written: " + failure.message);
+             "Deliveries wait, because the record that detects crashes can't be written: "
+               + failure.message);
     return true;
   };
   decided.erase(std::remove_if(decided.begin(), decided.end(), belongs_to_guard), decided.end());
@@ -78,18 +79,16 @@ void engine::on_committed(activation& entity) {
   if (done.changes_rows)
     entity.rows.commit();
   entity.committed_erasure_count += done.erases ? 1 : 0;
-  counts_.unreceived_refusals_total += done.is_refused ? 1 : 0;
-  if (done.is_dead) {
-    ++counts_.dead_letters_total;
-    guard_.on_dead_letter(entity.location, done.delivery_hash());
-  }
+  counts_.dead_letters_total += done.is_dead() ? 1 : 0;
+  if (done.after_failure != failure_outcome::retry)
+    guard_.forget_crashes(entity.location, done.delivery_hash());
   if (done.failure) {
-    const auto* outcome = done.is_refused ? "was refused, and no asker gets the refusal"
-                          : done.is_dead  ? "was dead-lettered"
-                                          : "will be retried";
+    const auto* outcome = done.is_dead()                                ? "was dead-lettered"
+                          : done.after_failure == failure_outcome::hold ? "waits for an operator"
+                                                                        : "will be retried";
     report(entity, describe_delivery(done, outcome), *done.failure,
            done.content.open().traceparent);
-    effects_.problems.back().is_dead_letter = done.is_dead;
+    effects_.problems.back().is_dead_letter = done.is_dead();
   }
   do
     mailboxes_.complete(entity, entity.staged, entity.staged.front().reply);
@@ -113,7 +112,7 @@ void engine::on_commit_failed(activation& entity, const error& reason) {
   } else if (failed.origin != task::source::request) {
     const bool is_store_at_fault = reason.code == errc::outcome_unknown
                                    || base::has_trait(reason.code, base::out_of_space);
-    if (!is_store_at_fault && (!failed.failure || failed.is_refused) && !failed.content.is_expiry()
+    if (!is_store_at_fault && !failed.failure && !failed.content.is_expiry()
         && !failed.is_settled) {
       failed.refusal = reason;
       return;
@@ -140,7 +139,8 @@ void engine::roll_back(activation& entity, bool keeps_rows) {
     last.failure.reset();
     last.report = nullptr;
     last.record = nullptr;
-    last.is_dead = last.is_refused = last.is_settled = last.erases = last.changes_rows = false;
+    last.after_failure = failure_outcome::retry;
+    last.is_settled = last.erases = last.changes_rows = false;
     auto& queue = last.origin == task::source::request ? entity.mailbox : entity.wakeup->deliveries;
     queue.splice(queue.begin(), entity.staged, std::prev(entity.staged.end()));
   }

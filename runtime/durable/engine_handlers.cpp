@@ -29,6 +29,14 @@ result<void> check_outputs(const handler_result& outcome) {
   return {};
 }
 
+/// Returns whether a refusal is a complete outcome: an asker gets it, or the reminder repeats.
+bool may_be_refused(const delivery& handled) {
+  const auto content = handled.open();
+  return content.kind == kv::envelope_kind::question
+         || content.kind == kv::envelope_kind::periodic_reminder
+         || content.kind == kv::envelope_kind::cron_reminder;
+}
+
 } // namespace
 
 // -- starting handlers ----------------------------------------------------------------------------
@@ -45,7 +53,7 @@ bool engine::is_ready(const activation& entity) const {
 }
 
 bool engine::has_request(const activation& entity) const {
-  if (entity.mailbox.empty() || wakeups_.is_expired(entity))
+  if (entity.mailbox.empty() || wakeups_.holds_request(entity, control_.is_paused))
     return false;
   const auto lookup = entity.lookups.find(entity.mailbox.front().idempotency_key);
   return lookup == entity.lookups.end() || !lookup->second.read;
@@ -160,17 +168,21 @@ bool engine::prepare_request(activation& entity) {
 bool engine::prepare_delivery(activation& entity) {
   auto& waiting = entity.wakeup->deliveries;
   const auto refusal = std::exchange(waiting.front().refusal, std::nullopt);
-  const bool is_poison = !refusal && wakeups_.admit(entity) == crash_guard::verdict::dead_letter;
+  const bool is_poison = !refusal && wakeups_.admit(entity) == crash_guard::verdict::poison;
   entity.mailbox.splice(entity.mailbox.begin(), waiting, waiting.begin());
-  if (refusal)
-    stage_failed_attempt(entity, *refusal, false);
-  else if (is_poison)
+  if (refusal) {
+    stage_failed_attempt(entity, *refusal);
+  } else if (is_poison) {
+    const bool keeps_order = entity.mailbox.front().origin == task::source::inbox
+                             && options_.attempts_max == 0;
     stage_failed_attempt(
       entity,
       make_error(errc::handler_failed,
                  "Its process has crashed too often while the handler was running; crashes_max is "
-                   + std::to_string(options_.crashes_max) + '.'),
-      true);
+                   + std::to_string(options_.crashes_max)
+                   + ". After a fix, run 'quorate entity retry'."),
+      keeps_order ? failure_outcome::hold : failure_outcome::dead_letter);
+  }
   return !refusal && !is_poison && !waiters_.settle_delivery(entity);
 }
 
@@ -233,10 +245,8 @@ void engine::park(activation& entity, const handler_result& outcome) {
     waiters_.park_question(entity, outcome);
   else
     stage_failed_attempt(
-      entity,
-      make_error(errc::invalid_argument,
-                 "Its handler waits, but only a request or a question may wait."),
-      true);
+      entity, make_error(errc::invalid_argument,
+                         "Its handler waits, but only a request or a question may wait."));
 }
 
 void engine::finish_request(activation& entity, const handler_result& outcome,
@@ -270,24 +280,24 @@ void engine::finish_delivery(activation& entity, const handler_result& outcome,
                              result<change_set> changes) {
   const auto reply = changes ? result<shared_bytes>{outcome.reply} : changes.error();
   const auto code = changes ? errc::none : changes.error().code;
-  if (handler_result nothing; code == errc::refused || code == errc::not_found)
+  const bool is_refused = code == errc::refused || code == errc::not_found;
+  auto& handled = entity.mailbox.front();
+  if (is_refused && !may_be_refused(handled.content))
+    return stage_failed_attempt(entity, changes.error(), failure_outcome::dead_letter);
+  if (handler_result nothing; is_refused)
     changes = apply(entity, nothing);
   if (changes) {
-    auto& handled = entity.mailbox.front();
-    handled.is_refused = !outbox_.add_reply(entity.location.second, handled.content, reply,
-                                            *changes, outcome)
-                         && !reply;
-    if (handled.is_refused)
-      handled.failure = reply.error();
+    outbox_.add_reply(entity.location.second, handled.content, reply, *changes, outcome);
     return stage(entity, std::move(*changes));
   }
   const auto kind = outcome.kind;
+  if (kind == failure_kind::permanent)
+    return stage_failed_attempt(entity, changes.error(), failure_outcome::dead_letter);
   if (kind != failure_kind::unknown_type || mutated(mutant::durable_unknown_type_uses_attempts))
-    return stage_failed_attempt(entity, changes.error(), kind == failure_kind::permanent);
-  const auto& waiting = entity.mailbox.front();
-  report(entity, describe_delivery(waiting, "waits for a process that can handle it"),
+    return stage_failed_attempt(entity, changes.error());
+  report(entity, describe_delivery(handled, "waits for a process that can handle it"),
          changes.error(), outcome.traceparent);
-  wakeups_.postpone(entity, waiting, options_.unknown_type_retry_ms);
+  wakeups_.postpone(entity, handled, options_.unknown_type_retry_ms);
   mailboxes_.complete(entity, entity.mailbox, shared_bytes{});
 }
 
@@ -302,7 +312,7 @@ result<change_set> engine::write_outputs(const activation& entity, handler_resul
       each.set, each.key,
       {each.question_tag.empty() ? kv::envelope_kind::message : kv::envelope_kind::question,
        options_.set, entity.location.second, each.layout, each.message, each.question_tag, 0, 0,
-       each.question_id, each.is_strict, false, outcome.traceparent}));
+       each.question_id, !each.question_id.empty(), false, outcome.traceparent}));
     for (auto& question : outcome.questions)
       if (question.id == each.question_id)
         question.record.inbox_id = id_in(changes.writes.back().key);
@@ -348,10 +358,8 @@ result<change_set> engine::apply(activation& entity, handler_result& outcome) {
     entity.rows.apply(keys_.rows(entity.location.second), std::move(*rows), *changes);
   for (const auto& change : outcome.reminders)
     entity.dead_reminders.erase(change.reminder);
-  if (outcome.erases) {
+  if (outcome.erases && !handled.content.is_expiry())
     entity.dead_reminders.clear();
-    entity.has_dead_letters = false;
-  }
   for (const auto& each : outcome.messages)
     if (each.set != options_.set)
       reader_.check_receiver(each.set, now().steady_ms);

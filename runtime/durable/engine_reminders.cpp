@@ -2,7 +2,6 @@
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/durable/engine.hpp"
-#include "runtime/kv/key_ranges.hpp"
 #include "runtime/queues/transitions.hpp"
 
 #include <algorithm>
@@ -135,19 +134,27 @@ result<void> engine::change_record(activation& entity, const handler_result& out
   changes.writes.push_back(
     {keys_.key(folder::reminders, entity.location.second), std::move(encoded)});
   changes.has_record = true;
+  // A wake-up takes the entity off the agenda's list of backlogs.
+  if (!has_fired && has_failing_reminder(*entity.reminders) && !has_failing_reminder(reminders))
+    agenda_.hint_deliveries(entity.location, now().steady_ms, now().steady_ms);
   entity.reminders = share_reminders(std::move(reminders));
+  entity.stalled_reminders.erase(handled.content.reminder);
+  for (const auto& change : outcome.reminders)
+    entity.stalled_reminders.erase(change.reminder);
+  if (outcome.erases)
+    entity.stalled_reminders.clear();
   agenda_.set_reminder(entity.location, clock_.due_ms(*entity.reminders));
   return {};
 }
 
-/// Deletes the dead letters that the handler has made obsolete, so that no retry delivers them.
+/// Deletes the dead letters of the reminders that the handler has cancelled or replaced, so that no
+/// retry delivers them. An expiry is nobody's decision about a letter, so it deletes none.
 result<void> engine::cancel_dead_letters(const activation& entity, const handler_result& outcome,
                                          change_set& changes) const {
-  if (!entity.has_dead_letters || mutated(mutant::durable_dead_letter_outlives_cancel))
+  if (entity.dead_reminders.empty() || mutated(mutant::durable_dead_letter_outlives_cancel))
     return {};
-  if (outcome.erases) {
-    changes.erased_ranges.push_back(
-      kv::prefix_range(keys_.key(folder::dead, entity.location.second, {})));
+  if (outcome.erases && !entity.mailbox.front().content.is_expiry()) {
+    changes.erased_ranges.push_back(keys_.dead_reminders(entity.location.second));
     return {};
   }
   std::set<std::string_view> letters;
@@ -184,46 +191,54 @@ void engine::set_next_timeout(activation& entity, change_set& changes) {
     wakeups_.add_timeout(entity, *timeout);
 }
 
-/// Schedules the next attempt of the first reminder or message, or dead-letters it.
-void engine::stage_failed_attempt(activation& entity, error reason, bool is_final) {
+/// Writes the dead letter of the first task, and tells an asker of the failure.
+void engine::write_dead_letter(activation& entity, delivery letter, const error& reason,
+                               change_set& changes) {
+  const auto& failed = entity.mailbox.front();
+  const auto& key = entity.location.second;
+  outbox_.add_reply(key, failed.content, reason, changes);
+  const auto questions = view_questions(entity);
+  entity.questions.on_dead_letter(keys_.asker(key), questions, changes);
+  mark_dead_letter(letter, questions);
+  // The letter of a reminder that release 0.4.0 has retried through the inbox is a reminder's, too.
+  const auto letter_key = keys_.key(
+    folder::dead, key,
+    letter.reminder.empty() ? dead_message_id(id_in(failed.inbox_key)) : writer_.next_message_id());
+  letter.due_ms = now().wall_ms;
+  letter.cause = to_string(reason);
+  changes.writes.push_back({letter_key, write_record(letter)});
+  if (!letter.reminder.empty())
+    entity.dead_reminders.emplace(letter.reminder, letter_key);
+}
+
+/// Records a failed attempt of the first reminder or message. The service's limit ends its retries.
+void engine::stage_failed_attempt(activation& entity, error reason, failure_outcome next) {
   auto& failed = entity.mailbox.front();
   if (failed.record == nullptr) // No handler has failed.
     record(entity, {}, &reason);
-  const bool is_reminder = failed.origin == task::source::reminder;
-  const auto& key = entity.location.second;
   change_set changes;
   auto retry = with_cause(failed.content, reason, *entity.reminders);
-  failed.is_dead = ++retry.attempts >= options_.attempts_max || is_final;
+  ++retry.attempts;
+  const auto attempts_max = mutated(mutant::durable_failure_ends_retries) ? 10
+                                                                          : options_.attempts_max;
+  failed.after_failure = attempts_max != 0 && retry.attempts >= attempts_max
+                           ? failure_outcome::dead_letter
+                           : next;
   const auto delay_ms = options_.retry_backoff.delay_after_failures(retry.attempts);
-  retry.due_ms = now().wall_ms + delay_ms;
-  if (failed.is_dead) {
-    outbox_.add_reply(key, failed.content, reason, changes);
-    const auto questions = view_questions(entity);
-    entity.questions.on_dead_letter(keys_.asker(key), questions, changes);
-    mark_dead_letter(retry, questions);
-    // The letter of a reminder that release 0.4.0 has retried through the inbox is a reminder's,
-    // too.
-    const auto letter = keys_.key(folder::dead, key,
-                                  retry.reminder.empty() ? dead_message_id(id_in(failed.inbox_key))
-                                                         : writer_.next_message_id());
-    retry.due_ms = now().wall_ms;
-    retry.cause = to_string(reason);
-    changes.writes.push_back({letter, write_record(retry)});
-    retry.message = {};
-    entity.has_dead_letters = true;
-    if (!retry.reminder.empty())
-      entity.dead_reminders.emplace(retry.reminder, letter);
-  }
-  if (is_reminder) {
-    entity.reminders = with_reminder(*entity.reminders, retry);
+  retry.due_ms = next == failure_outcome::hold ? delivery::held_due_ms : now().wall_ms + delay_ms;
+  if (failed.is_dead())
+    write_dead_letter(entity, retry, reason, changes);
+  if (failed.origin == task::source::reminder) {
+    entity.reminders = with_reminder(
+      *entity.reminders, failed.is_dead() ? reminder_cancellation(retry.reminder) : retry);
     write_reminders(entity, changes);
-  } else if (failed.is_dead) {
+  } else if (failed.is_dead()) {
     remove_message(entity, failed.inbox_key, changes);
   } else {
     if (failed.is_parked_question()) // It returns to its position in the inbox.
       remove_message(entity, failed.inbox_key, changes);
     changes.writes.push_back(
-      {keys_.key(folder::inbox, key, {}).append(unparked_id(failed.inbox_key)),
+      {keys_.key(folder::inbox, entity.location.second, {}).append(unparked_id(failed.inbox_key)),
        write_record(retry)});
     wakeups_.block_inbox(entity, delay_ms);
   }

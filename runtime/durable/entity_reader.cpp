@@ -47,7 +47,6 @@ result<void> load_from(const std::vector<kv::txn_step_result>& steps, activation
   for (std::size_t index = 0; index < paged_folders.size(); ++index)
     if (!range_at(2 + index).records.empty())
       entity.unread_folders.insert(paged_folders[index]);
-  entity.has_dead_letters = entity.unread_folders.count(folder::dead) != 0;
   entity.dead_reminders.clear();
   entity.questions = {};
   entity.parked = {};

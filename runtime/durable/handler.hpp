@@ -96,7 +96,8 @@ struct invocation {
   shared_reminders reminders = share_reminders({});
   std::string tracestate{}; ///< Apart from `traceparent`, because handlers see both.
   std::string caller{};
-  bool has_payloads = false; ///< The history needs the result's `call_payload`s.
+  bool has_payloads = false;      ///< The history needs the result's `call_payload`s.
+  bool has_seeded_random = false; ///< For tests: `unique_id` seeds the handler's random numbers.
 };
 
 struct layout;
@@ -114,7 +115,6 @@ struct outgoing_message {
   std::string layout{};       ///< Set for a message to another set.
   std::string question_tag{}; ///< The message's tag, if the sender expects a reply.
   std::string question_id{};
-  bool is_strict = false;
 };
 
 /// Accompanies a message or a job whose sender expects a reply.
@@ -129,7 +129,7 @@ enum class failure_kind : std::uint8_t {
   /// This process can't read the message or the state, but another release may. A delivery waits,
   /// and a request's failure isn't stored under its idempotency key.
   unknown_type,
-  permanent, ///< A delivery is dead-lettered at once.
+  permanent, ///< The receiver can never accept the delivery, which is dead-lettered at once.
   /// A mistake of the service. A request's failure is reported, and isn't stored under its
   /// idempotency key, so that a retry succeeds after the fix. A delivery uses up an attempt.
   invalid_action,
@@ -142,7 +142,7 @@ struct handler_result {
   failure_kind kind = failure_kind::attempt;
   shared_bytes reply{};
   std::optional<shared_bytes> state{}; ///< The new state, if it changed. Empty bytes delete it.
-  /// Deletes all reminders, rows and dead letters, before `reminders` and `rows` are applied.
+  /// Deletes all reminders and rows, before `reminders` and `rows` are applied.
   bool erases = false;
   reminder_list reminders{}; ///< In call order; see `reminder_cancellation`.
   std::vector<outgoing_message> messages{};

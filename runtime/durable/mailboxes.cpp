@@ -37,7 +37,7 @@ task mailboxes::remove_first(activation& entity, std::list<task>& tasks) {
 void mailboxes::complete(activation& entity, std::list<task>& tasks, result<shared_bytes> reply) {
   auto done = remove_first(entity, tasks);
   if (reply && done.record != nullptr) {
-    done.record->is_dead_letter = done.is_dead;
+    done.record->is_dead_letter = done.is_dead();
     history_.add(entity.location.second, std::move(done.record));
   }
   if (reply && done.report != nullptr)

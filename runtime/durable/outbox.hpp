@@ -27,19 +27,17 @@ public:
             write_record(seal(std::move(message)))};
   }
 
-  /// Adds the outcome of a message to the inbox of its sender. Returns false, and adds nothing, if
-  /// the message isn't a question.
-  bool add_reply(const std::string& receiver, const delivery& asked,
+  /// Adds the outcome of a message to the inbox of its sender, if the message is a question.
+  void add_reply(const std::string& receiver, const delivery& asked,
                  const result<shared_bytes>& reply, change_set& changes,
                  const handler_result& outcome = {}) {
     const auto question = asked.open();
     if (question.kind != kv::envelope_kind::question)
-      return false;
+      return;
     auto answer = reply_envelope(question, set_, receiver, reply, outcome.reply_layout);
     if (!outcome.traceparent.empty())
       answer.traceparent = outcome.traceparent;
     changes.writes.push_back(send(question.sender_set, question.sender, std::move(answer)));
-    return true;
   }
 
 private:

@@ -12,7 +12,6 @@ namespace quorate::durable {
 namespace {
 
 constexpr std::size_t named_questions_max = 4'096;
-/// Applies only to strict questions, because release 0.5.0 has no limit.
 constexpr std::size_t question_bytes_max = std::size_t{64} << 20;
 
 std::string timeout_name(const std::string& id) {
@@ -63,7 +62,7 @@ question_table::record_map::const_iterator question_table::find(const kv::envelo
   return oldest;
 }
 
-question_view question_table::view(const delivery& handled, bool has_entity) const {
+question_view question_table::view(const delivery& handled) const {
   question_view out{open_count_, names_};
   const auto reply = kv::read_envelope(handled.message.view()) ? handled.open() : kv::envelope{};
   if (!reply.is_reply())
@@ -76,12 +75,8 @@ question_view question_table::view(const delivery& handled, bool has_entity) con
   }
   out.id = found->first;
   out.answered = found->second;
-  const bool is_withdrawn = found->second.is_closed
-                            && static_cast<errc>(reply.code) == errc::key_absent;
-  if (is_open(found->second))
-    --out.open_count;
-  else if (found->second.is_strict || is_withdrawn || has_entity || open_count_ != 0)
-    out.is_late = true;
+  out.is_late = !is_open(found->second);
+  out.open_count -= out.is_late ? 0 : 1;
   return out;
 }
 
@@ -120,7 +115,7 @@ result<void> question_table::prepare(const question_view& before, std::uint64_t 
     if (copied_bytes > limits::durable_output_bytes_max)
       return make_error(errc::value_too_large,
                         "The questions of a handler call are limited to 4 MiB together.");
-    if (each.record.is_strict && bytes_ > question_bytes_max)
+    if (bytes_ > question_bytes_max)
       return make_error(errc::value_too_large,
                         "An entity's unanswered questions are limited to 64 MiB together.");
     if (each.record.timeout_ms == 0 || each.precedes_erasure)
@@ -141,21 +136,14 @@ void question_table::apply(const std::string& prefix, const question_view& befor
     return;
   const auto encode_asker = [this] { return asker_ ? write_record(*asker_) : std::string{}; };
   const auto previous = encode_asker();
-  // An entity that a reply recreates continues the asker, and gets its other replies.
-  const bool recreates = (outcome.state && !outcome.state->empty()) || !outcome.questions.empty()
-                         || !outcome.reminders.empty() || !outcome.rows.puts.empty();
-  if (before.answered && !before.is_late && !is_open(*before.answered) && recreates)
-    set_asker(asker_record{last_number_ + 1, true});
   if (before.is_timeout)
     cancel(prefix, before.id, changes);
   else if (before.answered)
     write(prefix, before.id, std::nullopt, changes);
   for (const auto& id : outcome.cancelled_questions)
     cancel(prefix, id, changes);
-  if (outcome.erases && !mutated(mutant::durable_reply_reaches_successor)) {
+  if (outcome.erases && !mutated(mutant::durable_reply_reaches_successor))
     set_asker(std::nullopt);
-    erase_dead_lettered(prefix, limits::durable_outputs_max - outcome.output_count(), changes);
-  }
   for (auto& each : outcome.questions) {
     each.record.number = std::max(last_number_ + 1, each.record.number);
     if (!asker_ && !each.precedes_erasure)
@@ -202,14 +190,9 @@ void question_table::withdraw_orphans(const std::string& prefix, change_set& cha
   }
 }
 
-/// The question becomes strict, so that no entity of the key awaits its reply again.
 void question_table::cancel(const std::string& prefix, const std::string& id, change_set& changes) {
-  const auto found = records_.find(id);
-  if (found == records_.end() || !is_open(found->second))
-    return;
-  auto question = found->second;
-  question.is_strict = true;
-  close(prefix, id, std::move(question), changes);
+  if (const auto found = records_.find(id); found != records_.end() && is_open(found->second))
+    close(prefix, id, found->second, changes);
 }
 
 void question_table::close(const std::string& prefix, const std::string& id,
@@ -223,17 +206,6 @@ void question_table::close(const std::string& prefix, const std::string& id,
   else if (!question.inbox_id.empty())
     changes.withdrawals.push_back(withdraw_if_parked(question));
   write(prefix, id, std::move(question), changes);
-}
-
-/// The remaining records wait for the next erasure or removal.
-void question_table::erase_dead_lettered(const std::string& prefix, std::size_t count_max,
-                                         change_set& changes) {
-  std::vector<std::string> ids;
-  for (const auto& [id, question] : records_)
-    if (question.has_dead_letter && ids.size() < count_max)
-      ids.push_back(id);
-  for (const auto& id : ids)
-    write(prefix, id, std::nullopt, changes);
 }
 
 // -- records and their counts ---------------------------------------------------------------------

@@ -33,8 +33,8 @@ public:
   /// Takes the entity's keys in `folder::open`, in their order. Errors: `malformed`.
   result<void> load(const std::string& prefix, const std::vector<kv::record>& records);
 
-  /// Returns what the handler of `handled` knows. `has_entity`: the key has a state or reminders.
-  question_view view(const delivery& handled, bool has_entity) const;
+  /// Returns what the handler of `handled` knows.
+  question_view view(const delivery& handled) const;
   /// Lists the questions that `outcome.cancels_questions` stands for.
   void list_cancellations(const question_view& before, handler_result& outcome) const;
   /// Checks the limits, and adds the changes of the timeouts to `outcome`. Defers the timeouts
@@ -44,7 +44,7 @@ public:
   /// Applies a result that `prepare` has accepted. `prefix` is that of the entity's keys.
   void apply(const std::string& prefix, const question_view& before, handler_result& outcome,
              change_set& changes);
-  /// Records that a reply has become a dead letter, which an erasure would delete.
+  /// Records that a reply has become a dead letter.
   void on_dead_letter(const std::string& prefix, const question_view& before, change_set& changes);
 
   bool has_deferred_timeouts() const noexcept {
@@ -80,7 +80,6 @@ private:
   void cancel(const std::string& prefix, const std::string& id, change_set& changes);
   void close(const std::string& prefix, const std::string& id, question_record question,
              change_set& changes);
-  void erase_dead_lettered(const std::string& prefix, std::size_t count_max, change_set& changes);
   void set_asker(std::optional<asker_record> next);
 
   record_map records_; ///< By id.

@@ -30,6 +30,10 @@ inline constexpr std::string_view timeout_reminder_prefix = "_quorate/question/"
 
 /// A reminder, a message in an inbox, or a dead letter.
 struct delivery {
+  /// The `due_ms` of a message that has crashed its hosts. It blocks its inbox until an operator
+  /// retries or removes it.
+  static constexpr std::uint64_t held_due_ms = UINT64_MAX;
+
   std::string reminder;       ///< The reminder's name; empty for a message from an entity.
   std::uint64_t due_ms = 0;   ///< The earliest next attempt; for a dead letter, the last attempt.
   std::uint32_t attempts = 0; ///< The number of failed attempts.
@@ -43,6 +47,13 @@ struct delivery {
 
   bool is_expiry() const noexcept {
     return reminder == expiry_reminder;
+  }
+  bool is_held() const noexcept {
+    return due_ms == held_due_ms;
+  }
+  /// Returns whether the delivery has failed, and will be attempted again. An expiry can't fail.
+  bool is_failing() const noexcept {
+    return attempts > 0 && !is_expiry();
   }
   bool is_timeout() const noexcept {
     return reminder.rfind(timeout_reminder_prefix, 0) == 0;
@@ -86,7 +97,7 @@ struct question_record {
   std::string receiver{};
   std::string tag{};
   bool is_job = false;
-  bool is_strict = false; ///< See `kv::envelope`. Required for a name or a timeout.
+  bool is_strict = true; ///< See `kv::envelope`. Only earlier releases have asked other questions.
   std::string name{};
   std::uint64_t timeout_ms = 0; ///< When the question times out; zero: never.
   std::string layout{};
@@ -114,11 +125,10 @@ result<question_record> read_question(std::string_view bytes);
 /// Exists while an entity has open questions. An erasure closes them all by deleting this record.
 struct asker_record {
   std::uint64_t first_number = 0; ///< Earlier entities of the key have asked the lower numbers.
-  bool inherits = false;          ///< A reply to an earlier entity has created this entity.
+  bool unused = false;            ///< Releases before 0.8.0 have set it.
 
   bool awaits(const question_record& x) const noexcept {
-    return x.is_strict ? !x.is_closed && x.number >= first_number
-                       : inherits || x.number >= first_number;
+    return !x.is_closed && x.number >= first_number;
   }
 };
 
@@ -130,6 +140,11 @@ template <class List>
 auto find_reminder(List& reminders, std::string_view name) {
   return std::find_if(reminders.begin(), reminders.end(),
                       [name](const delivery& x) { return x.reminder == name; });
+}
+
+inline bool has_failing_reminder(const reminder_list& reminders) {
+  return std::any_of(reminders.begin(), reminders.end(),
+                     [](const delivery& x) { return x.is_failing(); });
 }
 
 /// Inserts a reminder after those that are due no later.
@@ -273,7 +288,7 @@ struct control_record {
 struct suspect {
   std::string entity;
   std::uint64_t delivery_hash = 0; ///< Zero: any of the entity's deliveries.
-  std::uint32_t crashes = 0;       ///< The crashes while this delivery was running alone.
+  std::uint32_t crashes = 0; ///< The crashes while this delivery was running alone; maybe zero.
 };
 
 /// Written by a shard's owner before its first delivery, and deleted when it releases the shard.
@@ -370,8 +385,7 @@ inspected<Inspector, question_record> inspect(Inspector& f, question_record& x) 
 
 template <class Inspector>
 inspected<Inspector, asker_record> inspect(Inspector& f, asker_record& x) {
-  return f.object(x).fields(f.field("first_number", x.first_number),
-                            f.field("inherits", x.inherits));
+  return f.object(x).fields(f.field("first_number", x.first_number), f.field("unused", x.unused));
 }
 
 /// The first byte of each record. A later format needs another byte.

@@ -12,6 +12,8 @@ namespace {
 
 /// Enough to fill a commit, and few enough that a backlog of reminders doesn't starve requests.
 constexpr std::size_t wakeups_max = 256;
+/// An operator's edit wakes the entity earlier.
+constexpr std::uint64_t held_message_check_ms = 600'000;
 
 using task_position = std::list<task>::iterator;
 
@@ -28,7 +30,11 @@ void read_inbox_by(wakeup_state& wakeup, std::uint64_t steady_ms) {
   wakeup.next_inbox_ms = std::min(wakeup.next_inbox_ms, steady_ms);
 }
 
-void skip_reminder(wakeup_state& wakeup, const delivery& reminder) {
+/// Requests pass a reminder that `is_stalled`, unless the store's state is in doubt.
+void skip_reminder(activation& entity, const delivery& reminder, bool is_stalled) {
+  auto& wakeup = *entity.wakeup;
+  if (is_stalled && !wakeup.holds_reminders)
+    entity.stalled_reminders.insert(reminder.reminder);
   wakeup.is_complete = false;
   wakeup.has_backlog = true;
   wakeup.postponed_reminders.insert(reminder.reminder);
@@ -151,6 +157,25 @@ bool wakeup_scheduler::is_expired(const activation& entity) const {
   return false;
 }
 
+bool wakeup_scheduler::holds_request(const activation& entity, bool is_paused) const {
+  if (entity.mailbox.empty() || !entity.is_loaded)
+    return false;
+  if (is_expired(entity))
+    return true;
+  const auto& request = entity.mailbox.front();
+  if (is_paused || request.allows_stale || request.wait.has_waited()
+      || mutated(mutant::durable_request_overtakes_reminder))
+    return false;
+  for (const auto& reminder : *entity.reminders) {
+    if (reminder.due_ms > std::min(request.arrived_wall_ms, now().wall_ms))
+      break;
+    if (!reminder.is_failing() && !reminder.is_expiry()
+        && entity.stalled_reminders.count(reminder.reminder) == 0)
+      return true;
+  }
+  return false;
+}
+
 std::uint64_t wakeup_scheduler::due_ms(const wakeup_state& wakeup, const delivery& reminder) const {
   return reminder.due_ms == 0 ? std::min(wakeup.started_wall_ms, now().wall_ms)
                               : clock_.due_ms(reminder);
@@ -228,6 +253,23 @@ void wakeup_scheduler::add_timeout(activation& entity, const delivery& reminder)
   added.follows_next_page = follows_next_page;
 }
 
+/// Keeps an entity with a failing reminder among the backlogs, which health reports.
+void wakeup_scheduler::schedule_failing_reminders(activation& entity) const {
+  auto& wakeup = *entity.wakeup;
+  if (!entity.is_loaded || !has_failing_reminder(*entity.reminders)) {
+    if (wakeup.holds_expiry)
+      wakeup.retry_ms = now().steady_ms;
+    return;
+  }
+  wakeup.has_backlog = true;
+  wakeup.is_stalled |= wakeup.holds_expiry;
+  for (const auto& reminder : *entity.reminders)
+    if (reminder.is_failing() && wakeup.postponed_reminders.count(reminder.reminder) == 0) {
+      const auto delay_ms = std::max(clock_.due_ms(reminder), now().wall_ms) - now().wall_ms;
+      wakeup.retry_ms = std::min(wakeup.retry_ms, now().steady_ms + delay_ms);
+    }
+}
+
 bool wakeup_scheduler::end_if_done(activation& entity) {
   auto& wakeup = *entity.wakeup;
   if (wakeup.awaits_load || wakeup.inbox_read || wakeup.tasks > 0 || entity.load
@@ -239,6 +281,7 @@ bool wakeup_scheduler::end_if_done(activation& entity) {
     agenda_.hint_deliveries(entity.location, next_ms, next_ms);
   }
   wakeup.is_complete &= entity.parked.first_due() == nullptr;
+  schedule_failing_reminders(entity);
   auto reminder_ms = never;
   for (const auto& reminder : *entity.reminders)
     if (entity.is_loaded && wakeup.postponed_reminders.count(reminder.reminder) == 0)
@@ -250,7 +293,8 @@ bool wakeup_scheduler::end_if_done(activation& entity) {
                             wakeup.has_backlog ? wakeup.waiting_since_ms : now().steady_ms);
   guard_.end_wakeup(entity.location, wakeup.is_complete);
   active_.erase(entity.id);
-  const bool has_failed = wakeup.is_for_request && wakeup.is_stalled;
+  const bool has_failed = wakeup.is_for_request && wakeup.is_stalled
+                          && (wakeup.holds_reminders || is_expired(entity));
   entity.wakeup.reset();
   return has_failed;
 }
@@ -292,7 +336,7 @@ void wakeup_scheduler::postpone(activation& entity, const task& delayed, std::ui
   if (delayed.origin == task::source::inbox)
     return block_inbox(entity, delay_ms);
   wakeup.is_stalled = true;
-  skip_reminder(wakeup, delayed.content);
+  skip_reminder(entity, delayed.content, true);
   wakeup.retry_ms = std::min(wakeup.retry_ms, now().steady_ms + delay_ms);
 }
 
@@ -319,12 +363,17 @@ bool wakeup_scheduler::may_run_reminder(activation& entity, task& next) {
     return false;
   }
   next.content = *current;
+  if (next.refusal || current->is_failing()) // It has had its turn before.
+    return true;
+  const bool awaits_failing = current->is_expiry() && has_failing_reminder(*entity.reminders)
+                              && !mutated(mutant::durable_expiry_overtakes_failure);
   const bool waits = wakeup.is_inbox_blocked
                        ? wakeup.holds_reminders || current->is_expiry() || current->is_timeout()
                        : next.follows_next_page;
-  if (!waits || next.refusal)
+  if (!waits && !awaits_failing)
     return true;
-  skip_reminder(wakeup, *current);
+  wakeup.holds_expiry |= awaits_failing;
+  skip_reminder(entity, *current, wakeup.is_inbox_blocked);
   return false;
 }
 
@@ -335,7 +384,8 @@ bool wakeup_scheduler::may_run_message(activation& entity, const task& next) {
   if (entity.wakeup->holds_parked && !entity.wakeup->is_inbox_blocked
       && !is_withdrawal(next.inbox_key))
     block_inbox(entity, 0);
-  if (const auto due = clock_.due_ms(next.content);
+  if (const auto due = next.content.is_held() ? now().wall_ms + held_message_check_ms
+                                              : clock_.due_ms(next.content);
       due > now().wall_ms && !entity.wakeup->is_inbox_blocked) {
     const auto hinted_ms = entity.wakeup->partial_page ? never : entity.wakeup->next_inbox_ms;
     postpone(entity, next, due - now().wall_ms);
@@ -358,17 +408,23 @@ bool wakeup_scheduler::has_delivery(activation& entity, bool is_paused) {
       abort(entity, now().steady_ms);
       break;
     }
-    if (next.origin == task::source::reminder ? may_run_reminder(entity, next)
-        : next.is_parked_question()           ? may_run_parked(entity, next)
-                                              : may_run_message(entity, next))
-      return next.refusal || admit(entity) != crash_guard::verdict::wait;
+    const bool may_run = next.origin == task::source::reminder ? may_run_reminder(entity, next)
+                         : next.is_parked_question()           ? may_run_parked(entity, next)
+                                                               : may_run_message(entity, next);
+    if (!may_run)
+      continue;
+    const auto verdict = next.refusal ? crash_guard::verdict::run : admit(entity);
+    if (verdict != crash_guard::verdict::postpone)
+      return verdict != crash_guard::verdict::wait;
+    postpone(entity, next, store_retry_ms_);
   }
   return false;
 }
 
 crash_guard::verdict wakeup_scheduler::admit(activation& entity) {
   const auto& next = entity.wakeup->deliveries.front();
-  const auto verdict = guard_.admit(entity.location, next, needs_handler(entity, next));
+  const auto verdict = guard_.admit(entity.location, next,
+                                    needs_handler(entity, next) && !next.content.is_expiry());
   if (verdict == crash_guard::verdict::wait)
     awaiting_guard_.insert(entity.id);
   return verdict;

@@ -3,7 +3,8 @@
 //
 // A reminder runs after the messages that were sent by its due time, and before the others. If such
 // a message blocks the inbox, expiries and timeouts wait for it, but other reminders don't. The due
-// parked questions precede both, and withdrawals precede those questions.
+// parked questions precede both, and withdrawals precede those questions. An expiry also waits for
+// failing reminders. A request follows the reminders that were due at its arrival.
 //
 // Thread safety: not thread-safe.
 #pragma once
@@ -23,11 +24,12 @@ class wakeup_scheduler {
 public:
   /// All references must outlive the scheduler.
   wakeup_scheduler(const delivery_clock& clock, agenda& times, crash_guard& guard,
-                   entity_reader& reader)
+                   entity_reader& reader, std::uint64_t store_retry_ms)
     : clock_(clock),
       agenda_(times),
       guard_(guard),
-      reader_(reader) {
+      reader_(reader),
+      store_retry_ms_(store_retry_ms) {
     // nop
   }
 
@@ -44,6 +46,9 @@ public:
   void start_for_parked(activation& entity);
   /// Returns whether the entity is loaded, and its expiry is overdue.
   bool is_expired(const activation& entity) const;
+  /// Returns whether the first request has to wait for a reminder. It passes the reminders that are
+  /// failing, stalled or paused, but never an overdue expiry.
+  bool holds_request(const activation& entity, bool is_paused) const;
   /// Drops the wake-up of an entity whose shard is released.
   void remove(const activation& entity) {
     active_.erase(entity.id);
@@ -79,6 +84,7 @@ private:
   bool is_inherited(const activation& entity, const delivery& reminder) const;
   std::uint64_t due_ms(const wakeup_state& wakeup, const delivery& reminder) const;
   void begin(activation& entity, std::uint64_t waiting_since_ms);
+  void schedule_failing_reminders(activation& entity) const;
   bool may_run_reminder(activation& entity, task& next);
   bool may_run_message(activation& entity, const task& next);
 
@@ -86,6 +92,7 @@ private:
   agenda& agenda_;
   crash_guard& guard_;
   entity_reader& reader_;
+  const std::uint64_t store_retry_ms_;
   std::set<activation_id> active_;
   std::set<activation_id> awaiting_guard_;
 };

@@ -10,7 +10,7 @@ quorate_test(NAME typed_jobs_tests SOURCES transport_evolution_test.cpp typed_jo
 # A program of its own, because `quorate::testing` would hide GoogleTest's namespace from the other tests.
 quorate_test(NAME durable_handler_tests SOURCES database_api_test.cpp database_health_test.cpp durable_set_test.cpp
                                                 evicted_reminders_test.cpp handler_actions_test.cpp mistakes_test.cpp rewrite_api_test.cpp
-                                                transfer_test.cpp
+                                                safe_defaults_test.cpp transfer_test.cpp
                                                 ../../examples/saga/saga_test.cpp
                                                 ../../examples/patterns/patterns_test.cpp
                                                 ../../examples/tutorial/tickets_test.cpp ACTORS)

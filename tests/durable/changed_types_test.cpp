@@ -296,14 +296,13 @@ TEST_F(durable_types, reports_a_member_that_its_schema_omits) {
 
 // -- intent ---------------------------------------------------------------------------------------
 
-TEST_F(durable_types, stores_a_default_value_only_on_purpose) {
+TEST_F(durable_types, stores_a_default_value_with_or_without_an_idempotency_key) {
   const auto assign = [](auto& self) { self.state().value = 0; };
-  ASSERT_TRUE(run<box<int>>("read", assign));
   ASSERT_TRUE(run<box<int>>(
     "unused", [](auto& self) { EXPECT_FALSE(self.exists()); }, "id"));
   EXPECT_TRUE(items().empty());
   ASSERT_TRUE(run<box<int>>("idempotent", assign, "id"));
-  ASSERT_TRUE(run<box<int>>("saved", [](auto& self) { self.save(); }));
+  ASSERT_TRUE(run<box<int>>("saved", assign));
   EXPECT_EQ(items().size(), 2U);
   const auto erase = [](auto& self) {
     EXPECT_TRUE(self.exists());

@@ -7,22 +7,40 @@ namespace {
 
 using testing::HasSubstr;
 
-TEST_F(durable_delivery, dead_letters_only_the_message_that_crashes_its_process) {
+TEST_F(durable_delivery, holds_only_the_inbox_whose_message_crashes_its_process) {
   int count = 0;
   actions["!"] = crashes(count);
   for (int key = 0; key < 300; ++key)
     for (const auto* message : {"a", key == 77 ? "!" : "b", "c"})
       add_message(std::to_string(key), message);
   deliver();
-  EXPECT_EQ(count, 4);
+  const int crash_count = count;
+  EXPECT_THAT(crash_count, testing::AnyOf(4, 5)); // It may have shared a turn.
+  restart();
+  pass(24 * hour_ms);
+  EXPECT_EQ(count, crash_count);
   for (int key = 0; key < 300; ++key)
-    EXPECT_EQ(state_of(std::to_string(key)), key == 77 ? "ac" : "abc");
-  EXPECT_EQ(keys_in(folder::dead), 1U);
+    EXPECT_EQ(state_of(std::to_string(key)), key == 77 ? "a" : "abc");
+  EXPECT_EQ(keys_in(folder::dead), 0U);
   EXPECT_THAT(problems, HasSubstr("crashes_max is 4"));
+  EXPECT_EQ(subject->troubled_entities().at(0).check, health_check::overdue_deliveries);
   actions.clear();
-  retry_all("77");
+  operate(editor().retry_held(records_in(range_of(keys, folder::inbox, "77")).at(0)));
   deliver();
-  EXPECT_EQ(state_of("77"), "ac!");
+  EXPECT_EQ(state_of("77"), "a!c");
+}
+
+TEST_F(durable_delivery, dead_letters_a_crashing_message_if_the_service_limits_attempts) {
+  options.attempts_max = 10;
+  restart();
+  int count = 0;
+  actions["!"] = crashes(count);
+  for (const auto* message : {"!", "c"})
+    add_message("k", message);
+  deliver();
+  EXPECT_EQ(count, 4);
+  EXPECT_EQ(state_of("k"), "c");
+  EXPECT_EQ(keys_in(folder::dead), 1U);
 }
 
 TEST_F(durable_delivery, counts_a_reminders_crashes_between_other_deliveries_of_its_entity) {
@@ -123,15 +141,18 @@ TEST_F(durable_delivery, runs_a_suspect_only_when_no_other_crash_is_counted_in_a
   EXPECT_EQ(order, "ab");
 }
 
-TEST_F(durable_delivery, delivers_without_a_record_that_a_full_store_refuses_and_writes_it_later) {
+TEST_F(durable_delivery,
+       delivers_nothing_while_a_full_store_refuses_the_record_but_serves_requests) {
   add_message("k", "m");
-  const auto of_previous_owner = store.get(keys.owner(0)).value;
+  put(keys.key(folder::reminders, "k"), write_record(reminder_list{{"timer", 0, 0, "r"}}));
   replace_engine();
   settle("/owner/", errc::memory_full);
-  EXPECT_EQ(state_of("k"), "m");
-  EXPECT_EQ(store.get(keys.owner(0)).value, of_previous_owner);
+  const auto call = request("k", "a");
+  settle("/owner/", errc::memory_full);
+  EXPECT_EQ(replies[call], "a");
   pass(options.store_retry_ms);
-  EXPECT_NE(store.get(keys.owner(0)).value, of_previous_owner);
+  pass(options.store_retry_ms);
+  EXPECT_EQ(state_of("k"), "amr");
 }
 
 TEST_F(durable_delivery, writes_no_record_per_delivery_after_a_graceful_release) {

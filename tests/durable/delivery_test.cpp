@@ -64,9 +64,40 @@ TEST_F(durable_delivery, reloads_all_entities_after_it_has_missed_an_edit) {
   EXPECT_EQ(replies[request("a", "?")], "");
 }
 
+// -- requests and reminders -----------------------------------------------------------------------
+
+TEST_F(durable_delivery, runs_a_request_after_the_due_reminders_also_at_a_new_owner) {
+  actions["s"] = reminds_after(1'000, "r");
+  request("k", "s");
+  settle();
+  now = {now.steady_ms + 2'000, now.wall_ms + 2'000};
+  replace_engine();
+  const auto call = request("k", "a");
+  settle();
+  EXPECT_EQ(replies[call], "sra");
+}
+
+TEST_F(durable_delivery, lets_requests_pass_a_failing_reminder_and_reports_that_reminder) {
+  actions = {{"s", reminds_after(0, "bad")}, {"bad", fails}, {"c", [](handler_result& out) {
+                                                                out.reminders.push_back(
+                                                                  reminder_cancellation("bad"));
+                                                              }}};
+  request("k", "s");
+  settle();
+  for (int minute = 0; minute < 120; ++minute)
+    pass(60'000);
+  const auto call = request("k", "a");
+  settle();
+  EXPECT_EQ(replies[call], "sa");
+  EXPECT_EQ(subject->troubled_entities().at(0).check, health_check::overdue_deliveries);
+  request("k", "c");
+  settle();
+  EXPECT_TRUE(subject->troubled_entities().empty());
+}
+
 // -- dead letters ---------------------------------------------------------------------------------
 
-TEST_F(durable_delivery, deletes_the_dead_letters_of_cancelled_reminders_and_erased_entities) {
+TEST_F(durable_delivery, deletes_the_dead_letters_of_cancelled_reminders_but_not_of_messages) {
   options.attempts_max = 1;
   actions = {{"s", reminds(0, "bad")},
              {"bad", fails},
@@ -86,8 +117,8 @@ TEST_F(durable_delivery, deletes_the_dead_letters_of_cancelled_reminders_and_era
       request(key, action);
       settle();
       const auto left = records_in(range_of(keys, folder::dead, key));
-      ASSERT_EQ(left.size(), action == "erase" ? 0U : 1U) << key;
-      EXPECT_TRUE(left.empty() || reminder_of(left[0]).empty());
+      ASSERT_EQ(left.size(), 1U) << key;
+      EXPECT_EQ(reminder_of(left[0]), "");
     }
 }
 

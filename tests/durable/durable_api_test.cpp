@@ -182,9 +182,9 @@ TEST_F(durable_api, refuses_changed_fields_and_invalid_options) {
   ASSERT_EQ(code_of(changed), errc::invalid_argument);
   EXPECT_THAT(changed.error().message, HasSubstr("new version"));
   EXPECT_THROW(join(""), std::runtime_error);
-  options.attempts_max = 0;
+  options.crashes_max = 2;
   EXPECT_THROW(join(), std::runtime_error);
-  options.attempts_max = 1;
+  options.crashes_max = 3;
   behavior.on<run_script>([](auto&, const run_script&) {});
   EXPECT_THROW(join(), std::runtime_error);
 }

@@ -147,7 +147,7 @@ public:
 
   /// Adds the handler of `Message`, for requests, reminders and messages from entities alike.
   /// `handler(durable_entity<State>&, const Message&)` returns a `reply_to<Message>`, or a `result`
-  /// of that type.
+  /// of that type. If the handler succeeds, and has used the state, then the entity exists.
   template <class Message, class Handler>
   durable_behavior& on(Handler handler) {
     return add_handler<Message, detail::message_handler_kind::write>(std::move(handler));
@@ -175,9 +175,6 @@ public:
   /// `handler(durable_entity<State>&, const Message& asked, const result<reply_to<Message>>&)`
   /// returns `void` or a `result<void>`, and may omit `asked`. If both forms are added, the shorter
   /// form gets the replies whose questions weren't recorded, such as those of release 0.5.0.
-  ///
-  /// If the shorter form is the only handler, and the question has no name and no timeout, it also
-  /// runs after the entity has been erased, unless a new entity has taken the key.
   template <class Message, class Handler>
   durable_behavior& on_reply(Handler handler) {
     constexpr bool omits_question = std::is_invocable_v<const Handler&, durable_entity<State>&,
@@ -308,9 +305,12 @@ private:
         return encoded_reply{invoke<void>(function, self, outcome)};
       } else {
         Message asked{};
-        return fields::read_tagged(input.question, asked)
-                 ? encoded_reply{invoke<void>(function, self, asked, outcome)}
-                 : encoded_reply{};
+        if (!fields::read_tagged(input.question, asked))
+          return encoded_reply{};
+        auto handled = invoke<void>(function, self, asked, outcome);
+        if constexpr (Kind == detail::reply_handler_kind::late)
+          self.is_state_used_ = false; // A look at the state must not recreate an erased entity.
+        return encoded_reply{std::move(handled)};
       }
     });
     return *this;
@@ -368,13 +368,12 @@ private:
     program::output out{handler(self, input)};
     if (!out.reply || !*out.reply)
       return out;
-    // A request without a reply isn't a read if its caller protects it from being repeated.
-    const bool is_write = self.is_state_used_ && !self.is_erased_ && (*out.reply)->empty()
-                          && !self.idempotency_key().empty();
+    // An assignment of the default value looks like a read, so any access creates the entity.
+    const bool creates = self.is_state_used_ && !self.exists_ && !self.is_erased_;
     auto after = fields::write_tagged(self.state_);
     if (!after)
       out.reply.emplace(after.error());
-    else if (self.is_saved_ || is_write || *after != self.unchanged_)
+    else if (self.is_saved_ || creates || *after != self.unchanged_)
       out.state = std::move(*after);
     else if (self.is_erased_)
       out.state.emplace();

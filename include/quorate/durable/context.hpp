@@ -70,8 +70,8 @@ public:
   const std::string& caller() const noexcept;
   /// Returns the time at which the handler call started.
   std::chrono::system_clock::time_point now() const noexcept;
-  /// Returns a random number. The numbers repeat with the seed of a test or a simulation, and **are
-  /// predictable**, so don't use them as secrets.
+  /// Returns a random number. It comes from a cryptographic generator, except in a `durable_set` or
+  /// a simulation, where the numbers repeat with the seed.
   std::uint64_t random() const noexcept;
   /// Returns a random number from 0 to `bound - 1`. `bound` must not be zero.
   std::uint64_t random(std::uint64_t bound) const;
@@ -130,8 +130,8 @@ public:
     add_cron_reminder(name, rule, detail::description_of<Message>(),
                       detail::write_message(message));
   }
-  /// Like `set_reminder`, but repeats every `period` until it is cancelled, replaced or
-  /// dead-lettered. Occurrences that were missed are delivered as one.
+  /// Like `set_reminder`, but repeats every `period` until it is cancelled or replaced.
+  /// Occurrences that were missed are delivered as one.
   template <class Message>
   void set_periodic_reminder(const std::string& name, std::chrono::milliseconds period,
                              const Message& message) {
@@ -144,8 +144,9 @@ public:
   /// reminder is listed while its handler runs. Expiries, timeouts and dead letters aren't.
   std::map<std::string, std::chrono::system_clock::time_point> reminders() const;
 
-  /// Lets the entity expire: after `delay`, it is erased as by `durable_entity::erase`. Replaces
-  /// an earlier expiry, so calling it in each handler expires idle entities.
+  /// Lets the entity expire: after `delay`, it is erased as by `durable_entity::erase`, but
+  /// keeps all dead letters. Replaces an earlier expiry, so calling it in each handler expires idle
+  /// entities.
   void erase_after(std::chrono::milliseconds delay);
   /// Takes any other duration, and rounds it up.
   template <class Rep, class Period, class = detail::if_not_milliseconds<Rep, Period>>
@@ -277,8 +278,8 @@ class durable_entity final : public durable_context {
 public:
   using durable_context::durable_context;
 
-  /// Returns the state, which is `State{}` for a new entity. It is written if the handler changes
-  /// it, or uses it in a request that has an idempotency key and no reply.
+  /// Returns the state, which is `State{}` for a new entity. This call creates a new entity, unless
+  /// the handler fails or erases it. An existing state is written if the handler changes it.
   State& state() noexcept {
     is_state_used_ = true;
     return state_;
@@ -299,14 +300,13 @@ public:
   bool exists() const noexcept {
     return exists_;
   }
-  /// Writes the state even if the handler doesn't change it. Call it after an assignment whose
-  /// value may equal the field's default: otherwise a later release with another default changes
-  /// the value.
+  /// Writes the state even if it is unchanged: for example in its current version, or after
+  /// `erase`.
   void save() noexcept {
     is_saved_ = true;
   }
-  /// Deletes the state, the rows, the reminders and the dead letters, closes the open
-  /// questions, and ends the waits for this entity. The next message finds a new entity.
+  /// Deletes the state, the rows and the reminders, closes the open questions, and ends the waits
+  /// for this entity. Pending and dead-lettered messages stay. The next message finds a new entity.
   void erase() {
     state_ = State{};
     unchanged_ = fields::write_tagged(state_).value_or("");

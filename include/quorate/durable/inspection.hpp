@@ -114,7 +114,7 @@ QUORATE_EXPORT result<durable_page> search_durable_items(
 
 /// Gives the dead letters of the entity `key`, or of all entities if `key` is empty, all attempts
 /// again, and returns their number. A message precedes the messages that wait in its inbox. A
-/// reminder is due immediately.
+/// reminder is due immediately. Also retries and counts the messages that are held after crashes.
 ///
 /// If the entity has a reminder or a newer dead letter of the same name, a reminder's letter is
 /// deleted, and isn't counted. If the entity's reminders are at their limit or unreadable, the

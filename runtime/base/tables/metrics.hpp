@@ -55,7 +55,6 @@ enum class metric : std::uint8_t {
   durable_scheduled,
   durable_staged_bytes,
   durable_unexported,
-  durable_unreceived_refusals_total,
   durable_waiting_requests,
   durable_waits_total,
   elections_total,

@@ -1,6 +1,5 @@
 #include "tests/sim/workers/crash_checks.hpp"
 
-#include "runtime/durable/crash_guard.hpp"
 #include "tests/sim/checks/violation.hpp"
 
 namespace quorate::sim {
@@ -12,20 +11,22 @@ void crash_checks::on_owner_record(std::uint32_t shard, std::string_view value) 
   auto previous = std::exchange(state.recorded_crashes, {});
   const auto were_counted = std::exchange(state.counted, {});
   state.token = record.token;
+  state.sharing.clear();
   for (const auto& listed : record.suspects) {
     const std::pair key{listed.entity, listed.delivery_hash};
     state.recorded_crashes[key] = listed.crashes;
-    if (const auto command = deliveries_.find(listed);
-        command && listed.crashes + were_counted.count(*command) > previous[key])
-      state.counted.emplace(*command, listed.crashes);
+    const auto command = deliveries_.find(listed);
+    if (command && listed.crashes == 0)
+      state.sharing.insert(*command);
+    else if (command && listed.crashes + were_counted.count(*command) > previous[key])
+      state.counted.insert(*command);
   }
 }
 
 void crash_checks::on_ownership_ended(std::uint32_t shard) {
   auto& state = shards_[shard];
-  for (const auto& [command, crashes] : std::exchange(state.counted, {}))
-    if (crashed_by_suspects_.count(state.token) == 0
-        || (crashes == 1 && crashes_max_ > durable::crash_guard::crashes_to_find_suspects + 1))
+  for (const auto command : std::exchange(state.counted, {}))
+    if (crashed_by_suspects_.count(state.token) == 0)
       ++interruptions_[command];
 }
 
@@ -43,13 +44,16 @@ void crash_checks::on_dead_letter(const delivery_checks::dead_letter& letter) {
 
 bool crash_checks::is_counted(std::uint32_t shard, std::size_t command) const {
   const auto found = shards_.find(shard);
-  return found != shards_.end() && found->second.counted.count(command) != 0;
+  return found != shards_.end()
+         && found->second.counted.count(command) + found->second.sharing.count(command) != 0;
 }
 
 void crash_checks::on_crash(std::uint32_t shard, std::size_t command) {
-  require(++shards_[shard].crashes_in_a_row[command] <= crashes_max_,
-          "a poison delivery is dead-lettered after crashes_max crashes", command, "crashes_max",
-          crashes_max_);
+  auto& row = shards_[shard].crashes_in_a_row[command];
+  if (shards_[shard].sharing.count(command) != 0 && !std::exchange(row.has_shared_crash, true))
+    return;
+  require(++row.crashes <= crashes_max_, "a poison delivery is stopped after crashes_max crashes",
+          command, "crashes_max", crashes_max_);
 }
 
 } // namespace quorate::sim

@@ -1,11 +1,10 @@
 // The guarantees about handlers that crash their process (`durable::crash_guard`):
 //
-// - A poison delivery causes at most `crashes_max` crashes in a row. The row ends if its shard is
-//   handed off, if the store has no space for an `owner_record`, or if its handler returns. A
-//   crash doesn't count if the process no longer owns the shard, or if its clock is ahead.
-// - A healthy delivery is dead-lettered for crashes only if `crashes_max - 2` ownerships have ended
-//   while it was counted. A crash by another suspect excuses only the delivery's first counted
-//   crash, and only if that crash can't dead-letter it, because otherwise it runs alone.
+// - A poison delivery causes at most `crashes_max` crashes in a row, and one in a shared turn. The
+//   row ends if its shard is handed off, or if its handler returns. A crash doesn't count if the
+//   process no longer owns the shard, or if its clock is ahead.
+// - A healthy delivery is blamed for crashes only if `crashes_max - 2` ownerships have ended while
+//   it was counted. A crash by another suspect is no excuse.
 //
 // Thread safety: not thread-safe. Errors: a broken guarantee is a `violation`.
 #pragma once
@@ -42,7 +41,7 @@ public:
 
   // -- the processes ------------------------------------------------------------------------------
 
-  /// Returns whether the shard's current owner has counted a crash in advance for the delivery.
+  /// Returns whether the shard's current owner has prepared for a crash of this delivery.
   bool is_counted(std::uint32_t shard, std::size_t command) const;
   void on_crash(std::uint32_t shard, std::size_t command);
   /// Declares that a suspect has crashed the process that owns the shard under `token`.
@@ -55,11 +54,16 @@ public:
   }
 
 private:
+  struct crash_row {
+    std::uint32_t crashes = 0;
+    bool has_shared_crash = false;
+  };
   struct shard_state {
     revision token{}; ///< The writer of the latest record.
     std::map<std::pair<std::string, std::uint64_t>, std::uint32_t> recorded_crashes;
-    std::map<std::size_t, std::uint32_t> counted; ///< The crashes, by delivery.
-    std::map<std::size_t, std::uint32_t> crashes_in_a_row;
+    std::set<std::size_t> counted;
+    std::set<std::size_t> sharing; ///< The listed deliveries without a counted crash.
+    std::map<std::size_t, crash_row> crashes_in_a_row;
   };
 
   const durable_history& history_;

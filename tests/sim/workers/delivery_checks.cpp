@@ -50,6 +50,9 @@ void delivery_checks::add_copy(durable::folder kind, const std::string& key,
     return;
   }
   ++stored.queued;
+  stored.is_failing = copy.is_failing();
+  if (!std::exchange(stored.is_held, copy.is_held()) && copy.is_held())
+    newly_held_.insert(command);
   durable::task queued;
   queued.origin = kind == durable::folder::inbox ? durable::task::source::inbox
                                                  : durable::task::source::reminder;
@@ -85,9 +88,9 @@ void delivery_checks::on_call(const durable_call& call) {
   for (const auto message : call.timely_messages)
     if (waiting_.count(message) != 0)
       timely_.insert(message);
-  if (call.effect == action::erase)
-    erased_entities_.insert(command.entity);
-  if (call.effect == action::erase || !call.reminder.empty())
+  if (command.reminder == durable::expiry_reminder)
+    expire(command.entity);
+  else if (call.effect == action::erase || !call.reminder.empty())
     cancel(command.entity, call.reminder);
   for (const auto question : {command.question, call.cancelled_question})
     if (question != 0 && !(question == command.question && call.is_late))
@@ -143,12 +146,24 @@ void delivery_checks::deliver(std::size_t command) {
       overtaken_.insert(*next);
 }
 
-/// An empty `reminder` stands for all reminders and all dead letters.
+/// Cancels the entity's reminders, except those that the same revision has dead-lettered.
+void delivery_checks::expire(const std::string& entity) {
+  for (const auto index : std::set{waiting_})
+    if (const auto& command = history_.commands[index];
+        command.entity == entity && !command.reminder.empty() && stored_[index].letters == 0) {
+      require(!stored_[index].is_failing, "no expiry deletes a failing reminder", index);
+      stored_[index].last_event = "expired";
+      changed_.insert(index);
+      waiting_.erase(index);
+    }
+}
+
+/// An empty `reminder` stands for all reminders.
 void delivery_checks::cancel(const std::string& entity, const std::string& reminder) {
   for (auto* commands : {&waiting_, &dead_})
     for (auto next = commands->begin(); next != commands->end();) {
       const auto& command = history_.commands[*next];
-      const bool matches = reminder.empty() ? commands == &dead_ || !command.reminder.empty()
+      const bool matches = reminder.empty() ? !command.reminder.empty()
                                             : command.reminder == reminder;
       if (!matches || command.entity != entity) {
         ++next;
@@ -163,6 +178,17 @@ void delivery_checks::cancel(const std::string& entity, const std::string& remin
 }
 
 // -- revisions ------------------------------------------------------------------------------------
+
+void delivery_checks::on_dead_letter(std::size_t command) {
+  auto& stored = stored_[command];
+  const auto& failed = history_.commands[command];
+  require(has_attempt_limit_ || failed.was_rejected
+            || (stored.is_blamed_for_crashes && !failed.reminder.empty()),
+          "only an operator or the service's limit ends a failing delivery", command);
+  dead_.insert(command);
+  stored.was_dead_lettered = true;
+  stored.last_event = "dead-lettered";
+}
 
 /// An operator may retry a dead letter, and remove any delivery.
 void delivery_checks::follow_edit(std::size_t command) {
@@ -186,16 +212,11 @@ std::vector<delivery_checks::dead_letter> delivery_checks::end_revision(bool is_
       follow_edit(command);
       stored.last_event = "edited";
     } else if (stored.letters > 0 && waiting_.erase(command) == 1) {
-      dead_.insert(command);
-      stored.was_dead_lettered = true;
-      stored.last_event = "dead-lettered";
+      on_dead_letter(command);
       out.push_back({command, stored.is_blamed_for_crashes});
-    } else if (stored.queued == 0 && !stored.is_deferred) {
-      const auto& removed = history_.commands[command];
-      const bool was_dismissed = removed.has_waited && dismissed_.count(command) != 0;
-      // The same commit may have dead-lettered it, and deleted the letter.
-      if (was_dismissed || (removed.runs > 0 && erased_entities_.count(removed.entity) != 0))
-        waiting_.erase(command);
+    } else if (stored.queued == 0 && history_.commands[command].has_waited
+               && dismissed_.count(command) != 0) {
+      waiting_.erase(command);
     }
     const auto queued = stored.is_deferred ? 0 : static_cast<int>(waiting_.count(command));
     const auto letters = static_cast<int>(dead_.count(command));
@@ -205,6 +226,8 @@ std::vector<delivery_checks::dead_letter> delivery_checks::end_revision(bool is_
             command, stored.last_event);
     require(stored.queued == queued && stored.letters == letters, "no delivery is lost", command);
   }
+  for (const auto command : std::exchange(newly_held_, {}))
+    out.push_back({command, true});
   for (const auto command : overtaken_)
     require(waiting_.count(command) == 0, "messages between two entities keep their order",
             command);
@@ -214,7 +237,6 @@ std::vector<delivery_checks::dead_letter> delivery_checks::end_revision(bool is_
   overtaken_.clear();
   dismissed_.clear();
   delivered_.clear();
-  erased_entities_.clear();
   return out;
 }
 
@@ -234,6 +256,11 @@ std::vector<std::size_t> delivery_checks::messages_stored_before(const std::stri
 bool delivery_checks::has_waiting_messages() const {
   return std::any_of(waiting_.begin(), waiting_.end(),
                      [this](std::size_t x) { return history_.commands[x].reminder.empty(); });
+}
+
+bool delivery_checks::has_held_messages() const {
+  return std::any_of(waiting_.begin(), waiting_.end(),
+                     [this](std::size_t x) { return stored_.at(x).is_held; });
 }
 
 bool delivery_checks::was_dead_lettered(std::size_t command) const {

@@ -20,15 +20,16 @@ namespace quorate::sim {
 
 class delivery_checks {
 public:
-  /// A delivery that a revision has dead-lettered.
+  /// A delivery that a revision has dead-lettered, or has begun to hold.
   struct dead_letter {
     std::size_t command = 0;
     bool is_blamed_for_crashes = false;
   };
 
-  delivery_checks(const durable_history& history, coverage& situations)
+  delivery_checks(const durable_history& history, coverage& situations, bool has_attempt_limit)
     : history_(history),
-      situations_(situations) {
+      situations_(situations),
+      has_attempt_limit_(has_attempt_limit) {
     // nop
   }
 
@@ -53,6 +54,7 @@ public:
   std::vector<std::size_t> messages_stored_before(const std::string& entity,
                                                   std::uint64_t time_ms) const;
   bool has_waiting_messages() const;
+  bool has_held_messages() const;
   bool has_dead_letters() const noexcept {
     return !dead_.empty();
   }
@@ -68,6 +70,8 @@ private:
     const char* last_event = "uncommitted"; ///< Explains a violation.
     std::uint64_t stored_by_ms = UINT64_MAX;
     bool is_deferred = false;
+    bool is_failing = false;
+    bool is_held = false;
     bool was_dead_lettered = false;
     bool is_blamed_for_crashes = false;
   };
@@ -77,10 +81,13 @@ private:
   void expect_replies();
   void deliver(std::size_t command);
   void cancel(const std::string& entity, const std::string& reminder);
+  void expire(const std::string& entity);
+  void on_dead_letter(std::size_t command);
   void follow_edit(std::size_t command);
 
   const durable_history& history_;
   coverage& situations_;
+  const bool has_attempt_limit_;
   std::set<std::size_t> waiting_;
   std::set<std::size_t> dead_;
   std::set<std::size_t> unanswered_;
@@ -94,7 +101,7 @@ private:
   std::set<std::size_t> overtaken_; ///< Messages that were waiting when a successor arrived.
   std::set<std::size_t> timely_;    ///< Messages that must have preceded a timeout or an expiry.
   std::set<std::size_t> dismissed_; ///< Questions that were answered without a handler call.
-  std::set<std::string> erased_entities_;
+  std::set<std::size_t> newly_held_;
 };
 
 } // namespace quorate::sim

@@ -33,7 +33,7 @@ class durable_checks {
 public:
   durable_checks(const ledger& log, const events& time, coverage& situations,
                  const durable::engine_options& options)
-    : deliveries(history, situations),
+    : deliveries(history, situations, options.attempts_max != 0),
       crashes(history, deliveries, situations, options.crashes_max),
       replies_(history, situations),
       log_(log),

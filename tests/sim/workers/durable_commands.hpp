@@ -41,10 +41,12 @@ struct durable_command {
   bool is_idempotent = false;
   bool needs_new_release = false;
   bool is_poison = false; ///< The handler crashes its process.
+  /// The handler fails this often, or until the faults end. By default, 40 attempts last five
+  /// hours.
+  std::uint32_t failing_runs = 0;
   /// For `receive`. The next command is its reply, and the one after that its timeout, if it has
   /// one.
   bool is_question = false;
-  bool is_strict = false;
   bool has_timeout = false;
   std::size_t question = 0; ///< For a reply or a timeout.
   /// A request or question waits until its entity's journal has this many calls.
@@ -56,6 +58,7 @@ struct durable_command {
   revision applied_at{};
   bool is_denied = false; ///< The caller was told that the request has no effect.
   bool has_waited = false;
+  bool was_rejected = false; ///< A handler has refused the delivery, or can never accept it.
 
   bool is_delivery() const noexcept {
     return kind >= action::receive;

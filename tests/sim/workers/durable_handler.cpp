@@ -82,13 +82,26 @@ std::optional<durable::handler_result> durable_handler::handle(const durable::in
   if (command.is_delivery())
     out.reply = {};
   history.calls.push_back(std::move(call));
-  if (command.kind == action::fail
-      || (command.is_delivery() && command.reminder != durable::expiry_reminder
-          && rng_.chance(workload_.fail_percent)))
+  if (command.kind == action::fail)
     out.failure = {errc::precondition_failed, journal};
-  if (command.is_delivery() && out.failure.code != errc::none && rng_.chance(20))
-    out.kind = durable::failure_kind::permanent;
+  else if (command.is_delivery() && command.reminder != durable::expiry_reminder)
+    draw_failure(input, history.commands[index], out);
   return out;
+}
+
+void durable_handler::draw_failure(const durable::invocation& input, durable_command& delivery,
+                                   durable::handler_result& out) {
+  const bool has_bug = !is_quiescing_ && delivery.runs <= delivery.failing_runs;
+  if (!has_bug && !rng_.chance(workload_.fail_percent))
+    return;
+  out.failure = {errc::precondition_failed, std::string{input.state.view()}};
+  if (has_bug || !rng_.chance(20))
+    return;
+  delivery.was_rejected = true;
+  if (input.envelope.kind != kv::envelope_kind::question && delivery.runs % 2 == 1)
+    out.failure.code = errc::refused;
+  else
+    out.kind = durable::failure_kind::permanent;
 }
 
 durable_call durable_handler::start_call(const durable::invocation& input, std::size_t index) {
@@ -261,12 +274,11 @@ void durable_handler::ask(const durable::invocation& input, const durable_call& 
   auto& sent = out.messages.back();
   const auto id = std::to_string(call.created);
   sent.question_tag = sent.question_id = id;
-  sent.is_strict = commands.back().is_strict = rng_.chance(70);
+  const bool is_named = rng_.chance(70);
   commands.back().is_question = true;
   draw_wait(commands.back());
-  const bool has_timeout = commands.back().has_timeout = sent.is_strict && rng_.chance(70);
-  out.questions.push_back(
-    {id, {sent.set, sent.key, id, false, sent.is_strict, sent.is_strict ? id : ""}});
+  const bool has_timeout = commands.back().has_timeout = is_named && rng_.chance(70);
+  out.questions.push_back({id, {sent.set, sent.key, id, false, true, is_named ? id : ""}});
   commands.push_back({action::reply, input.key, sent.key});
   commands.back().question = call.created;
   if (!has_timeout)
@@ -287,6 +299,8 @@ std::string durable_handler::create(durable_command delivery) {
   auto& commands = checks_.history.commands;
   delivery.needs_new_release = draws_new_type();
   delivery.is_poison = draws_poison() && delivery.reminder != durable::expiry_reminder;
+  if (workload_.buggy_percent != 0 && rng_.chance(workload_.buggy_percent))
+    delivery.failing_runs = static_cast<std::uint32_t>(rng_.between(11, 40));
   // A full store refuses a reminder's dead letter, so a poison reminder must not keep it full.
   const bool is_padded = !delivery.is_poison || delivery.reminder.empty();
   commands.push_back(std::move(delivery));

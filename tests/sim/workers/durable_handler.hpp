@@ -43,6 +43,8 @@ public:
 private:
   bool knows_types(const durable::invocation& input, const durable_command& command) const;
   void check_due(const durable::invocation& input, std::size_t index);
+  void draw_failure(const durable::invocation& input, durable_command& delivery,
+                    durable::handler_result& out);
   void perform(const durable::invocation& input, durable_call& call, durable::handler_result& out);
   void ask(const durable::invocation& input, const durable_call& call,
            durable::handler_result& out);

@@ -10,7 +10,8 @@ namespace quorate::sim {
 void durable_operator::start() {
   constexpr std::uint64_t final_pause_ms_max = 1'000;
   const bool edits = !is_quiescing_ && workload_.edit_pause_ms_max > 0;
-  if (!edits && workload_.edit_pause_ms_max + workload_.padding_bytes_max == 0)
+  if (!edits
+      && workload_.edit_pause_ms_max + workload_.padding_bytes_max + workload_.poison_max == 0)
     return;
   host_.post_after(rng_.between(1, edits ? workload_.edit_pause_ms_max : final_pause_ms_max),
                    [this, edits] {
@@ -22,7 +23,7 @@ void durable_operator::start() {
 
 bool durable_operator::has_final_work() const {
   const auto& deliveries = checks_.deliveries;
-  return checks_.is_paused()
+  return checks_.is_paused() || deliveries.has_held_messages()
          || (workload_.padding_bytes_max > 0 && deliveries.has_dead_letters()
              && !deliveries.has_waiting_messages());
 }
@@ -64,9 +65,18 @@ durable::edit durable_operator::choose_edit(const record_list& records) {
   const auto editor = durable::set_editor::from(workload_.engine.set, records).value();
   if (checks_.is_paused() && (is_quiescing_ || rng_.chance(60)))
     return editor.set_paused(false);
+  for (const auto& message : select(records, folder::inbox, {})) {
+    if (!durable::read_delivery(message.value).is_held())
+      continue;
+    if (!is_quiescing_ && rng_.chance(50))
+      return editor.retry_held(message);
+    const auto entity = keys_.entity_of(folder::inbox, message.key).value();
+    return settle_before(editor.erase(entity, {kv::single_key(message.key)}), editor, records);
+  }
   if (is_quiescing_)
-    return has_final_work() ? editor.erase({}, {durable::range_of(keys_, folder::dead, {})})
-                            : durable::edit{};
+    return has_final_work() && !checks_.deliveries.has_held_messages()
+             ? editor.erase({}, {durable::range_of(keys_, folder::dead, {})})
+             : durable::edit{};
   const auto entity = workload_.draw_entity(rng_);
   const auto roll = rng_.below(100);
   if (roll < 12)

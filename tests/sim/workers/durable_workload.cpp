@@ -79,6 +79,10 @@ void add_durable_faults(base::random rng, bool has_memory_limit, durable_workloa
     workload.deployment_pause_ms_max = workload.engine.reply_retention_ms;
   if (has_memory_limit)
     workload.padding_bytes_max = rng.between(4'000, 16'000);
+  if (auto bugs = rng.fork(2); bugs.chance(60)) {
+    workload.engine.attempts_max = 0;
+    workload.buggy_percent = bugs.chance(70) ? bugs.between(1, 10) : 0;
+  }
   add_waiting_and_rows(rng.fork(1), has_memory_limit, workload);
   if (!rng.chance(50))
     return;

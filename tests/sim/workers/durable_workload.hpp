@@ -24,6 +24,7 @@ struct durable_workload {
   std::uint64_t old_release_percent = 0; ///< Processes that start with the old release.
   std::uint64_t new_type_percent = 0;    ///< Outputs of the new release that the old can't read.
   std::uint64_t poison_max = 0;          ///< Deliveries that crash their process.
+  std::uint64_t buggy_percent = 0;       ///< Deliveries that fail for dozens of attempts.
   std::uint64_t edit_pause_ms_max = 0;   ///< Between the actions of each process's operator.
   std::uint64_t clock_step_pause_ms_max = 0;
   std::uint64_t padding_bytes_max = 0; ///< Enlarges reminders and messages, to fill the store.
@@ -48,8 +49,8 @@ struct durable_workload {
 durable_workload random_durable_workload(base::random rng, const std::string& set,
                                          std::uint32_t shard_count);
 
-/// Adds a random subset of: two releases, crashing handlers, operators, clock steps, questions,
-/// expiries, deployments, waiting, rows, pools, deferred timeouts and a database.
+/// Adds a random subset of: two releases, lasting bugs, crashing handlers, operators, clock steps,
+/// questions, expiries, deployments, waiting, rows, pools, deferred timeouts and a database.
 void add_durable_faults(base::random rng, bool has_memory_limit, durable_workload& workload);
 
 } // namespace quorate::sim

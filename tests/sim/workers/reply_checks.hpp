@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <map>
+#include <set>
 #include <string>
 
 namespace quorate::sim {
@@ -23,25 +24,21 @@ public:
 
   /// Takes the committed calls in their order.
   void on_call(const durable_call& call);
-  void on_erased(const std::string& entity);
+  void on_erased(const std::string& entity) {
+    questions_.erase(entity);
+  }
   /// An operator has deleted the question's reply.
   void on_reply_removed(const std::string& entity, std::size_t question) {
     questions_[entity].erase(question);
   }
 
 private:
-  enum class status : std::uint8_t {
-    open,
-    orphaned,  ///< A plain question of an erased entity.
-    inherited, ///< Open again, unless its dead letter was erased.
-  };
-
   void on_outcome(const durable_call& call);
 
   const durable_history& history_;
   coverage& situations_;
-  /// By asker and command. The outcome of any other question is late.
-  std::map<std::string, std::map<std::size_t, status>> questions_;
+  /// By asker. The outcome of any other question is late.
+  std::map<std::string, std::set<std::size_t>> questions_;
 };
 
 } // namespace quorate::sim

@@ -39,6 +39,9 @@ public:
   void on_disturbance() noexcept {
     is_disturbed_ = true;
   }
+  bool is_disturbed() const noexcept {
+    return is_disturbed_;
+  }
   /// The caller of a waiting request has left.
   void on_caller_left(durable::call_id call) {
     waiters_[{call, 0}].has_left = true;

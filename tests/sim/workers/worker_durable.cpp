@@ -1,7 +1,5 @@
 #include "tests/sim/workers/worker_durable.hpp"
 
-#include "runtime/base/tables/error_table.hpp"
-#include "runtime/kv/txn_rules.hpp"
 #include "tests/sim/checks/violation.hpp"
 
 namespace quorate::sim {
@@ -12,15 +10,6 @@ namespace {
 constexpr std::uint64_t durable_watch_offset = std::uint64_t{1} << 40;
 constexpr std::int64_t wall_hour_ms = 3'600'000;
 constexpr std::int64_t clock_error_hours_max = 2;
-
-bool puts_key_with_prefix(const sharding::request& request, const std::string& prefix) {
-  const auto* change = std::get_if<kv::change>(&request.content);
-  const auto* transaction = change != nullptr ? std::get_if<kv::txn>(change) : nullptr;
-  return transaction != nullptr && kv::any_step_matches(*transaction, [&](const kv::txn_step& x) {
-           const auto* put = std::get_if<kv::put_step>(&x);
-           return put != nullptr && put->key.rfind(prefix, 0) == 0;
-         });
-}
 
 /// Half of the requests name a caller, and some of their attempts come from another caller.
 durable::caller_name caller_of(std::size_t request, durable::call_id call) {
@@ -179,6 +168,8 @@ void worker_durable::make_request(const std::string& entity) {
       leave(call);
       engine().cancel(key, call);
     });
+  if (!content.allows_stale)
+    arrivals_[call] = engine().now().wall_ms;
   engine().request(call, commands[index].entity, std::move(content), deadline_ms);
 }
 
@@ -195,12 +186,26 @@ void worker_durable::on_replies(const durable::effects& effects) {
     checks_.on_reply(request.mapped(), caller_of(request.mapped(), call), reply);
     waits_.on_reply(call);
     waiting_calls_.erase(call);
+    arrivals_.erase(call);
     if (!reply && reply.error().code == errc::not_ready)
       denied.insert(request.mapped());
   }
   for (const auto& [call, command] : requests_)
     if (denied.count(command) != 0)
       waits_.on_denied(call);
+}
+
+/// A disturbance may pause or stall a reminder. A failing message stalls a timeout.
+void worker_durable::check_due_reminders(const durable::invocation& input) const {
+  const auto arrival = arrivals_.find(input.call);
+  const auto request = command_in(input);
+  if (arrival == arrivals_.end() || waits_.is_disturbed()
+      || checks_.history.commands[request].has_waited)
+    return;
+  for (const auto& reminder : *input.reminders)
+    require(reminder.due_ms > std::min(arrival->second, input.wall_ms) || reminder.is_failing()
+              || reminder.is_timeout(),
+            "a request follows the reminders that were due", request, reminder.reminder);
 }
 
 void worker_durable::run_handler(const durable::invocation& input) {
@@ -217,6 +222,7 @@ void worker_durable::run_handler(const durable::invocation& input) {
   checks_.check_log();
   if (checks_.has_edits() || (outcome && outcome->kind == durable::failure_kind::unknown_type))
     waits_.on_disturbance();
+  check_due_reminders(input);
   waits_.on_call(input, {input.call ? command.since_ms : input.envelope.period_ms, waits, erases,
                          checks_.is_owner(shard, input.token), workload_.expiry_percent != 0});
   if (command.kind != durable_command::action::read || waits)
@@ -248,11 +254,11 @@ void worker_durable::crash(std::size_t command, revision token, bool is_suspect)
   log(" crashes in delivery ", command, is_suspect ? ", a suspect" : "");
   world_.situations().hit(situation::durable_handler_crashed);
   checks_.check_log();
-  if (is_unprotected_ || world_.now() / 1'000 + wall_skew_ms_max < poison.delay_ends_ms)
+  if (world_.now() / 1'000 + wall_skew_ms_max < poison.delay_ends_ms)
     checks_.crashes.on_interference(shard);
   else if (owned != tokens_.end() && owned->second == token && checks_.is_owner(shard, token))
     checks_.crashes.on_crash(shard, command);
-  if (is_suspect && !is_unprotected_)
+  if (is_suspect)
     for (const auto& [number, lost] : tokens_)
       checks_.crashes.on_crash_by_suspect(lost);
   host_.crash();
@@ -299,15 +305,11 @@ void worker_durable::take_turns(const durable::effects& effects) {
 }
 
 void worker_durable::submit_for_engine(durable::request_id id, const sharding::request& request) {
-  const bool writes_owner_record = puts_key_with_prefix(
-    request, durable::set_keys{workload_.engine.set}.owners_prefix());
-  submit(request, [this, id, writes_owner_record](durable::store_response reply) {
+  submit(request, [this, id](durable::store_response reply) {
     if (!reply)
       log(" gets ", to_string(reply.error().code), " for its engine's request ", id.value);
     if (!reply && !sharding::is_transient(reply.error().code))
       waits_.on_disturbance();
-    if (!reply && base::has_trait(reply.error().code, base::out_of_space) && writes_owner_record)
-      is_unprotected_ = true;
     engine().on_reply(id, std::move(reply));
   });
 }

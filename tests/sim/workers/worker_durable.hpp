@@ -73,6 +73,7 @@ private:
   void on_replies(const durable::effects& effects);
   void schedule_clock_step();
   void set_clock_error(std::int64_t hours);
+  void check_due_reminders(const durable::invocation& input) const;
   void run_handler(const durable::invocation& input);
   void crash(std::size_t command, revision token, bool is_suspect);
   void take_turns(const durable::effects& effects);
@@ -98,11 +99,11 @@ private:
   std::map<std::uint32_t, revision> tokens_;         ///< By shard.
   std::map<durable::call_id, std::size_t> requests_; ///< The commands that await a reply.
   std::set<durable::call_id> waiting_calls_;         ///< Those of `requests_` that may wait.
+  /// The wall times at which requests have arrived, unless they allow stale replies.
+  std::map<durable::call_id, std::uint64_t> arrivals_;
   process_wait_checks waits_;
   std::uint64_t last_call_ = 0;
   turn turn_ = turn::none;
-  /// The store has had no memory for an `owner_record`. The engine then doesn't count crashes.
-  bool is_unprotected_ = false;
   bool is_quiescing_ = false;
   micros reads_only_until_ = 0;
 };
