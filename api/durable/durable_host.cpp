@@ -1,5 +1,6 @@
 #include "api/durable/durable_host.hpp"
 
+#include "quorate/error_kind.hpp"
 #include "messages/membership.hpp"
 #include "api/process/seed.hpp"
 #include "api/queues/queue_requests.hpp"
@@ -43,7 +44,6 @@ durable::engine_options engine_options_of(const std::string& set, const durable_
                        clamp_job_duration_ms(options.longest_backoff)};
   out.crashes_max = options.crashes_max;
   out.waiters_max = options.waiters_max;
-  out.accepted_ports = options.accepted_ports;
   out.history = options.history;
   out.time_zones = find_time_zone;
   out.handler_timeout_ms = clamp_job_duration_ms(options.shards.patience);
@@ -328,6 +328,10 @@ void durable_host::on_call(incoming_call call) {
     return call.reply(allowed.error());
   if (input && serve_operator(call, input->request.message.view(), *from))
     return;
+  if (const auto allowed = input ? authorize(call, input->request.message.view(), *from)
+                                 : result<void>{};
+      !allowed)
+    return call.reply(allowed.error());
   const bool only_reads = input && input->only_reads;
   durable::reply_form form;
   auto request = input ? handlers_.accept(std::move(*input), content.metadata.view(), form,
@@ -346,6 +350,32 @@ void durable_host::on_call(incoming_call call) {
                      "A request was refused: " + request.error().message);
     });
   call.reply(request.error());
+}
+
+/// Nodes and operators are trusted. So is a client without TLS, which gets here only while auth is
+/// disabled.
+result<void> durable_host::authorize(const incoming_call& call, std::string_view message,
+                                     durable::caller_info& from) {
+  const auto peer = incoming_call::state::principal_of(call);
+  if (peer.by == proof::invalid)
+    return make_error(errc::unreachable, "The caller's connection has closed.");
+  if (peer.by == proof::certificate)
+    from.client = peer.user;
+  if (auto confined = durable::confine_to_client(from);
+      !confined || from.client.empty() || handlers_.exposed().is_exposed(message))
+    return confined;
+  const auto allowed = operators_.authorize_writer(client{store_}, handlers_.set(),
+                                                   {proof::certificate, from.client});
+  if (allowed)
+    return {};
+  if (kind_of(allowed.error().code) != error_kind::unauthorised) // The request has had no effect.
+    return make_error(errc::unreachable, "The entity's owner can't check the caller's permissions: "
+                                           + allowed.error().message);
+  return make_error(
+    errc::permission_denied,
+    "The user '" + from.client
+      + "' may send only exposed messages. Expose this message, or grant --entities "
+      + handlers_.set() + '.');
 }
 
 /// If the entity is ready, its handler runs on this thread. The key's next call starts before the

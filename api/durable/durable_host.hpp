@@ -95,6 +95,9 @@ private:
   void set_timer(std::uint64_t now_ms);
   void on_call(incoming_call call);
   bool serve_operator(incoming_call& call, std::string_view message, durable::caller_info& from);
+  /// Decides who the caller is, and whether it may send the message. May block.
+  result<void> authorize(const incoming_call& call, std::string_view message,
+                         durable::caller_info& from);
   result<entity_history> find_history(const durable::history_request& request);
   void start_request(incoming_call call, durable::incoming_request request,
                      durable::reply_form form);

@@ -62,6 +62,16 @@ result<std::pair<std::string, std::string_view>> json_messages::read(
   return std::pair{local.canonical(std::move(*tagged)), std::string_view{metadata}};
 }
 
+bool json_messages::is_exposed(std::string_view message) const {
+  if (const auto wrapped = kv::read_envelope(message);
+      wrapped && wrapped->kind == kv::envelope_kind::json_request)
+    return true;
+  return std::any_of(by_name_.begin(), by_name_.end(), [message](const auto& x) {
+    const auto& tag = x.second.message.description->tag;
+    return message.substr(0, tag.size()) == tag;
+  });
+}
+
 std::vector<exposed_message> json_messages::describe() const {
   std::vector<exposed_message> out;
   out.reserve(by_name_.size());

@@ -37,6 +37,10 @@ public:
   result<std::pair<std::string, std::string_view>> read(
     const kv::envelope& request, const detail::query_parameters& query) const;
 
+  /// Returns whether a request's message is JSON, which reaches only exposed handlers, or a tagged
+  /// value of an exposed type.
+  bool is_exposed(std::string_view message) const;
+
   std::vector<exposed_message> describe() const;
   /// Returns the record that a host publishes for `hosted_messages`.
   std::string to_record() const;

@@ -30,7 +30,9 @@ inspected<Inspector, bound_reply> inspect(Inspector& f, bound_reply& x) {
 struct caller_record {
   std::uint8_t source = 0;
   std::string caller{};
-  std::vector<std::string> query{}; ///< Names and values in turn.
+  /// Names and values in turn. A native request has no query, and holds its `client` here, under an
+  /// empty name.
+  std::vector<std::string> query{};
   bool allows_stale = false;
 };
 
@@ -43,11 +45,15 @@ inspected<Inspector, caller_record> inspect(Inspector& f, caller_record& x) {
 } // namespace
 
 std::string write_caller_info(const caller_info& x) {
-  if (!x.name() && !x.allows_stale)
+  if (!x.name() && !x.allows_stale && x.client.empty())
     return {};
   caller_record out{static_cast<std::uint8_t>(x.port.source), x.caller, {}, x.allows_stale};
   for (const auto& [name, value] : x.port.query)
     out.query.insert(out.query.end(), {name, value});
+  if (!x.client.empty()) {
+    out.source = static_cast<std::uint8_t>(request_source::native);
+    out.query = {"", x.client};
+  }
   return write_record(out);
 }
 
@@ -65,10 +71,37 @@ result<caller_info> read_caller_info(std::string_view bytes) {
                   {static_cast<request_source>(record->source)},
                   is_relayed,
                   record->allows_stale};
+  if (out.port.source == request_source::native && record->query.size() == 2
+      && record->query[0].empty()) {
+    out.client = std::move(record->query[1]);
+    return out;
+  }
   for (std::size_t index = 0; index < record->query.size(); index += 2)
     out.port.query.emplace_back(std::move(record->query[index]),
                                 std::move(record->query[index + 1]));
   return out;
+}
+
+/// The owner refuses bytes that can't be read here.
+std::string with_client(std::string_view bytes, const std::string& client) {
+  auto from = read_caller_info(bytes);
+  if (!from)
+    return std::string{bytes};
+  from->client = client;
+  return write_caller_info(*from);
+}
+
+/// Replacing another name silently would let all users of a gateway share their stored replies.
+result<void> confine_to_client(caller_info& from) {
+  if (from.client.empty())
+    return {};
+  if (!from.caller.empty() && from.caller != from.client)
+    return make_error(
+      errc::permission_denied,
+      "The client '" + from.client
+        + "' can't name another caller. Run a gateway as a node with --role worker.");
+  from.caller = from.client;
+  return {};
 }
 
 result<void> check_caller(std::string_view name) {
@@ -89,10 +122,6 @@ result<void> check_source(request_source source, other_ports accepted) {
                       "The set accepts a request at another service's port "
                       "only if that port has checked its credentials.");
   return {};
-}
-
-bool binds_reply(const caller_name& caller, other_ports accepted) {
-  return (caller && !caller->empty()) || accepted != other_ports::automatic;
 }
 
 std::string bind_reply(const caller_name& caller, const shared_bytes& reply) {

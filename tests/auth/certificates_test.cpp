@@ -1,4 +1,5 @@
 // Tests a service that connects to the native port with a client certificate while auth is enabled.
+#include "quorate/durable.hpp"
 #include "quorate/quorate.hpp"
 #include "tests/network/files.hpp"
 #include "tests/network/network.hpp"
@@ -79,6 +80,76 @@ TEST_F(client_certificate_test, can_call_shards_only_with_read_permission) {
   }));
   ASSERT_TRUE(access.grant_role("billing", "billing"));
   EXPECT_TRUE(wait_until([&] { return static_cast<bool>(carts.call("k", "")); }));
+}
+
+struct visit_count {
+  int count = 0;
+  QUORATE_SCHEMA("visit_count", 1, count)
+};
+struct exposed_visit {
+  using reply = std::string; ///< The caller.
+  QUORATE_SCHEMA("exposed_visit", 1)
+};
+struct hidden_visit {
+  QUORATE_SCHEMA("hidden_visit", 1)
+};
+
+class entity_client_test : public client_certificate_test {
+protected:
+  static request_options by(const std::string& caller, const std::string& idempotency_key = {}) {
+    request_options out;
+    out.caller = caller;
+    out.idempotency_key = idempotency_key;
+    return out;
+  }
+  static durable_behavior<visit_count> behavior() {
+    return durable_behavior<visit_count>{}
+      .on<exposed_visit>(
+        [](auto& self, const exposed_visit&) { return std::string{self.caller()}; })
+      .on<hidden_visit>([](auto& self, const hidden_visit&) { ++self->count; })
+      .expose<exposed_visit>();
+  }
+
+  const durable_entities host = durable_entities::join(member.client(), "visits", behavior())
+                                  .value();
+};
+
+TEST_F(entity_client_test, calls_only_under_the_name_in_its_certificate) {
+  grant_to_billing_role(permissions_for_shards("visits"));
+  ASSERT_TRUE(access.enable());
+  ASSERT_EQ(host.request("k", exposed_visit{}, by("ann", "1")).value(), "ann");
+  auto outside = connect("billing");
+  const auto visits = durable_entities::connect(outside.client(), "visits").value();
+  EXPECT_EQ(visits.request("k", exposed_visit{}).value(), "billing");
+  EXPECT_EQ(visits.request("k", exposed_visit{}, by("billing")).value(), "billing");
+  EXPECT_EQ(visits.request("k", exposed_visit{}, by("", "1")).error().code, errc::invalid_argument);
+  EXPECT_EQ(visits.request("k", exposed_visit{}, by("ann", "1")).error().code,
+            errc::permission_denied);
+}
+
+TEST_F(entity_client_test, sends_any_message_while_auth_is_disabled) {
+  auto outside = connect("billing");
+  const auto visits = durable_entities::connect(outside.client(), "visits").value();
+  EXPECT_TRUE(visits.request("k", hidden_visit{}));
+}
+
+TEST_F(entity_client_test, sends_an_unexposed_message_only_if_it_may_write_the_entities) {
+  grant_to_billing_role(permissions_for_shards("visits"));
+  ASSERT_TRUE(access.enable());
+  auto outside = connect("billing");
+  const auto visits = durable_entities::connect(outside.client(), "visits").value();
+  const auto is_refused = [&] {
+    const auto reply = visits.request("k", hidden_visit{});
+    return !reply && reply.error().code == errc::permission_denied;
+  };
+  EXPECT_TRUE(is_refused());
+  EXPECT_TRUE(visits.request("k", exposed_visit{}));
+  const auto needed = permissions_for_durable_entities("visits");
+  grant_to_billing_role(needed);
+  EXPECT_TRUE(visits.request("k", hidden_visit{}));
+  const auto& states = needed[needed.size() - 2];
+  ASSERT_TRUE(access.grant("billing", {access_mode::read, states.keys}));
+  EXPECT_TRUE(wait_until(is_refused));
 }
 
 TEST_F(client_certificate_test, uses_the_queue_that_it_was_granted) {

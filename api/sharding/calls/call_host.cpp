@@ -2,6 +2,7 @@
 
 #include "runtime/base/check.hpp"
 #include "runtime/base/tables/metrics.hpp"
+#include "runtime/durable/callers.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -246,6 +247,9 @@ void call_host::on_requests(calls::caller_id sender, std::vector<wire::call<call
                                        : result<void>{});
       continue;
     }
+    for (auto& each : for_set) // The owner will see only this process's connection.
+      if (each.content.needs_relay && settings_.has_tls)
+        each.content.caller_info = durable::with_client(each.content.caller_info, peer.name);
     std::size_t bytes = 0;
     for (const auto& each : for_set)
       bytes += sizeof each + each.content.key.size() + each.content.input.size()
