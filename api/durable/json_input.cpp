@@ -295,15 +295,17 @@ private:
     return std::nullopt;
   }
 
-  /// JavaScript and release 0.5.0 write `null` for an infinity, which isn't the field's default.
+  /// JavaScript writes `null` for NaN, an infinity or an invalid date, which isn't the field's
+  /// default.
   bool is_null_absent(const durable::layout& type) const {
     if (is_import_)
       return false;
     if (is_protobuf(type))
       return !durable::protobuf::has_null(type.members.front());
     const auto kind = type.kind;
-    return kind != layout_kind::optional && !is_raw_json(type)
-           && !(is_job_ && (kind == layout_kind::float32 || kind == layout_kind::float64));
+    const bool is_number = kind == layout_kind::float32 || kind == layout_kind::float64
+                           || (durable::is_integer(kind) && type.members.empty());
+    return kind != layout_kind::optional && !is_raw_json(type) && !is_number;
   }
 
   bool write_default(const layout_cursor& type, std::size_t index) {

@@ -120,7 +120,7 @@ private:
       const auto name = string_in(key);
       const auto value = parts.next();
       const auto* field = find_protobuf_member(type, name);
-      if (value == "null" && (field == nullptr || !takes_null(*field)))
+      if (value == "null" && (field == nullptr || is_null_absent(*field)))
         continue;
       const auto oneof = field != nullptr ? proto::type_of(*field).oneof : "";
       const bool is_valid = field == nullptr            ? encode_unknown(type, name, value, unknown)
@@ -137,9 +137,17 @@ private:
     return true;
   }
 
-  bool takes_null(const layout& field) const {
-    return field.kind == proto::singular_field
-           && proto::has_null(proto::type_at(*schema_, proto::type_of(field).target));
+  /// JavaScript writes `null` for NaN, which isn't a number's default. A layout doesn't record
+  /// `optional`, so a lenient request, whose sender can't be changed, keeps protobuf's rule.
+  bool is_null_absent(const layout& field) const {
+    using kind = proto::value_kind;
+    if (field.kind != proto::singular_field)
+      return true;
+    const auto type = proto::type_of(field);
+    const bool is_number = type.kind == kind::signed_integer || type.kind == kind::zigzag_integer
+                           || type.kind == kind::unsigned_integer || type.kind == kind::real;
+    return is_number ? is_lenient_ || !type.oneof.empty()
+                     : !proto::has_null(proto::type_at(*schema_, type.target));
   }
 
   bool encode_unknown(const layout& type, const std::string& name, json_text value,

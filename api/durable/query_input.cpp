@@ -90,10 +90,12 @@ std::string folded(std::string_view text) {
   return out;
 }
 
-/// Ignoring `isLive` next to a field `is_live` would give the caller wrong events silently.
+/// Ignoring `isLive` next to a field `is_live`, or `filter.name`, would give the caller wrong
+/// events silently.
 result<void> check_not_misspelled(const durable::layout& message, const std::string& parameter) {
   const auto& type = is_protobuf(message) ? durable::protobuf::type_at(message, 0) : message;
   const auto wanted = folded(parameter);
+  const auto outer = folded(std::string_view{parameter}.substr(0, parameter.find_first_of(".[")));
   for (std::size_t index = 0; index < type.members.size(); ++index) {
     const auto name = is_protobuf(message)
                         ? durable::protobuf::name_of(type.members[index])
@@ -101,6 +103,9 @@ result<void> check_not_misspelled(const durable::layout& message, const std::str
     if (folded(name) == wanted)
       return make_error(errc::invalid_argument,
                         "A parameter resembles the field '" + name + "'; spell it exactly so.");
+    if (folded(name) == outer)
+      return make_error(errc::invalid_argument, "A parameter names a part of the field '" + name
+                                                  + "'; give the whole field as JSON text.");
   }
   return {};
 }

@@ -14,7 +14,8 @@ namespace quorate::api {
 
 /// Returns the JSON `object` with a further field for each parameter that names a field of
 /// `message`. Other parameters, such as tokens, are ignored, unless they differ from a field only
-/// in case or punctuation. The values' types are left to `from_json`. Errors: `invalid_argument`.
+/// in case or punctuation, or name a part of one. The values' types are left to `from_json`.
+/// Errors: `invalid_argument`.
 result<std::string> add_query_fields(const durable::layout& message, std::string_view object,
                                      const detail::query_parameters& query);
 

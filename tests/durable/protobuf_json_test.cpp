@@ -117,6 +117,8 @@ TEST(protobuf_json, names_the_field_that_is_wrong) {
     {R"({"children":{"1":{},"1":{}}})", "'children.1' occurs twice"},
     {R"({"number":1,"next":{}})", "of the oneof choice"},
     {R"({"colors":["RED","BLUE"]})", "'colors[1]' must be one of NONE, RED, DARK"},
+    {R"({"anInt32":null})", "'anInt32' must be an integer"},
+    {R"({"aFloat":null})", "must be a number"},
     {R"({"doubles":[null]})", "must be a number"},
     {R"({"aFloat":1e39})", "must be a number"},
     {R"({"time":"2027-01-01"})", "RFC 3339"},

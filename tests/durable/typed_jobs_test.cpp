@@ -165,7 +165,8 @@ TEST_F(typed_jobs, refuse_values_that_json_would_change) {
 }
 
 TEST_F(typed_jobs, have_no_successful_result_with_an_unknown_field_in_place_of_a_declared_field) {
-  for (const auto* text : {R"({"Time":5})", R"({"error":"down"})", R"({"rate":null})", "", "\n"})
+  for (const auto* text :
+       {R"({"Time":5})", R"({"error":"down"})", R"({"rate":null})", R"({"time":null})", "", "\n"})
     EXPECT_THAT(outcome_of_result(text), HasSubstr("its result is invalid")) << text;
   EXPECT_EQ(outcome_of_result(R"({"time":5,"error":null})"), "5 s, grade 0");
   EXPECT_EQ(outcome_of_result(R"({"time":5,"level":"low","note":"","rate":1,"x":1})"),
