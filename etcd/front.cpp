@@ -9,6 +9,7 @@
 #include "etcd/status_pages.hpp"
 #include "platform/signal_blocker.hpp"
 #include "platform/task_thread.hpp"
+#include "web/host_check.hpp"
 #include "web/http2_handoff.hpp"
 #include "web/server.hpp"
 
@@ -63,6 +64,34 @@ web::response not_found_page() {
   return {404, "text/plain; charset=utf-8", "404 page not found\n", {}};
 }
 
+/// Returns the names by which clients are expected to reach the server.
+std::vector<std::string> known_hosts_of(const server_options& options) {
+  auto out = options.allowed_hosts;
+  for (const auto* address : {&options.listen, &options.advertise})
+    if (const auto parsed = parse_endpoint(*address))
+      out.push_back(parsed->host);
+  return out;
+}
+
+/// Returns the refusal of a request that a page of another site may have sent. The gateway takes
+/// any content type, so browsers send it a POST without a preflight, but always with an `Origin`.
+std::optional<web::response> check_site(const web::request& request,
+                                        const std::vector<std::string>& known_hosts) {
+  const auto refusal = [](const char* message) {
+    return web::response{
+      403, "application/json", json_of(outcome{status_code::permission_denied, message}), {}};
+  };
+  const auto& path = request.path;
+  if (path == "/health" || path.rfind("/livez", 0) == 0 || path.rfind("/readyz", 0) == 0)
+    return std::nullopt;
+  if (web::is_cross_origin(request))
+    return refusal("Requests of other sites are refused.");
+  if ((request.is_at_local_port || !request.field("Origin").empty())
+      && web::has_foreign_host(request, known_hosts))
+    return refusal(web::foreign_host_message);
+  return std::nullopt;
+}
+
 error invalid_option_error(const std::string& option, const std::string& message) {
   return make_error(errc::invalid_argument, "server_options." + option + ": " + message);
 }
@@ -112,7 +141,8 @@ class server::state {
 public:
   state(node& local_node, server_options options)
     : node_(local_node),
-      options_(std::move(options)) {
+      options_(std::move(options)),
+      known_hosts_(known_hosts_of(options_)) {
     // nop
   }
   state(const state&) = delete;
@@ -219,7 +249,9 @@ private:
       options.allows_anonymous = client_port.allows_anonymous;
       options.external_ca = client_port.external_ca;
       options.on_request = [this](const web::exchange_ptr& exchange) {
-        if (!handle_status_page(exchange))
+        if (auto refusal = check_site(exchange->request(), known_hosts_))
+          exchange->respond(std::move(*refusal));
+        else if (!handle_status_page(exchange))
           exchange->respond(not_found_page());
       };
       auto started = web::server::start(std::move(options));
@@ -241,12 +273,15 @@ private:
   }
 
   void handle(const web::exchange_ptr& exchange) {
-    if (!gateway_->handle(exchange) && !handle_status_page(exchange))
+    if (auto refusal = check_site(exchange->request(), known_hosts_))
+      exchange->respond(std::move(*refusal));
+    else if (!gateway_->handle(exchange) && !handle_status_page(exchange))
       exchange->respond(not_found_page());
   }
 
   node& node_;
   const server_options options_;
+  const std::vector<std::string> known_hosts_;
   std::string url_;
   std::promise<void> service_ready_promise_;
   const std::shared_future<void> service_ready_{service_ready_promise_.get_future()};

@@ -97,14 +97,19 @@ port_settings api_port_of(const std::map<std::string, std::string>& values) {
   const auto path = [&values](const char* name) {
     return values.at(name) == "off" ? std::string{} : values.at(name);
   };
-  return {"--api", values.at("api"), {path("api-ca"), path("api-cert"), path("api-key")}};
+  const bool is_default = values.at("api") == "auto";
+  return {"--api",
+          is_default ? "127.0.0.1:8080" : values.at("api"),
+          {path("api-ca"), path("api-cert"), path("api-key")},
+          is_default};
 }
 
 } // namespace
 
 int durable_service::run(int argc, const char* const* argv) const {
   std::vector<application_option> options{
-    {"api", "127.0.0.1:8080", "The address of the entities' HTTP API, or off.", false},
+    {"api", "auto", "The address of the entities' HTTP API, or off; auto is 127.0.0.1:8080.",
+     false},
     {"api-cert", "off",
      "PEM file with the API's own certificate, from any CA, instead of the node's.", false},
     {"api-key", "off", "PEM file with the private key of api-cert."},
@@ -218,7 +223,7 @@ durable_options durable_service::options_of(const hosted_set& set,
                  out.history.has_payloads || history_min.has_payloads,
                  out.history.is_logged || history_min.is_logged};
   if (out.accepted_ports == other_ports::automatic && (authenticator_ || authorizer_))
-    out.accepted_ports = authenticator_ ? other_ports::none : other_ports::with_credentials;
+    out.accepted_ports = other_ports::none;
   return out;
 }
 

@@ -12,6 +12,7 @@
 #include "service/render.hpp"
 #include "service/sampler.hpp"
 #include "service/serving_state.hpp"
+#include "web/host_check.hpp"
 #include "web/http_authorizer.hpp"
 
 #include <quorate/endpoint.hpp>
@@ -317,11 +318,27 @@ private:
     return waits_for_;
   }
 
+  /// Refuses a page of another site at a local port, unless that page has a password.
+  std::optional<http_response> check_host(const web::request& x) {
+    static const std::vector<std::string> no_hosts;
+    const auto& allowed = options_.serving ? options_.serving->ingress.allowed_hosts : no_hosts;
+    if (!x.is_at_local_port || !web::has_foreign_host(x, allowed))
+      return std::nullopt;
+    const auto user = authorizer_->authorize(x, clearance::any_user);
+    if (!user)
+      return web::access_error_response(user.error());
+    if (user->by == proof::password)
+      return std::nullopt;
+    return http_response{403, "application/json", error_json(403, web::foreign_host_message)};
+  }
+
   /// Any user may read this node's status and metrics; only root may read the cluster's pages.
   http_guard guard_of_pages(bool has_data_page) {
     if (!authorizer_)
       return {};
     return [this, has_data_page](const web::request& x) -> std::optional<http_response> {
+      if (auto refusal = check_host(x))
+        return refusal;
       if (options_.metrics_without_auth && x.path == "/metrics")
         return std::nullopt;
       const bool is_own = x.path == "/status" || x.path == "/metrics";

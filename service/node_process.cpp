@@ -119,6 +119,9 @@ std::optional<result<node>> start_node_with_retry(const node_process& config,
   std::optional<service_log> log;
   for (;;) {
     auto wanted = config.node;
+    if (config.process.etcd != "off"
+        && admits_clients_as_peers(wanted, config.process.etcd_tls_files.ca_file))
+      wanted.peer_tls.admits_clients = true;
     if (!wanted.on_notice) // The service log already reports these events.
       wanted.on_notice = [](const notice&) {};
     auto started = config.actor_system != nullptr

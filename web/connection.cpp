@@ -32,11 +32,12 @@ constexpr std::chrono::milliseconds no_timeout = std::chrono::milliseconds::max(
 } // namespace
 
 connection::connection(server_context& context, platform::descriptor socket,
-                       std::optional<secure_connection> secure)
+                       std::optional<secure_connection> secure, bool is_at_local_port)
   : context_(context),
     socket_(context.loop, std::move(socket)),
     channel_(socket_.get(), std::move(secure)),
-    deadline_(context.loop, [this] { on_timeout(); }) {
+    deadline_(context.loop, [this] { on_timeout(); }),
+    is_at_local_port_(is_at_local_port) {
   // nop
 }
 
@@ -257,6 +258,7 @@ request connection::take_request() {
   if (client_host_.empty())
     client_host_ = platform::peer_host(socket_.get());
   out.client_host = client_host_;
+  out.is_at_local_port = is_at_local_port_;
   out.is_http_1_0 = reader_ && !reader_->supports_chunks();
   return out;
 }

@@ -24,7 +24,7 @@ namespace quorate::web {
 class connection final : public connection_base {
 public:
   connection(server_context& context, platform::descriptor socket,
-             std::optional<secure_connection> secure);
+             std::optional<secure_connection> secure, bool is_at_local_port);
 
   /// Starts reading. Call after the connection is added to the connection table.
   void start();
@@ -77,6 +77,7 @@ private:
   platform::watched_socket socket_;
   channel channel_;
   deadline deadline_;
+  const bool is_at_local_port_; ///< See `request`.
   bool is_closed_ = false;
   bool is_http1_ = false; ///< False until the protocol is known.
   std::string input_;     ///< Bytes that aren't parsed yet.

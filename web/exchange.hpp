@@ -37,6 +37,9 @@ struct request {
   platform::byte_reservation body_reservation{}; ///< Its share of the request budget.
   std::string client_host{};                     ///< The IP address of the connection's peer.
   bool is_http_1_0 = false;
+  /// The port listens on loopback without TLS, so it relies on being reached only by local
+  /// programs.
+  bool is_at_local_port = false;
 
   std::string_view field(std::string_view name) const noexcept {
     return find_header(fields, name);

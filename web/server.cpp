@@ -11,6 +11,7 @@
 #include <boost/asio/post.hpp>
 #include <quorate/endpoint.hpp>
 #include <quorate/errc.hpp>
+#include <quorate/internal/addresses.hpp>
 #include <quorate/internal/secure_server.hpp>
 
 #include <list>
@@ -118,7 +119,8 @@ private:
     listener(state& owner, int descriptor, bool is_plaintext)
       : socket(owner.loop_, descriptor),
         timer(owner.loop_, [this, &owner] { owner.accept_pending_connections(*this); }),
-        plaintext(is_plaintext) {
+        plaintext(is_plaintext),
+        is_local(is_plaintext && is_loopback(platform::local_endpoint(descriptor))) {
       // nop
     }
 
@@ -134,6 +136,7 @@ private:
     bool eviction_delay_elapsed = false;
     deadline timer;
     const bool plaintext;
+    const bool is_local; ///< See `request::is_at_local_port`.
   };
 
   void stop_when_drained() {
@@ -185,7 +188,7 @@ private:
       if (const auto backoff = make_room_for_connection(source); backoff.count() > 0)
         return source.timer.set(backoff); // Other clients wait in the listen backlog.
       if (source.waiting_connection.is_open())
-        accept(std::exchange(source.waiting_connection, {}), source.plaintext);
+        accept(std::exchange(source.waiting_connection, {}), source);
     }
     if (!context_.is_stopping)
       wait_for_clients(source);
@@ -247,16 +250,17 @@ private:
                                        "requests concurrently, or use more nodes."));
   }
 
-  void accept(platform::descriptor socket, bool plaintext) {
+  void accept(platform::descriptor socket, const listener& source) {
     auto& connections = context_.connections;
     if (connections.size() == 0)
       limits_timer_.set(limits_check_interval);
     std::optional<secure_connection> secure;
-    if (!plaintext) {
+    if (!source.plaintext) {
       secure = tls_->accept();
       report_tls_failure();
     }
-    const auto next = std::make_shared<connection>(context_, std::move(socket), std::move(secure));
+    const auto next = std::make_shared<connection>(context_, std::move(socket), std::move(secure),
+                                                   source.is_local);
     connections.add(next);
     next->start();
   }

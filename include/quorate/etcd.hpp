@@ -88,6 +88,9 @@ struct server_options {
   std::function<bool()> is_draining{};
   /// Called for each request of `/readyz`. Must not block.
   std::function<void()> on_readiness_probe{};
+  /// The names by which HTTP/1.1 clients may reach a plaintext port on loopback, besides
+  /// `localhost`, IP addresses, and the hosts of `listen` and `advertise`.
+  std::vector<std::string> allowed_hosts{};
 
   /// Returns `invalid_argument`, with the option's name and allowed values, if an option is
   /// invalid.

@@ -72,10 +72,11 @@ void event_stream::on_reply(const result<json_reply>& reply) {
     return read();
   if (!reply)
     return fail(failure_response(reply.error(), repetition::needs_key));
-  auto batch = reply->failure.code == errc::none ? to_events(reply->json, position_.cursor)
-                                                 : reply->failure;
+  if (reply->failure.code != errc::none)
+    return fail(handler_error_response(reply->failure));
+  auto batch = to_events(reply->json, position_.cursor);
   if (!batch)
-    return fail(handler_error_response(batch.error()));
+    return fail(internal_error_response(batch.error()));
   if (batch->text.empty() && !call_->is_streaming()) // An `EventSource` then stops reconnecting.
     return call_->respond({204, {}, {}});
   if (batch->text.empty())

@@ -33,6 +33,8 @@ entity_request to_entity_request(const json_call& call) {
 }
 
 web::response hook_denial_response(const error& reason) {
+  if (reason.code == errc::not_found || reason.code == errc::invalid_argument)
+    return handler_error_response(reason);
   auto out = denial_response(
     reason.code == errc::refused ? error{errc::permission_denied, reason.message} : reason);
   // The service has its own scheme, so browsers must not ask for a password.

@@ -2,6 +2,7 @@
 
 #include "service/json_api/responses.hpp"
 #include "web/ascii.hpp"
+#include "web/host_check.hpp"
 
 #include <algorithm>
 #include <string_view>
@@ -10,10 +11,7 @@ namespace quorate::service {
 
 namespace {
 
-bool is_listed_name(const std::vector<std::string>& names, std::string_view name) {
-  return std::any_of(names.begin(), names.end(),
-                     [name](const std::string& x) { return web::equals_ignoring_case(x, name); });
-}
+using web::is_listed_name;
 
 /// A browser omits the default port.
 bool is_listed_origin(const ingress_rules& rules, std::string_view origin) {
@@ -27,23 +25,7 @@ bool is_allowed_origin(const ingress_rules& rules, std::string_view origin) {
          && (is_listed_origin(rules, origin) || is_listed_name(rules.allowed_origins, "*"));
 }
 
-bool is_same_origin(const web::request& request) {
-  const auto origin = request.field("Origin");
-  const auto scheme_end = origin.find("://");
-  return origin.empty()
-         || (scheme_end != origin.npos
-             && web::equals_ignoring_case(origin.substr(scheme_end + 3), request.field("Host")));
-}
-
 } // namespace
-
-bool is_trusted_host(const ingress_rules& rules, const web::request& request) {
-  const auto host = request.field("Host");
-  const auto name = host.substr(0, host.find(':'));
-  return host.substr(0, 1) == "[" || name == "localhost"
-         || is_listed_name(rules.allowed_hosts, name)
-         || (!name.empty() && name.find_first_not_of("0123456789.") == name.npos);
-}
 
 std::optional<web::response> check_host_header(const web::request& request) {
   const auto count = std::count_if(request.fields.begin(), request.fields.end(), [](const auto& x) {
@@ -56,10 +38,10 @@ std::optional<web::response> check_host_header(const web::request& request) {
 
 std::optional<web::response> check_ingress(const ingress_rules& rules,
                                            const web::request& request) {
-  if (!rules.allowed_hosts.empty() && !is_trusted_host(rules, request))
-    return protocol_error_response(403, "The request's Host isn't among --allowed-hosts.");
+  if (!rules.allowed_hosts.empty() && web::has_foreign_host(request, rules.allowed_hosts))
+    return protocol_error_response(403, web::foreign_host_message);
   if (!is_allowed_origin(rules, request.field("Origin"))) {
-    if (rules.allowed_origins.empty() || is_same_origin(request))
+    if (rules.allowed_origins.empty() || !web::is_cross_origin(request))
       return std::nullopt;
     return protocol_error_response(403, "The request's Origin isn't among --allowed-origins.");
   }

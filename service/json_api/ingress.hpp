@@ -17,11 +17,6 @@ struct ingress_rules {
   std::vector<std::string> allowed_hosts{};
 };
 
-/// Returns whether the `Host` header is listed, `localhost` or a numeric address. Another site can
-/// point any other name at a port, and its scripts then count as of the same origin (DNS
-/// rebinding).
-bool is_trusted_host(const ingress_rules& rules, const web::request& request);
-
 /// Returns the refusal of a request whose `Host` is missing or repeated (RFC 9112).
 std::optional<web::response> check_host_header(const web::request& request);
 

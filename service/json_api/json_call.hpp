@@ -53,7 +53,7 @@ struct json_api {
   std::string name; ///< The label `api` of the metrics and the access log.
   repetition retry_rule = repetition::is_safe;
   /// Refuses pages of other origins, whatever `ingress_rules` allows. Without a password, also
-  /// refuses an untrusted `Host`.
+  /// refuses a foreign `Host`, as every local port does.
   bool is_same_origin_only = false;
   /// These may be null. Otherwise they must outlive the API's router.
   serving_state* serving = nullptr;

@@ -1,11 +1,15 @@
 #include "service/json_api/json_port.hpp"
 
+#include "platform/bounded_read.hpp"
 #include "service/serving_state.hpp"
 
 #include <quorate/endpoint.hpp>
 #include <quorate/internal/addresses.hpp>
 #include <quorate/internal/secure_server.hpp>
 
+#include <algorithm>
+#include <cctype>
+#include <set>
 #include <utility>
 
 namespace quorate::service {
@@ -27,6 +31,18 @@ web::response probe_response(bool ok) {
           "application/json",
           health_json({ok, {{"ready", ok, "/readyz of the port --http lists the checks"}}}),
           {{"Cache-Control", "no-store"}}};
+}
+
+/// Returns the text of each certificate in a PEM file, without whitespace.
+std::set<std::string> pem_certificates_in(const std::string& path) {
+  auto pem = platform::read_file_bounded(path, std::size_t{16} << 20).value_or("");
+  pem.erase(
+    std::remove_if(pem.begin(), pem.end(), [](unsigned char x) { return std::isspace(x) != 0; }),
+    pem.end());
+  std::set<std::string> out;
+  for (auto at = pem.find("-----BEGIN"); at != pem.npos; at = pem.find("-----BEGIN", at + 1))
+    out.insert(pem.substr(at, pem.find("-----END", at) - at));
+  return out;
 }
 
 result<void> check_own_certificate(const port_settings& port) {
@@ -117,13 +133,35 @@ void json_port::stop() {
     server_->stop(drain_timeout_);
 }
 
+bool admits_clients_as_peers(const node_options& node, const std::string& client_ca_file) {
+  const auto& peer = node.peer_tls;
+  if (!peer.wanted() || client_ca_file.empty() || !peer.allowed_common_names.empty()
+      || !peer.allowed_host_names.empty())
+    return false;
+  const auto of_peers = pem_certificates_in(peer.ca_file);
+  const auto of_clients = pem_certificates_in(client_ca_file);
+  return std::any_of(of_clients.begin(), of_clients.end(),
+                     [&](const std::string& x) { return of_peers.count(x) != 0; });
+}
+
 result<void> check_port_security(const port_settings& port, const node_options& node) {
   if (port.address == "off")
     return {};
   if (const auto listen = parse_endpoint(port.address); !listen)
     return make_error(errc::invalid_argument, port.option + ": " + listen.error().message);
+  if (admits_clients_as_peers(node, port.own_tls.ca_file))
+    return make_error(
+      errc::invalid_argument,
+      port.option
+        + "-ca has the CA of the peers, so its clients could connect as nodes; use another CA, or give --peer-cert-allowed-cn.");
   if (port.own_tls.wanted())
     return check_own_certificate(port);
+  if (port.is_default && (!node.tls_secret_file.empty() || node.peer_tls.wanted()))
+    return make_error(errc::invalid_argument,
+                      "The node's TLS doesn't secure " + port.option
+                        + ", so every local user could call that port; give " + port.option
+                        + "-cert and " + port.option + "-key, or " + port.option
+                        + " off, or accept that with " + port.option + ' ' + port.address + '.');
   if (node.tls.wanted() || !is_exposed_without_consent(port.address, node))
     return {};
   const auto* cause = node.tls_secret_file.empty() ? "that port has no TLS"

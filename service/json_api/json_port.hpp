@@ -20,9 +20,10 @@ namespace quorate::service {
 
 /// A port as the process's options define it.
 struct port_settings {
-  std::string option;    ///< The option with the address, such as `--api`.
-  std::string address;   ///< May be `off`.
-  tls_options own_tls{}; ///< From `OPTION-cert`, `OPTION-key` and `OPTION-ca`.
+  std::string option;      ///< The option with the address, such as `--api`.
+  std::string address;     ///< May be `off`.
+  tls_options own_tls{};   ///< From `OPTION-cert`, `OPTION-key` and `OPTION-ca`.
+  bool is_default = false; ///< Nobody has chosen the address.
 };
 
 port_settings queue_port_of(const process_options& process);
@@ -79,8 +80,11 @@ private:
   std::optional<web::server> server_;
 };
 
-/// Fails unless the port is off, is on loopback, has TLS, or may be insecure. Also loads its own
-/// certificate. Errors: `invalid_argument`.
+/// Returns whether a client's certificate from one of these CAs could pass as a peer's.
+bool admits_clients_as_peers(const node_options& node, const std::string& client_ca_file);
+
+/// Fails unless the port is off, is on loopback, has TLS, or may be insecure. A node with TLS opens
+/// no plaintext port by default. Also loads the port's own certificate. Errors: `invalid_argument`.
 result<void> check_port_security(const port_settings& port, const node_options& node);
 /// The same for `--dashboard-data`, whose port never has TLS.
 result<void> check_dashboard_security(const process_options& process, const node_options& node);

@@ -1,6 +1,7 @@
 #include "service/json_api/json_router.hpp"
 
 #include "web/ascii.hpp"
+#include "web/host_check.hpp"
 
 #include <algorithm>
 #include <exception>
@@ -15,7 +16,7 @@ namespace {
 /// A request that has waited this long for a thread is refused.
 constexpr std::chrono::seconds thread_wait_max{10};
 /// How long a stream relies on a decision of the service's hooks.
-constexpr std::chrono::seconds authorization_age_max{30};
+constexpr std::chrono::seconds authorization_age_max{1};
 
 bool matches_route(const json_route& route, std::string_view path) {
   if (route.set.empty())
@@ -145,16 +146,16 @@ void json_router::authorize(const json_call_ptr& call, std::function<void()> the
       if (!permitted)
         return call->respond(denial_response(permitted.error()));
       call->user = std::move(user);
-      if (api_->is_same_origin_only && call->user.by != proof::password
-          && !is_trusted_host(ingress_, call->request()))
-        return call->respond(protocol_error_response(
-          403,
-          "Without auth, open this page by the node's IP address, as localhost, or by a name in --allowed-hosts."));
+      if ((api_->is_same_origin_only || call->request().is_at_local_port)
+          && call->user.by != proof::password
+          && web::has_foreign_host(call->request(), ingress_.allowed_hosts))
+        return call->respond(protocol_error_response(403, web::foreign_host_message));
       then();
     });
 }
 
 void json_router::ask_hooks(const json_call_ptr& call, const std::function<void()>& then) {
+  const auto asked_at = std::chrono::steady_clock::now();
   try {
     if (auto denial = hooks_.check(*call))
       return call->respond(std::move(*denial));
@@ -163,7 +164,7 @@ void json_router::ask_hooks(const json_call_ptr& call, const std::function<void(
     return call->respond_as_event(
       protocol_error_response(500, "The service's access check has failed."));
   }
-  call->authorized_at = std::chrono::steady_clock::now();
+  call->authorized_at = asked_at;
   then();
 }
 

@@ -37,7 +37,7 @@ public:
   /// Passes a call to another route, which needn't be in the table.
   void redirect(const json_call_ptr& call, json_route route);
   /// Calls `then` if the caller has access, and else responds with the denial. A stream calls this
-  /// before each chunk; the service's hooks are then asked again only after a while.
+  /// before each chunk; the service's hooks are then asked at most once a second.
   void authorize(const json_call_ptr& call, std::function<void()> then);
   /// Runs `task` on a thread. If the router is overloaded, responds with status 503 instead.
   void run_blocking(const json_call_ptr& call, std::function<void()> task);

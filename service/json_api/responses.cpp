@@ -51,7 +51,7 @@ web::response failure_response(const error& failure, repetition rule) {
     if (code == errc::not_ready)
       return make_json_error(412, error_object(failure), retry_safe);
     if (code == errc::response_lost || code == errc::response_too_large)
-      return make_json_error(500, failure);
+      return internal_error_response(failure);
     if (code == errc::malformed) // The entity's owner runs another release.
       return unavailable_response(failure);
   }
@@ -60,11 +60,17 @@ web::response failure_response(const error& failure, repetition rule) {
 
 /// A handler may return any code. Its error is stored under the idempotency key.
 web::response handler_error_response(const error& failure) {
-  return make_json_error(failure.code == errc::handler_failed     ? 500
-                         : failure.code == errc::invalid_argument ? 400
-                         : failure.code == errc::not_found        ? 404
-                                                                  : 409,
+  if (failure.code == errc::handler_failed) // An exception's text may contain anything.
+    return internal_error_response(make_error(
+      errc::handler_failed, "The entity's handler has failed. The service's log has the cause."));
+  return make_json_error(failure.code == errc::invalid_argument ? 400
+                         : failure.code == errc::not_found      ? 404
+                                                                : 409,
                          failure);
+}
+
+web::response internal_error_response(const error& failure) {
+  return make_json_error(500, failure);
 }
 
 web::response denial_response(const error& failure) {

@@ -44,6 +44,7 @@ quorate_http_tests("${Python3_EXECUTABLE}" trace_test.py
                    the_saga_logs_no_trace_by_default)
 quorate_http_tests("${Python3_EXECUTABLE}" ingress_test.py
                    only_allowed_hosts_are_served
+                   a_local_port_serves_a_foreign_host_only_with_a_password
                    a_missing_or_repeated_host_is_refused
                    the_server_s_own_refusals_reach_pages_and_the_log
                    headers_are_limited_to_64_kib
@@ -76,10 +77,12 @@ quorate_http_tests("${Python3_EXECUTABLE}" callers_test.py
                    each_port_reaches_only_the_sets_that_both_sides_allow
                    a_hook_s_name_reaches_waits_streams_and_the_log
                    a_cluster_s_user_is_the_caller
+                   a_command_gets_only_its_own_user_s_stored_reply
                    a_signed_webhook_takes_effect_once)
 quorate_http_tests("${Python3_EXECUTABLE}" streams_test.py
                    a_stream_s_message_takes_its_fields_from_the_query
                    temporary_failures_are_events_and_are_counted
+                   a_stream_sends_no_event_a_second_after_a_logout
                    an_idle_stream_gets_comments_without_handler_calls)
 quorate_add_test(NAME http.upgrades_and_rolls_back_a_chat_with_open_streams FIXED_PORTS
                  COMMAND env "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/durable" "${Python3_EXECUTABLE}" -B

@@ -42,7 +42,7 @@ def each_port_reaches_only_the_sets_that_both_sides_allow(cluster: HttpCluster) 
     cluster.launch_each([[probe_service(), f"--set={name}", *options] for name, options in SERVICES.items()])
     with_hooks: dict[str, list[object]] = {"authorized": ["", "", 403, 403, ""],
                                            "authenticated": [404, 404, "ann", 404, 404],
-                                           "gateway": ["ann", "ann", 404, 403, "ann"]}
+                                           "gateway": ["ann", 403, 404, 403, "ann"]}
     login = {"X-Token": "ann", **credentials("bob")}  # Without auth, nobody checks the password.
     check_reach(login, {"plain": ["", 403, 403, 403, 403], "closed": ["", 403, 403, "", 403], **with_hooks})
     check_reach({"X-Token": "anonymous"}, {"gateway": ["", 403, 404, 403, ""]})
@@ -52,7 +52,7 @@ def each_port_reaches_only_the_sets_that_both_sides_allow(cluster: HttpCluster) 
     cluster.add_user("eve", "--shards other")
     cluster.enable_auth()
     wait_until(lambda: all(visit(PORTS[x], {}, f"{x}/k") == 401 for x in SERVICES), "all nodes enforce auth")
-    check_reach(login, {"plain": ["bob", "bob", 403, 403, "bob"], "closed": ["bob", "bob", 403, "bob", "bob"],
+    check_reach(login, {"plain": ["bob", 403, 403, 403, "bob"], "closed": ["bob", 403, 403, "bob", "bob"],
                         **with_hooks})
     check_reach(credentials("eve"), {"plain": [403] * 5, "closed": [403] * 5})
     check_reach({}, {name: [401] * 5 for name in SERVICES})
@@ -98,12 +98,26 @@ def a_cluster_s_user_is_the_caller(cluster: HttpCluster) -> None:
         cluster.add_user(name, f"--shards {grant}")
     cluster.enable_auth()
     check_stored_replies(credentials("ann"), [credentials("bob")])
-    # An earlier release stores the same reply, which a retry must still get.
-    assert call(ENTITIES, "/probes/k/visit", {}, {"Idempotency-Key": "before", **credentials("ann")}).json() == "#1"
+    assert visit(ENTITIES, {"Idempotency-Key": "before", **credentials("ann")}) == 400
     assert [visit(ENTITIES, x) for x in (credentials("eve"), credentials("ann", "wrong"))] == [403, 401]
     cluster.stop(1, signal.SIGINT)
     assert [(x.get("user"), x["status"]) for x in log_events("n1.log", "request")][-2:] == [("eve", "403"),
                                                                                             (None, "401")]
+
+
+def a_command_gets_only_its_own_user_s_stored_reply(cluster: HttpCluster) -> None:
+    cluster.enable_tls("ann", "bob")
+    cluster.launch([probe_service()])
+    for name in "ann", "bob":
+        cluster.add_user(name, "--shards probes")
+    cluster.enable_auth()
+    headers = {"Idempotency-Key": "1", **credentials("ann")}
+    assert cluster.call_as(headers, ENTITIES, "/probes/k/visit", {}).json() == "ann#1"
+    repetition = "entity call probes k visit --idempotency-key 1"
+    refused = cluster.attempt(repetition, "bob")
+    assert "Another caller" in refused.stderr and "ann#1" not in refused.stdout, refused
+    assert all("ann#1" in cluster.attempt(repetition, x).stdout for x in ("ann", "operator"))
+    assert "bob#2" in cluster.attempt("entity call probes k visit", "bob").stdout
 
 
 def deliver(body: bytes, age: int = 0, signed: Optional[bytes] = None, path: str = "/hooks/provider/event") -> int:

@@ -33,6 +33,21 @@ def only_allowed_hosts_are_served(cluster: HttpCluster) -> None:
     assert call(ENTITIES, "/readyz", None, {"Host": "other.example"}).status == 200
 
 
+def a_local_port_serves_a_foreign_host_only_with_a_password(cluster: HttpCluster) -> None:
+    cluster.launch([cluster.ledger], "--metrics-without-auth")
+    foreign = {"Host": "other.example"}
+    requests = [*REQUESTS, *((CONSOLE, path, None) for path in ("/status", "/metrics", "/live/now"))]
+    for port, path, body in requests:
+        for headers in foreign, foreign | credentials("root"):  # Without auth, nobody checks the password.
+            response = call(port, path, body, headers)
+            assert response.status == 403 and "--allowed-hosts" in response.text, (path, response)
+    assert balance() == 0
+    assert [call(x, "/readyz", None, foreign).status for x in (ENTITIES, QUEUES, CONSOLE)] == [200] * 3
+    cluster.enable_auth()
+    for port, path, body in requests:
+        assert call(port, path, body, foreign | credentials("root")).status == 200, path
+
+
 def a_missing_or_repeated_host_is_refused(cluster: HttpCluster) -> None:
     cluster.launch([cluster.ledger])
     for rest, status in (b"1.1", b"400"), (b"1.1\r\nHost: a\r\nHost: b", b"400"), (b"1.0", b"200"):

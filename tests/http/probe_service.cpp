@@ -78,14 +78,15 @@ quorate::durable_behavior<probe> probe_behavior() {
     .expose<visit, await_visit>();
 }
 
-/// The token is the name. While the files `unreachable` or `throws` exist, the hook fails.
+/// The token is the name. While the file `unreachable`, `throws` or `revoked` exists, the hook
+/// fails.
 result<std::string> name_in(const entity_request& request) {
   if (std::filesystem::exists("throws"))
     throw std::runtime_error{"throws"};
   if (std::filesystem::exists("unreachable"))
     return quorate::make_error(errc::unreachable);
   auto token = request.parameter("token").append(request.cookie("token"));
-  if (token.append(request.header("X-Token")).empty())
+  if (token.append(request.header("X-Token")).empty() || std::filesystem::exists("revoked"))
     return quorate::make_error(errc::invalid_token);
   return token == "anonymous" ? std::string{} : token;
 }

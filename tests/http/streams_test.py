@@ -43,6 +43,9 @@ def a_stream_s_message_takes_its_fields_from_the_query(cluster: HttpCluster) -> 
     for name in "Topic", "+topic", "isLive", "tags[]", "Cursor":
         response = call(ENTITIES, f"/probes/k/follow?{name}=1")
         assert response.status == 400 and "resembles the field" in response.text, (name, response)
+    for name in "within.width", "within[width]", "Within.width":
+        response = call(ENTITIES, f"/probes/k/follow?{name}=1")
+        assert response.status == 400 and "a part of the field 'within'" in response.text, (name, response)
     stream = Stream("/probes/k/follow?topic=sport&lastEventId=0", {"Last-Event-ID": "1"})
     assert [stream.next_data()["request"] for _ in "12"] == [DEFAULTS | {"topic": "sport", "cursor": x} for x in "12"]
     parameters = call(ENTITIES, "/openapi.json").json()["paths"]["/probes/{key}/follow"]["get"]["parameters"]
@@ -72,6 +75,17 @@ def temporary_failures_are_events_and_are_counted(cluster: HttpCluster) -> None:
     assert [counted(x) for x in (200, 500, 503)] == [2, 3, 2]
     cluster.stop(1, signal.SIGINT)
     assert ("500", "ann") in {(x["status"], x.get("user")) for x in log_events("n1.log", "request")}
+
+
+def a_stream_sends_no_event_a_second_after_a_logout(cluster: HttpCluster) -> None:
+    cluster.launch([probe_service()], "--hook=authenticate")
+    stream = Stream("/probes/k/follow", TOKEN)
+    cluster.run("entity call probes k visit")
+    assert stream.next_data()["caller"] == "ann"
+    Path("revoked").touch()
+    time.sleep(1)
+    cluster.run("entity call probes k visit")
+    assert stream.next_event() is None
 
 
 def an_idle_stream_gets_comments_without_handler_calls(cluster: HttpCluster) -> None:

@@ -127,7 +127,7 @@ TEST_F(entity_http, accepts_bodies_as_people_send_them) {
     {std::string{"{}\0", 3}, R"("count":1,)"},
     {R"({"count": 5e3})", R"("count":5000,)"},
     {R"({"count": -0.0})", R"("count":0,)"},
-    {R"({"count": null, "typo": null})", R"("count":1,)"},
+    {R"({"text": null, "box": null, "typo": null})", R"("count":1,)"},
     {R"({"id": 9007199254740993})", R"("id":"9007199254740993",)"},
     {R"({"weight": "1.5"})", R"("weight":1.5,)"},
     {R"({"text": 17})", R"("text":"17",)"},
@@ -150,6 +150,9 @@ TEST_F(entity_http, names_the_field_that_is_wrong) {
   const std::vector<std::pair<std::string, std::string>> cases{
     {R"({"count": 2147483648})", "'count' must be an integer from -2147483648 to 2147483647."},
     {R"({"count": 1.5})", "'count' must be an integer"},
+    {R"({"count": null})", "'count' must be an integer"},
+    {R"({"delay": null})", "'delay' must be an integer"},
+    {R"({"weight": null})", "'weight' must be a number"},
     {R"({"count": true})", "'count' must be an integer"},
     {R"({"id": 9007199254740993.0})", "'id' must be an integer"},
     {R"({"mask": -1})", "'mask' must be an integer from 0 to 18446744073709551615."},
@@ -185,6 +188,7 @@ TEST_F(entity_http, takes_times_and_bytes_as_web_clients_send_them) {
     {R"("taken": "2027-06-01 14:00:00.1234567+02:00")", R"("taken":"2027-06-01T12:00:00.123456Z")"},
     {R"("taken": "1965-01-01t00:00:00.5z")", R"("taken":"1965-01-01T00:00:00.5Z")"},
     {R"("taken": 1811851200250)", R"("taken":"2027-06-01T12:00:00.25Z")"},
+    {R"("taken": null)", "'taken' must be a time"},
     {R"("taken": 1811851200)", "'taken' seems to be in seconds"},
     {R"("taken": "1811851200000")", "'taken' must be a time"},
     {R"("taken": "2027-06-01T12:00:00")", "with an offset"},
@@ -221,6 +225,8 @@ TEST_F(entity_http, lets_the_service_authorize_a_request) {
     const auto token = x.header("authorization");
     if (token == "broken")
       throw std::runtime_error{"broken"};
+    if (token == "absent" || token == "invalid")
+      return make_error(token == "absent" ? errc::not_found : errc::invalid_argument);
     if (token.empty() || token == "unreachable")
       return make_error(token.empty() ? errc::invalid_token : errc::unreachable);
     const auto subject = std::string{x.set} + ' ' + std::string{x.key} + ' '
@@ -240,6 +246,8 @@ TEST_F(entity_http, lets_the_service_authorize_a_request) {
   EXPECT_EQ(status_with("totals a add"), 403);
   EXPECT_EQ(status_with("unreachable"), 503);
   EXPECT_EQ(status_with("broken"), 500);
+  EXPECT_EQ(status_with("absent"), 404);
+  EXPECT_EQ(status_with("invalid"), 400);
   EXPECT_EQ(status_with("totals a/b add"), 200);
   EXPECT_EQ(totals.request("a/b", add{}).value().value, 1);
 }
@@ -262,6 +270,16 @@ TEST_F(entity_http, says_whether_a_retry_can_help) {
   ASSERT_EQ(post("k/add", ""), R"({"key":"k","value":0})");
   cluster = start_cluster();
   EXPECT_THAT(post("k/add", ""), HasSubstr("503 shutting_down safe"));
+}
+
+TEST_F(entity_http, hides_the_text_of_an_exception_also_in_a_stored_reply) {
+  for (int attempt = 0; attempt < 2; ++attempt)
+    EXPECT_THAT(post("k/add", R"({"amount": -2})", "id"),
+                testing::AllOf(HasSubstr("500 handler_failed"), testing::Not(HasSubstr("broken"))));
+}
+
+TEST_F(entity_http, replaces_only_the_cut_character_of_a_reply) {
+  EXPECT_EQ(post("%C3%A9%C3/add", ""), "{\"key\":\"é\\ufffd\",\"value\":0}");
 }
 
 TEST_F(entity_http, reaches_only_exposed_messages) {

@@ -47,7 +47,7 @@ TEST_F(monitor_heap_usage, does_not_grow_with_dashboard_streams) {
   ASSERT_TRUE(http_monitor);
   EXPECT_TRUE(web::does_not_leak(500, heap_growth_per_request_max, [&] {
     web::http_client browser{http_monitor->address()};
-    browser.send("GET /live HTTP/1.1\r\nHost: n1\r\n\r\n");
+    browser.send("GET /live HTTP/1.1\r\nHost: localhost\r\n\r\n");
     EXPECT_FALSE(browser.read_some().empty());
   }));
 }

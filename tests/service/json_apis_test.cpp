@@ -29,10 +29,6 @@ struct named_route {
 
 class json_apis : public testing::Test {
 protected:
-  static serving_state* allow_test_host(serving_state& settings) {
-    settings.ingress.allowed_hosts = {"test"};
-    return &settings;
-  }
   web::server serve_console() {
     web::server_options options;
     options.listen = "127.0.0.1:0";
@@ -52,7 +48,7 @@ protected:
                                               .value();
   queue_server queues = queue_server::start({"127.0.0.1:0"}, store).value();
   serving_state serving;
-  data_browser console{store, allow_test_host(serving), nullptr};
+  data_browser console{store, &serving, nullptr};
   web::server console_server = serve_console();
   const std::vector<named_route> routes{
     {entities->address(), "/names/k/named", R"("kind": "states")"},

@@ -241,7 +241,7 @@ TEST(the_live_page, disables_proxy_buffering) {
   const auto watch = monitor::start(options, sources);
   ASSERT_TRUE(watch);
   web::http_client browser{watch->address()};
-  browser.send("GET /live HTTP/1.1\r\nHost: n1\r\n\r\n");
+  browser.send("GET /live HTTP/1.1\r\nHost: localhost\r\n\r\n");
   const auto begin = browser.read_some();
   EXPECT_THAT(begin, HasSubstr("X-Accel-Buffering: no\r\n"));
   EXPECT_THAT(begin, HasSubstr("no-transform"));

@@ -158,7 +158,7 @@ std::optional<received_response> http_client::read_response(bool is_head) {
 std::optional<received_response> http_client::send_request(
   const std::string& method, const std::string& path, const std::string& body,
   const std::vector<std::pair<std::string, std::string>>& fields) {
-  auto head = method + ' ' + path + " HTTP/1.1\r\nHost: test\r\n";
+  auto head = method + ' ' + path + " HTTP/1.1\r\nHost: localhost\r\n";
   for (const auto& [name, value] : fields)
     head.append(name).append(": ").append(value).append("\r\n");
   if (!body.empty())

@@ -10,8 +10,7 @@ namespace quorate {
 
 /// The ports that a set accepts, besides those of its own hosts.
 enum class other_ports : std::uint8_t {
-  /// All ports. `durable_service::authorize` makes this `with_credentials`, and
-  /// `durable_service::authenticate` makes it `none`.
+  /// All ports that name the set. A hook of the `durable_service` makes this `none`.
   automatic,
   with_credentials, ///< Ports that have checked the request's credentials.
   none,

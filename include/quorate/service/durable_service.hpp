@@ -131,7 +131,8 @@ public:
   }
 
   /// Lets the service decide on each HTTP request to any served set, after `authenticate` if there
-  /// is that hook. **This also replaces the cluster's users and roles at that port.**
+  /// is that hook. **This also replaces the cluster's users and roles at that port**, and by
+  /// default the hosted sets refuse the ports of other services.
   durable_service& authorize(entity_authorizer decide) {
     authorizer_ = std::move(decide);
     return *this;

@@ -101,7 +101,7 @@ TEST_F(etcd_server_memory, json_watches_do_not_leak) {
   const std::string body = R"({"create_request":{"key":"aw=="}})";
   EXPECT_TRUE(web::does_not_leak(1'000, growth_per_rpc_bytes_max, [&] {
     web::http_client client{etcd_server->address()};
-    client.send("POST /v3/watch HTTP/1.1\r\nHost: test\r\nContent-Length: "
+    client.send("POST /v3/watch HTTP/1.1\r\nHost: localhost\r\nContent-Length: "
                 + std::to_string(body.size()) + "\r\n\r\n" + body);
     EXPECT_FALSE(client.read_some().empty());
   }));
