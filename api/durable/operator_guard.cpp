@@ -1,7 +1,10 @@
 #include "api/durable/operator_guard.hpp"
 
+#include "quorate/access_control.hpp"
 #include "api/sharding/calls/incoming_call.hpp"
 #include "runtime/durable/keys.hpp"
+
+#include <utility>
 
 namespace quorate::api {
 
@@ -18,7 +21,6 @@ result<void> check_operator_access(client store, const std::string& set, operato
 result<void> operator_guard::authorize(const client& store, const std::string& set,
                                        const incoming_call& call, const durable::caller_info& from,
                                        operator_access needed) {
-  constexpr std::chrono::seconds permission_age_max{1};
   if (from.is_relayed || from.caller.empty() || from.port.source != detail::request_source::native)
     return make_error(errc::permission_denied,
                       "An operator's request needs a direct connection to the entity's owner.");
@@ -29,16 +31,28 @@ result<void> operator_guard::authorize(const client& store, const std::string& s
     return make_error(errc::unreachable, "The operator's connection has closed.");
   if (needed == operator_access::read)
     return check_operator_access(store.on_behalf_of(user), set, needed);
+  return authorize_writer(store, set, user);
+}
+
+/// Only the first check after a change of users or roles needs a quorum.
+result<void> operator_guard::authorize_writer(const client& store, const std::string& set,
+                                              const principal& user) {
+  constexpr std::chrono::seconds permission_age_max{1};
   const std::lock_guard guard{mutex_};
   const auto now = std::chrono::steady_clock::now();
-  if (user.user == last_writer_ && now < last_writer_until_)
+  if (const auto known = writers_.find(user.user); known != writers_.end() && now < known->second)
     return {};
-  auto allowed = check_operator_access(store.on_behalf_of(user), set, needed);
-  if (allowed) {
-    last_writer_ = user.user;
-    last_writer_until_ = now + permission_age_max;
-  }
-  return allowed;
+  const auto auth = access_control{store}.admit(user, clearance::any_user, read_level::local);
+  if (!auth)
+    return auth.error();
+  if (std::exchange(auth_revision_, auth->revision) != auth->revision)
+    writers_.clear();
+  if (auth->enabled && writers_.count(user.user) == 0)
+    if (auto allowed = check_operator_access(store.on_behalf_of(user), set, operator_access::write);
+        !allowed)
+      return allowed;
+  writers_[user.user] = now + permission_age_max;
+  return {};
 }
 
 } // namespace quorate::api

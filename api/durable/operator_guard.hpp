@@ -1,7 +1,7 @@
-// Decides whether the sender of an operator's request may read or write a set's entities. The
-// permission to call the set isn't enough.
+// Decides whether the sender of an operator's request, or of an unexposed message, may read or
+// write a set's entities. The permission to call the set isn't enough.
 //
-// Thread safety: `authorize` may be called from any thread.
+// Thread safety: all methods may be called from any thread.
 #pragma once
 
 #include "quorate/client.hpp"
@@ -11,6 +11,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <mutex>
 #include <string>
 
@@ -26,12 +27,16 @@ public:
   /// `store` must be a node's client. Blocks. Errors: `permission_denied`, and those of a request.
   result<void> authorize(const client& store, const std::string& set, const incoming_call& call,
                          const durable::caller_info& from, operator_access needed);
+  /// Checks the permission to write. Sees a revocation at most a second after the node. Like
+  /// `authorize` otherwise.
+  result<void> authorize_writer(const client& store, const std::string& set, const principal& user);
 
 private:
   /// Guards the members below. Is held during a check, so that concurrent requests share it.
   std::mutex mutex_;
-  std::string last_writer_;
-  std::chrono::steady_clock::time_point last_writer_until_;
+  std::uint64_t auth_revision_ = 0;
+  /// The users that were permitted at that revision, and until when they need no check.
+  std::map<std::string, std::chrono::steady_clock::time_point> writers_;
 };
 
 } // namespace quorate::api

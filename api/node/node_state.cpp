@@ -89,7 +89,8 @@ void node::state::start(actors::disk storage, int socket) {
   setup.options = api::driver_options(options_);
   setup.options.name = options_.name;
   setup.options.has_exposed_port = setup.options.has_plaintext_port
-                                   && !is_loopback(platform::local_endpoint(socket));
+                                     ? !is_loopback(platform::local_endpoint(socket))
+                                     : options_.peer_tls.admits_clients;
   setup.options.procedures = api::wrap_with_watchdog(setup.options.procedures, network_settings_,
                                                      options_.tick * options_.election_ticks);
   setup.options.address = address_;

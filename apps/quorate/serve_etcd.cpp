@@ -42,6 +42,7 @@ quorate::etcd::server_options server_options_of(const app::serve_options& config
   options.external_ca = config.process.etcd_tls_files.wanted();
   options.common_name_auth = config.process.etcd_common_name_auth;
   options.metrics_without_auth = config.process.metrics_without_auth;
+  options.allowed_hosts = config.process.allowed_hosts;
   options.anonymous_access = config.etcd_port.anonymous_access;
   options.extra_urls = config.etcd_port.extra_urls;
   options.metrics_urls = config.etcd_port.metrics_urls;

@@ -36,7 +36,7 @@ QUORATE_EXPORT std::vector<permission> permissions_for_shards(std::string_view n
 /// Returns the permissions that a process needs to add and run jobs of the named queue.
 QUORATE_EXPORT std::vector<permission> permissions_for_queue(std::string_view name);
 /// Returns the permissions to host or inspect a set of durable entities. A process that only sends
-/// requests needs just `permissions_for_shards`.
+/// exposed messages needs just `permissions_for_shards`.
 QUORATE_EXPORT std::vector<permission> permissions_for_durable_entities(std::string_view name);
 /// Returns the read-only form of one of those lists. It permits inspection, but no calls.
 QUORATE_EXPORT std::vector<permission> read_only(std::vector<permission> permissions);

@@ -112,8 +112,9 @@ struct request_options {
   /// then fails with `overloaded`; any other request continues.
   std::function<void(std::function<void()> cancel)> on_start{};
   /// The handler's `self.caller()`: a name that this process has verified. The request fails with
-  /// `invalid_argument` if another caller has used its idempotency key. Without a name, it gets
-  /// any caller's stored reply.
+  /// `invalid_argument` if another caller has used its idempotency key. Without a name, a node or
+  /// an operator gets any caller's stored reply. A process with a client certificate always calls
+  /// under that certificate's name, and gets `permission_denied` for another name.
   std::string caller{};
   std::string tracestate{}; ///< Accompanies a valid `traceparent`.
   /// @cond

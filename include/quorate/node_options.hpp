@@ -217,7 +217,8 @@ struct process_options {
   /// The origins, such as `https://shop.example`, whose pages may call the HTTP APIs of entities
   /// and queues; `*` allows all. If the list isn't empty, requests from other origins are refused.
   std::vector<std::string> allowed_origins{};
-  /// If not empty, the JSON APIs refuse a `Host` that isn't listed, `localhost` or an IP address.
+  /// The names by which the HTTP ports on loopback are reached, besides `localhost` and IP
+  /// addresses. If the list isn't empty, the JSON APIs refuse other names at every address.
   std::vector<std::string> allowed_hosts{};
   /// Log each request to the JSON APIs.
   bool access_log = false;

@@ -50,6 +50,9 @@ struct peer_tls_options : tls_options {
   std::vector<std::string> allowed_host_names{};
   /// Accept an inbound connection from an address that the peer's certificate doesn't name.
   bool skip_source_address_check = false;
+  /// Declares that the certificates of clients pass these rules too, so the node refuses auth.
+  /// `quorate serve` and `quorate etcd` detect that by themselves.
+  bool admits_clients = false;
 };
 
 } // namespace quorate

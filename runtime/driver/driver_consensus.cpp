@@ -225,7 +225,7 @@ void driver::process_raft_ready() {
     node_.replica->begin_snapshot_if_due(node_.now_ms, node_.space.local_space());
   }
   if (auth_.detect_exposed_port())
-    halt(exposed_port_error());
+    halt(exposed_port_error(node_.settings.has_plaintext_port));
   if (!is_active())
     fail_requests_after_halt();
 }

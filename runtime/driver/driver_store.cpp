@@ -172,7 +172,7 @@ void driver::on(const std::string&, hash_report& m) {
 void driver::on(const std::string&, tls_required& m) {
   const auto& cluster = node_.marker.cluster;
   if (node_.settings.has_exposed_port && (!cluster || m.cluster == cluster))
-    halt(exposed_port_error());
+    halt(exposed_port_error(node_.settings.has_plaintext_port));
 }
 
 } // namespace quorate::driver

@@ -73,8 +73,8 @@ struct options {
   std::set<std::string> procedures_without_retry;
   /// True if the node's port doesn't use TLS.
   bool has_plaintext_port = false;
-  /// True if the node's port has no TLS and is reachable from other machines. Such a node halts if
-  /// auth is enabled.
+  /// True if users could connect as nodes: the port has no TLS and is reachable from other
+  /// machines, or it accepts the certificates of clients. Such a node halts if auth is enabled.
   bool has_exposed_port = false;
   kv::archive_settings archive;
   /// The work budget of one event-loop iteration, in visited keys (`base::work_budget`). Applying

@@ -63,7 +63,6 @@ struct engine_options {
   queues::time_zone_lookup time_zones{};
   std::size_t timers_max = 8; ///< An entity's further timeouts are deferred. Tests lower it.
   std::size_t memory_share_bytes = SIZE_MAX; ///< Applies until `set_memory_share`.
-  other_ports accepted_ports = other_ports::automatic;
   history_options history{};
 };
 

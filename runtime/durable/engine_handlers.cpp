@@ -267,9 +267,7 @@ void engine::finish_request(activation& entity, const handler_result& outcome,
                                        changes ? outcome.reply : failure.message}));
   auto staged = std::move(changes).value_or(change_set{});
   if (const auto& key = handled.idempotency_key; !key.empty() && !is_mistake) {
-    auto stored = handled.reply;
-    if (binds_reply(handled.caller, options_.accepted_ports))
-      stored = bind_reply(handled.caller, stored);
+    shared_bytes stored{bind_reply(handled.caller, handled.reply)};
     staged.writes.push_back({keys_.key(folder::reply, entity.location.second, key), stored, true});
     entity.lookups.at(key).reply = std::move(stored);
   }

@@ -66,8 +66,8 @@ void add_http_api_options(process_option_specs& out) {
         text_list_rule(0, allowed_names_max, text_syntax::any)),
       option<&process_options::allowed_hosts>(
         {"allowed-hosts", "allowed_hosts",
-         "The host names by which the HTTP APIs are reached, besides localhost and IP addresses. "
-         "If any is given, other names are refused."},
+         "The host names by which the HTTP ports on loopback are reached, besides localhost and IP "
+         "addresses. If any is given, the HTTP APIs refuse other names at every address."},
         text_list_rule(0, allowed_names_max, text_syntax::any)),
       option<&process_options::access_log>(
         {"access-log", "access_log", "Log each request to the HTTP APIs, with its trace id."},

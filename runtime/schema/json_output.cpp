@@ -128,15 +128,20 @@ struct json_copier {
 
 } // namespace
 
-void append_json_string(std::string& out, std::string_view text) {
-  const bool is_text = base::is_utf8(text);
+void append_json_string(std::string& out, std::string_view text, bool shows_bytes) {
   out += '"';
-  for (const char each : text) {
-    const auto byte = static_cast<unsigned char>(each);
-    if (byte < ' ' || each == '"' || each == '\\' || (byte > '~' && !is_text))
-      append_json_escape(out, each);
+  while (!text.empty()) {
+    const auto size = base::utf8_character_length(text);
+    const char first = text.front();
+    if (size == 0 && !shows_bytes)
+      out += "\\ufffd";
+    else if (size == 0 || static_cast<unsigned char>(first) < ' ' || first == '"' || first == '\\')
+      append_json_escape(out, first);
+    else if (size == 1)
+      out += first;
     else
-      out += each;
+      out += text.substr(0, size);
+    text.remove_prefix(size == 0 ? 1 : size);
   }
   out += '"';
 }

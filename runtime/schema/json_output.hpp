@@ -11,8 +11,9 @@ namespace quorate::durable {
 
 inline constexpr std::size_t json_bytes_max = std::size_t{64} << 20;
 
-/// If `text` isn't UTF-8, its bytes appear as the code points up to U+00FF.
-void append_json_string(std::string& out, std::string_view text);
+/// A byte that isn't part of a UTF-8 character becomes U+FFFD, or with `shows_bytes` the code point
+/// of its number.
+void append_json_string(std::string& out, std::string_view text, bool shows_bytes = false);
 
 /// Copies a value without its whitespace. Returns false unless `text` is one JSON value in UTF-8,
 /// with at most 128 levels of nesting and no number beyond a `double`; `out` is then unspecified.

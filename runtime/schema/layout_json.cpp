@@ -181,7 +181,7 @@ private:
   }
 
   bool append_quoted(std::string_view text) {
-    append_json_string(out_, text);
+    append_json_string(out_, text, !is_for_api_);
     return !is_for_job_ || base::is_utf8(text)
            || fail("isn't UTF-8, which JSON requires. Use quorate::blob for binary data.");
   }

@@ -23,8 +23,8 @@ enum class json_form : std::uint8_t {
 };
 
 /// Converts the fields of a stored value to JSON. Accepts any input, and returns nothing if the
-/// layout doesn't describe the value. Bytes of strings that aren't UTF-8 appear as the code points
-/// U+0080 to U+00FF.
+/// layout doesn't describe the value. A byte that isn't UTF-8 appears as the code point of its
+/// number, but as U+FFFD in `json_form::api`.
 std::optional<std::string> value_as_json(std::string_view recorded_layout, std::string_view stored,
                                          json_form form = json_form::inspection);
 /// Like `value_as_json`, for many values of one layout.

@@ -263,7 +263,7 @@ private:
   }
 
   bool append_quoted(std::string_view text) {
-    append_json_string(out_, text);
+    append_json_string(out_, text, form_ != json_form::api);
     return form_ != json_form::job || base::is_utf8(text)
            || fail("has a string that isn't UTF-8, which JSON requires. Use a bytes field.");
   }

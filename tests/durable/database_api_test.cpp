@@ -128,7 +128,7 @@ TEST_F(entities_with_database, have_json_for_any_state_and_none_after_an_erasure
   ASSERT_TRUE(evicts_all());
   EXPECT_THAT(database.states("pages"),
               testing::ElementsAre(
-                testing::Pair("awkward", R"({"text":"\ufffd\u005cu0000\u00ff","score":null})")));
+                testing::Pair("awkward", R"({"text":"\ufffd\u005cu0000\ufffd","score":null})")));
   EXPECT_EQ(send(host, "awkward"), awkward);
   EXPECT_EQ(send(host, "erased"), "");
   EXPECT_EQ(send(host, "removed"), "");

@@ -89,13 +89,6 @@ result<void> translate_peer_tls(const settings& given, bool has_own_tls, serve_o
     if (list->empty() && given.values.count(name) != 0)
       return given.invalid_setting_error(name, "the list has no name; add one, or remove it.");
   }
-  if (peer.ca_file == options.process.etcd_tls_files.ca_file && peer.allowed_common_names.empty()
-      && peer.allowed_host_names.empty())
-    options.warnings.push_back(
-      {given.values.at("peer-trusted-ca-file").origin,
-       "Clients have the same CA. As in etcd, a client whose certificate passes as a member's has "
-       "full access at the peer port, even when auth is enabled; --peer-cert-allowed-cn prevents "
-       "that."});
   return {};
 }
 

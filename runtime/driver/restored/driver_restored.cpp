@@ -48,7 +48,7 @@ std::vector<std::string> seeds_excluding_self(const options& settings) {
 bool driver::defer_start_if_restored(raft::boot_state& log, machine::machine& state) {
   const auto backup = pending_restore_backup_id(log, saved_hard_state_, state);
   if (backup != 0 && state.auth_registry().enabled() && node_.settings.has_exposed_port) {
-    halt(exposed_port_error());
+    halt(exposed_port_error(node_.settings.has_plaintext_port));
     return true;
   }
   const auto seeds = seeds_excluding_self(node_.settings);

@@ -75,7 +75,7 @@ error auth_service::check_change(const auth::change& change) const {
 error auth_service::check_can_enable() const {
   if (const auto code = node_.state().auth_registry().check_can_enable(); code != errc::none)
     return make_error(code, "Auth can't be enabled without a user root that has the role root.");
-  return node_.settings().has_plaintext_port ? check_can_enable_without_tls() : error{};
+  return check_no_port_is_exposed();
 }
 
 bool auth_service::take_applied_change() noexcept {
@@ -88,12 +88,18 @@ void auth_service::on_log_dropped() noexcept {
   last_proposed_change_ = {};
 }
 
-// -- auth without TLS -----------------------------------------------------------------------------
+// -- exposed ports --------------------------------------------------------------------------------
 
 /// This check misses an exposed node that is down and advertises a loopback address. Such a node
 /// halts when it returns.
-error auth_service::check_can_enable_without_tls() const {
-  const auto exposed = [](const std::string& node) {
+error auth_service::check_no_port_is_exposed() const {
+  const bool has_tls = !node_.settings().has_plaintext_port;
+  const auto exposed = [has_tls](const std::string& node) {
+    if (has_tls)
+      return make_error(errc::tls_needed,
+                        "The node " + node
+                          + " has one CA for peers and clients, so clients could bypass auth. "
+                          + shared_ca_remedy);
     return make_error(errc::tls_needed, "The node " + node
                                           + " is reachable from other machines without TLS. Auth "
                                             "needs TLS, unless all nodes listen on loopback only.");
@@ -105,18 +111,19 @@ error auth_service::check_can_enable_without_tls() const {
   const auto since_ms = node_.now_ms() - std::min(node_.now_ms(), window_ms);
   if (const auto address = exposed_peers_.find_peer_seen_since(since_ms); !address.empty())
     return exposed("at " + address);
+  if (has_tls)
+    return {};
   for (const auto& [id, row] : node_.state().nodes().rows())
     if (const auto address = parse_endpoint(row.address); address && !is_loopback(*address))
       return exposed(row.name);
   return {};
 }
 
-/// Returns true, and notifies the sender, if auth is enabled without TLS and the sender has an
-/// exposed port or is too old to enforce auth. Only the leader rejects senders, because a follower
-/// may not know yet that auth has been disabled.
+/// Returns true, and notifies the sender, if auth is enabled and the sender has an exposed port.
+/// Only the leader rejects senders, because a follower may not know yet that auth has been
+/// disabled.
 bool auth_service::reject_if_exposed(const node_mail& incoming) {
-  if (!node_.settings().has_plaintext_port || !node_.leads()
-      || !node_.state().auth_registry().enabled()) {
+  if (!node_.leads() || !node_.state().auth_registry().enabled()) {
     exposed_peers_.record_message_sender(incoming, node_.now_ms());
     return false;
   }

@@ -65,7 +65,7 @@ public:
 
 private:
   error check_can_enable() const;
-  error check_can_enable_without_tls() const;
+  error check_no_port_is_exposed() const;
 
   store_context node_;
   exposed_peers exposed_peers_;

@@ -1,5 +1,5 @@
-// Tracks the nodes that recently reported an exposed port: one without TLS that other machines can
-// reach. Auth can't be enabled while such a node runs.
+// Tracks the nodes that recently reported an exposed port: one at which users could connect as
+// nodes. Auth can't be enabled while such a node runs.
 //
 // Thread safety: none; owned by `auth_service`.
 #pragma once
@@ -15,8 +15,17 @@
 
 namespace quorate::driver {
 
+inline constexpr const char* shared_ca_remedy =
+  "Give the nodes --peer-cert-allowed-cn or --peer-cert-allowed-hostname, or a CA of their own.";
+
 /// Returns the error with which a node halts if auth is enabled and its port is exposed.
-inline error exposed_port_error() {
+inline error exposed_port_error(bool has_plaintext_port) {
+  if (!has_plaintext_port)
+    return make_error(
+      errc::tls_needed,
+      std::string{
+        "Auth is enabled, and clients have the CA of this node's peers, so they could bypass auth. "}
+        + shared_ca_remedy);
   return make_error(
     errc::tls_needed,
     "Auth is enabled, and this node's port is reachable from other machines without "

@@ -230,7 +230,7 @@ void durable_checks::on_reply(std::size_t request, const durable::caller_name& c
   if (at_start && at_start.mapped().first == removed.size() && record.code == 0)
     require(record.content.size() >= at_start.mapped().second,
             "a reply includes every change that was committed before its request", request);
-  const auto stored = caller ? durable::bind_reply(caller, *reply) : std::string{reply->view()};
+  const auto stored = durable::bind_reply(caller, *reply);
   require(!command.is_idempotent || stored_replies_.count({reply_key(request), stored}) != 0,
           "an idempotent request gets the stored reply of its own caller", request);
 }
