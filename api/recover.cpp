@@ -3,6 +3,7 @@
 
 #include "quorate/internal/recover.hpp"
 
+#include "api/backup/backup_file.hpp"
 #include "api/backup/output_file.hpp"
 #include "api/process/directory_copy.hpp"
 #include "api/process/seed.hpp"
@@ -315,8 +316,10 @@ result<std::optional<outcome>> check_confirmation(const std::string& directory,
 }
 
 /// Encodes the state twice, because the header has its size.
-result<void> write_state_as_backup(machine::machine& state, backup::output_file& output) {
+result<void> write_state_as_backup(machine::machine& state, const std::string& file,
+                                   backup::output_file& output) {
   constexpr std::size_t part_bytes = std::size_t{1} << 20;
+  state.discard_history();
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   backup::file_header header;
   header.created_ms = static_cast<std::uint64_t>(
@@ -339,7 +342,10 @@ result<void> write_state_as_backup(machine::machine& state, backup::output_file&
     written = driver::for_each_snapshot_piece(state, write_parts);
   if (written)
     written = output.write(parts.encode_end_marker());
-  return written ? output.finish() : written;
+  if (!written)
+    return written;
+  return output.finish(
+    [&] { return backup::check_replaceable(file, backup::describe_header(header)); });
 }
 
 } // namespace
@@ -429,7 +435,7 @@ result<exported_backup> export_backup(const std::string& directory, const std::s
                       "the store had no history yet at that point, which a backup needs. "
                       "Use `recover plan` instead.");
   backup::output_file output{file};
-  if (auto written = write_state_as_backup(*from->replayed_state, output); !written)
+  if (auto written = write_state_as_backup(*from->replayed_state, file, output); !written)
     return written.error();
   return exported_backup{from->summary, from->dropped, describe_export_losses(*from),
                          output.durability_warning()};

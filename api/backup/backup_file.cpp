@@ -1,5 +1,6 @@
 #include "api/backup/backup_file.hpp"
 
+#include "api/backup/etcd_snapshot.hpp"
 #include "platform/descriptor.hpp"
 #include "runtime/backup/etcd/bolt_format.hpp"
 
@@ -9,6 +10,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstddef>
+#include <filesystem>
 #include <system_error>
 #include <utility>
 
@@ -54,6 +56,43 @@ contents describe_header(const file_header& from) {
   out.leases = from.source_metadata.lease_count;
   out.data_bytes = from.image_bytes;
   return out;
+}
+
+// -- replacing ------------------------------------------------------------------------------------
+
+std::optional<contents> find_newer_backup(const std::string& file, const contents& saved) {
+  const auto is_newer = [&saved](const result<contents>& found) {
+    return found && found->cluster == saved.cluster && found->store > saved.store;
+  };
+  std::error_code problem; // Only read regular files: reading a pipe would consume its data.
+  if (!std::filesystem::is_regular_file(file, problem) || is_etcd_snapshot(file)
+      || !is_newer(describe(file)))
+    return std::nullopt;
+  const auto whole = verify(file);
+  return is_newer(whole) ? std::optional{*whole} : std::nullopt;
+}
+
+result<void> check_replaceable(const std::string& file, const contents& saved) {
+  std::error_code problem;
+  if (const auto bytes = std::filesystem::file_size(file, problem);
+      problem == std::errc::no_such_file_or_directory || bytes == 0)
+    return {};
+  const auto refusal = [&file](const std::string& cause) {
+    return make_error(errc::storage_not_empty,
+                      file + ' ' + cause + ". Choose another name, or move that file away.");
+  };
+  if (is_etcd_snapshot(file))
+    return source_of_etcd_snapshot(file) == saved.cluster
+             ? result<void>{}
+             : refusal("is an etcd snapshot that doesn't name this cluster");
+  const auto found = describe(file);
+  if (!found)
+    return refusal("exists, and can't be read as a backup");
+  if (found->cluster != saved.cluster)
+    return refusal("is a backup of another cluster, " + found->cluster_name + " ("
+                   + to_string(found->cluster) + ')');
+  return find_newer_backup(file, saved) ? refusal("is a newer backup of this cluster")
+                                        : result<void>{};
 }
 
 // -- reading --------------------------------------------------------------------------------------

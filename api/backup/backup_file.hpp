@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -17,6 +18,13 @@ error prepend_file_name(const std::string& file, const error& failure);
 
 /// Converts a backup's header to its public description.
 contents describe_header(const file_header& x);
+
+/// Returns the backup at `file` if it is intact, from the same cluster as `saved`, and newer.
+std::optional<contents> find_newer_backup(const std::string& file, const contents& saved);
+
+/// Fails with `storage_not_empty` unless `file` is missing, empty, or a backup of the same cluster
+/// that isn't newer than `saved`.
+result<void> check_replaceable(const std::string& file, const contents& saved);
 
 /// Reads the whole file, or only its header. `image`, if set, receives the snapshot image in parts.
 /// Errors: `storage_unreadable`, and `part_reader`'s errors with the file name prepended.

@@ -171,6 +171,7 @@ result<etcd_snapshot> verify_and_import_snapshot(const snapshot_file& file,
     report_import_warnings(*found, options.warning);
   auto header = make_backup_header(found->state, *sum, file_bytes);
   header.created_ms = found->saved_at_ms;
+  header.names_its_source = found->names_its_source;
   return etcd_snapshot{std::move(header), std::move(found->state)};
 }
 
@@ -182,6 +183,18 @@ bool is_etcd_snapshot(const std::string& file) {
   return std::filesystem::is_regular_file(file, problem)
          && snapshot_file{file}.read(0, bolt::page_header_bytes + sizeof bolt::magic, front)
          && bolt::has_bolt_magic(front);
+}
+
+fingerprint source_of_etcd_snapshot(const std::string& file) {
+  const snapshot_file opened{file};
+  const bolt::byte_source from = [&](std::uint64_t offset, std::size_t count, std::string& to) {
+    return opened.read(offset, count, to);
+  };
+  std::error_code problem;
+  const auto bytes = std::filesystem::file_size(file, problem);
+  const auto layout = bolt::reader::layout_of(from, problem ? 0 : bytes);
+  auto database = layout ? bolt::reader::open(from, *layout) : layout.error();
+  return database ? etcd::read_source_cluster(*database) : fingerprint{};
 }
 
 result<etcd_snapshot> read_etcd_snapshot(const std::string& file, const restore_options& options) {
@@ -196,11 +209,11 @@ result<etcd_snapshot> read_etcd_snapshot(const std::string& file, const restore_
 
 result<std::uint64_t> write_etcd_snapshot(std::string_view image, const file_header& header,
                                           const sink& output, const save_options& options) {
-  const auto outline = machine::view_snapshot(image);
+  const auto outline = machine::view_snapshot(image, options.with_history);
   if (!outline)
     return outline.error();
   const auto buckets = etcd::buckets_of(*outline, header.source_metadata.applied_index,
-                                        header.created_ms);
+                                        header.created_ms, header.source_metadata.cluster);
   const auto layout = bolt::compute_layout(buckets);
   const auto total_bytes = layout.file_bytes() + sha256::digest_bytes;
   std::uint64_t done = 0;

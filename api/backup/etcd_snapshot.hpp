@@ -14,6 +14,9 @@ namespace quorate::backup {
 /// Returns whether `file` is a regular file that starts like an etcd database.
 bool is_etcd_snapshot(const std::string& file);
 
+/// Returns the quorate cluster that saved the etcd snapshot, or zero if that is unknown.
+fingerprint source_of_etcd_snapshot(const std::string& file);
+
 struct etcd_snapshot {
   /// The backup header. Its cluster id and state hash are derived from the database's SHA-256.
   file_header header;

@@ -86,7 +86,9 @@ void remove_abandoned_partial_files(const std::string& folder, const std::string
   std::error_code problem;
   fs::directory_iterator entry{folder, problem};
   for (; !problem && entry != fs::directory_iterator{}; entry.increment(problem)) {
-    if (entry->path().filename().string().rfind(prefix, 0) != 0)
+    const auto name = entry->path().filename().string();
+    if (name.rfind(prefix, 0) != 0
+        || name.size() != prefix.size() + std::string_view{random_suffix_template}.size())
       continue;
     const platform::descriptor file{
       ::open(entry->path().c_str(), O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
@@ -184,13 +186,15 @@ result<void> output_file::write(std::string_view bytes) {
   return {};
 }
 
-result<void> output_file::finish() {
+result<void> output_file::finish(const std::function<result<void>()>& may_replace) {
   const bool synced = ::fsync(file_.get()) == 0;
   if (is_stream_) // Pipes and terminals don't support fsync.
     return synced || errno == EINVAL || errno == ENOTSUP || errno == EROFS ? result<void>{}
                                                                            : io_error("synced");
   if (!synced)
     return io_error("synced");
+  if (auto allowed = may_replace(); !allowed)
+    return allowed;
   if (::rename(partial_path_.c_str(), target_path_.c_str()) != 0)
     return io_error("given its name");
   partial_path_.clear();

@@ -4,6 +4,7 @@
 #include "quorate/result.hpp"
 #include "platform/descriptor.hpp"
 
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -13,7 +14,7 @@ namespace quorate::backup {
 ///
 /// A regular file is written as `NAME.partial-XXXXXX`, and renamed over `NAME` once it is durable.
 /// The destructor removes an unfinished partial file, and the next writer removes those of killed
-/// processes. Among concurrent writers, the last to finish wins.
+/// processes.
 ///
 /// Other destinations (pipes, terminals, devices, open descriptors such as `/dev/stdout`) are
 /// written directly.
@@ -27,9 +28,9 @@ public:
   ~output_file();
 
   result<void> write(std::string_view bytes);
-  /// Syncs the file and renames it into place. A failure after the rename is not an error; it only
-  /// sets `durability_warning`.
-  result<void> finish();
+  /// Syncs the file and renames it into place, unless `may_replace` fails directly before that. A
+  /// failure after the rename is not an error; it only sets `durability_warning`.
+  result<void> finish(const std::function<result<void>()>& may_replace);
 
   /// Returns whether the written data can be discarded for a retry, which streams don't allow.
   bool can_discard_output() const noexcept {

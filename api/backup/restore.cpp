@@ -3,8 +3,8 @@
 #include "api/backup/backup_file.hpp"
 #include "api/backup/etcd_snapshot.hpp"
 #include "api/process/seed.hpp"
+#include "runtime/backup/pauses.hpp"
 #include "runtime/backup/restored.hpp"
-#include "runtime/backup/test_copy.hpp"
 #include "runtime/driver/snapshots/blocking_io.hpp"
 #include "runtime/kv/internal_keys.hpp"
 
@@ -105,7 +105,7 @@ result<outcome> check_already_restored(const loaded_backup& from, const std::str
   if (earlier->as_copy != options.as_copy)
     return make_error(errc::storage_not_empty,
                       directory + " already contains this backup, but restored "
-                        + (earlier->as_copy ? "as a copy" : "without the pauses of a copy")
+                        + (earlier->as_copy ? "as a copy" : "as a replacement")
                         + ". Use an empty directory.");
   outcome out;
   out.is_copy = has_copy_marker(stored.store());
@@ -132,6 +132,7 @@ first_node_options make_first_node_options(const restore_options& options, const
     std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
   out.no_writes_since_backup = options.nothing_followed;
   out.initial_node_count = options.initial_node_count;
+  out.is_copy = options.as_copy;
   return out;
 }
 
@@ -166,11 +167,11 @@ result<outcome> restore(const std::string& file, const std::string& directory,
     return check_already_restored(*from, directory, requested, *disk,
                                   load_stored_state(store, *disk));
   }
-  auto copy = requested.as_copy ? plan_copy(from->state.store()) : copy_plan{};
-  if (!copy)
-    return copy.error();
+  auto pauses = requested.as_copy || starts_paused(from->header)
+                  ? plan_pauses(from->state.store(), requested.as_copy)
+                  : pause_plan{};
   auto first = make_first_node_options(requested, from->header, *disk);
-  first.copy_writes = std::move(copy->writes);
+  first.initial_writes = std::move(pauses.writes);
   auto batch = make_restore_batch(from->header, from->state, first, [&](raft::snapshot& out) {
     const auto written = driver::write_snapshot_file(from->state, store, omitted.last_file_number,
                                                      out);
@@ -188,8 +189,8 @@ result<outcome> restore(const std::string& file, const std::string& directory,
                                                     : requested.cluster_name;
   out.store = from->state.store().current_revision();
   out.is_copy = has_copy_marker(from->state.store());
-  out.paused_queues = std::move(copy->queues);
-  out.paused_sets = std::move(copy->sets);
+  out.paused_queues = std::move(pauses.queues);
+  out.paused_sets = std::move(pauses.sets);
   return out;
 }
 

@@ -10,16 +10,15 @@
 #include "api/replies.hpp"
 #include "platform/task_thread.hpp"
 #include "runtime/backup/file_format.hpp"
+#include "runtime/backup/history_filter.hpp"
 
 #include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <deque>
-#include <filesystem>
 #include <future>
 #include <optional>
-#include <system_error>
 #include <thread>
 #include <utility>
 
@@ -98,15 +97,33 @@ public:
     }
   }
 
+  /// Returns the first part again, after the last part. Doesn't request later parts yet, so that
+  /// the replica verifies its file in order.
+  result<kv::image_part> restart() {
+    next_request_.offset = expected_offset_ = 0;
+    request_next_part();
+    return take_part();
+  }
+
   /// Returns the next part. Empty content marks the end.
   result<kv::image_part> next_part() {
-    while (parts_in_flight_.size() < parts_in_flight_max
-           && next_request_.offset < snapshot_bytes_) {
-      parts_in_flight_.push_back(request_part(next_request_));
-      next_request_.offset += part_bytes_;
-    }
-    if (parts_in_flight_.empty())
-      return kv::image_part{};
+    while (parts_in_flight_.size() < parts_in_flight_max && next_request_.offset < snapshot_bytes_)
+      request_next_part();
+    return parts_in_flight_.empty() ? kv::image_part{} : take_part();
+  }
+
+  /// Returns whether a replica has replied.
+  bool got_reply() const noexcept {
+    return got_reply_;
+  }
+
+private:
+  void request_next_part() {
+    parts_in_flight_.push_back(request_part(next_request_));
+    next_request_.offset += part_bytes_;
+  }
+
+  result<kv::image_part> take_part() {
     auto out = await_part(std::move(parts_in_flight_.front()));
     parts_in_flight_.pop_front();
     if (!out)
@@ -119,12 +136,6 @@ public:
     return out;
   }
 
-  /// Returns whether a replica has replied.
-  bool got_reply() const noexcept {
-    return got_reply_;
-  }
-
-private:
   result<kv::image_part> await_part(std::future<result<kv::image_part>> pending) const {
     if (deadline_ != clock::time_point::max()
         && pending.wait_until(deadline_) != std::future_status::ready)
@@ -194,7 +205,55 @@ result<contents> save_in_etcd_format(std::optional<snapshot_downloader>& from,
   if (!bytes)
     return bytes.error();
   header.image_bytes = *bytes;
+  if (!options.with_history) {
+    header.source_metadata.first_readable_revision = header.source_metadata.store_revision;
+    header.source_metadata.history_event_count = 0;
+  }
   return describe_header(header);
+}
+
+/// Reads the image once, or twice if it has to be filtered.
+result<contents> save_in_native_format(snapshot_downloader& from, result<kv::image_part> first,
+                                       const sink& output, const save_options& options) {
+  file_header header;
+  header.created_ms = now_ms();
+  header.image_bytes = first->image_bytes;
+  header.source_metadata = *first->metadata;
+  const auto all_bytes = header.image_bytes * (options.with_history ? 1 : 2);
+  std::uint64_t done_bytes = 0;
+  const auto read_image = [&](result<kv::image_part> part, const sink& visit) -> result<void> {
+    for (; part && !part->content.empty(); part = from.next_part()) {
+      if (auto taken = visit(part->content.view()); !taken)
+        return taken;
+      if (options.progress)
+        options.progress(done_bytes += part->content.size(), all_bytes);
+    }
+    return part ? result<void>{} : part.error();
+  };
+  history_filter filter{header};
+  if (!options.with_history) {
+    const auto scanned = read_image(first, [&](std::string_view x) { return filter.scan(x); });
+    const auto filtered = scanned ? filter.finish_scan() : scanned.error();
+    if (!filtered)
+      return filtered.error();
+    header = *filtered;
+    first = from.restart();
+  }
+  part_writer parts;
+  const auto write = [&](std::string_view bytes) {
+    result<void> done;
+    for (std::size_t at = 0; done && at < bytes.size(); at += file_part_bytes_max)
+      done = output(parts.encode_part(bytes.substr(at, file_part_bytes_max)));
+    return done;
+  };
+  auto written = output(parts.encode_header(header));
+  if (written)
+    written = read_image(std::move(first), [&](std::string_view bytes) {
+      return options.with_history ? write(bytes) : write(filter.rewrite(bytes));
+    });
+  if (written)
+    written = output(parts.encode_end_marker());
+  return written ? result<contents>{describe_header(header)} : written.error();
 }
 
 /// Makes one attempt to download and write a backup. Sets `got_reply` if a replica replied, in
@@ -208,38 +267,7 @@ result<contents> attempt_save(const client& from, const sink& output, const save
     return part.error();
   if (options.format == file_format::etcd)
     return save_in_etcd_format(image, std::move(part), output, options);
-  file_header header;
-  header.created_ms = now_ms();
-  header.image_bytes = part->image_bytes;
-  header.source_metadata = *part->metadata;
-  part_writer out;
-  auto written = output(out.encode_header(header));
-  for (std::uint64_t done = 0; written && !part->content.empty();) {
-    written = output(out.encode_part(part->content.view()));
-    done += part->content.size();
-    if (options.progress)
-      options.progress(done, header.image_bytes);
-    part = image->next_part();
-    if (!part)
-      return part.error();
-  }
-  if (written)
-    written = output(out.encode_end_marker());
-  return written ? result<contents>{describe_header(header)} : written.error();
-}
-
-/// Returns the backup already at `file` if it is intact, from the same cluster, and newer. This
-/// happens when a concurrent backup started later but finished first.
-std::optional<contents> find_newer_backup(const std::string& file, const contents& current) {
-  const auto is_newer = [&current](const result<contents>& found) {
-    return found && found->cluster == current.cluster && found->store > current.store;
-  };
-  std::error_code problem; // Only read regular files: reading a pipe would consume its data.
-  if (!std::filesystem::is_regular_file(file, problem) || is_etcd_snapshot(file)
-      || !is_newer(describe(file)))
-    return std::nullopt;
-  const auto whole = verify(file);
-  return is_newer(whole) ? std::optional{*whole} : std::nullopt;
+  return save_in_native_format(*image, std::move(part), output, options);
 }
 
 result<contents> read_backup_summary(const std::string& file, bool head_only) {
@@ -279,6 +307,7 @@ result<contents> save(const client& from, const std::string& file, const save_op
   if (auto may = api::check_may_block(); !may)
     return may.error();
   const auto deadline = deadline_of(options);
+  const auto started_ms = now_ms();
   for (int tries = 1;; ++tries) {
     output_file output{file};
     bool got_reply = false;
@@ -292,11 +321,11 @@ result<contents> save(const client& from, const std::string& file, const save_op
         continue;
       return done;
     }
-    if (output.can_discard_output())
-      if (auto newer = find_newer_backup(file, *done))
-        return *newer;
-    if (auto kept = output.finish(); !kept)
-      return kept.error();
+    if (auto kept = output.finish([&] { return check_replaceable(file, *done); }); !kept) {
+      // A concurrent backup that started later has finished first.
+      const auto newer = find_newer_backup(file, *done);
+      return newer && newer->made_ms >= started_ms ? result<contents>{*newer} : kept.error();
+    }
     if (!output.durability_warning().empty() && options.warning)
       options.warning(output.durability_warning());
     warn_about_evicted_states(from, options);

@@ -4,6 +4,8 @@
 //   auto kept = quorate::backup::save(cluster.client(), "monday.backup");
 //   // Later, on any machine. Then start that node as usual.
 //   auto made = quorate::backup::restore("monday.backup", "data/n1", {"n1", "10.0.0.1:7400"});
+//   // Once its jobs and deliveries may run:
+//   auto running = quorate::backup::resume(restored.client());
 //
 // Thread safety: free functions without shared state. They block on the network or a disk, and fail
 // with `invalid_argument` in a client's callback.
@@ -61,6 +63,9 @@ struct save_options {
   /// local memory per key, and a temporary file of the store's size in `TMPDIR`. With that
   /// format, `progress` reports the file's size before the first byte is written.
   file_format format = file_format::quorate;
+  /// Includes the history, and thus deleted and replaced values. Only a restore with
+  /// `nothing_followed` uses it.
+  bool with_history = false;
 };
 
 /// Receives the next bytes of a backup. An error aborts the backup.
@@ -76,9 +81,10 @@ using sink = std::function<result<void>(std::string_view bytes)>;
 QUORATE_EXPORT result<contents> save(const client& store, const sink& output,
                                      const save_options& options = {});
 /// Saves a backup to `file`, which only its owner can read. The file gets its name once it is
-/// complete and durable. An existing file is then replaced, unless it is a complete and newer
-/// backup, so concurrent saves to one name are safe. A symbolic link is followed; pipes and devices
-/// are written as a stream. Additional error: `storage_unreadable`.
+/// complete and durable. It replaces only an empty file, or an earlier backup of the same cluster.
+/// Concurrent saves to one name are safe. A symbolic link is followed; pipes and devices are
+/// written as a stream. Additional errors: `storage_unreadable`; `storage_not_empty` for any other
+/// file.
 QUORATE_EXPORT result<contents> save(const client& store, const std::string& file,
                                      const save_options& options = {});
 
@@ -97,8 +103,8 @@ struct restore_options {
   std::string address{}; ///< The node's address. If it is wrong, the node corrects it at startup.
   std::string cluster_name{}; ///< The new cluster's name. If empty, the old cluster's name is used.
   /// Asserts that nothing was written to the old cluster after the backup. Revisions then continue
-  /// without a jump, history is kept, and watches resume without a gap. If the assertion is false,
-  /// watches miss changes.
+  /// without a jump, the backup's history is kept, and watches resume without a gap. If the
+  /// assertion is false, watches miss changes.
   bool nothing_followed = false;
 
   // -- for a snapshot of etcd
@@ -118,8 +124,7 @@ struct restore_options {
   /// member count is lower, it is raised to this number, as in a bootstrap.
   std::uint32_t initial_node_count = 0;
 
-  /// Marks the new cluster as a copy for tests. The backup's queues, with their schedules, and its
-  /// sets of durable entities start paused; `queue::resume` and `resume_durable_set` resume them.
+  /// Marks the new cluster as a copy for tests, which can't take over the original's database.
   bool as_copy = false;
 };
 
@@ -135,7 +140,7 @@ struct outcome {
   bool has_begun = false;
   /// True with `as_copy`, and for the backup of a copy, which keeps its marker.
   bool is_copy = false;
-  /// The queues and the sets of durable entities that `as_copy` has paused; empty unless `changed`.
+  /// The queues and the sets of durable entities that wait for `resume`; empty unless `changed`.
   std::vector<std::string> paused_queues{};
   std::vector<std::string> paused_sets{};
 };
@@ -143,6 +148,9 @@ struct outcome {
 /// Writes the data directory of the only member of a new cluster, with the keys, leases and policy
 /// of the backup. After a crash the directory is either restored or without data; repeat the call
 /// in that case. Uses as much memory as the node will.
+///
+/// The queues, with their schedules, and the sets of durable entities are paused until `resume`,
+/// except for some files of earlier releases (docs/backup.md).
 ///
 /// The file may be an etcd 3 snapshot, whose keys, revisions, leases, users and roles are imported.
 /// A snapshot must be a regular file, and is verified completely before anything is written.
@@ -153,9 +161,19 @@ struct outcome {
 /// backup under another name or with another `as_copy`; `storage_locked`; `storage_unreadable`;
 /// `storage_failed`; `feature_level_too_low`; `invalid_argument` for invalid names, or in a build
 /// without disk storage; `memory_full`, `value_too_large` and similar if an etcd snapshot exceeds
-/// the store's limits; `malformed` if `as_copy` can't pause a set.
+/// the store's limits.
 QUORATE_EXPORT result<outcome> restore(const std::string& file, const std::string& directory,
                                        const restore_options& options);
+
+/// The names of what `resume` has resumed.
+struct resumed {
+  std::vector<std::string> queues{};
+  std::vector<std::string> sets{};
+};
+
+/// Resumes all that `restore` has paused. What was paused in the original stays paused. Idempotent;
+/// repeat it after a failure. Errors: those of the client.
+QUORATE_EXPORT result<resumed> resume(client store);
 
 /// Returns whether the cluster is marked as a copy (`restore_options::as_copy`). Errors: those of
 /// the client.

@@ -69,12 +69,12 @@ result<membership::nodes_config> make_nodes_config(const file_header& header,
   table.log_time_ms = state.log_time_ms();
   auto& transition = table.history.back();
   transition.log_time_ms = table.log_time_ms;
-  transition.op = base::restore_op_id(hash_of(header, node.is_copy()));
+  transition.op = base::restore_op_id(hash_of(header, node.is_copy));
   const auto source = header.is_etcd_snapshot
                         ? "a snapshot of etcd"
                         : "a backup of cluster " + header.source_metadata.cluster_name + " ("
                             + to_string(header.source_metadata.cluster) + ')';
-  transition.why = (node.is_copy() ? "copied from " : "restored from ") + source + " at revision "
+  transition.why = (node.is_copy ? "copied from " : "restored from ") + source + " at revision "
                    + std::to_string(header.source_metadata.store_revision.value);
   return membership::nodes_config::load(table);
 }
@@ -131,7 +131,7 @@ result<storage::write_batch> make_restore_batch(
   state.reset_for_new_cluster(std::move(*nodes), snapshot->last,
                               revision_after_restore(header, node).value
                                 - header.source_metadata.store_revision.value);
-  for (const auto& write : node.copy_writes)
+  for (const auto& write : node.initial_writes)
     state.put_initial_key(write);
   if (auto written = write_snapshot(*snapshot); !written)
     return written.error();

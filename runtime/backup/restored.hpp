@@ -35,12 +35,8 @@ struct first_node_options {
   bool no_writes_since_backup = false;
   /// The number of initial nodes. The policy's `target_members` is raised to at least this number.
   std::uint32_t initial_node_count = 0;
-  /// The writes of a `copy_plan`, if the cluster is a copy for tests.
-  std::vector<kv::put> copy_writes;
-
-  bool is_copy() const noexcept {
-    return !copy_writes.empty();
-  }
+  std::vector<kv::put> initial_writes; ///< The writes of a `pause_plan`.
+  bool is_copy = false;                ///< The cluster is a copy for tests.
 };
 
 /// Returns how far the restored cluster's log index jumps ahead of the backup's log index. The
@@ -48,7 +44,7 @@ struct first_node_options {
 /// number of writes that the old cluster, or another cluster restored from the same file, can have
 /// made since the backup.
 std::uint64_t restore_revision_jump(const file_header& header, std::uint64_t now_ms) noexcept;
-/// Returns the store's revision after the jump. The writes of a copy follow it.
+/// Returns the store's revision after the jump. The initial writes follow it.
 revision revision_after_restore(const file_header& header, const first_node_options& node) noexcept;
 
 /// Derives the restored cluster's fingerprint from the backup and a fresh random number.

@@ -40,8 +40,17 @@ bool image_index::load(base::decoder& in) {
     return in.fail("a store of the format " + std::to_string(format));
   if (!in.value(current_revision_) || !in.value(oldest_readable_revision_)
       || !in.value(first_event_revision_) || !in.value(history_limit)
-      || !skip_archive_bounds(in, format) || !load_leases(in) || !load_keys(in) || !load_events(in))
+      || !skip_archive_bounds(in, format) || !load_leases(in) || !load_keys(in))
     return false;
+  const auto key_count = values_.size();
+  if (!load_events(in))
+    return false;
+  if (!with_history_) {
+    values_.resize(key_count);
+    events_.clear();
+    oldest_readable_revision_ = current_revision_;
+    first_event_revision_ = revision{current_revision_.value + 1};
+  }
   std::sort(values_.begin(), values_.end(), is_earlier_change);
   const auto is_complete = [this](const event& x) {
     return x.is_deletion || find_written_value(x) != nullptr;

@@ -29,6 +29,9 @@ public:
     lease_id lease{};
   };
 
+  /// Without history, the index is that of a store that was compacted after its last write.
+  explicit image_index(bool with_history) : with_history_(with_history) {}
+
   /// Loads the snapshot of a store with history. The input must outlive the index. On failure,
   /// returns false and records the error in `in`.
   bool load(base::decoder& in);
@@ -63,6 +66,7 @@ private:
   /// Returns the value that `put` wrote, or null if it is missing.
   const change* find_written_value(const event& put) const;
 
+  bool with_history_;
   revision current_revision_{};
   revision oldest_readable_revision_{};
   revision first_event_revision_{};

@@ -44,6 +44,12 @@ inline constexpr std::string_view confined_role_marker_key = "_quorate/1/own-pro
 /// This empty key exists in a cluster that was restored as a copy for tests.
 inline constexpr std::string_view copy_marker_key = "_quorate/1/copy";
 
+/// The records of the pauses that a restore has set (runtime/backup/pauses.hpp). The unescaped name
+/// of a queue or a set follows its prefix.
+inline constexpr std::string_view restored_keys = "_quorate/1/restored/";
+inline constexpr std::string_view restored_queue_keys = "_quorate/1/restored/queues/";
+inline constexpr std::string_view restored_set_keys = "_quorate/1/restored/sets/";
+
 /// The key prefix of all shard sets.
 inline constexpr std::string_view shard_set_keys = "_quorate/1/shards/";
 

@@ -229,10 +229,10 @@ std::uint64_t store::hash_of(std::string_view key, const key_version& item) {
   return result.value();
 }
 
-std::uint64_t store::state_hash() const {
+std::uint64_t store::state_hash_with(const key_digest& keys) const {
   base::hasher result;
-  result.add(key_hash_sum_);
-  result.add(live_keys_.size());
+  result.add(keys.hash_sum);
+  result.add(keys.count);
   result.add(current_revision_.value);
   if (!has_history())
     return result.value();

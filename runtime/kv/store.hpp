@@ -278,7 +278,21 @@ public:
 
   /// Returns a hash that depends only on content, revisions and readable history. Each write
   /// updates it incrementally. O(log events).
-  std::uint64_t state_hash() const;
+  std::uint64_t state_hash() const {
+    return state_hash_with({key_hash_sum_, live_keys_.size()});
+  }
+  /// What the keys contribute to the hash.
+  struct key_digest {
+    std::uint64_t hash_sum = 0;
+    std::uint64_t count = 0;
+
+    void add(std::string_view key, const key_version& content) {
+      hash_sum += hash_of(key, content);
+      ++count;
+    }
+  };
+  /// Returns the hash that the store would have with those keys.
+  std::uint64_t state_hash_with(const key_digest& keys) const;
 
   /// Calls `visit(key, value, revision)` for every key in ascending order of bytes. O(n).
   template <class Visitor>

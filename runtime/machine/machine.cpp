@@ -251,6 +251,12 @@ void machine::reset_for_new_cluster(membership::nodes_config nodes, raft::log_po
     store_.skip_revisions(revision_jump);
 }
 
+void machine::discard_history() {
+  sessions_ = {};
+  store_.skip_revisions(0);
+  store_.free_compacted_events(SIZE_MAX);
+}
+
 kv::snapshot_image_metadata machine::snapshot_metadata() const {
   kv::snapshot_image_metadata out;
   out.cluster_name = nodes_.identity().name;
@@ -278,11 +284,12 @@ std::uint64_t machine::data_hash() const {
   return state_hash_at(log_time_ms_, 0);
 }
 
-std::uint64_t machine::state_hash_at(std::uint64_t log_time_ms, std::uint64_t sessions_hash) const {
+std::uint64_t machine::combine_hashes(std::uint64_t store_hash, std::uint64_t log_time_ms,
+                                      std::uint64_t sessions_hash) const {
   base::hasher sum;
   sum.add(applied_position_.index.value);
   sum.add(log_time_ms);
-  sum.add(store_.state_hash());
+  sum.add(store_hash);
   sum.add(sessions_hash);
   sum.add(nodes_.current_digest().value);
   if (auth_registry_.revision() != 0) // Keeps the hash compatible with 0.2.0.

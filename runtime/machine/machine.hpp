@@ -66,7 +66,7 @@ struct snapshot_view {
   auth::registry auth_registry;
 };
 
-result<snapshot_view> view_snapshot(std::string_view image);
+result<snapshot_view> view_snapshot(std::string_view image, bool with_history = true);
 
 class machine {
 public:
@@ -149,6 +149,9 @@ public:
   /// and restarts the history.
   void reset_for_new_cluster(membership::nodes_config nodes, raft::log_position position,
                              std::uint64_t revision_jump);
+  /// Discards the deleted and replaced values, which are in the history and the sessions. Only for
+  /// writing a backup of a stopped node whose store has history.
+  void discard_history();
   /// Writes a key without consensus. Only between `reset_for_new_cluster` and the first snapshot.
   void put_initial_key(kv::put write) {
     store_.apply(std::move(write));
@@ -203,6 +206,10 @@ public:
   /// Like `state_hash`, but also equal across releases. It omits the sessions, whose cached replies
   /// contain error sentences that releases have reworded. No entry may be partly applied. O(1).
   std::uint64_t data_hash() const;
+  /// Returns the `state_hash` that this state would have with those keys.
+  std::uint64_t state_hash_with(const kv::store::key_digest& keys) const {
+    return combine_hashes(store_.state_hash_with(keys), log_time_ms_, sessions_.state_hash());
+  }
 
 private:
   friend class snapshot_loader;
@@ -223,7 +230,11 @@ private:
     std::string user;
   };
 
-  std::uint64_t state_hash_at(std::uint64_t log_time_ms, std::uint64_t sessions_hash) const;
+  std::uint64_t state_hash_at(std::uint64_t log_time_ms, std::uint64_t sessions_hash) const {
+    return combine_hashes(store_.state_hash(), log_time_ms, sessions_hash);
+  }
+  std::uint64_t combine_hashes(std::uint64_t store_hash, std::uint64_t log_time_ms,
+                               std::uint64_t sessions_hash) const;
   void write_snapshot_header(base::encoder& f) const;
   void write_sections_after_store(base::encoder& f) const;
   apply_outcome apply_command(const raft::entry& next, base::work_budget& budget);

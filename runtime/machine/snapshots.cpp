@@ -194,8 +194,8 @@ result<machine> machine::load(std::string_view image, raft::log_position positio
   return snapshot_loader{image}.finish(position);
 }
 
-result<snapshot_view> view_snapshot(std::string_view image) {
-  snapshot_view out;
+result<snapshot_view> view_snapshot(std::string_view image, bool with_history) {
+  snapshot_view out{kv::image_index{with_history}, {}};
   snapshot_tail tail;
   if (auto done = index_snapshot(image, out.store, tail); !done)
     return done.error();

@@ -1,4 +1,4 @@
-// Tests the subcommands `backup save`, `verify`, `show` and `restore`.
+// Tests the subcommands `backup save`, `verify`, `show`, `restore` and `resume`.
 #include "quorate/queue.hpp"
 #include "tests/apps/command_cluster.hpp"
 #include "tests/support/temporary_directory.hpp"
@@ -61,9 +61,29 @@ TEST(backup_verbs, restore_a_copy_and_name_its_pauses) {
   EXPECT_EQ(restore("plain", "--copy").code, exit_refused);
   EXPECT_EQ(restore("copy", "--keep-revision").code, exit_refused);
   EXPECT_THAT(
-    quorate.run({"backup", "restore", file, "--name=n1", "--data-dir", directory / "3", "--copy"})
-      .out,
-    HasSubstr("mails. Resume each with 'quorate queue resume QUEUE'"));
+    quorate.run({"backup", "restore", file, "--name=n1", "--data-dir", directory / "3"}).out,
+    HasSubstr("mails.\nWhen their jobs and deliveries may run, run 'quorate backup resume'."));
+}
+
+TEST(backup_verbs, resume_the_pauses_of_a_restore_which_status_reports) {
+  command_cluster quorate{1};
+  quorate.run({"kv", "put", "_quorate/1/claims/mails/paused", "schedules"});
+  quorate.run({"kv", "put", "_quorate/1/restored/queues/mails", ""});
+  EXPECT_THAT(quorate.run({"status"}).out, HasSubstr("quorate backup resume"));
+  EXPECT_EQ(quorate.run({"status", "--json"}).object()["all_healthy"], false);
+  EXPECT_EQ(quorate.run({"backup", "resume", "--json"}).object()["queues"],
+            nlohmann::json::array({"mails"}));
+  EXPECT_THAT(quorate.run({"backup", "resume"}).out, HasSubstr("Nothing is paused"));
+  EXPECT_THAT(quorate.run({"status"}).out, testing::Not(HasSubstr("quorate backup resume")));
+}
+
+TEST(backup_verbs, save_history_only_on_request) {
+  command_cluster quorate{1};
+  quorate.run({"kv", "put", "greeting", "an erased secret"});
+  quorate.run({"kv", "del", "greeting"});
+  EXPECT_THAT(quorate.run({"backup", "save", "-"}).out, testing::Not(HasSubstr("erased secret")));
+  EXPECT_THAT(quorate.run({"backup", "save", "-", "--with-history"}).out,
+              HasSubstr("erased secret"));
 }
 
 TEST(backup_verbs, keep_the_marker_of_a_copy_which_status_shows) {

@@ -1,5 +1,9 @@
 // Backs up a cluster under load, destroys it, and restores it from the file.
+#include "quorate/durable/inspection.hpp"
+#include "quorate/internal/recover.hpp"
 #include "quorate/quorate.hpp"
+#include "runtime/durable/keys.hpp"
+#include "runtime/queues/keys.hpp"
 #include "tests/support/temporary_directory.hpp"
 
 #include <gmock/gmock.h>
@@ -44,6 +48,11 @@ public:
     const auto found = in.client().range(prefix("key "));
     EXPECT_TRUE(found) << to_string(found.error());
     return found ? found->entries : std::vector<key_value>{};
+  }
+
+  static std::string read_bytes(const std::string& file) {
+    std::ifstream in{file, std::ios::binary};
+    return {std::istreambuf_iterator<char>{in}, {}};
   }
 
   const temporary_directory temp_dir;
@@ -178,11 +187,7 @@ TEST_F(a_backed_up_cluster, reports_the_offset_of_corruption_in_its_backup) {
     ASSERT_TRUE(cluster.client().put("key 1", std::string(10'000, 'v')));
     ASSERT_TRUE(backup::save(cluster.client(), backup_path));
   }
-  std::string bytes;
-  {
-    std::ifstream in{backup_path, std::ios::binary};
-    bytes.assign(std::istreambuf_iterator<char>{in}, {});
-  }
+  auto bytes = read_bytes(backup_path);
   const auto size = bytes.size();
   bytes[size / 2] = static_cast<char>(bytes[size / 2] ^ 1);
   std::ofstream{backup_path, std::ios::binary} << bytes;
@@ -217,12 +222,13 @@ TEST_F(a_backed_up_cluster, aborts_the_backup_after_its_timeout) {
 TEST_F(a_backed_up_cluster, keeps_the_old_backup_until_the_new_backup_is_complete) {
   auto cluster = start_cluster(make_cluster_options(1));
   ASSERT_TRUE(cluster.client().put("key 1", "v"));
-  std::ofstream{backup_path} << "older";
+  ASSERT_TRUE(backup::save(cluster.client(), backup_path));
+  const auto older = read_bytes(backup_path);
   ASSERT_TRUE(cluster.kill("n1"));
   backup::save_options briefly;
   briefly.at_most = std::chrono::milliseconds{300};
   ASSERT_FALSE(backup::save(cluster.client(), backup_path, briefly));
-  EXPECT_EQ(fs::file_size(backup_path), 5U);
+  EXPECT_EQ(read_bytes(backup_path), older);
   EXPECT_FALSE(fs::exists(backup_path + ".partial"));
   ASSERT_TRUE(cluster.restart("n1"));
   ASSERT_TRUE(cluster.wait_for_members(1, wait_timeout));
@@ -232,6 +238,103 @@ TEST_F(a_backed_up_cluster, keeps_the_old_backup_until_the_new_backup_is_complet
   const auto saved = backup::save(cluster.client(), backup_path);
   ASSERT_TRUE(saved) << to_string(saved.error());
   EXPECT_TRUE(backup::verify(backup_path));
+}
+
+TEST_F(a_backed_up_cluster, replaces_only_its_own_backups) {
+  for (const auto format : {backup::file_format::quorate, backup::file_format::etcd}) {
+    backup::save_options options;
+    options.format = format;
+    const auto save_twice = [&] { // From a new cluster.
+      fs::remove_all(temp_dir / "data");
+      auto cluster = start_cluster(make_cluster_options(1));
+      EXPECT_TRUE(cluster.client().put("key 1", "v"));
+      const auto first = backup::save(cluster.client(), backup_path, options);
+      return first ? backup::save(cluster.client(), backup_path, options) : first;
+    };
+    const auto expect_refusal = [&] {
+      const auto before = read_bytes(backup_path);
+      const auto refused = save_twice();
+      ASSERT_FALSE(refused);
+      EXPECT_EQ(refused.error().code, errc::storage_not_empty) << to_string(refused.error());
+      EXPECT_EQ(recover::export_backup(temp_dir / "data/n1", backup_path, {}).error().code,
+                errc::storage_not_empty);
+      EXPECT_EQ(read_bytes(backup_path), before);
+    };
+    std::ofstream{backup_path} << "a user's notes";
+    expect_refusal();
+    fs::resize_file(backup_path, 0);
+    ASSERT_TRUE(save_twice());
+    expect_refusal();
+  }
+}
+
+TEST_F(a_backed_up_cluster, saves_erased_values_only_on_request) {
+  const std::string secret = "an erased secret";
+  {
+    auto cluster = start_cluster(make_cluster_options(1));
+    auto store = cluster.client();
+    ASSERT_TRUE(store.put("key 1", secret));
+    ASSERT_TRUE(store.put("key 1", "a current value"));
+    ASSERT_TRUE(store.put("key 2", secret));
+    ASSERT_TRUE(store.erase(erase_request{only("key 2")}));
+    for (const auto format : {backup::file_format::quorate, backup::file_format::etcd})
+      for (const bool with_history : {false, true}) {
+        backup::save_options options;
+        options.format = format;
+        options.with_history = with_history;
+        const auto saved = backup::save(store, backup_path, options);
+        ASSERT_TRUE(saved) << to_string(saved.error());
+        const auto bytes = read_bytes(backup_path);
+        EXPECT_EQ(bytes.find(secret) != std::string::npos, with_history);
+        EXPECT_NE(bytes.find("a current value"), std::string::npos);
+        EXPECT_EQ(backup::verify(backup_path).value().store, saved->store);
+      }
+  }
+  ASSERT_TRUE(recover::export_backup(temp_dir / "data/n1", temp_dir / "export", {}));
+  EXPECT_EQ(read_bytes(temp_dir / "export").find(secret), std::string::npos);
+}
+
+TEST_F(a_backed_up_cluster, is_restored_paused_and_resumes_only_what_the_restore_has_paused) {
+  using testing::ElementsAre;
+  for (const auto format : {backup::file_format::quorate, backup::file_format::etcd}) {
+    fs::remove_all(temp_dir / "data");
+    fs::remove(backup_path);
+    {
+      auto cluster = start_cluster(make_cluster_options(1));
+      auto store = cluster.client();
+      txn jobs;
+      ASSERT_TRUE(enqueue(jobs, "mails", "welcome", ""));
+      ASSERT_TRUE(store.run(std::move(jobs)));
+      ASSERT_TRUE(queue(store, "held").pause());
+      for (const auto* set : {"orders", "stock"})
+        ASSERT_TRUE(store.put(durable::set_keys{set}.key(durable::folder::inbox, "ada", "1"), "x"));
+      ASSERT_TRUE(pause_durable_set(store, "stock"));
+      backup::save_options options;
+      options.format = format;
+      ASSERT_TRUE(backup::save(store, backup_path, options));
+    }
+    fs::remove_all(temp_dir / "data/n1");
+    const auto made = backup::restore(backup_path, temp_dir / "data/n1", {"n1", "n1", "orders"});
+    ASSERT_TRUE(made) << to_string(made.error());
+    EXPECT_THAT(made->paused_queues, ElementsAre("held", "mails"));
+    EXPECT_THAT(made->paused_sets, ElementsAre("orders"));
+    auto cluster = start_cluster(make_cluster_options(1));
+    auto store = cluster.client();
+    const auto pause_of = [&](const char* name) {
+      const auto found = store.range(only(queues::queue_keys{name}.paused_key())).value().entries;
+      return found.empty() ? std::string{"none"} : found.front().value;
+    };
+    EXPECT_EQ(pause_of("mails"), queues::pause_with_schedules);
+    EXPECT_EQ(read_application_facts(store, wait_timeout).paused_by_restore, 3U);
+
+    EXPECT_THAT(backup::resume(store).value().sets, ElementsAre("orders"));
+    EXPECT_EQ(pause_of("mails"), "none");
+    EXPECT_EQ(pause_of("held"), "");
+    EXPECT_FALSE(resume_durable_set(store, "orders").value());
+    EXPECT_TRUE(resume_durable_set(store, "stock").value());
+    EXPECT_TRUE(backup::resume(store).value().queues.empty());
+    EXPECT_TRUE(store.range(prefix("_quorate/1/restored/")).value().entries.empty());
+  }
 }
 
 } // namespace

@@ -32,11 +32,15 @@ std::size_t count_directory_entries(const std::string& folder) {
     std::distance(fs::directory_iterator{folder}, fs::directory_iterator{}));
 }
 
+result<void> allow_replacement() {
+  return {};
+}
+
 result<void> write_and_finish(const std::string& name, const std::string& bytes) {
   output_file to{name};
   if (auto done = to.write(bytes); !done)
     return done;
-  return to.finish();
+  return to.finish(allow_replacement);
 }
 
 TEST(an_output_file, uses_a_separate_temporary_file_per_writer) {
@@ -49,7 +53,7 @@ TEST(an_output_file, uses_a_separate_temporary_file_per_writer) {
     ASSERT_TRUE(other.write("half of another"));
     ASSERT_TRUE(first.write("whole"));
     EXPECT_EQ(read_file_content(temp_dir / "daily"), "older");
-    ASSERT_TRUE(first.finish());
+    ASSERT_TRUE(first.finish(allow_replacement));
     ASSERT_TRUE(other.write(", which fails"));
   }
   EXPECT_EQ(read_file_content(temp_dir / "daily"), "one, and whole");
@@ -60,9 +64,10 @@ TEST(an_output_file, removes_the_partial_file_of_a_killed_writer) {
   const temporary_directory temp_dir;
   std::ofstream{temp_dir / "daily.partial-abcdef"} << "left";
   std::ofstream{temp_dir / "weekly.partial-abcdef"} << "another's";
+  std::ofstream{temp_dir / "daily.partial-notes.txt"} << "a user's";
   ASSERT_TRUE(write_and_finish(temp_dir / "daily", "whole"));
   EXPECT_FALSE(fs::exists(temp_dir / "daily.partial-abcdef"));
-  EXPECT_EQ(count_directory_entries(temp_dir.path()), 2U);
+  EXPECT_EQ(count_directory_entries(temp_dir.path()), 3U);
 }
 
 TEST(an_output_file, follows_symlinks) {
@@ -92,7 +97,7 @@ TEST(an_output_file, writes_to_a_descriptor_at_its_current_offset) {
     output_file to{temp_dir / "stdout"};
     ASSERT_TRUE(to.write("whole"));
     EXPECT_FALSE(to.can_discard_output());
-    EXPECT_TRUE(to.finish());
+    EXPECT_TRUE(to.finish(allow_replacement));
   }
   ::close(file);
   EXPECT_EQ(read_file_content(temp_dir / "out"), "before whole");

@@ -162,6 +162,7 @@ def a_development_node_keeps_its_rows_in_a_backup(cluster: HttpCluster) -> None:
     subprocess.run([cluster.quorate, "backup", "restore", "chat.backup", "--data-dir=restored", "--name=dev",
                     f"--listen=127.0.0.1:{NODE_PORT + 1}"], check=True)
     start("--data-dir=restored")
+    cluster.run("backup resume")
     assert Stream("/rooms/lobby/follow").next_text() == ("2", "two")
 
 

@@ -173,6 +173,7 @@ def restores_both_systems(case: Case) -> None:
     require(server.sql(SUM, "restored") == str(3 * len(ACCOUNTS) + 1000), "a host has written before the rollback")
     case.eventually_says("reconciled", *reconcile, "--roll-back")
     require(server.sql(SUM, "restored") == str(len(ACCOUNTS)), "the view isn't rolled back")
+    case.eventually_says("Resumed sets of durable entities: accounts", "backup", "resume")
     case.require_balances(1)
     case.deposit(4)
     wait_until(lambda: server.sql(SUM, "restored") == str(5 * len(ACCOUNTS)), "the exports go on")

@@ -1,4 +1,4 @@
-// `backup save`, `verify`, `show` and `restore`.
+// `backup save`, `verify`, `show`, `restore` and `resume`.
 #include "quorate/backup.hpp"
 #include "quorate/option_list.hpp"
 #include "apps/quorate/command/call.hpp"
@@ -109,10 +109,11 @@ int save_backup(call& context) {
     return context.fail(connection.error());
   backup::save_options options;
   options.node = given.value("from").value_or("");
+  options.with_history = given.has("with-history");
   if (given.value("timeout"))
     options.at_most = connection->deadline;
   if (::isatty(STDERR_FILENO) == 1) // A scheduled backup prints only its problems.
-    options.progress = make_progress_printer(context.around().err, "save", "written");
+    options.progress = make_progress_printer(context.around().err, "save", "done");
   options.warning = [&context](const std::string& message) {
     context.around().err << "quorate backup save: warning: " << printable(message) << '\n';
   };
@@ -207,22 +208,26 @@ std::string restore_summary(const backup::outcome& outcome, const std::string& d
               : "Start " + name + " there.\n");
 }
 
-std::string format_paused_names(const char* label, const std::vector<std::string>& names,
-                                const char* resume_command) {
-  std::string text = label;
-  for (const auto& name : names)
-    text += (&name == &names.front() ? " " : ", ") + printable(name);
-  return text
-         + (names.empty() ? " none.\n"
-                          : ". Resume each with '" + std::string{resume_command} + "'.\n");
+/// Returns a line for each kind that has names.
+std::string format_queues_and_sets(const std::string& state, const std::vector<std::string>& queues,
+                                   const std::vector<std::string>& sets) {
+  const auto line = [&state](const char* kind, const std::vector<std::string>& names) {
+    std::string text;
+    for (const auto& name : names)
+      text += (text.empty() ? state + kind : ", ") + printable(name);
+    return text.empty() ? text : text + ".\n";
+  };
+  return line(" queues, with their schedules: ", queues)
+         + line(" sets of durable entities: ", sets);
 }
 
-std::string copy_summary(const backup::outcome& outcome) {
-  return "The cluster is a copy for tests. Never give it the original's database.\n"
-         + format_paused_names("Paused queues, with their schedules:", outcome.paused_queues,
-                               "quorate queue resume QUEUE")
-         + format_paused_names("Paused sets of durable entities:", outcome.paused_sets,
-                               "quorate entity resume SET");
+std::string pause_summary(const backup::outcome& outcome, bool as_copy) {
+  auto text = format_queues_and_sets("Paused", outcome.paused_queues, outcome.paused_sets);
+  if (as_copy)
+    text += "The cluster is a copy for tests. Never give it the original's database.\n";
+  if (!outcome.paused_queues.empty() || !outcome.paused_sets.empty())
+    text += "When their jobs and deliveries may run, run 'quorate backup resume'.\n";
+  return text;
 }
 
 int restore_backup(call& context) {
@@ -248,9 +253,8 @@ int restore_backup(call& context) {
       && !write_restored_cluster_name(directory, done->cluster_name))
     options.warning("The cluster's name can't be recorded; start the node with --cluster-name.");
   if (done->is_copy && !options.as_copy)
-    options.warning("The backup is from a copy for tests, so the new cluster is a copy too, with "
-                    "the pauses that the backup has. To make it an ordinary cluster, run 'quorate "
-                    "kv del _quorate/1/copy' there.");
+    options.warning("The backup is from a copy for tests, so the new cluster is a copy too. To "
+                    "make it an ordinary cluster, run 'quorate kv del _quorate/1/copy' there.");
   json_object body{{"changed", done->changed},
                    {"copy", done->is_copy},
                    {"data_dir", directory},
@@ -263,12 +267,23 @@ int restore_backup(call& context) {
   else
     body["has_begun"] = done->has_begun;
   auto text = restore_summary(*done, directory, options.name);
-  if (done->changed && options.as_copy) {
+  if (done->changed) {
     body["paused_queues"] = done->paused_queues;
     body["paused_sets"] = done->paused_sets;
-    text += copy_summary(*done);
+    text += pause_summary(*done, options.as_copy);
   }
   return context.answer("cli-restored", std::move(body), text);
+}
+
+int resume_after_restore(call& context) {
+  const auto connection = context.connection();
+  const auto cluster = connection ? context.around().connect(*connection) : connection.error();
+  const auto done = cluster ? backup::resume((*cluster)->client()) : cluster.error();
+  if (!done)
+    return context.fail(done.error());
+  const auto text = format_queues_and_sets("Resumed", done->queues, done->sets);
+  return context.answer("cli-resumed", {{"queues", done->queues}, {"sets", done->sets}},
+                        text.empty() ? "Nothing is paused by a restore.\n" : text);
 }
 
 std::vector<option> restore_command_flags() {
@@ -282,11 +297,10 @@ std::vector<option> restore_command_flags() {
                "the node's advertised address, if it differs from --listen"),
     with_value("initial-nodes", "LIST",
                "the nodes of the new cluster, as for 'quorate serve'; all of them become voters"),
-    with_value("copy", "",
-               "make a copy for tests, whose queues, schedules and deliveries start paused"),
+    with_value("copy", "", "make a copy for tests, which can't take over the original's database"),
     with_value("keep-revision", "",
                "assert that nothing was written after the backup: revisions continue without a "
-               "jump, and history is kept"),
+               "jump, and the backup's history is kept"),
     with_value("memory-limit", "SIZE",
                "the node's memory limit; an etcd snapshot with more data is refused"),
     with_value("without-checksum", "", "accept the file member/snap/db of a stopped etcd member"),
@@ -297,9 +311,7 @@ option json_option() {
   return restore_command_flags().back();
 }
 
-} // namespace
-
-void add_backup_subcommands(verb_table& table) {
+void add_backup_file_subcommands(verb_table& table) {
   table.push_back(
     {"backup save",
      "FILE|-",
@@ -307,13 +319,15 @@ void add_backup_subcommands(verb_table& table) {
      1,
      "save a consistent backup of the store",
      "The backup contains every write that was acknowledged before it started. Clients continue "
-     "meanwhile. The file gets its final name only when it is complete and synced. With '-', the "
+     "meanwhile. The file gets its final name only when it is complete and synced. It replaces "
+     "only an earlier backup of the same cluster. With '-', the "
      "backup goes to standard output. --timeout limits the whole backup; by default there is no "
      "limit. See docs/backup.md.",
      {{"backup save monday.backup", "from any replica"},
       {"backup save - | zstd >monday.backup.zst", "compressed"}},
-     with_connection(
-       {with_value("from", "ADDRESS", "the node to read from; default: any replica")}),
+     with_connection({with_value("from", "ADDRESS", "the node to read from; default: any replica"),
+                      with_value("with-history", "",
+                                 "include the history, and thus deleted and replaced values")}),
      save_backup});
   table.push_back(
     {"backup verify",
@@ -335,6 +349,12 @@ void add_backup_subcommands(verb_table& table) {
                    {{"backup show monday.backup", "its cluster, time and size"}},
                    {json_option()},
                    show_backup});
+}
+
+} // namespace
+
+void add_backup_subcommands(verb_table& table) {
+  add_backup_file_subcommands(table);
   table.push_back(
     {"backup restore",
      "FILE",
@@ -343,7 +363,7 @@ void add_backup_subcommands(verb_table& table) {
      "restore a backup or an etcd snapshot as a new cluster",
      "Works offline: writes the data directory of the new cluster's first node. The command is "
      "idempotent. The node refuses to start while the old cluster is running: stop the old "
-     "cluster first.",
+     "cluster first. Jobs, schedules and deliveries wait for 'quorate backup resume'.",
      {{"backup restore monday.backup --config /etc/quorate/node.conf", "then start that node"},
       {"backup restore monday.backup --name n1 --data-dir data/n1", "without a configuration file"},
       {"backup restore monday.backup --copy --name copy --data-dir copy", "a copy for tests"},
@@ -351,6 +371,15 @@ void add_backup_subcommands(verb_table& table) {
        "migrate from etcd, keeping the revisions"}},
      restore_command_flags(),
      restore_backup});
+  table.push_back({"backup resume",
+                   "",
+                   0,
+                   0,
+                   "resume the jobs, schedules and deliveries that a restore has paused",
+                   "What was paused in the original cluster stays paused.",
+                   {{"backup resume", "once the restored cluster may do the pending work"}},
+                   with_connection({}),
+                   resume_after_restore});
 }
 
 } // namespace quorate::app

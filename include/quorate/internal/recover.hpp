@@ -210,10 +210,10 @@ QUORATE_EXPORT result<report> inspect_without_replay(const std::vector<std::stri
 QUORATE_EXPORT result<report> inspect_isolated(const std::vector<std::string>& directories,
                                                std::chrono::milliseconds entry_cpu_limit);
 
-/// Writes the state of a stopped node to a file that `backup::restore` accepts. Changes no file of
-/// the directory. Errors: those of `plan_with` for a directory that can't be read or replayed;
-/// `feature_level_too_low` for a store without history; `storage_unreadable` if the file can't be
-/// written.
+/// Writes the state of a stopped node to a file that `backup::restore` accepts, without its
+/// history. Changes no file of the directory. Errors: those of `plan_with` for a directory that
+/// can't be read or replayed; `feature_level_too_low` for a store without history;
+/// `storage_unreadable` if the file can't be written; `storage_not_empty` as for `backup::save`.
 QUORATE_EXPORT result<exported_backup> export_backup(const std::string& directory,
                                                      const std::string& file,
                                                      const replay_options& options);

@@ -34,6 +34,9 @@ inline constexpr const char* storage_version = "storageVersion";
 /// The key for the snapshot's creation time, in Unix milliseconds. Only quorate writes this key,
 /// and etcd ignores it.
 inline constexpr const char* saved_at_ms_key = "writtenByQuorateMs";
+/// The key for the fingerprint of the cluster that saved the snapshot, and its `consistent_index`.
+/// A later snapshot of an etcd that was restored from the file has this key with another index.
+inline constexpr const char* source_key = "writtenByQuorateSource";
 
 } // namespace names
 

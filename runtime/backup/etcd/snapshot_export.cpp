@@ -46,16 +46,19 @@ void write_auth_bucket(const auth::registry& from, const bolt::record_sink& put)
 } // namespace
 
 bolt::bucket_generators buckets_of(const machine::snapshot_view& from, log_index applied,
-                                   std::uint64_t saved_ms) {
+                                   std::uint64_t saved_ms, fingerprint source) {
   bolt::bucket_generators out;
   for (const auto* name : {"alarm", "cluster", "members", "members_removed"})
     out[name] = [](const bolt::record_sink&) {};
   out[names::keys] = [&from](const auto& put) { write_key_bucket(from.store, put); };
   out[names::leases] = [&from](const auto& put) { write_lease_bucket(from.store, put); };
-  out[names::meta] = [&from, applied, saved_ms](const auto& put) {
+  out[names::meta] = [&from, applied, saved_ms, source](const auto& put) {
     write_meta_bucket(from.store, applied, put);
     if (saved_ms != 0)
       put(names::saved_at_ms_key, encode_big_endian(saved_ms));
+    if (source)
+      put(names::source_key, encode_big_endian(source.high) + encode_big_endian(source.low)
+                               + encode_big_endian(applied.value));
   };
   out[names::auth] = [&from](const auto& put) { write_auth_bucket(from.auth_registry, put); };
   out[names::users] = [&from](const auto& put) {

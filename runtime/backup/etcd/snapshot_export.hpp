@@ -14,6 +14,6 @@ namespace quorate::backup::etcd {
 
 /// Returns buckets with the keys, history, leases, users and roles. `from` must outlive the result.
 bolt::bucket_generators buckets_of(const machine::snapshot_view& from, log_index applied,
-                                   std::uint64_t saved_ms);
+                                   std::uint64_t saved_ms, fingerprint source = {});
 
 } // namespace quorate::backup::etcd

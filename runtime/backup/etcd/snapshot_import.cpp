@@ -28,6 +28,8 @@ struct snapshot_metadata {
   /// startup.
   revision compacted_revision{};
   std::uint64_t saved_at_ms = 0;
+  std::string source;
+  std::string consistent_index;
 };
 
 result<snapshot_metadata> read_metadata(bolt::reader& from) {
@@ -35,6 +37,10 @@ result<snapshot_metadata> read_metadata(bolt::reader& from) {
   auto read = from.for_each(names::meta, [&out](auto name, auto value) -> result<void> {
     if (name == names::saved_at_ms_key)
       out.saved_at_ms = decode_big_endian(value).value_or(0);
+    if (name == names::source_key)
+      out.source = value;
+    if (name == names::consistent_index)
+      out.consistent_index = value;
     if (name == names::storage_version && !value.empty() && value.substr(0, 2) != "3.")
       return make_error(errc::storage_format_newer,
                         "The snapshot is from an etcd version newer than 3.");
@@ -164,7 +170,20 @@ result<import_result> import_snapshot(bolt::reader& from, const import_options& 
     return read.error();
   const auto without_lease = store.finish_replay();
   return import_result{machine::machine{std::move(store), std::move(*users)}, without_lease,
-                       metadata->saved_at_ms};
+                       metadata->saved_at_ms, !metadata->source.empty()};
+}
+
+fingerprint read_source_cluster(bolt::reader& from) {
+  constexpr std::size_t number_bytes = 8;
+  const auto metadata = read_metadata(from);
+  if (!metadata || metadata->source.size() != 3 * number_bytes)
+    return {};
+  const auto part = [&](std::size_t i) {
+    return std::string_view{metadata->source}.substr(i * number_bytes, number_bytes);
+  };
+  if (part(2) != metadata->consistent_index)
+    return {};
+  return {decode_big_endian(part(0)).value_or(0), decode_big_endian(part(1)).value_or(0)};
 }
 
 } // namespace quorate::backup::etcd

@@ -24,11 +24,15 @@ struct import_result {
   /// Number of keys whose lease is missing from the file. As in etcd, these keys never expire.
   std::size_t keys_with_missing_lease = 0;
   std::uint64_t saved_at_ms = 0; ///< When quorate saved the snapshot; 0: unknown.
+  bool names_its_source = false; ///< The snapshot has `names::source_key`.
 };
 
 /// Builds a state machine from an etcd database. Errors: reader errors; `malformed`;
 /// `storage_format_newer`; `memory_full`; and, if a store limit is exceeded, `key_too_large`,
 /// `value_too_large`, `too_many_leases` or `too_many_rights`.
 result<import_result> import_snapshot(bolt::reader& from, const import_options& options);
+
+/// Returns the quorate cluster that saved the snapshot, or zero if that is unknown.
+fingerprint read_source_cluster(bolt::reader& from);
 
 } // namespace quorate::backup::etcd

@@ -162,6 +162,7 @@ check_archive() {
   must backup restore backup --name n1 --data-dir d1 --listen "$(address 1)" --keep-revision
   member 1
   check_keys
+  must backup resume
   check_contents
   right "the data directories and the backup of $release have what was stored"
 }

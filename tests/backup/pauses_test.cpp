@@ -1,5 +1,5 @@
-// Tests the first state of a copy for tests.
-#include "runtime/backup/test_copy.hpp"
+// Tests the pauses in the first state of a restored cluster.
+#include "runtime/backup/pauses.hpp"
 
 #include "runtime/base/succession.hpp"
 #include "runtime/durable/keys.hpp"
@@ -25,14 +25,15 @@ protected:
   }
   /// Returns the state in the copy's first snapshot.
   machine::machine restore_copy() {
-    plan = plan_copy(original.state_machine.store()).value();
+    plan = plan_pauses(original.state_machine.store(), true);
     first_node_options node;
     node.name = "n1";
     node.address = "10.0.0.1:7400";
     node.storage = storage_id{31, 32};
     node.cluster = restored_cluster_fingerprint;
     node.boot_nonce = 33;
-    node.copy_writes = plan.writes;
+    node.initial_writes = plan.writes;
+    node.is_copy = true;
     const auto batch = make_restore_batch(original.header(), original.snapshot_bytes(), node);
     return machine::machine::load(batch.value().image->image.view(), batch->image->last).value();
   }
@@ -42,7 +43,7 @@ protected:
   }
 
   sample_backup original;
-  copy_plan plan;
+  pause_plan plan;
 };
 
 TEST_F(a_copy, starts_with_its_marker_and_pauses_each_queue_that_has_a_key) {
@@ -79,11 +80,24 @@ TEST_F(a_copy, pauses_each_set_and_keeps_its_attachment_and_its_other_keys) {
   });
 }
 
-TEST_F(a_copy, is_refused_if_a_set_cannot_be_paused) {
-  put(durable::set_keys{"orders"}.control(), "of a later release");
-  const auto refused = plan_copy(original.state_machine.store());
-  ASSERT_FALSE(refused);
-  EXPECT_THAT(refused.error().message, testing::HasSubstr("'orders' can't be paused"));
+TEST_F(a_copy, pauses_a_set_whose_control_record_is_damaged) {
+  put(durable::set_keys{"orders"}.control(), "damaged");
+  EXPECT_TRUE(control_of(restore_copy(), "orders").is_paused);
+}
+
+TEST_F(a_copy, waits_for_the_same_resume_when_it_is_restored_again) {
+  put(queues::queue_keys{"mails"}.waiting_key("1"));
+  put(durable::set_keys{"orders"}.commit_marker(0));
+  put(durable::set_keys{"paused"}.control(),
+      durable::write_record(durable::control_record{true, {}, false, {}}));
+  const auto again = plan_pauses(restore_copy().store(), false);
+  EXPECT_THAT(again.queues, ElementsAre("mails"));
+  EXPECT_THAT(again.sets, ElementsAre("orders"));
+  EXPECT_TRUE(again.writes.empty());
+}
+
+TEST(a_restore, writes_nothing_to_a_store_without_queues_and_sets) {
+  EXPECT_TRUE(plan_pauses(sample_backup{}.state_machine.store(), false).writes.empty());
 }
 
 TEST_F(a_copy, joins_other_copies_but_no_replacement_from_the_same_backup) {
