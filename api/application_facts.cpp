@@ -289,6 +289,8 @@ application_facts read_application_facts(const client& store, std::chrono::milli
   auto out = read_shards_and_queues();
   const auto first_read_at = steady_clock::now();
   auto durable_sets = read_fact_list(bounded, read_durable_set_facts);
+  // A role may lack the permission for these keys.
+  const auto restored = fact_reader{bounded}.count(prefix(std::string{kv::restored_keys}));
   for (const auto delay : {first_confirmation_delay, health_confirmation_time}) {
     if (!health::needs_confirmation(out, previous))
       break;
@@ -296,6 +298,7 @@ application_facts read_application_facts(const client& store, std::chrono::milli
     out = health::merge_readings(out, read_shards_and_queues());
   }
   out.durable_sets = std::move(durable_sets);
+  out.paused_by_restore = restored.value_or(0);
   return out;
 }
 

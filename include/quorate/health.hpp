@@ -44,6 +44,7 @@ enum class health_check : std::uint8_t {
   postponed_jobs,      ///< Jobs that their workers have kept postponing for over a minute.
   lagging_exports,     ///< Hosts whose changes haven't reached the set's database for a minute.
   early_evictions,     ///< Hosts that evict states before `evict_after`, because memory is scarce.
+  paused_by_restore,   ///< Queues and sets of durable entities that wait for `backup::resume`.
 };
 
 inline constexpr std::array all_health_checks{
@@ -54,7 +55,8 @@ inline constexpr std::array all_health_checks{
   health_check::refused_partitions, health_check::overloaded_entities,
   health_check::hung_handlers,      health_check::overdue_deliveries,
   health_check::crash_loops,        health_check::postponed_jobs,
-  health_check::lagging_exports,    health_check::early_evictions};
+  health_check::lagging_exports,    health_check::early_evictions,
+  health_check::paused_by_restore};
 
 /// Returns the name of the enumerator.
 QUORATE_EXPORT std::string_view to_string(health_check check) noexcept;
@@ -134,6 +136,7 @@ struct application_facts {
   partial_list<shard_set_facts> shard_sets{};
   partial_list<queue_facts> queues{};
   partial_list<durable_set_facts> durable_sets{};
+  std::uint64_t paused_by_restore = 0; ///< See `health_check::paused_by_restore`.
 };
 
 /// How long a shard must lack an owner, or a queue a worker, before it counts. A hand-off, or a

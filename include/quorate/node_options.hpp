@@ -144,7 +144,7 @@ struct node_options {
   /// secure the node's own port.
   peer_tls_options peer_tls{};
 
-  /// While this node leads, it compacts history of this age, so that new backups lack deleted and
+  /// While this node leads, it compacts history of this age, so that clients can't read deleted and
   /// replaced values (docs/backup.md). Set it on all servers. 0 to 365 days; 0: no limit.
   std::chrono::milliseconds history_age_max{0};
 

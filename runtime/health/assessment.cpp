@@ -159,6 +159,14 @@ health_problems find_dead_letters(const std::vector<durable_set_facts>& sets) {
   return out;
 }
 
+health_problems find_pauses_of_restore(std::uint64_t count) {
+  if (count == 0)
+    return {};
+  return {{health_check::paused_by_restore, "restore", count, false,
+           "A restore has paused jobs, schedules or deliveries. When they may run, run 'quorate "
+           "backup resume'."}};
+}
+
 /// A cluster without any zone has nothing to check.
 result<health_problems> find_critical_zones(const health_facts& facts) {
   if (!facts.nodes)
@@ -303,6 +311,8 @@ std::string_view to_string(health_check check) noexcept {
     return "lagging_exports";
   case health_check::early_evictions:
     return "early_evictions";
+  case health_check::paused_by_restore:
+    return "paused_by_restore";
   }
   return "?";
 }
@@ -315,7 +325,7 @@ health_facts unknown_health_facts(const error& cause) {
 }
 
 health_findings assess_health(const health_facts& facts) {
-  const auto& [shard_sets, queues, durable_sets] = facts.application;
+  const auto& [shard_sets, queues, durable_sets, paused_by_restore] = facts.application;
   health_findings out;
   add_problems(out, find_unowned_shards(shard_sets.items));
   add_problems(out, find_unreachable_owners(shard_sets.items));
@@ -331,6 +341,7 @@ health_findings assess_health(const health_facts& facts) {
                   "are evicted early for lack of memory, so the margin for a failover of their "
                   "database has shrunk"}})
     add_problems(out, find_troubled_entities(durable_sets.items, check, predicate));
+  add_problems(out, find_pauses_of_restore(paused_by_restore));
   add_problems(out, find_unserved_jobs(queues.items));
   add_problems(out, find_failed_jobs(queues.items));
   add_problems(out, find_postponed_jobs(queues.items));
@@ -351,7 +362,8 @@ health_findings assess_health(const health_facts& facts) {
             health_check::failing_requests, health_check::refused_partitions,
             health_check::crash_loops});
   gaps.add(queues.failure, "queues",
-           {health_check::unserved_jobs, health_check::failed_jobs, health_check::postponed_jobs});
+           {health_check::unserved_jobs, health_check::failed_jobs, health_check::postponed_jobs,
+            health_check::paused_by_restore});
   gaps.add(durable_sets.failure, "durable entities",
            {health_check::dead_letters, health_check::overloaded_entities,
             health_check::hung_handlers, health_check::overdue_deliveries,

@@ -109,7 +109,7 @@ node_option_specs data_option_specs() {
       duration_range_rule(milliseconds{0}, hours{24})),
     option<&node_options::history_age_max>(
       {"history-age-max", "history_age_max",
-       "The leader compacts history of this age, so that new backups lack deleted and replaced "
+       "The leader compacts history of this age, so that clients can't read deleted and replaced "
        "values; set it on all servers; 0s: no limit."},
       duration_range_rule(milliseconds{0}, hours{365 * 24})),
     option<&node_options::handover_timeout>(

@@ -150,7 +150,7 @@ constexpr error_properties error_table[] = {
    "The request has waited for a change of its entity until its timeout; nothing was changed.",
    "Repeat the request to continue waiting, or raise its timeout."},
   {errc::storage_not_empty, "storage_not_empty", kind::refusal, no_trait,
-   "A bootstrap needs empty storage.", "Bootstrap on a node that starts on empty storage."},
+   "A bootstrap needs empty storage.", "Use empty storage, or another name for a backup file."},
   {errc::peer_has_cluster, "peer_has_cluster", kind::refusal, no_trait,
    "A seed of this node already belongs to a cluster.",
    "Don't bootstrap on this node: it joins that cluster automatically."},
