@@ -171,7 +171,6 @@ result<etcd_snapshot> verify_and_import_snapshot(const snapshot_file& file,
     report_import_warnings(*found, options.warning);
   auto header = make_backup_header(found->state, *sum, file_bytes);
   header.created_ms = found->saved_at_ms;
-  header.names_its_source = found->names_its_source;
   return etcd_snapshot{std::move(header), std::move(found->state)};
 }
 

@@ -167,9 +167,7 @@ result<outcome> restore(const std::string& file, const std::string& directory,
     return check_already_restored(*from, directory, requested, *disk,
                                   load_stored_state(store, *disk));
   }
-  auto pauses = requested.as_copy || starts_paused(from->header)
-                  ? plan_pauses(from->state.store(), requested.as_copy)
-                  : pause_plan{};
+  auto pauses = plan_pauses(from->state.store(), requested.as_copy);
   auto first = make_first_node_options(requested, from->header, *disk);
   first.initial_writes = std::move(pauses.writes);
   auto batch = make_restore_batch(from->header, from->state, first, [&](raft::snapshot& out) {

@@ -149,8 +149,7 @@ struct outcome {
 /// of the backup. After a crash the directory is either restored or without data; repeat the call
 /// in that case. Uses as much memory as the node will.
 ///
-/// The queues, with their schedules, and the sets of durable entities are paused until `resume`,
-/// except for some files of earlier releases (docs/backup.md).
+/// The queues, with their schedules, and the sets of durable entities are paused until `resume`.
 ///
 /// The file may be an etcd 3 snapshot, whose keys, revisions, leases, users and roles are imported.
 /// A snapshot must be a regular file, and is verified completely before anything is written.

@@ -33,8 +33,6 @@ struct file_header {
   kv::snapshot_image_metadata source_metadata;
   /// True if the source is an etcd snapshot. This field isn't serialized.
   bool is_etcd_snapshot = false;
-  /// True for an etcd snapshot with `names::source_key`. This field isn't serialized.
-  bool names_its_source = false;
 };
 
 /// Maximum size of one part of a backup file. A larger length field means that the file is corrupt.

@@ -75,12 +75,6 @@ void plan_set_pause(const kv::store& store, const std::string& set, pause_plan& 
 
 } // namespace
 
-bool starts_paused(const file_header& header) noexcept {
-  constexpr std::uint16_t first_paused_level = 8;
-  return header.is_etcd_snapshot ? header.names_its_source
-                                 : header.source_metadata.feature_level >= first_paused_level;
-}
-
 pause_plan plan_pauses(const kv::store& store, bool as_copy) {
   pause_plan out;
   for (const auto& queue : list_folder_names(store, {kv::job_key_prefix, kv::job_claim_key_prefix}))

@@ -9,7 +9,6 @@
 #pragma once
 
 #include "messages/kv.hpp"
-#include "runtime/backup/file_format.hpp"
 #include "runtime/kv/store.hpp"
 
 #include <string>
@@ -27,9 +26,6 @@ struct pause_plan {
   std::vector<std::string> sets;   ///< The sets of durable entities that wait for it.
   std::vector<kv::put> writes;     ///< The pauses, their records, and a copy's marker.
 };
-
-/// Returns false for the files that only earlier releases write, whose restore is promised to run.
-bool starts_paused(const file_header& header) noexcept;
 
 /// Pauses each queue and each set that has any key. The result depends only on the arguments.
 /// O((queues + sets) * log keys).

@@ -170,7 +170,7 @@ result<import_result> import_snapshot(bolt::reader& from, const import_options& 
     return read.error();
   const auto without_lease = store.finish_replay();
   return import_result{machine::machine{std::move(store), std::move(*users)}, without_lease,
-                       metadata->saved_at_ms, !metadata->source.empty()};
+                       metadata->saved_at_ms};
 }
 
 fingerprint read_source_cluster(bolt::reader& from) {

@@ -24,7 +24,6 @@ struct import_result {
   /// Number of keys whose lease is missing from the file. As in etcd, these keys never expire.
   std::size_t keys_with_missing_lease = 0;
   std::uint64_t saved_at_ms = 0; ///< When quorate saved the snapshot; 0: unknown.
-  bool names_its_source = false; ///< The snapshot has `names::source_key`.
 };
 
 /// Builds a state machine from an etcd database. Errors: reader errors; `malformed`;
