@@ -132,6 +132,8 @@ struct queue_list_reply {
   std::vector<std::uint64_t> postponed_counts{};
   /// The page's jobs that have run longest, the oldest first. Empty from leaders before 0.7.0.
   std::vector<claim_age> oldest_claims{};
+  /// The cluster's Unix time. Zero unless a majority of the voters has just confirmed it.
+  std::uint64_t cluster_ms = 0;
 };
 
 // -- fields ---------------------------------------------------------------------------------------
@@ -219,6 +221,7 @@ void late_fields(Visitor& f, queue_list_reply& x) {
   f(1, x.feature_level);
   f(5, x.postponed_counts);
   f(6, x.oldest_claims);
+  f(7, x.cluster_ms);
 }
 
 /// See runtime/wire/late_fields.hpp.

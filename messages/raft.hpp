@@ -165,6 +165,13 @@ private:
   static constexpr std::uint8_t watched_bit = 0x40;
 };
 
+/// A leader's probe of a peer's wall clock, or the peer's reply.
+struct clock_reading {
+  std::uint64_t probe = 0; ///< Chosen by the leader. Zero if the message has no reading.
+  std::uint64_t wall_ms = 0;
+  std::uint64_t cluster_ms = 0; ///< The cluster's time as the sender knows it, or zero.
+};
+
 /// Around every message between nodes. What doesn't fit the receiver is dropped and counted.
 struct envelope {
   fingerprint cluster;
@@ -187,6 +194,7 @@ struct envelope {
   bool is_lagging = false;
   /// In a heartbeat to a peer that lacks entries: the leader's applied index. Otherwise zero.
   log_index leader_applied{};
+  clock_reading clocks{};
 };
 
 /// `append 7@3 +2 commit 6`: for traces and golden files.
@@ -287,6 +295,12 @@ inspected<Inspector, sender_state> inspect(Inspector& f, sender_state& x) {
 }
 
 template <class Inspector>
+inspected<Inspector, clock_reading> inspect(Inspector& f, clock_reading& x) {
+  return f.object(x).fields(f.field("probe", x.probe), f.field("wall_ms", x.wall_ms),
+                            f.field("cluster_ms", x.cluster_ms));
+}
+
+template <class Inspector>
 inspected<Inspector, envelope> inspect(Inspector& f, envelope& x) {
   return f.object(x).fields(f.field("cluster", x.cluster), f.field("from", x.from),
                             f.field("from_boot", x.from_boot), f.field("to", x.to),
@@ -304,11 +318,13 @@ void late_fields(Visitor& f, envelope& x) {
   f(103, x.commit_latency_ms);
   f(104, x.is_lagging);
   f(105, x.leader_applied);
+  f(106, x.clocks);
 }
 
 inline bool has_usual_late_fields(const envelope& x) noexcept {
   return x.sender_condition == replica_condition::ready && !x.is_receiver_diverged
-         && !x.has_slow_disk && x.commit_latency_ms == 0 && !x.is_lagging && !x.leader_applied;
+         && !x.has_slow_disk && x.commit_latency_ms == 0 && !x.is_lagging && !x.leader_applied
+         && x.clocks.probe == 0;
 }
 
 } // namespace quorate::raft

@@ -206,6 +206,7 @@ enum class mutant : std::uint16_t {
   durable_request_overtakes_question,
   durable_denied_request_runs,
   durable_lost_caller_waits,
+  durable_wrong_clock_trusted,
   durable_stale_inbox_delivered,
   database_older_export_wins,
   database_changed_state_evicted,

@@ -38,7 +38,7 @@ inline request grouped_read(const std::vector<kv::txn_step>& queries) {
   return {kv::store_request{kv::txn_read_request{txns::grouped_steps(queries)}}};
 }
 
-/// Returns a request whose `queue_list_reply` has only the cluster's feature level.
+/// Returns a request whose `queue_list_reply` has only the cluster's feature level and time.
 inline kv::queue_list_request feature_level_request() {
   // No queue name sorts after this name, so the reply lists no queues.
   return {std::string(limits::name_bytes_max + 1, '\xff')};

@@ -116,6 +116,8 @@ void driver::tick(std::uint64_t now_ms) {
                                + (is_only_waiting_for_disk() ? node_.election_timeout_ms() : 0));
   const bool was_paused = now_ms - node_.now_ms > late_ms;
   node_.now_ms = now_ms;
+  node_.wall_clock.tick(now_ms);
+  node_.update_cluster_time();
   check_disk_stall();
   if (auto* loader = node_.snapshot_loader())
     loader->tick();

@@ -46,6 +46,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -70,10 +71,10 @@ public:
   /// Advances the node's monotonic clock. Call it every `options::tick_ms` while the node has a
   /// log, otherwise no later than `next_tick_due_ms`.
   void tick(std::uint64_t now_ms);
-  /// Sets the Unix time, which determines when jobs and schedules are due. Call this before each
-  /// tick. The time need not be monotonic.
+  /// Sets this node's Unix time, from which `cluster_clock` derives when jobs and schedules are
+  /// due. Call this before each tick. The time need not be monotonic.
   void set_wall_clock(std::uint64_t wall_ms) noexcept {
-    node_.wall_ms = wall_ms;
+    node_.wall_clock.set_own_ms(wall_ms);
   }
   void receive(node_mail incoming);
   void on_persisted(const storage::persisted& done);
@@ -237,6 +238,10 @@ public:
   /// See `hash_comparer::divergence`.
   error divergence() const {
     return hashes_.divergence();
+  }
+  /// See `local_node::wrong_clocks`.
+  std::map<std::string, std::uint64_t> wrong_clocks() const {
+    return node_.wrong_clocks();
   }
   std::uint64_t storage_damage_count() const noexcept {
     return node_.replica != nullptr ? node_.replica->snapshots.damage_count() : 0;

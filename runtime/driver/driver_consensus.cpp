@@ -71,6 +71,17 @@ void check_learner_caught_up(local_node& node, node_id id) {
       node.leadership->request_early_controller_report();
 }
 
+void receive_clock_reading(local_node& node, const raft::envelope& m) {
+  if (m.clocks.probe == 0 || m.sender_term < node.replica->core.current_status().current_term)
+    return;
+  if (is_leader_message(m.content)) {
+    node.wall_clock.on_probe(m.from.id, m.clocks);
+  } else if (node.leadership) {
+    node.wall_clock.on_reply(m.from.id, m.clocks);
+    node.update_cluster_time();
+  }
+}
+
 } // namespace
 
 void driver::start_replica(raft::boot_state from, machine::machine state,
@@ -126,6 +137,7 @@ void driver::on(const std::string& from, raft::envelope& m) {
   }
   node_.space.set_peer_space(node_.replica->core.active_config(), m.from, m.state.room);
   node_.replica->record_peer_condition(m);
+  receive_clock_reading(node_, m);
   if (m.state.watched)
     housekeeper_.record_watch_activity();
   if (m.is_receiver_diverged && hashes_.accept_result(m)) {
@@ -158,6 +170,8 @@ void driver::send_raft_message(raft::envelope m) {
       beat != nullptr && beat->commit < node_.replica->state.applied().index)
     m.leader_applied = node_.replica->state.applied().index;
   m.is_receiver_diverged = hashes_.result_for(m.to);
+  m.clocks = is_leader_message(m.content) ? node_.wall_clock.take_probe(m.to.id)
+                                          : node_.wall_clock.take_reply(m.to.id);
   send(to, std::move(m));
 }
 

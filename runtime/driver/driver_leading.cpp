@@ -90,6 +90,7 @@ void driver::update_leadership() {
     leases_.on_elected();
     procedures_.on_elected();
     housekeeper_.on_elected();
+    node_.update_cluster_time();
   }
   if (!is_established_leader() && has_served_level(node_.replica->state.nodes())
       && (node_.has_applied_own_term() || mutated(mutant::change_before_own_term)))
@@ -123,6 +124,7 @@ void driver::end_leadership(membership::leadership_lost reason) {
   procedures_.on_deposed();
   queues_.on_deposed();
   hashes_.on_deposed();
+  node_.wall_clock.on_deposed();
   node_.leadership.reset();
   if (node_.replica != nullptr)
     node_.replica->update_memory_model();

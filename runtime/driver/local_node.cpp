@@ -206,4 +206,14 @@ error local_node::check_disk_space() const {
   return space.make_storage_full_error(active, marker.id, replica->state.nodes());
 }
 
+std::map<std::string, std::uint64_t> local_node::wrong_clocks() const {
+  std::map<std::string, std::uint64_t> out;
+  if (!leads())
+    return out;
+  for (const auto& [id, error_ms] : wall_clock.wrong_clocks())
+    if (const auto* row = replica->state.nodes().find(id))
+      out.emplace(row->name, error_ms / 1'000);
+  return out;
+}
+
 } // namespace quorate::driver

@@ -6,6 +6,7 @@
 // Thread safety: none; owned by the driver.
 #pragma once
 
+#include "runtime/driver/cluster_clock.hpp"
 #include "runtime/driver/disk_space.hpp"
 #include "runtime/driver/leader_contact.hpp"
 #include "runtime/driver/leadership.hpp"
@@ -16,6 +17,7 @@
 #include "runtime/membership/bootstrapper.hpp"
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -98,6 +100,14 @@ struct local_node {
   /// to propose, if any; may start a leadership transfer.
   std::optional<membership::delta> tick_level_gate();
 
+  /// Determines the cluster's time, if the node is the leader.
+  void update_cluster_time() {
+    if (leadership && replica != nullptr)
+      wall_clock.update(replica->core.active_config(), marker.id);
+  }
+  /// On the leader, returns by how many seconds each wrong clock is off, by the replica's name.
+  std::map<std::string, std::uint64_t> wrong_clocks() const;
+
   /// Returns the error for proposals while disk space is low, or `none`.
   error check_disk_space() const;
   /// Returns whether an entry can still commit although disks are low on space.
@@ -114,7 +124,7 @@ struct local_node {
   /// Elapsed time without process pauses and clock jumps, so that a local pause neither expires
   /// leases nor makes peers look unresponsive.
   std::uint64_t awake_ms = 0;
-  std::uint64_t wall_ms = 0; ///< Unix time, which may jump.
+  cluster_clock wall_clock{settings.tick_ms, election_timeout_ms()};
 
   // -- loading ------------------------------------------------------------------------------------
 

@@ -1,4 +1,5 @@
-// The time by which reminders and retries become due, given a wall clock that may be stepped.
+// The time by which reminders and retries become due. Its wall clock is the cluster's time
+// (`corrected_clock`), which still steps with a single node's clock or with a majority's clocks.
 //
 // A step forward is followed only after it has lasted for a while, because a reminder that has
 // fired can't be taken back. After a step back, a due time that was computed before the step lies
@@ -8,6 +9,7 @@
 #pragma once
 
 #include "runtime/base/backoff.hpp"
+#include "runtime/base/wall_clocks.hpp"
 #include "runtime/durable/effects.hpp"
 #include "runtime/durable/records.hpp"
 
@@ -19,7 +21,7 @@ namespace quorate::durable {
 class delivery_clock {
 public:
   /// Smaller changes of the wall clock, and smaller differences between hosts, are no steps.
-  static constexpr std::uint64_t step_ms_min = 5'000;
+  static constexpr std::uint64_t step_ms_min = base::clock_tolerance_ms;
   static constexpr std::uint64_t forward_step_hold_ms = 30'000;
 
   enum class step : std::uint8_t { none, forward, back };

@@ -36,15 +36,21 @@ struct occurrence_record {
   std::uint64_t latest_clock_ms = 0; ///< The highest reading before a step of the clock.
 };
 
+void step_clocks(simulation& world, occurrence_record& record) {
+  const auto step = 1ms * static_cast<std::int64_t>(world.random(20'000)) - 6s;
+  // After a large step back, the leader's time runs on until it has read the other clocks.
+  const std::uint64_t probe_ms = step < -4s ? 1'000 : 0;
+  record.latest_clock_ms = std::max(record.latest_clock_ms, wall_clock_ms() + probe_ms);
+  world.step_wall_clock(step);
+}
+
 TEST(features, each_occurrence_of_a_schedule_makes_one_job) {
   expect_pass([](simulation& world) {
     occurrence_record record;
     const background_load clock_steps{9s, [&] {
                                         if (world.elapsed() > 40s)
                                           return;
-                                        record.latest_clock_ms = std::max(record.latest_clock_ms,
-                                                                          wall_clock_ms());
-                                        world.step_wall_clock(1ms * world.random(20'000) - 6s);
+                                        step_clocks(world, record);
                                       }};
     stack_run stack{world};
     stack.run([&](client store, const std::string& name) {

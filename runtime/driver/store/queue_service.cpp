@@ -1,6 +1,8 @@
 #include "runtime/driver/store/queue_service.hpp"
 
+#include "runtime/base/limits.hpp"
 #include "runtime/base/tables/metrics.hpp"
+#include "runtime/base/wall_clocks.hpp"
 #include "runtime/kv/commands.hpp"
 #include "runtime/machine/memory.hpp"
 
@@ -44,7 +46,9 @@ void add_queue_counters(std::vector<counter>& counters, const kv::queue_summary&
 
 /// Starts the dispatcher if the node may run one, and returns whether it is running.
 bool queue_service::ensure_dispatcher() {
-  if (dispatcher_ == nullptr && node_.has_log() && node_.leads())
+  if (dispatcher_ == nullptr && node_.has_log() && node_.leads()
+      && (node_.is_wall_time_confirmed()
+          || node_.state().nodes().feature_level() < base::cluster_time_feature_level))
     dispatcher_ = std::make_unique<queues::dispatcher>(
       node_.settings().queues, rng_.fork(node_.elected_in().value), dispatcher_view());
   return dispatcher_ != nullptr;
@@ -79,13 +83,19 @@ void queue_service::submit(request_token token, kv::store_request&& request,
   if (const auto allowed = authorizer.require_authenticated_user(); !allowed)
     return node_.refuse(token, allowed.error());
   const auto& listing = std::get<kv::queue_list_request>(request);
-  auto page = dispatcher_->list_queues(
-    listing.start_name, dispatcher_view(),
-    [&](const auto& keys) { return !!authorize_queue_access(authorizer, auth::mode::read, keys); });
+  const auto may_read = [&](const auto& keys) {
+    return !!authorize_queue_access(authorizer, auth::mode::read, keys);
+  };
+  // No queue sorts after this name. The caller wants only the feature level or the time, which
+  // needn't wait for the index.
+  auto page = listing.start_name == std::string(limits::name_bytes_max + 1, '\xff')
+                ? result<kv::queue_list_reply>{kv::queue_list_reply{}}
+                : dispatcher_->list_queues(listing.start_name, dispatcher_view(), may_read);
   if (!page)
     return node_.refuse(token, page.error());
   dispatcher_->add_oldest_claims(*page, listing.oldest_claims_max, node_.wall_ms());
   page->feature_level = node_.state().nodes().feature_level();
+  page->cluster_ms = node_.is_wall_time_confirmed() ? node_.wall_ms() : 0;
   node_.respond(token, kv::store_reply{std::move(*page)});
 }
 

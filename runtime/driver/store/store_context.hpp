@@ -40,8 +40,12 @@ public:
   std::uint64_t awake_ms() const noexcept {
     return node_.awake_ms;
   }
+  /// Returns the cluster's Unix time, which may jump.
   std::uint64_t wall_ms() const noexcept {
-    return node_.wall_ms;
+    return node_.wall_clock.now_ms();
+  }
+  bool is_wall_time_confirmed() const noexcept {
+    return node_.wall_clock.is_confirmed();
   }
   std::uint64_t election_timeout_ms() const noexcept {
     return node_.election_timeout_ms();

@@ -389,8 +389,10 @@ void world::hear_ticks(process& p) {
       checks_.ticked(p, left > 1);
     const auto now_ms = local_ms(p);
     pass_time(p);
+    const bool is_ahead = p.index == node_ahead_ && p.core() != nullptr
+                          && p.core()->active_config().voters.size() >= 3;
     p.node->set_wall_clock(first_wall_ms + now() / 1'000 + p.index * 137 % wall_skew_ms_max
-                           + wall_offset_ms_);
+                           + wall_offset_ms_ + (is_ahead ? node_ahead_ms_ : 0));
     p.node->set_resident_memory(p.index % 3 != 2 ? UINT64_MAX : 0); // Replicas measure differently.
     p.node->tick(now_ms);
     touch(p);

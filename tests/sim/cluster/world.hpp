@@ -188,6 +188,11 @@ public:
   void set_wall_offset(std::uint64_t ms) noexcept {
     wall_offset_ms_ = ms;
   }
+  /// Puts one node's wall clock ahead, whenever there are enough voters to outvote it.
+  void set_one_clock_ahead(std::size_t node, std::uint64_t ms) noexcept {
+    node_ahead_ = node;
+    node_ahead_ms_ = ms;
+  }
 
 private:
   struct waiting {
@@ -244,6 +249,8 @@ private:
   base::random witness_draw_;
   network network_;
   std::uint64_t wall_offset_ms_ = 0;
+  std::size_t node_ahead_ = SIZE_MAX;
+  std::uint64_t node_ahead_ms_ = 0;
   ledger ledger_;
   checkers checks_;
   std::vector<std::unique_ptr<process>> processes_;

@@ -209,6 +209,7 @@ constexpr planted_bug mutant_table[] = {
   PLANTED(durable_request_overtakes_question, "Woken requests run before older parked questions."),
   PLANTED(durable_denied_request_runs, "A wait ends, but the other attempts with its key go on."),
   PLANTED(durable_lost_caller_waits, "A request goes on waiting after its caller has left."),
+  PLANTED(durable_wrong_clock_trusted, "A host uses its wall clock, although the cluster's time differs."),
   PLANTED(durable_stale_inbox_delivered, "An inbox is read from a replica that lags."),
   PLANTED(database_older_export_wins, "A late export replaces a newer row."),
   PLANTED(database_changed_state_evicted, "An eviction deletes a state that has changed since its export."),

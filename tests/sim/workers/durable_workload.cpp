@@ -70,6 +70,7 @@ void add_durable_faults(base::random rng, bool has_memory_limit, durable_workloa
     workload.clock_step_pause_ms_max = rng.between(1'000, 10'000);
     if (rng.chance(15)) // The run lasts until the engines follow a step forward.
       workload.reminder_delay_ms_max = 2 * durable::delivery_clock::forward_step_hold_ms;
+    workload.reads_cluster_time = rng.fork(63).chance(60);
   }
   if (rng.chance(60))
     workload.question_percent = rng.between(10, 70);

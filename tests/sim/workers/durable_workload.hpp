@@ -27,6 +27,9 @@ struct durable_workload {
   std::uint64_t buggy_percent = 0;       ///< Deliveries that fail for dozens of attempts.
   std::uint64_t edit_pause_ms_max = 0;   ///< Between the actions of each process's operator.
   std::uint64_t clock_step_pause_ms_max = 0;
+  /// Whether the hosts correct their stepped clocks. If not, the steps stand for steps of the
+  /// cluster's time, and for hosts of the preceding release.
+  bool reads_cluster_time = false;
   std::uint64_t padding_bytes_max = 0; ///< Enlarges reminders and messages, to fill the store.
   std::uint64_t reminder_delay_ms_max = 6'000;
   std::uint64_t question_percent = 0; ///< Messages that expect a reply.

@@ -1,5 +1,6 @@
 #include "tests/sim/workers/worker_durable.hpp"
 
+#include "runtime/base/wall_clocks.hpp"
 #include "tests/sim/checks/violation.hpp"
 
 namespace quorate::sim {
@@ -10,6 +11,8 @@ namespace {
 constexpr std::uint64_t durable_watch_offset = std::uint64_t{1} << 40;
 constexpr std::int64_t wall_hour_ms = 3'600'000;
 constexpr std::int64_t clock_error_hours_max = 2;
+/// The hosts' true time is this far ahead of the nodes', so that a clock can be hours behind.
+constexpr auto host_epoch_ms = static_cast<std::uint64_t>(clock_error_hours_max * wall_hour_ms);
 
 /// Half of the requests name a caller, and some of their attempts come from another caller.
 durable::caller_name caller_of(std::size_t request, durable::call_id call) {
@@ -44,6 +47,11 @@ void worker_durable::post_after(std::uint64_t delay_ms, std::function<void()> ac
 void worker_durable::start() {
   if (is_old_release())
     log(" has the old release");
+  if (workload_.reads_cluster_time) {
+    set_clock_error(static_cast<std::int64_t>(rng_.below(2 * clock_error_hours_max + 1))
+                    - clock_error_hours_max);
+    poll_cluster_time();
+  }
   schedule_requests();
   schedule_clock_step();
   operator_.start();
@@ -60,11 +68,18 @@ void worker_durable::quiesce() noexcept {
 }
 
 void worker_durable::acquire(std::uint32_t shard, revision token) {
+  if (!knows_time()) {
+    deferred_shards_[shard] = token;
+    return;
+  }
   tokens_[shard] = token;
   engine().acquire(shard, token);
 }
 
 void worker_durable::release(std::uint32_t shard) {
+  deferred_shards_.erase(shard);
+  if (!knows_time())
+    return;
   if (const auto owned = tokens_.extract(shard); owned && checks_.is_owner(shard, owned.mapped()))
     checks_.crashes.on_interference(shard);
   engine().release(shard);
@@ -73,13 +88,45 @@ void worker_durable::release(std::uint32_t shard) {
 // -- the clock ------------------------------------------------------------------------------------
 
 std::uint64_t worker_durable::wall_ms() const {
-  const auto shift_ms = (clock_error_hours_max + clock_error_hours_) * wall_hour_ms;
+  const std::int64_t scale = workload_.reads_cluster_time && clock_error_hours_ > 0 ? 24 : 1;
+  const auto shift_ms = (clock_error_hours_max + scale * clock_error_hours_) * wall_hour_ms;
   return clock_offset_ms_ + static_cast<std::uint64_t>(shift_ms) + world_.now() / 1'000;
 }
 
 durable::engine& worker_durable::engine() {
-  engine_.set_time({world_.now() / 1'000, wall_ms()});
+  engine_.set_time({world_.now() / 1'000, corrected_.now_ms(read_own_clocks())});
   return engine_;
+}
+
+void worker_durable::poll_cluster_time() {
+  if (corrected_.start_request(read_own_clocks()))
+    host_.submit({kv::store_request{sharding::feature_level_request()}},
+                 [this](durable::store_response reply) { on_cluster_time(std::move(reply)); });
+  post_after(500, [this] { poll_cluster_time(); });
+}
+
+void worker_durable::on_cluster_time(durable::store_response response) {
+  auto* reply = sharding::reply_in<kv::queue_list_reply>(response);
+  if (reply != nullptr && reply->cluster_ms != 0)
+    reply->cluster_ms += host_epoch_ms;
+  else if (reply != nullptr && reply->feature_level < base::cluster_time_feature_level)
+    set_clock_error(0); // The host will trust its clock.
+  corrected_.on_reply(reply, read_own_clocks());
+  if (knows_time())
+    for (const auto& [shard, token] : std::exchange(deferred_shards_, {}))
+      acquire(shard, token);
+}
+
+/// A handler's time decides what is due, and which due times it sets. So with
+/// `durable_handler::check_due`, this shows that nothing fires or expires early.
+void worker_durable::check_time(const durable::invocation& input) const {
+  if (!workload_.reads_cluster_time) {
+    require(input.wall_ms <= wall_ms(), "an engine's time is never ahead of its wall clock");
+    return;
+  }
+  const auto true_ms = first_wall_ms + host_epoch_ms + world_.now() / 1'000;
+  require(base::clock_distance_ms(input.wall_ms, true_ms) <= 2 * base::clock_tolerance_ms,
+          "a wrong clock fires, erases and sets nothing early", host_.name, input.wall_ms, true_ms);
 }
 
 void worker_durable::schedule_clock_step() {
@@ -100,7 +147,8 @@ void worker_durable::schedule_clock_step() {
 void worker_durable::set_clock_error(std::int64_t hours) {
   if (hours < 0 && is_quiescing_ && workload_.engine.database)
     hours = 0;
-  log(" has a wall clock that is wrong by hours ", hours);
+  log(" has a wall clock that is wrong by ",
+      workload_.reads_cluster_time && hours > 0 ? "days " : "hours ", hours);
   if (std::exchange(clock_error_hours_, hours) != hours)
     world_.situations().hit(situation::durable_clock_stepped);
 }
@@ -137,7 +185,7 @@ void worker_durable::make_request(const std::string& entity) {
       {rng_.chance(4) ? action::erase : kinds[rng_.below(std::size(kinds))], entity});
     if (is_pool(entity) && commands.back().kind != action::erase && rng_.chance(70))
       commands.back().kind = rng_.chance(60) ? action::acquire : action::release;
-    commands.back().since_ms = wall_ms();
+    commands.back().since_ms = corrected_.now_ms(read_own_clocks());
     commands.back().is_idempotent = rng_.chance(40);
     handler_.draw_wait(commands.back());
   }
@@ -209,7 +257,7 @@ void worker_durable::check_due_reminders(const durable::invocation& input) const
 }
 
 void worker_durable::run_handler(const durable::invocation& input) {
-  require(input.wall_ms <= wall_ms(), "an engine's time is never ahead of its wall clock");
+  check_time(input);
   const auto index = command_in(input);
   const auto shard = checks_.shard_of(input.key);
   const auto duration_ms = rng_.below(
@@ -267,6 +315,8 @@ void worker_durable::crash(std::size_t command, revision token, bool is_suspect)
 // -- effects --------------------------------------------------------------------------------------
 
 bool worker_durable::step() {
+  if (!knows_time())
+    return false;
   while (const auto next = engine().next_invocation())
     run_handler(*next);
   auto effects = engine_.take_effects();
@@ -327,9 +377,8 @@ void worker_durable::submit_to_database(durable::request_id id,
   const auto request_ms = delay_ms();
   world_.time().after(ms(request_ms), [this, id, request, fails, reply_ms = delay_ms()] {
     checks_.check_log(); // Evictions are checked against the rows of their time.
-    const auto reply = checks_.database.execute(
-      request, first_wall_ms + static_cast<std::uint64_t>(clock_error_hours_max * wall_hour_ms)
-                 + world_.now() / 1'000);
+    const auto reply = checks_.database.execute(request, first_wall_ms + host_epoch_ms
+                                                           + world_.now() / 1'000);
     if (!reply.rows.empty())
       world_.situations().hit(situation::durable_state_loaded);
     if (!fails)

@@ -6,6 +6,7 @@
 // Thread safety: not thread-safe.
 #pragma once
 
+#include "runtime/client/corrected_clock.hpp"
 #include "runtime/durable/engine.hpp"
 #include "tests/sim/cluster/world.hpp"
 #include "tests/sim/workers/durable_checks.hpp"
@@ -51,7 +52,7 @@ public:
   /// Returns whether there was anything to do.
   bool step();
   std::uint64_t due_ms() const {
-    return engine_.due_ms();
+    return knows_time() ? engine_.due_ms() : sharding::never;
   }
   bool is_idle() const {
     return requests_.empty() && turn_ == turn::none && !operator_.has_final_work();
@@ -65,6 +66,15 @@ private:
   enum class turn : std::uint8_t { none, requested, granted };
 
   std::uint64_t wall_ms() const;
+  client_side::own_clocks read_own_clocks() const {
+    return {world_.now() / 1'000, wall_ms()};
+  }
+  bool knows_time() const noexcept {
+    return !workload_.reads_cluster_time || corrected_.is_set();
+  }
+  void poll_cluster_time();
+  void on_cluster_time(durable::store_response response);
+  void check_time(const durable::invocation& input) const;
   /// Returns the engine, set to the current time.
   durable::engine& engine();
   void schedule_requests();
@@ -93,6 +103,9 @@ private:
   const host host_;
   const std::uint64_t clock_offset_ms_;
   std::int64_t clock_error_hours_ = 0;
+  client_side::corrected_clock corrected_;
+  /// A real host joins its set only when it knows the time. This one defers its shards instead.
+  std::map<std::uint32_t, revision> deferred_shards_;
   durable::engine engine_;
   durable_handler handler_;
   durable_operator operator_;

@@ -177,6 +177,11 @@ void workers::begin() {
   schedule_fault();
   if (options_.durable && options_.durable->deployment_pause_ms_max > 0)
     schedule_deployment(0);
+  if (auto draw = rng_.fork(63);
+      options_.durable && options_.durable->reads_cluster_time && draw.chance(60)) {
+    const auto node = draw.below(3);
+    world_.set_one_clock_ahead(node, draw.between(3, 100) * 3'600'000 + 600'000);
+  }
 }
 
 void workers::start_worker(worker_slot& slot) {
