@@ -114,6 +114,11 @@ void supervisor::allow(process_failure failure, const std::string& name) {
   host_for(name).allowed.insert(failure);
 }
 
+void supervisor::set_clock_error(const std::string& name, nanos offset) {
+  host_for(name).wall_error = offset;
+  disturb();
+}
+
 void supervisor::launch(process& target) {
   os().record.add_event(target.machine->name + " starts");
   target.machine->has_power = true;

@@ -32,6 +32,7 @@ public:
   /// Blocks until the process has exited, and returns its exit code.
   int stop(const std::string& name);
   void allow(process_failure failure, const std::string& name);
+  void set_clock_error(const std::string& name, nanos offset);
   /// These two end the calling process, and don't return. `action` continues a sentence whose
   /// subject is the process.
   void exit_current(int code);

@@ -285,6 +285,17 @@ void simulation::step_wall_clock(milliseconds offset) {
                                    : "step the wall clock forward by " + seconds_text(step));
 }
 
+void simulation::set_clock_error(const std::string& name, milliseconds offset) {
+  const system_call call;
+  const auto wrong_by = saturate(offset);
+  if (std::chrono::abs(wrong_by) > std::chrono::hours{366 * 24})
+    fail_seed(failure_kind::usage, "A host's wall clock can be wrong by at most a year.");
+  state_.processes.set_clock_error(name, wrong_by);
+  os().record.add_event("the wall clock of " + name + " is "
+                        + (wrong_by < 0ns ? "behind by " : "ahead by ")
+                        + seconds_text(std::chrono::abs(wrong_by)));
+}
+
 void simulation::run_with_faults(milliseconds duration, const fault_options& options) {
   const system_call call;
   state_.faults.run(saturate(duration), options);

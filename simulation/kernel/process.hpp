@@ -52,6 +52,7 @@ struct host {
   bool has_power = true;
   process_state* process = nullptr; ///< The latest process; null before the first start.
   std::set<process_failure> allowed{};
+  nanos wall_error{}; ///< How far this machine's wall clock is ahead of the others.
 };
 
 /// Whether signal handlers ran during a wait, and whether all of them have SA_RESTART.

@@ -17,7 +17,7 @@ namespace {
 nanos clock_offset(clockid_t clock) {
   const bool is_wall = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE
                        || clock == CLOCK_TAI;
-  return is_wall ? os().wall_offset : monotonic_start;
+  return is_wall ? os().wall_offset + os().current_host().wall_error : monotonic_start;
 }
 
 timespec read_clock(clockid_t clock) {

@@ -121,6 +121,9 @@ public:
   /// Steps the wall clock of all hosts forward or back. Monotonic clocks, and waits that have
   /// already started, are unaffected.
   void step_wall_clock(std::chrono::milliseconds offset);
+  /// Puts one host's wall clock ahead of the others, or behind them if `offset` is negative. The
+  /// process needn't have started, and the error outlasts restarts. Zero corrects the clock.
+  void set_clock_error(const std::string& name, std::chrono::milliseconds offset);
 
   /// Injects random faults for `duration`. Returns when the last fault has ended, and the processes
   /// that exited with an error have recovered. Most faults hit a process at a write to the store,
