@@ -83,6 +83,8 @@ node_diagnostics node_actor::troubles() const {
   out.members = contacts_.list(*driver_, setup_.options);
   out.audit = audit_.records();
   out.divergence = driver_->divergence();
+  for (const auto& [name, error_s] : driver_->wrong_clocks())
+    out.wrong_clocks.push_back(name);
   out.storage_damage_count = driver_->storage_damage_count();
   return out;
 }

@@ -151,6 +151,12 @@ void diagnostics_log::log_changed_warnings(const node_diagnostics& diagnostics) 
         != std::exchange(last_divergence_, diagnostics.divergence.message)
       && diagnostics.divergence.code != errc::none)
     write(log_level::err, {{"event", "state_diverged"}, {"why", diagnostics.divergence.message}});
+  for (const auto& name : diagnostics.wrong_clocks)
+    if (std::find(wrong_clocks_.begin(), wrong_clocks_.end(), name) == wrong_clocks_.end())
+      write(log_level::warn,
+            {{"event", "wrong_clock"},
+             {"why", "The wall clock of " + name + " differs from the cluster's time. Set it."}});
+  wrong_clocks_ = diagnostics.wrong_clocks;
   if (diagnostics.storage_damage_count
       > std::exchange(storage_damage_count_, diagnostics.storage_damage_count))
     write(

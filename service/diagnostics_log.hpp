@@ -54,6 +54,7 @@ private:
   std::string last_duplicate_cluster_warning_;
   std::size_t logged_peer_count_ = 0; ///< The leading `unsupported_peers` that have a line.
   std::string last_divergence_;
+  std::vector<std::string> wrong_clocks_;
   std::uint64_t storage_damage_count_ = 0;
   std::uint64_t bootstrap_node_count_ = 0;
   bool low_file_limit_logged_ = false;

@@ -264,6 +264,7 @@ constexpr problem_metric problem_metrics[] = {
    "Hosts whose changes haven't reached the set's database for a minute."},
   {health_check::early_evictions, "shards",
    "Hosts that evict states before evict_after, because memory is scarce."},
+  {health_check::wrong_clocks, "shards", "Hosts whose wall clock differs from the cluster's time."},
   {health_check::crash_loops, "shards", "Processes that keep dying while they own shards."},
   {health_check::unserved_jobs, "queue",
    "Ready jobs of a queue that has no worker and isn't paused."},

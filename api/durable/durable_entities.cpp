@@ -256,6 +256,8 @@ result<durable_entities> durable_entities::join_program(const client& store,
     return set.error();
   if (const auto registered = host->register_types(store); !registered)
     return registered.error();
+  if (const auto timed = host->read_cluster_time(store); !timed)
+    return timed.error();
   (*set)->calls()->set_counter_source([weak = std::weak_ptr{host}](std::vector<counter>& counters) {
     if (const auto alive = weak.lock())
       alive->add_counters(counters);

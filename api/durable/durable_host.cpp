@@ -89,7 +89,7 @@ void durable_host::update(Event event) {
   if (actors::process_exit::is_exiting()) // Callbacks then run inline, and would lock twice.
     return;
   std::unique_lock lock{mutex_};
-  engine_.set_time({actors::boottime_ms(), actors::unix_time_ms()});
+  set_engine_time();
   event();
   perform_effects(lock, engine_.now().steady_ms);
 }

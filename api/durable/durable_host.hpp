@@ -12,6 +12,7 @@
 #include "api/durable/operator_guard.hpp"
 #include "api/durable/turn_queue.hpp"
 #include "api/facade.hpp"
+#include "runtime/client/corrected_clock.hpp"
 #include "runtime/durable/engine.hpp"
 #include "runtime/sharding/calls/started_call.hpp"
 
@@ -42,6 +43,8 @@ public:
 
   /// Must precede joining the shard set. Blocks.
   result<void> register_types(const client& store);
+  /// Must precede every event, so that no handler sees a wrong clock. Blocks.
+  result<void> read_cluster_time(const client& store);
   /// Returns the callbacks of the set's shards, which don't keep this host alive.
   shard_callbacks callbacks();
   /// Returns the callback for `shards::state::set_drain_callback`, which doesn't either.
@@ -85,6 +88,13 @@ private:
   auto updater(Event event);
   template <class Event>
   auto posted_updater(Event event);
+  /// Requires the lock.
+  void set_engine_time();
+  /// Returns whether a request for the time is due.
+  bool start_time_request();
+  /// Returns whether the host knows the time.
+  bool on_time_reply(const result<kv::queue_list_reply>& reply);
+  void refresh_cluster_time();
   void perform_effects(std::unique_lock<std::mutex>& lock, std::uint64_t now_ms);
   std::vector<unsent_reply> take_replies(durable::effects& effects,
                                          std::vector<std::string>& new_backlogs);
@@ -132,6 +142,7 @@ private:
   operator_guard operators_;
 
   std::mutex mutex_; ///< Guards the members below.
+  client_side::corrected_clock clock_;
   durable::engine engine_;
   memory_account memory_;
   std::unordered_map<durable::call_id, pending_call> calls_;

@@ -178,6 +178,8 @@ void durable_context::enqueue(const std::string& queue_name, const std::string& 
     traced.traceparent = traceparent();
     traced.tracestate = tracestate();
   }
+  if (!traced.run_at && traced.delay.count() > 0) // The process's own clock may be wrong.
+    traced.run_at = now();
   if (auto block = api::make_enqueue_block(queue_name, job_name, value, traced,
                                            call_.output.jobs.size());
       call_.accept(block))

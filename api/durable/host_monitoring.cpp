@@ -23,9 +23,13 @@ void durable_host::schedule_health_report(const std::weak_ptr<const shard_set_li
     const auto listener = set.lock();
     if (self == nullptr || listener == nullptr || actors::process_exit::is_exiting())
       return;
+    self->refresh_cluster_time();
     std::unique_lock lock{self->mutex_};
-    self->engine_.set_time({actors::boottime_ms(), actors::unix_time_ms()});
-    health_reports current{durable::write_entity_report(self->engine_.troubled_entities()), {}};
+    self->set_engine_time();
+    auto troubles = self->engine_.troubled_entities();
+    if (self->clock_.error_ms() != 0)
+      troubles.push_back({health_check::wrong_clocks});
+    health_reports current{durable::write_entity_report(troubles), {}};
     const auto database = self->engine_.counts_of_database();
     lock.unlock();
     if (database && database->refused_partitions != 0)
@@ -46,7 +50,8 @@ void durable_host::schedule_health_report(const std::weak_ptr<const shard_set_li
 void durable_host::add_counters(std::vector<counter>& counters) {
   using base::metric;
   std::unique_lock lock{mutex_};
-  engine_.set_time({actors::boottime_ms(), actors::unix_time_ms()});
+  set_engine_time();
+  const auto clock_error_ms = clock_.error_ms();
   const auto counts = engine_.counts();
   const auto database = engine_.counts_of_database();
   const auto messages = engine_.times_by_message();
@@ -62,6 +67,7 @@ void durable_host::add_counters(std::vector<counter>& counters) {
     base::append_counter(counters, name, value, handlers_.set());
   };
   add(metric::durable_changes_total, counts.changes_total);
+  add(metric::durable_clock_error_seconds, clock_error_ms / 1'000);
   add(metric::durable_commits_total, counts.commits_total);
   add(metric::durable_dead_letters_total, counts.dead_letters_total);
   add(metric::durable_displaced_total, counts.displaced_total);

@@ -67,6 +67,14 @@ groups:
         annotations:
           summary: Members have different data
           description: "Find and replace the minority."
+      - alert: QuorateClockWrong
+        expr: quorate_clock_error_seconds > 0 or quorate_durable_clock_error_seconds > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: A wall clock is wrong
+          description: "quorate status names the process (docs/troubleshooting.md#a-clock-is-wrong)."
       - alert: QuorateDiskAlmostFull
         expr: quorate_disk_room{room="enough"} == 0
         labels:

@@ -45,6 +45,7 @@ enum class health_check : std::uint8_t {
   lagging_exports,     ///< Hosts whose changes haven't reached the set's database for a minute.
   early_evictions,     ///< Hosts that evict states before `evict_after`, because memory is scarce.
   paused_by_restore,   ///< Queues and sets of durable entities that wait for `backup::resume`.
+  wrong_clocks, ///< Hosts whose wall clock differs from the cluster's time, which they use instead.
 };
 
 inline constexpr std::array all_health_checks{
@@ -56,7 +57,7 @@ inline constexpr std::array all_health_checks{
   health_check::hung_handlers,      health_check::overdue_deliveries,
   health_check::crash_loops,        health_check::postponed_jobs,
   health_check::lagging_exports,    health_check::early_evictions,
-  health_check::paused_by_restore};
+  health_check::paused_by_restore,  health_check::wrong_clocks};
 
 /// Returns the name of the enumerator.
 QUORATE_EXPORT std::string_view to_string(health_check check) noexcept;

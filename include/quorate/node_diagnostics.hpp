@@ -131,6 +131,8 @@ struct node_diagnostics {
   /// The first 64 peers that this process has refused for their release, oldest first. Each message
   /// names the peer and the upgrade step.
   std::vector<error> unsupported_peers{};
+  /// If this node leads: the voters and learners whose wall clock differs from the cluster's time.
+  std::vector<std::string> wrong_clocks{};
 };
 
 } // namespace quorate

@@ -24,9 +24,12 @@ void add_consensus_counters(const raft::core& core, ops::node_status& out) {
   append_counter(out.counters, metric::snapshots_installed_total, counts.snapshots_installed);
 }
 
-void add_condition_counters(const replica& local, ops::node_status& out) {
+void add_condition_counters(const local_node& node, ops::node_status& out) {
+  const auto& local = *node.replica;
   append_counter(out.counters, base::metric::storage_slow, local.disk_speed.is_slow() ? 1U : 0U);
   append_counter(out.counters, base::metric::replica_lagging, local.lag.is_lagging() ? 1U : 0U);
+  for (const auto& [name, error_s] : node.wrong_clocks())
+    append_counter(out.counters, base::metric::clock_error_seconds, error_s, name);
 }
 
 } // namespace
@@ -176,7 +179,7 @@ ops::node_status driver::status() const {
   }
   queues_.add_counters(out.counters);
   hashes_.add_counters(out.counters);
-  add_condition_counters(*node_.replica, out);
+  add_condition_counters(node_, out);
   append_counter(out.counters, metric::memory_limit_bytes, context_.memory_limit());
   append_counter(out.counters, metric::memory_reclaimable_bytes, memory_.reclaimable_bytes());
   add_consensus_counters(node_.replica->core, out);

@@ -313,6 +313,8 @@ std::string_view to_string(health_check check) noexcept {
     return "early_evictions";
   case health_check::paused_by_restore:
     return "paused_by_restore";
+  case health_check::wrong_clocks:
+    return "wrong_clocks";
   }
   return "?";
 }
@@ -336,6 +338,7 @@ health_findings assess_health(const health_facts& facts) {
        {std::pair{health_check::hung_handlers, "have a hung handler"},
         std::pair{health_check::overloaded_entities, "are overloaded"},
         std::pair{health_check::overdue_deliveries, "have overdue deliveries"},
+        std::pair{health_check::wrong_clocks, "ignore a wrong wall clock"},
         std::pair{health_check::lagging_exports, "haven't reached their database for a minute"},
         std::pair{health_check::early_evictions,
                   "are evicted early for lack of memory, so the margin for a failover of their "
@@ -367,7 +370,8 @@ health_findings assess_health(const health_facts& facts) {
   gaps.add(durable_sets.failure, "durable entities",
            {health_check::dead_letters, health_check::overloaded_entities,
             health_check::hung_handlers, health_check::overdue_deliveries,
-            health_check::lagging_exports, health_check::early_evictions});
+            health_check::lagging_exports, health_check::early_evictions,
+            health_check::wrong_clocks});
   if (!zones)
     gaps.add(zones.error(), "zones", {health_check::critical_zones});
   if (!facts.nodes)

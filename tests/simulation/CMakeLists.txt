@@ -17,7 +17,7 @@ quorate_test(NAME simulation_tests PLAIN TIMEOUT 600 LIBRARIES quorate::simulati
                      user_bugs.cpp)
 quorate_test(NAME simulated_cluster_tests PLAIN TIMEOUT 600 LABEL ci LIBRARIES quorate::simulation
              SOURCES failover_test.cpp jobs_test.cpp reports_test.cpp shutdown_test.cpp stack_test.cpp)
-target_sources(simulated_cluster_tests PRIVATE faulty_handlers_test.cpp)
+target_sources(simulated_cluster_tests PRIVATE faulty_handlers_test.cpp wrong_clock_test.cpp)
 target_sources(simulated_cluster_tests PRIVATE leader_tasks_test.cpp membership_test.cpp schedules_test.cpp tls_test.cpp)
 quorate_test(NAME durable_differential_tests PLAIN TIMEOUT 600 LABEL ci LIBRARIES quorate::simulation
              SOURCES differential_test.cpp handler_programs.cpp)

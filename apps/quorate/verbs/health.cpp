@@ -149,9 +149,9 @@ void summarize_replica_health(cluster_health& summary, const nodes_view& view,
       summary.term = std::max(summary.term, status->current_term.value);
 }
 
-/// The leader compares the state hashes, and reports each mismatch as a counter.
-void add_diverged_replicas(cluster_health& summary, const nodes_view& view,
-                           const answers& replies) {
+/// The leader compares the state hashes and the clocks, and reports each mismatch as a counter.
+void add_mismatched_replicas(cluster_health& summary, const nodes_view& view,
+                             const answers& replies) {
   const auto* leader = status_of(view.leader, replies);
   if (leader == nullptr)
     return;
@@ -160,6 +160,9 @@ void add_diverged_replicas(cluster_health& summary, const nodes_view& view,
       summary.reasons.push_back("The data of " + counter.label
                                 + " differs from the data of the leader "
                                 + label_of(view, view.leader) + '.');
+    else if (counter.name == "clock_error_seconds")
+      summary.reasons.push_back("The wall clock of " + counter.label + " is wrong by "
+                                + std::to_string(counter.value) + " s.");
 }
 
 /// Returns whether the node has no data directory, or nullopt if its version doesn't report that.
@@ -258,7 +261,7 @@ cluster_health health_of_cluster(const nodes_page& page, const membership_plan& 
                                  const answers& replies) {
   cluster_health summary;
   summarize_replica_health(summary, page.nodes, replies);
-  add_diverged_replicas(summary, page.nodes, replies);
+  add_mismatched_replicas(summary, page.nodes, replies);
   warn_about_in_memory_members(summary, page.nodes, replies);
   const auto majority = summary.members / 2 + 1;
   summary.tolerates = std::int64_t{summary.members_live} - std::int64_t{majority};
