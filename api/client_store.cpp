@@ -5,6 +5,7 @@
 #include "api/replies.hpp"
 #include "runtime/kv/records.hpp"
 #include "runtime/kv/txn_rules.hpp"
+#include "runtime/queues/transitions.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -242,12 +243,18 @@ result<erase_result> client::erase(erase_request request) {
 // NOLINTNEXTLINE(performance-unnecessary-value-param): the signature is released.
 void client::run(txn request, callback<txn_result> done) {
   auto all = api::to_message(request);
+  auto convert = [taken = queues::explain_absent_key(all.blocks)](client_side::client_reply reply) {
+    auto out = to_txn_result(std::move(reply));
+    if (!out && taken && out.error().code == errc::key_absent)
+      out = *taken;
+    return out;
+  };
   auto call = kv::has_writes(all)
                 ? client_side::client_request{kv::change{std::move(all)}}
                 : client_side::client_request{kv::store_request{
                   kv::txn_read_request{std::move(all), api::to_message(request.level)}}};
   state_->handle().submit(std::move(call),
-                          api::make_reply_callback(std::move(done), to_txn_result));
+                          api::make_reply_callback(std::move(done), std::move(convert)));
 }
 
 std::future<result<txn_result>> client::async_run(txn request) {

@@ -61,8 +61,13 @@ result<kv::txn_block> api::make_enqueue_block(const std::string& queue, const st
     return valid.error();
   auto record = to_record(value, options);
   record.position = static_cast<std::uint8_t>(std::min<std::size_t>(position, UINT8_MAX));
-  return queues::add_job(queues::queue_keys{queue}, name, record,
-                         clamp_job_duration_ms(options.timeout), trace_context_of(options));
+  const queues::queue_keys keys{queue};
+  auto out = queues::add_job(keys, name, record, clamp_job_duration_ms(options.timeout),
+                             trace_context_of(options));
+  // A completed job no longer has its value, so values can't be compared.
+  if (!value.empty())
+    queues::require_free_name(out, keys, name);
+  return out;
 }
 
 /// Sends the jobs of `queue::add`. Under load, it combines the jobs that arrive until the client's
@@ -189,6 +194,8 @@ result<void> enqueue(txn& transaction, const std::string& queue, const std::stri
     return block.error();
   auto adding = std::make_shared<txn>();
   if (const auto& key = block->conditions.front().keys.from; enqueues_job(transaction, key)) {
+    if (!value.empty())
+      return queues::taken_name_error(key);
     // The job is a duplicate, so the step gets contradictory conditions.
     adding->when.push_back(is_present(key));
     block->then.clear();
@@ -199,6 +206,8 @@ result<void> enqueue(txn& transaction, const std::string& queue, const std::stri
     const auto& put = std::get<kv::put_step>(step);
     adding->then.emplace_back(put_request{put.key, std::string{put.value.view()}});
   }
+  for (const auto& step : block->otherwise)
+    adding->otherwise.emplace_back(put_request{std::get<kv::put_step>(step).key, {}, {}, true});
   transaction.then.emplace_back(std::shared_ptr<const txn>{std::move(adding)});
   return {};
 }
@@ -211,7 +220,8 @@ result<bool> enqueue(procedure_call& call, const std::string& queue, const std::
     return block.error();
   for (const auto& condition : block->conditions)
     if (call.get(condition.keys.from))
-      return false;
+      return value.empty() ? result<bool>{false}
+                           : queues::taken_name_error(block->conditions.front().keys.from);
   for (const auto& step : block->then) {
     const auto& put = std::get<kv::put_step>(step);
     call.put(put.key, std::string{put.value.view()});

@@ -444,11 +444,16 @@ private:
 /// Appends a step to `transaction.then` that enqueues a job atomically with the other steps. The
 /// step is a nested transaction, whose `succeeded` is what `queue::add` would return. Jobs of one
 /// transaction start in the order of their steps, and a transaction with jobs may have 125 steps.
-/// Errors: `invalid_argument`, `value_too_large`.
+///
+/// If the job has a value and its name is taken, the whole transaction fails with
+/// `precondition_failed`. A job without a value is a duplicate of the job that has its name.
+/// Errors: `invalid_argument`, `value_too_large`; `precondition_failed` if an earlier step takes
+/// the name.
 QUORATE_EXPORT result<void> enqueue(txn& transaction, const std::string& queue,
                                     const std::string& name, const std::string& value,
                                     const job_options& options = {});
-/// Enqueues a job atomically with the procedure's other writes. Returns what `queue::add` would.
+/// Enqueues a job atomically with the procedure's other writes. Returns what `queue::add` would,
+/// but fails with `precondition_failed` if the job has a value and its name is taken.
 QUORATE_EXPORT result<bool> enqueue(procedure_call& call, const std::string& queue,
                                     const std::string& name, const std::string& value,
                                     const job_options& options = {});

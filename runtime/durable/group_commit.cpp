@@ -6,6 +6,7 @@
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/lease_ids.hpp"
 #include "runtime/kv/txn_builder.hpp"
+#include "runtime/queues/transitions.hpp"
 
 #include <map>
 #include <string_view>
@@ -22,6 +23,9 @@ constexpr std::size_t block_steps_max = 28;
 constexpr std::size_t batch_steps_max = 790;
 constexpr std::size_t steps_per_job = 6; // Including the record of a job's question.
 static_assert(limits::durable_outputs_max * steps_per_job + 16 <= batch_steps_max);
+// A job that requires a free name has one more step. A change set with many such jobs is alone in
+// its batch, and uses the steps that are reserved for the conditions of other shards.
+static_assert(limits::durable_outputs_max * (steps_per_job + 1) + 16 <= 960);
 // Each unused output may also let a handler call delete one dead letter.
 static_assert(limits::durable_row_writes_per_output + 1 <= steps_per_job);
 
@@ -47,8 +51,8 @@ std::size_t job_steps_of(const change_set& changes) {
   return out;
 }
 
-/// Merges change sets, which must outlive this object. The last write of a key wins, and the first
-/// job of a name.
+/// Merges change sets, which must outlive this object. The last write of a key wins. A job without
+/// a value is merged with an earlier job of its name.
 class merged_changes {
 public:
   bool has_capacity_for(const change_set& changes) const {
@@ -61,6 +65,9 @@ public:
     for (const auto& block : changes.withdrawals)
       if (const auto& key = block.conditions.front().keys.from;
           asked_keys_.count(key) + writes_.count(key) != 0)
+        return false;
+    for (const auto& job : changes.jobs)
+      if (!job.otherwise.empty() && jobs_.count(key_of_job(job)) != 0)
         return false;
     return bytes_ < batch_bytes_target
            && erased_rows_ + changes.erased_rows <= batch_erased_rows_max
@@ -95,8 +102,7 @@ public:
     return expiring_keys_;
   }
 
-  kv::txn to_txn(kv::txn_block root, lease_id lease,
-                 std::map<std::string, std::size_t>& job_blocks) const {
+  kv::txn to_txn(kv::txn_block root, lease_id lease) const {
     auto out = txns::single_block_txn(std::move(root));
     auto& blocks = out.blocks;
     auto open_block = [&, current = std::size_t{0}]() mutable {
@@ -116,7 +122,7 @@ public:
       blocks[block].then.emplace_back(kv::erase_step{*range});
     }
     for (const auto& [key, job] : jobs_)
-      job_blocks.emplace(key, txns::nest_block(out, open_block(), *job));
+      txns::nest_block(out, open_block(), *job);
     for (const auto* block : withdrawals_)
       txns::nest_block(out, open_block(), *block);
     return out;
@@ -227,7 +233,7 @@ kv::change group_commit::start_batch(std::uint64_t now_ms) {
   merged_changes merged;
   for (const auto& changes : staged_) {
     if (batch_size_ == batch_size_max_ || batch_shards_.size() == batch_shards_max
-        || !merged.has_capacity_for(changes))
+        || (batch_size_ != 0 && !merged.has_capacity_for(changes)))
       break;
     // After a refusal, no other change may use the memory that is reserved for deliveries.
     if (batch_size_max_ < batch_change_sets_max
@@ -246,7 +252,7 @@ kv::change group_commit::start_batch(std::uint64_t now_ms) {
   phase_ = phase::committing;
   lease_.keys += merged.expiring_keys();
   batch_clock_ = clock_;
-  return merged.to_txn(fenced_block(marker_committed), lease_.id, job_blocks_);
+  return merged.to_txn(fenced_block(marker_committed), lease_.id);
 }
 
 kv::txn_block group_commit::fenced_block(const char* marker_value) const {
@@ -296,23 +302,10 @@ commit_result group_commit::on_reply(store_response reply, std::uint64_t now_ms)
   } else if (const auto& root = changed->results.blocks.at(0); !root.succeeded) {
     return on_conflict(root);
   } else if (phase_ == phase::committing) {
-    return on_success(changed->results);
+    return decide({});
   }
   end_batch();
   return {};
-}
-
-/// All blocks of a batch are executed in their order, so a block's result has the block's index.
-commit_result group_commit::on_success(const kv::txn_result& results) {
-  std::vector<std::pair<activation_id, std::string>> dropped;
-  for (std::size_t index = 0; index < batch_size_; ++index)
-    for (const auto& job : staged_[index].jobs)
-      if (const auto block = job_blocks_.extract(key_of_job(job));
-          !block || !results.blocks.at(block.mapped()).succeeded)
-        dropped.emplace_back(staged_[index].activation, key_of_job(job));
-  auto out = decide({});
-  out.dropped_jobs = std::move(dropped);
-  return out;
 }
 
 commit_result group_commit::on_error(const error& reason, std::uint64_t now_ms) {
@@ -336,6 +329,8 @@ commit_result group_commit::on_error(const error& reason, std::uint64_t now_ms) 
     end_batch();
     return {};
   }
+  if (reason.code == errc::key_absent)
+    return decide(queues::explain_absent_key(staged_.front().jobs).value_or(reason));
   if (reason.code != errc::memory_full || phase_ != phase::committing
       || !marked_shards_.insert(batch_shards_.begin()->first).second)
     return decide(reason);
@@ -394,7 +389,6 @@ void group_commit::end_batch() {
   phase_ = phase::idle;
   batch_size_ = 0;
   batch_shards_.clear();
-  job_blocks_.clear();
   for (const auto& shard : std::exchange(discarded_shards_, {}))
     discard(shard);
 }

@@ -21,7 +21,6 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
-#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -75,8 +74,6 @@ struct commit_result {
   /// The shards that the process no longer owns. Their change sets have been discarded.
   std::vector<ownership> lost{};
   std::optional<kv::record> control{}; ///< Set if the `control_record` has changed.
-  /// The jobs that weren't added, because their names are taken: their store keys.
-  std::vector<std::pair<activation_id, std::string>> dropped_jobs{};
 };
 
 class group_commit {
@@ -144,7 +141,6 @@ private:
   kv::txn_block fenced_block(const char* marker_value) const;
   commit_result on_error(const error& reason, std::uint64_t now_ms);
   commit_result on_conflict(const kv::block_result& reads);
-  commit_result on_success(const kv::txn_result& results);
   commit_result decide(error failure);
   void discard_if(const std::function<bool(const change_set&)>& matches);
   void end_batch();
@@ -169,7 +165,6 @@ private:
   std::size_t batch_size_max_;
   std::set<std::uint32_t> marked_shards_; ///< The shards that have been through `marking`.
   revision control_revision_{};
-  std::map<std::string, std::size_t> job_blocks_; ///< The batch's block of each job, by its key.
   reply_lease lease_;
   std::uint64_t grant_delay_ms_ = 0; ///< An allowance that grows while grants arrive too late.
   /// When granted leases should have expired.

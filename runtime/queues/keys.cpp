@@ -107,6 +107,10 @@ std::string queue_keys::details_key(std::string_view name) const {
   return build_queue_key(jobs_prefix_, {}, "details/", name);
 }
 
+std::string queue_keys::absent_key(std::string_view name) const {
+  return build_queue_key(jobs_prefix_, {}, "absent/", name);
+}
+
 std::string queue_keys::paused_key() const {
   return claims_prefix_ + "paused";
 }

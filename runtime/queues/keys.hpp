@@ -41,6 +41,8 @@ public:
   std::string done_key(std::string_view name) const;
   std::string failed_key(std::string_view name) const;
   std::string details_key(std::string_view name) const;
+  /// Returns a key that is never written; see `require_free_name`.
+  std::string absent_key(std::string_view name) const;
   std::string paused_key() const;
   std::string concurrency_limit_key() const;
   std::string result_retention_key() const;

@@ -97,6 +97,16 @@ kv::txn_block make_block_if_unclaimed(const queue_keys& keys, std::string_view n
   return out;
 }
 
+const kv::put_step* first_put_of(const std::vector<kv::txn_step>& steps) {
+  return steps.empty() ? nullptr : std::get_if<kv::put_step>(&steps.front());
+}
+
+bool requires_free_name(const kv::txn_block& block) {
+  const auto* guard = first_put_of(block.otherwise);
+  return guard != nullptr && guard->keep_value && has_mark(guard->key, kv::job_key_prefix)
+         && first_put_of(block.then) != nullptr;
+}
+
 } // namespace
 
 txn_builder make_txn_unless_paused(const queue_keys& keys) {
@@ -242,10 +252,56 @@ kv::txn_block add_job(const queue_keys& keys, std::string_view name, const job_r
   return out;
 }
 
+void require_free_name(kv::txn_block& job, const queue_keys& keys, std::string_view name) {
+  kv::put_step guard{keys.absent_key(name), {}, {}};
+  guard.keep_value = true;
+  job.otherwise.emplace_back(std::move(guard));
+}
+
+error taken_name_error(std::string_view waiting_key) {
+  const auto job = parse_key(waiting_key).value_or(parsed_key{});
+  return make_error(errc::precondition_failed,
+                    "The queue '" + job.queue + "' already has a job '" + job.name
+                      + "', so nothing was written. Give each job a name of its own.");
+}
+
+std::optional<error> explain_absent_key(const std::vector<kv::txn_block>& blocks) {
+  std::size_t job_count = 0;
+  std::size_t keeping_put_count = 0;
+  std::string_view key;
+  for (const auto& block : blocks) {
+    if (requires_free_name(block) && ++job_count == 1)
+      key = first_put_of(block.then)->key;
+    for (const auto* branch : {&block.then, &block.otherwise})
+      for (const auto& step : *branch)
+        if (const auto* written = std::get_if<kv::put_step>(&step))
+          keeping_put_count += written->keep_value || written->keep_lease ? 1 : 0;
+  }
+  if (job_count == 0 || job_count != keeping_put_count)
+    return std::nullopt;
+  if (job_count == 1)
+    return taken_name_error(key);
+  return make_error(errc::precondition_failed,
+                    "The name of one of the " + std::to_string(job_count)
+                      + " jobs is taken, so nothing was written. Give each job a name of its own.");
+}
+
+result<void> check_distinct_names(const std::vector<kv::txn_block>& jobs) {
+  for (auto job = jobs.begin(); job != jobs.end(); ++job) {
+    if (!requires_free_name(*job))
+      continue;
+    const auto& key = first_put_of(job->then)->key;
+    if (std::any_of(jobs.begin(), job, [&](auto& x) { return first_put_of(x.then)->key == key; }))
+      return taken_name_error(key);
+  }
+  return {};
+}
+
 // -- replies --------------------------------------------------------------------------------------
 
 void add_asker(kv::txn_block& job, std::string key, const kv::envelope& reply) {
   job.conditions.clear();
+  job.otherwise.clear();
   job.then.push_back(put(std::move(key), kv::write_envelope(reply)));
 }
 

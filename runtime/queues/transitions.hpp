@@ -114,6 +114,17 @@ std::string asker_path(std::string_view asked_key, std::string_view record);
 kv::txn_block add_job(const queue_keys& keys, std::string_view name, const job_record& record,
                       std::uint64_t timeout_ms, std::string_view traceparent = {});
 
+/// Makes a block from `add_job` fail its whole transaction if the name is taken. The `otherwise`
+/// branch then keeps the value of an absent key, which the store refuses with `key_absent`.
+void require_free_name(kv::txn_block& job, const queue_keys& keys, std::string_view name);
+/// Returns the error for a job with that `waiting_key`, whose name is taken.
+error taken_name_error(std::string_view waiting_key);
+/// Returns the error that `key_absent` stands for in a transaction with these blocks, or `nullopt`
+/// unless only `require_free_name` can have caused it.
+std::optional<error> explain_absent_key(const std::vector<kv::txn_block>& blocks);
+/// Fails if a block from `add_job` requires a name that an earlier block takes.
+result<void> check_distinct_names(const std::vector<kv::txn_block>& jobs);
+
 /// Makes a block from `add_job` also write `key`, an `asked_key`. `reply` lacks only the outcome,
 /// and its content is the path of the asker's inbox within the set's inboxes. The job's name must
 /// be unique, because the block loses its conditions.

@@ -151,9 +151,13 @@ TEST(queue_verbs, add_show_and_cancel_jobs) {
 TEST(queue_work, starts_the_jobs_of_a_transaction_in_order_and_refuses_by_exit_code) {
   command_cluster quorate{1};
   EXPECT_THAT(
-    quorate.run({"kv", "txn"}, "\nenqueue q c 1\nenqueue q a 2\nenqueue q b 3\nenqueue q a 4\n")
+    quorate.run({"kv", "txn"}, "\nenqueue q c 1\nenqueue q a 2\nenqueue q b 3\nenqueue q a \"\"\n")
       .out,
     HasSubstr("job added\njob exists already\n"));
+  const auto refused = quorate.run({"kv", "txn"}, "\nput order 1\nenqueue q a 4\n");
+  EXPECT_EQ(refused.code, exit_failed);
+  EXPECT_THAT(refused.err, HasSubstr("already has a job 'a'"));
+  EXPECT_NE(quorate.run({"kv", "get", "order"}).code, exit_ok);
   const auto worked = quorate.run({"queue", "work", "q", "--once", "--refusal-exit-code", "9", "--",
                                    "sh", "-c", "cat; echo; exit 9"});
   EXPECT_EQ(worked.code, exit_ok);

@@ -258,18 +258,42 @@ TEST_F(durable_delivery, reports_the_age_of_a_running_and_of_a_blocked_delivery)
 
 // -- reports and leases ---------------------------------------------------------------------------
 
-TEST_F(durable_delivery, reports_each_job_that_is_dropped_for_its_name) {
-  actions["j"] = [](handler_result& out) {
-    for (const auto* name : {"same", "same", "z"})
-      out.jobs.push_back(queues::add_job(queues::queue_keys{"q"}, name, {}, 0));
+auto enqueues_named(const std::vector<std::string>& names) {
+  return [=](handler_result& out) {
+    const queues::queue_keys queue{"q"};
+    for (const auto& name : names) {
+      auto& job = out.jobs.emplace_back(queues::add_job(queue, name, {0, 0, 0, "value"}, 1));
+      queues::require_free_name(job, queue, name);
+    }
   };
-  request("k", "j");
+}
+
+TEST_F(durable_delivery, fails_only_the_call_whose_job_has_a_taken_name) {
+  actions["j"] = enqueues_named({"same"});
+  request("first", "a"); // While its commit is in flight, the next calls form a group.
+  const auto winner = request("k", "j");
+  const auto loser = request("l", "j");
+  const auto successor = request("l", "b");
+  const auto bystander = request("m", "c");
   settle();
-  EXPECT_EQ(problems, "k: The job 'same' was dropped, because the queue 'q' has a recent job of "
-                      "that name.\n");
-  request("k", "j");
+  EXPECT_EQ(replies[winner], "j");
+  EXPECT_EQ(replies[loser], "precondition_failed");
+  EXPECT_EQ(replies[successor], "b");
+  EXPECT_EQ(replies[bystander], "c");
+  EXPECT_THAT(problems, HasSubstr("The queue 'q' already has a job 'same'"));
+}
+
+TEST_F(durable_delivery, commits_a_call_with_the_most_jobs_unless_it_repeats_a_name) {
+  std::vector<std::string> names;
+  while (names.size() < 128)
+    names.push_back(std::to_string(names.size()));
+  actions["all"] = enqueues_named(names);
+  actions["twice"] = enqueues_named({"same", "same"});
+  const auto all = request("k", "all", "id");
+  const auto twice = request("l", "twice");
   settle();
-  EXPECT_EQ(subject->counts().problems_total, 4U);
+  EXPECT_EQ(replies[all], "all");
+  EXPECT_EQ(replies[twice], "precondition_failed");
 }
 
 TEST_F(durable_delivery, reports_a_receiving_set_that_does_not_exist) {

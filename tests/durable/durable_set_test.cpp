@@ -138,6 +138,19 @@ TEST_F(durable_set, decodes_a_large_state_once_for_all_reads_between_two_changes
   EXPECT_EQ(documents.request("a", quote{}).value(), "0");
 }
 
+TEST_F(durable_set, fails_a_call_whose_job_has_a_value_and_a_taken_name) {
+  subject = {buyers, quorate::durable_behavior<last_reply>{}.on<inquire>(
+                       [](auto& self, const inquire& wanted) {
+                         self->text += '+';
+                         self.enqueue("index", "a", wanted.jobs != 0 ? "value" : "");
+                       })};
+  ASSERT_TRUE(subject.request("a", inquire{0, 1}));
+  EXPECT_EQ(subject.request("a", inquire{0, 1}).error().code, errc::precondition_failed);
+  EXPECT_TRUE(subject.request("a", inquire{}));
+  EXPECT_EQ(subject.state("a")->text, "++");
+  EXPECT_EQ(subject.jobs().size(), 1U);
+}
+
 TEST_F(durable_set, compares_a_repeated_request_by_value) {
   ASSERT_TRUE(subject.request("a", inquire{0, 1, {1, 2, 3}}, "id"));
   EXPECT_TRUE(subject.request("a", inquire{0, 1, {3, 2, 1}}, "id"));

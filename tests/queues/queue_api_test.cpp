@@ -205,7 +205,7 @@ TEST_F(queue_of_jobs, gets_jobs_atomically_from_transactions_and_procedures) {
     ASSERT_TRUE(enqueue(order, "mails", name, "from a transaction"));
     ASSERT_TRUE(store.run(order));
   }
-  EXPECT_EQ(store.call("order", "first").value().answer, "exists");
+  EXPECT_EQ(store.call("order", "first").error().code, errc::precondition_failed);
   EXPECT_EQ(store.call("order", "third").value().answer, "added");
   EXPECT_FALSE(store.call("order", "refused"));
   std::set<std::string> names;
@@ -213,6 +213,28 @@ TEST_F(queue_of_jobs, gets_jobs_atomically_from_transactions_and_procedures) {
   for (const auto& each : waiting.value().jobs)
     names.insert(each.name);
   EXPECT_EQ(names, (std::set<std::string>{"first", "third"}));
+}
+
+TEST_F(queue_of_jobs, fails_a_transaction_whose_job_has_a_value_and_a_taken_name) {
+  auto store = cluster_->client();
+  auto mails = open_queue();
+  const auto run = [&](const std::string& value) {
+    txn order{{}, {put_request{"order", "new"}}};
+    EXPECT_TRUE(enqueue(order, "mails", "job", value));
+    const auto done = store.run(order);
+    return done ? errc::none : done.error().code;
+  };
+  ASSERT_TRUE(mails.add("job", "first").value());
+  EXPECT_EQ(run("second"), errc::precondition_failed);
+  ASSERT_TRUE(mails.complete(mails.claim({}).value().value().handle, std::string{}).value());
+  EXPECT_EQ(run("second"), errc::precondition_failed);
+  EXPECT_FALSE(store.get("order").value());
+  EXPECT_EQ(run(""), errc::none);
+  EXPECT_EQ(count_jobs(job_state::waiting), 0U);
+
+  txn twice;
+  ASSERT_TRUE(enqueue(twice, "mails", "other", "1"));
+  EXPECT_EQ(enqueue(twice, "mails", "other", "2").error().code, errc::precondition_failed);
 }
 
 TEST_F(queue_of_jobs, runs_as_many_jobs_at_a_time_as_it_was_asked_to) {

@@ -24,7 +24,7 @@ protected:
       const auto added = enqueue(call, "mails", call.input(), "from a procedure");
       if (call.input() == "refused")
         return make_error(errc::invalid_argument);
-      return added.value() ? "added" : "exists";
+      return added ? result<std::string>{"added"} : added.error();
     };
     options.procedures["countdown"] = [](procedure_call& call) -> result<std::string> {
       for (const auto* name : {"3", "2", "1"})

@@ -67,10 +67,14 @@ void queue_worker::on_commit_reply(request_id id, sharding::store_response respo
     return end_attempt(std::move(commit.done), true);
   if (!has_lease)
     return end_attempt(std::move(commit.done), false);
-  if (!written)
+  if (!written) {
+    const auto& refusal = written.error();
+    const auto reason = refusal.code == errc::key_absent
+                          ? explain_absent_key(commit.transaction.blocks).value_or(refusal)
+                          : refusal;
     return fail_commit(std::move(commit.done),
-                       "The cluster refused the job's writes: " + to_string(written.error()),
-                       written.error().code);
+                       "The cluster refused the job's writes: " + to_string(reason), reason.code);
+  }
   if (had_claim)
     return fail_commit(std::move(commit.done), "A condition of the job's writes didn't hold.");
   if (!commit.may_be_applied)
