@@ -37,7 +37,7 @@ struct attempt_result {
 
 /// How failed jobs are retried. Workers configure the policy, and send it with every poll.
 struct retry_policy {
-  std::uint32_t attempts_max = 10;
+  std::uint32_t attempts_max = 500;
   std::uint32_t crashes_max = 5;
   std::uint64_t first_backoff_ms = 1'000;
   std::uint64_t longest_backoff_ms = 600'000;

@@ -3,6 +3,7 @@
 #include "runtime/base/limits.hpp"
 #include "runtime/base/trace_context.hpp"
 #include "runtime/client/store_request.hpp"
+#include "runtime/queues/records.hpp"
 
 #include <algorithm>
 
@@ -43,9 +44,10 @@ std::uint64_t clamp_job_duration_ms(std::chrono::milliseconds duration) {
 }
 
 kv::retry_policy retry_policy_of(const work_options& options) {
+  const auto retention_ms = clamp_job_duration_ms(options.failed_retention);
   return {options.attempts_max, options.crashes_max, clamp_job_duration_ms(options.first_pause),
           clamp_job_duration_ms(options.longest_pause),
-          clamp_job_duration_ms(options.failed_retention)};
+          retention_ms + (retention_ms == queues::unchosen_failed_retention_ms ? 1 : 0)};
 }
 
 job to_public(kv::assigned_job assigned, std::string_view traceparent,

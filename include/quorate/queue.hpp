@@ -114,8 +114,9 @@ struct attempt_report {
 
 /// The retry policy of a worker.
 struct work_options {
-  /// After this many failed attempts the job moves to the failed (dead-letter) list.
-  std::uint32_t attempts_max = 10;
+  /// After this many failed attempts the job moves to the failed (dead-letter) list. With the
+  /// default backoff, the default takes two to three days.
+  std::uint32_t attempts_max = 500;
   /// The backoff after the first failed attempt. It doubles with each further attempt, up to
   /// `longest_pause`.
   std::chrono::milliseconds first_pause = std::chrono::seconds{1};
@@ -126,7 +127,7 @@ struct work_options {
   /// The time limit of an attempt, unless the job has its own. Zero: none.
   std::chrono::milliseconds timeout{};
   /// How long a job stays in the failed list. Zero: until it is retried or removed.
-  std::chrono::milliseconds failed_retention = std::chrono::hours{30 * 24};
+  std::chrono::milliseconds failed_retention{};
   /// Receives problems that no handler sees: refusals of the cluster, dropped or unconfirmed
   /// results, and schedules that don't fire. A lasting problem is reported once. Without this
   /// callback, they are logged (`node::set_problem_log`).

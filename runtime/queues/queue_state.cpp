@@ -189,8 +189,9 @@ void queue_state::clean_up_job_details(const leader_state& leader, dispatch_entr
   const auto* job = waiting != nullptr ? waiting : failed;
   kv::txn_block removal{{mod_revision_equals(key, details->mod_revision)}, {erase(key)}, {}};
   if (job != nullptr && job->create_revision <= details->mod_revision) {
-    const auto expires_ms = job == failed ? parse_job_details(details->value.view()).expires_ms : 0;
-    if (expires_ms == 0)
+    const auto stored = job == failed ? parse_job_details(details->value.view()) : job_details{};
+    const auto expires_ms = stored.expires_ms;
+    if (expires_ms == 0 || expires_ms == stored.last_failure_ms + unchosen_failed_retention_ms)
       return details_check_times_.set_due_time(name, std::numeric_limits<std::uint64_t>::max());
     if (expires_ms > leader.wall_ms)
       return details_check_times_.set_due_time(name, expires_ms);

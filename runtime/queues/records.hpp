@@ -62,6 +62,10 @@ struct job_details {
   std::string_view asker; ///< The `asker_path` of the entity that was told of the job's failure.
 };
 
+/// Releases up to 0.7.0 apply this retention to failed jobs by default. No service has chosen it,
+/// so it removes no job. A worker that asks for 30 days sends a millisecond more.
+inline constexpr std::uint64_t unchosen_failed_retention_ms = std::uint64_t{30} * 86'400'000;
+
 std::string to_text(const job_details& details);
 /// Parses job details. Returns default values if the text is malformed.
 job_details parse_job_details(std::string_view text);

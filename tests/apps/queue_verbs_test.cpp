@@ -267,6 +267,23 @@ TEST(queue_work, fails_a_job_by_its_timeout_or_permanently_by_its_exit_code) {
   EXPECT_EQ(quorate.run({"queue", "retry", "bad", "--all", "--json"}).object()["count"], 1);
 }
 
+TEST(queue_work, leaves_a_job_that_keeps_failing_in_the_queue_when_it_runs_once) {
+  command_cluster quorate{1};
+  auto jobs = queue{quorate.nodes().client(), "mails"};
+  ASSERT_TRUE(jobs.add("failing", ""));
+  claim_options waiting;
+  waiting.wait = 20s;
+  for (int attempt = 1; attempt <= 10; ++attempt) {
+    work_options retries;
+    retries.first_pause = retries.longest_pause = attempt < 10 ? 0h : 1h;
+    const auto claimed = jobs.claim(waiting).value().value();
+    ASSERT_TRUE(jobs.complete(claimed.handle, make_error(errc::unreachable), retries).value());
+  }
+  const auto worked = quorate.run({"queue", "work", "mails", "--once", "true"});
+  EXPECT_EQ(worked.code, exit_failed) << worked;
+  EXPECT_EQ(jobs.find("failing").value().value().state, job_state::waiting);
+}
+
 TEST(queue_verbs, list_pause_and_resume_queues) {
   command_cluster quorate{1};
   ASSERT_EQ(quorate.run({"queue", "add", "mails", "job", "x", "--at", "2200-01-01T00:00:00Z"}).code,

@@ -266,6 +266,21 @@ TEST(the_dispatcher, removes_a_failed_job_after_its_retention_but_not_those_of_0
   EXPECT_FALSE(leader.has_key(leader.keys.details_key("new")));
 }
 
+TEST(the_dispatcher, keeps_a_failed_job_that_has_the_default_expiry_of_0_7_0) {
+  fake_leader leader;
+  job_details details;
+  details.last_failure_ms = leader.wall_ms;
+  details.expires_ms = leader.wall_ms + 2'592'000'000;
+  leader.write({{},
+                {put(leader.keys.failed_key("old"), std::string{"why\n0 10 0 x"}),
+                 put(leader.keys.details_key("old"), to_text(details))},
+                {}});
+  leader.wall_ms = details.expires_ms;
+  leader.simulate_leader_change();
+  leader.run_for(5'000);
+  EXPECT_EQ(leader.summary().failed_jobs, 1U);
+}
+
 TEST(the_dispatcher, removes_the_details_that_an_older_client_leaves_behind) {
   fake_leader leader;
   leader.write(add_job(leader.keys, "job", {0, 0, 0, "x"}, 5'000));

@@ -237,6 +237,18 @@ TEST_F(queue_of_jobs, fails_a_transaction_whose_job_has_a_value_and_a_taken_name
   EXPECT_EQ(enqueue(twice, "mails", "other", "2").error().code, errc::precondition_failed);
 }
 
+TEST(work_options, by_default_retry_a_job_for_over_a_day_and_then_keep_it) {
+  const work_options options;
+  std::chrono::milliseconds shortest{};
+  auto pause = options.first_pause;
+  for (std::uint32_t attempt = 1; attempt < options.attempts_max; ++attempt) {
+    shortest += pause / 2;
+    pause = std::min(2 * pause, options.longest_pause);
+  }
+  EXPECT_GT(shortest, 24h);
+  EXPECT_EQ(options.failed_retention, 0ms);
+}
+
 TEST_F(queue_of_jobs, runs_as_many_jobs_at_a_time_as_it_was_asked_to) {
   constexpr int concurrency = 200;
   auto mails = open_queue();

@@ -34,6 +34,8 @@ constexpr std::uint64_t concurrent_commands_max = 100;
 constexpr milliseconds worker_poll_interval{100};
 /// How often an idle worker with `--once` checks whether the queue is empty.
 constexpr milliseconds empty_queue_check_interval{500};
+/// By default, `--once` waits for this many attempts of a job, instead of waiting for days.
+constexpr std::uint32_t awaited_attempts_max = 10;
 /// How long the worker waits at shutdown for the cluster to store the last job results. The timeout
 /// is long enough to outlast a leader election.
 constexpr std::chrono::seconds job_result_flush_timeout{15};
@@ -153,30 +155,45 @@ private:
   std::optional<error> fatal_error_;
 };
 
-/// Returns whether the queue has no pending jobs. Returns false if the query fails.
-bool is_queue_empty(queue& jobs) {
+/// The jobs that `--once` would have to wait for.
+enum class remaining_jobs : std::uint8_t { none, only_failing, pending };
+
+/// Jobs are `pending` if the query fails. `attempts_max`: a job with that many failed attempts is
+/// `only_failing` until its next attempt is due.
+remaining_jobs find_remaining_jobs(queue& jobs, std::uint32_t attempts_max) {
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  const auto now_ms = static_cast<std::uint64_t>(now / milliseconds{1});
+  auto out = remaining_jobs::none;
   job_page page;
   do {
-    auto next = jobs.list(job_state::waiting, page.next, 1);
-    if (!next || !next->jobs.empty())
-      return false;
+    auto next = jobs.list(job_state::waiting, page.next, out == remaining_jobs::none ? 1 : 1'000);
+    if (!next)
+      return remaining_jobs::pending;
     page = std::move(*next);
+    for (const auto& each : page.jobs) {
+      if (each.attempts < attempts_max || each.due_ms <= now_ms)
+        return remaining_jobs::pending;
+      out = remaining_jobs::only_failing;
+    }
   } while (!page.next.empty());
-  return true;
+  return out;
 }
 
-/// Blocks until a signal arrives, a fatal error occurs, or, with `--once`, the queue is empty.
-void wait_for_stop_condition(call& context, queue& jobs, job_runner& runner,
+/// Blocks until a signal arrives, a fatal error occurs, or, with `--once`, no job is pending.
+/// Returns whether `--once` leaves failing jobs in the queue.
+bool wait_for_stop_condition(call& context, queue& jobs, job_runner& runner,
                              const termination_signals& signals) {
   const bool once = context.given().has("once");
+  const auto attempts_max = context.given().has("max-attempts") ? UINT32_MAX : awaited_attempts_max;
   auto next_check = monotonic_clock::now();
   while (signals.wait(worker_poll_interval).signal == 0 && !runner.fatal_error()) {
     if (!once || runner.running_job_count() != 0 || monotonic_clock::now() < next_check)
       continue;
-    if (is_queue_empty(jobs))
-      return;
+    if (const auto left = find_remaining_jobs(jobs, attempts_max); left != remaining_jobs::pending)
+      return left == remaining_jobs::only_failing;
     next_check = monotonic_clock::now() + empty_queue_check_interval;
   }
+  return false;
 }
 
 /// Exits immediately when the cluster doesn't accept job results. Destructors are skipped because
@@ -265,10 +282,15 @@ int run_queue_worker(call& context) {
     *concurrency, [&runner](const job& x) { return runner.run(x); }, *options);
   if (!workers)
     return context.fail(workers.error());
-  wait_for_stop_condition(context, jobs, runner, signals);
+  const bool leaves_failing_jobs = wait_for_stop_condition(context, jobs, runner, signals);
   drain_workers(context, *workers, runner, signals);
   if (const auto fatal = runner.fatal_error())
     return context.fail(*fatal);
+  if (leaves_failing_jobs) {
+    runner.warn(
+      {errc::handler_failed, "Jobs that keep failing stay in the queue for later attempts."});
+    return exit_failed;
+  }
   return context.given().has("once") && runner.has_permanent_failure() ? exit_failed : exit_ok;
 }
 
@@ -302,8 +324,9 @@ void add_queue_work_subcommand(verb_table& to) {
       {"queue work mails --once ./send_mail", "exit when the queue is empty"}},
      with_connection(
        {with_value("concurrency", "N", "the number of concurrent jobs, up to 100; default 1"),
-        with_value("max-attempts", "N",
-                   "attempts before a job moves to the failed list, up to 1,000; default 10"),
+        with_value(
+          "max-attempts", "N",
+          "attempts before a job moves to the failed list, up to 1,000; default 500, which take two to three days"),
         with_value("max-crashes", "N",
                    "worker crashes before a job moves to the failed list, up to 1,000; default 5"),
         with_value("job-timeout", "DURATION",
@@ -312,12 +335,14 @@ void add_queue_work_subcommand(verb_table& to) {
                    "the exit code that moves a job to the failed list without a retry"),
         with_value("refusal-exit-code", "N",
                    "the exit code that refuses a job: it is done, and the output is the reason"),
-        with_value("keep-failed", "DURATION",
-                   "how long a job stays in the failed list; 0s: forever; default 30d"),
+        with_value(
+          "keep-failed", "DURATION",
+          "how long a job stays in the failed list; default 0s: until it is retried or removed"),
         with_value(
           "once", "",
           "exit when no job is left, including delayed jobs and those of other workers; exit "
-          "with code 1 if a job failed permanently here")}),
+          "with code 1 if a job failed permanently here; without --max-attempts, also if only jobs "
+          "are left that have failed 10 times and aren't due")}),
      run_queue_worker});
 }
 
