@@ -159,7 +159,8 @@ struct job_info {
   std::uint64_t failed_ms = 0; ///< When the last attempt failed, in Unix milliseconds; zero:
                                ///< unknown.
   std::uint32_t crashes = 0;   ///< The number of times that a worker crashed while running the job.
-  /// The job is done, but its result was discarded because the store was nearly full.
+  /// The job is done, but its result was discarded: it exceeded 1 MiB, or the store was nearly
+  /// full.
   bool is_result_dropped = false;
   bool is_refused = false;  ///< The job is done without a result; `cause` is its worker's reason.
   bool is_answered = false; ///< The entity that asked for the job was told that it has failed.

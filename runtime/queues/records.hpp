@@ -28,7 +28,7 @@ struct job_record {
 std::string to_text(const job_record& job);
 std::optional<job_record> parse_job_record(std::string_view text);
 
-/// Replaces the result of a completed job if the store has no room for the result.
+/// Replaces the result of a completed job if it is too large, or the store has no room for it.
 inline constexpr std::string_view dropped_result = "(dropped: the store was full)";
 /// Returns the replacement of `result` in a full store. A refusal stays a refusal.
 std::string dropped_form_of(std::string_view result);

@@ -351,8 +351,9 @@ void add_reply_steps(kv::txn_block& block, const job_write_context& context, con
 }
 
 error lost_result_error() {
-  return make_error(errc::response_lost,
-                    "The job is done, but the store was too full for its result.");
+  return make_error(
+    errc::response_lost,
+    "The job is done, but its result exceeded 1 MiB, or the store was too full for it.");
 }
 
 std::string_view truncate_utf8(std::string_view text, std::size_t bytes_max) {

@@ -140,7 +140,7 @@ kv::txn_block remove_cancelled_job(const queue_keys& keys, std::string_view name
 /// Replaces the asker's key by a message with the job's outcome.
 void add_reply_steps(kv::txn_block& block, const job_write_context& context, const job_asker& asker,
                      const result<std::string_view>& outcome);
-/// Returns the outcome of a job whose result a full store has dropped.
+/// Returns the outcome of a job whose result was dropped.
 error lost_result_error();
 
 /// Returns at most the first `bytes_max` bytes of `text`, without splitting a UTF-8 character.

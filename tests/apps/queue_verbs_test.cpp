@@ -51,10 +51,15 @@ TEST(run_job_command, reports_a_summary_and_standard_error_on_failure) {
     HasSubstr("can't be started"));
 }
 
-TEST(run_job_command, limits_the_output_to_1_MiB) {
+TEST(run_job_command, lets_a_command_finish_whose_output_exceeds_1_MiB) {
   EXPECT_EQ(run_shell("head -c 1048576 /dev/zero").value().size(), job_output_bytes_max);
-  EXPECT_EQ(failure_message_of("head -c 1048577 /dev/zero"), "it printed more than 1 MiB");
-  EXPECT_EQ(failure_message_of("yes"), "it printed more than 1 MiB");
+  EXPECT_EQ(run_shell("head -c 5000000 /dev/zero").value().size(), job_output_bytes_max + 1);
+  EXPECT_EQ(failure_message_of("head -c 5000000 /dev/zero; exit 4"), "it exited with code 4");
+}
+
+TEST(run_job_command, terminates_a_cancelled_command_with_endless_output) {
+  int checks = 0;
+  EXPECT_FALSE(run_job_command({{"yes"}, {}, {}, [&] { return ++checks < 5; }, {}}));
 }
 
 TEST(run_job_command, does_not_wait_for_background_processes) {
@@ -224,6 +229,17 @@ TEST(queue_work, gives_each_job_to_a_command_and_records_what_it_prints) {
   EXPECT_EQ(better.object()["outcome"], "done") << better;
   EXPECT_THAT(quorate.run({"queue", "ls", "mails", "done", "--json"}).out,
               HasSubstr(R"("result":"x")"));
+}
+
+TEST(queue_work, completes_a_job_without_its_output_if_that_exceeds_1_MiB) {
+  command_cluster quorate{1};
+  auto jobs = queue{quorate.nodes().client(), "mails"};
+  ASSERT_TRUE(jobs.add("job", ""));
+  EXPECT_EQ(
+    quorate.run({"queue", "work", "mails", "--once", "--", "head", "-c", "2000000", "/dev/zero"})
+      .out,
+    "done job\n");
+  EXPECT_TRUE(jobs.find("job").value().value().is_result_dropped);
 }
 
 TEST(queue_work, terminates_the_command_of_a_cancelled_job) {

@@ -120,6 +120,12 @@ TEST_F(asked_job, says_that_a_full_store_has_dropped_its_result) {
             to_string(errc::response_lost).data() + (' ' + lost_result_error().message));
 }
 
+TEST_F(asked_job, says_that_its_worker_has_dropped_its_result) {
+  finish(kv::attempt_outcome::done, std::string{dropped_result});
+  EXPECT_EQ(outcomes(),
+            to_string(errc::response_lost).data() + (' ' + lost_result_error().message));
+}
+
 TEST_F(asked_job, stays_refused_when_its_reason_is_dropped) {
   const std::string reason(1'000, 'r');
   EXPECT_EQ(fail({errc::refused, reason}), kv::job_result_status::recorded);

@@ -75,7 +75,7 @@ private:
   std::map<std::uint64_t, queue_worker::request_id> request_ids_by_poll_;
 };
 
-TEST_F(a_worker, fails_only_the_job_whose_result_is_too_large) {
+TEST_F(a_worker, completes_a_job_without_a_result_that_is_too_large) {
   for (const auto* name : {"large", "small", "failing", "next"})
     leader.enqueue_job(name);
   run_for(500);
@@ -87,7 +87,7 @@ TEST_F(a_worker, fails_only_the_job_whose_result_is_too_large) {
   worker->on_handler_returned(started_attempts.at("failing"),
                               make_error(errc::invalid_argument, "no\nreally"));
   run_for(1'000);
-  EXPECT_NE(leader.value_of(leader.keys.failed_key("large")).find("1 MiB"), std::string::npos);
+  EXPECT_EQ(leader.value_of(leader.keys.done_key("large")), dropped_result);
   EXPECT_EQ(leader.value_of(leader.keys.failed_key("failing")), "no\n0 1 0 x");
   EXPECT_TRUE(leader.has_key(leader.keys.done_key("small")));
   EXPECT_EQ(started_attempts.count("next"), 1U);

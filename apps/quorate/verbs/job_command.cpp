@@ -162,26 +162,25 @@ private:
   }
 
   void read_streams() {
-    stdout_pipe_.read_available([this](std::string_view bytes) {
-      if (stdout_text_.size() + bytes.size() > job_output_bytes_max)
-        is_output_too_long_ = true;
-      else if (!is_output_too_long_)
-        stdout_text_ += bytes;
-      return !is_output_too_long_;
-    });
     std::size_t taken = 0;
+    stdout_pipe_.read_available([&](std::string_view bytes) {
+      stdout_text_ += bytes.substr(0, job_output_bytes_max + 1 - stdout_text_.size());
+      taken += bytes.size();
+      return taken < job_output_bytes_max; // Endless output must not starve the cancellation check.
+    });
+    taken = 0;
     stderr_pipe_.read_available([&](std::string_view bytes) {
       if (command_.on_stderr)
         command_.on_stderr(bytes);
       stderr_tail_ += bytes;
       stderr_tail_.erase(0, stderr_tail_.size() - std::min(stderr_tail_.size(), stderr_tail_bytes));
       taken += bytes.size();
-      return taken < job_output_bytes_max; // Endless output must not starve the cancellation check.
+      return taken < job_output_bytes_max;
     });
   }
 
   void terminate_if_needed() {
-    if (!is_terminating_ && (is_output_too_long_ || (!exited_at_ && !command_.may_continue()))) {
+    if (!is_terminating_ && !exited_at_ && !command_.may_continue()) {
       is_terminating_ = true;
       kill_deadline_ = steady_clock::now() + job_kill_grace_period;
       send_signal(SIGTERM);
@@ -203,8 +202,6 @@ private:
     while (::waitpid(pid_, &status, 0) < 0)
       if (errno != EINTR)
         return errno_error("the command can't be waited for", errno);
-    if (is_output_too_long_)
-      return make_error(errc::invalid_argument, "it printed more than 1 MiB");
     const auto code = exit_code_from_status(status);
     if (code == 0 && !is_terminating_)
       return std::move(stdout_text_);
@@ -227,7 +224,6 @@ private:
   captured_stream stderr_pipe_;
   std::string stdout_text_;
   std::string stderr_tail_;
-  bool is_output_too_long_ = false;
   bool is_terminating_ = false;
   steady_clock::time_point kill_deadline_;
   std::optional<steady_clock::time_point> exited_at_;

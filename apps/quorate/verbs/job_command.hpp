@@ -35,7 +35,8 @@ result<void> check_executable(const std::string& program);
 inline constexpr std::size_t job_output_bytes_max = std::size_t{1} << 20;
 
 /// Runs the command, and returns its standard output if it exits with code 0 and wasn't
-/// interrupted. Errors: `refused`; `invalid_argument` or `job_rejected`, where the first line of
+/// interrupted. A longer output than `job_output_bytes_max` is cut one byte after that limit.
+/// Errors: `refused`; `invalid_argument` or `job_rejected`, where the first line of
 /// the error message summarizes the failure. The tail of the command's standard error follows,
 /// unless the summary already contains all of it.
 ///

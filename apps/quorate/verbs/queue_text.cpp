@@ -46,7 +46,7 @@ std::vector<std::string> job_table_row(const job_info& job) {
   if (job.is_refused)
     return {std::move(name), "(refused) " + truncate_for_display(job.why)};
   if (job.state == job_state::done)
-    return {std::move(name), job.is_result_dropped ? "(dropped: the store was full)"
+    return {std::move(name), job.is_result_dropped ? "(dropped: too large, or the store was full)"
                                                    : truncate_for_display(job.value)};
   auto priority = std::to_string(job.priority);
   auto attempts = std::to_string(job.attempts);

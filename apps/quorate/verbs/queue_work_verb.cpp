@@ -305,8 +305,8 @@ void add_queue_work_subcommand(verb_table& to) {
      "run a worker: execute a command for each job",
      "COMMAND gets the job's value on standard input. Its environment has QUORATE_JOB (the job's "
      "name), QUORATE_ATTEMPT (from 1) and QUORATE_TOKEN (a fencing token, which increases with "
-     "each attempt). If COMMAND exits with code 0, its output (up to 1 MiB) is recorded, and the "
-     "job is done. Otherwise the job is retried with exponential backoff, starting at about a "
+     "each attempt). If COMMAND exits with code 0, the job is done, and its output is recorded "
+     "unless it exceeds 1 MiB. Otherwise the job is retried with exponential backoff, starting at about a "
      "second. After the last attempt it moves to the failed (dead-letter) list, with the end of "
      "its standard error as the reason.\n"
      "Execution is at-least-once: if a worker crashes, stalls or is partitioned, another worker "

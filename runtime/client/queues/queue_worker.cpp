@@ -38,9 +38,7 @@ std::string marked_cause_of(const error& failure) {
 
 kv::attempt_result to_attempt_result(kv::job_claim claim, result<std::string> returned) {
   if (returned && returned->size() > limits::job_bytes_max)
-    returned = make_error(errc::value_too_large, "The result has "
-                                                   + std::to_string(returned->size())
-                                                   + " bytes, and the limit is 1 MiB.");
+    returned = std::string{dropped_result}; // Another attempt would only repeat the side effects.
   if (returned && has_mark(*returned, refusal_mark))
     returned = make_error(errc::invalid_argument, "A result must not start with the reserved text '"
                                                     + std::string{refusal_mark} + "'.");

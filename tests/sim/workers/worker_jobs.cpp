@@ -163,7 +163,7 @@ result<std::string> worker_jobs::random_job_outcome(revision token) {
     out += refused_result_marker;
   if (profile_.has_large_values && large_results_left_ > 0 && rng_.chance(20)) {
     --large_results_left_;
-    out.resize(limits::job_bytes_max + rng_.below(2), 'r');
+    out.resize(limits::job_bytes_max - rng_.below(2), 'r');
   }
   return out;
 }
