@@ -177,6 +177,7 @@ ops::node_status driver::status() const {
     append_counter(out.counters, metric::kv_leases, state.store().leases().size());
     append_counter(out.counters, metric::kv_watches, watches_.size());
   }
+  leases_.add_counters(out.counters);
   queues_.add_counters(out.counters);
   hashes_.add_counters(out.counters);
   add_condition_counters(node_, out);

@@ -5,6 +5,7 @@
 #include "runtime/base/mutants.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/lease_ids.hpp"
+#include "runtime/kv/reply_leases.hpp"
 #include "runtime/kv/txn_builder.hpp"
 #include "runtime/queues/transitions.hpp"
 
@@ -229,6 +230,19 @@ std::optional<sharding::request> group_commit::next_request(std::uint64_t now_ms
   return sharding::request{kv::change{txns::single_block_txn(fenced_block(marker_aborted))}};
 }
 
+/// A lease is never renewed. It outlasts the retention by more than the time for which it is used.
+std::uint64_t group_commit::lease_ttl_ms() const noexcept {
+  return grant_delay_ms_
+         + (retention_ms_ != 0 ? retention_ms_ + retention_ms_ / 4 : kv::reply_leases::ttl_ms);
+}
+
+bool group_commit::lease_accepts(std::size_t key_count, std::uint64_t now_ms) const noexcept {
+  const auto use_ms = retention_ms_ != 0 ? retention_ms_ / 8
+                                         : kv::reply_leases::use_ms(lease_.keys + key_count);
+  return lease_.started_ms && now_ms < *lease_.started_ms + use_ms
+         && lease_.keys < replies_per_lease;
+}
+
 kv::change group_commit::start_batch(std::uint64_t now_ms) {
   merged_changes merged;
   for (const auto& changes : staged_) {
@@ -243,10 +257,13 @@ kv::change group_commit::start_batch(std::uint64_t now_ms) {
     batch_shards_.insert(changes.shard);
     ++batch_size_;
   }
-  if (merged.expiring_keys() > 0
-      && (now_ms >= lease_.usable_until_ms || lease_.keys >= replies_per_lease)) {
+  if (merged.expiring_keys() > 0 && !lease_accepts(merged.expiring_keys(), now_ms)) {
     phase_ = phase::granting;
-    lease_ = {kv::random_lease_id(rng_.next()), 0, 0, now_ms};
+    const auto bits = rng_.next();
+    const auto id = retention_ms_ != 0
+                      ? kv::random_lease_id(bits)
+                      : kv::reply_leases::make_id(static_cast<std::uint32_t>(bits));
+    lease_ = {id, {}, 0, now_ms};
     return kv::lease_grant{lease_.id, lease_ttl_ms()};
   }
   phase_ = phase::committing;
@@ -295,10 +312,13 @@ commit_result group_commit::on_reply(store_response reply, std::uint64_t now_ms)
   observe(changed->at_revision);
   if (phase_ == phase::granting) {
     // The TTL may have run since the request.
-    lease_.usable_until_ms = lease_.requested_ms + grant_delay_ms_ + retention_ms_ / 8;
-    lease_expiries_.emplace_back(now_ms + lease_ttl_ms(), lease_.id);
+    lease_.started_ms = lease_.requested_ms + grant_delay_ms_;
+    if (retention_ms_ != 0)
+      lease_expiries_.emplace_back(now_ms + lease_ttl_ms(), lease_.id);
     constexpr std::uint64_t first_delay_ms = 250;
-    grant_delay_ms_ = now_ms < lease_.usable_until_ms ? 0 : 2 * grant_delay_ms_ + first_delay_ms;
+    grant_delay_ms_ = lease_accepts(replies_per_lease, now_ms)
+                        ? 0
+                        : 2 * grant_delay_ms_ + first_delay_ms;
   } else if (const auto& root = changed->results.blocks.at(0); !root.succeeded) {
     return on_conflict(root);
   } else if (phase_ == phase::committing) {

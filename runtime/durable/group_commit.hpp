@@ -78,6 +78,7 @@ struct commit_result {
 
 class group_commit {
 public:
+  /// A retention of zero selects elastic leases for the replies (runtime/kv/reply_leases.hpp).
   group_commit(const std::string& set, std::uint64_t retention_ms, base::random rng);
 
   /// Must be called with the token of each acquired shard.
@@ -128,15 +129,14 @@ private:
   };
   struct reply_lease {
     lease_id id{};
-    std::uint64_t usable_until_ms = 0;
+    /// When its time of use starts at the latest. Unset until the lease is granted.
+    std::optional<std::uint64_t> started_ms{};
     std::size_t keys = 0;
     std::uint64_t requested_ms = 0;
   };
 
-  /// A lease is never renewed. It outlasts the retention by twice the time for which it is used.
-  std::uint64_t lease_ttl_ms() const noexcept {
-    return retention_ms_ + retention_ms_ / 4 + grant_delay_ms_;
-  }
+  std::uint64_t lease_ttl_ms() const noexcept;
+  bool lease_accepts(std::size_t key_count, std::uint64_t now_ms) const noexcept;
   kv::change start_batch(std::uint64_t now_ms);
   kv::txn_block fenced_block(const char* marker_value) const;
   commit_result on_error(const error& reason, std::uint64_t now_ms);
@@ -167,7 +167,7 @@ private:
   revision control_revision_{};
   reply_lease lease_;
   std::uint64_t grant_delay_ms_ = 0; ///< An allowance that grows while grants arrive too late.
-  /// When granted leases should have expired.
+  /// When granted leases should have expired. The leader alone ends elastic leases.
   std::deque<std::pair<std::uint64_t, lease_id>> lease_expiries_;
   sharding::retry_backoff backoff_;
 };

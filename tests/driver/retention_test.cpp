@@ -1,7 +1,9 @@
 // The retention of job results and idempotency keys continues across leader changes.
 #include "runtime/driver/store/lease_clock.hpp"
+#include "runtime/driver/store/reply_shedder.hpp"
 #include "runtime/durable/keys.hpp"
 #include "runtime/kv/commands.hpp"
+#include "runtime/kv/reply_leases.hpp"
 #include "runtime/kv/txn_builder.hpp"
 #include "runtime/queues/keys.hpp"
 #include "tests/base/seeds.hpp"
@@ -162,6 +164,64 @@ TEST(lease_checkpoints, cover_many_leases_in_bounded_entries) {
     clock.schedule_inherited_leases(leases);
     EXPECT_EQ(clock.take_checkpoint(leases, 1'000).remaining.size(), expected);
   }
+}
+
+class elastic_replies : public ::testing::Test {
+protected:
+  static constexpr std::uint64_t minute_ms = 60'000;
+
+  elastic_replies() {
+    store_.enable_history();
+  }
+  /// Stores replies of 10 KB each, which count twice, under a new lease.
+  void add_replies(lease_id lease, std::size_t count) {
+    store_.execute(kv::change{kv::lease_grant{lease, kv::reply_leases::ttl_ms}});
+    clock_.extend(lease, kv::reply_leases::ttl_ms, now_ms_);
+    for (std::size_t i = 0; i < count; ++i) {
+      const auto key = retained_reply + std::to_string(lease.value) + '-' + std::to_string(i);
+      store_.execute(kv::change{
+        txns::single_block_txn({{}, {txns::put(key, std::string(10'000, 'r'), lease)}, {}})});
+    }
+  }
+  /// Returns the number of remaining replies.
+  std::size_t pass(std::uint64_t ms, std::uint64_t used_bytes, std::uint64_t limit) {
+    now_ms_ += ms;
+    shedder_.step(store_, used_bytes, limit, clock_, now_ms_);
+    for (const auto id : clock_.take_expired(store_.leases(), SIZE_MAX, now_ms_))
+      store_.execute(kv::change{kv::lease_revocation{id}});
+    return store_.size();
+  }
+
+  kv::store store_;
+  lease_clock clock_;
+  reply_shedder shedder_;
+  std::uint64_t now_ms_ = 1;
+};
+
+TEST_F(elastic_replies, last_a_day_while_memory_allows) {
+  add_replies(kv::reply_leases::make_id(1), 1);
+  EXPECT_EQ(pass((24 * 60 + 10) * minute_ms, 0, 1'000'000), 1U);
+  EXPECT_EQ(shedder_.retention_ms(now_ms_), 24 * 60 * minute_ms);
+  EXPECT_EQ(pass(2 * minute_ms, 0, 1'000'000), 0U);
+}
+
+TEST_F(elastic_replies, shrink_to_a_sixteenth_of_the_limit_from_the_oldest) {
+  add_replies(kv::reply_leases::make_id(2), 1);
+  pass(60 * minute_ms, 0, 0);
+  add_replies(kv::reply_leases::make_id(1), 2);
+  EXPECT_EQ(pass(60 * minute_ms, 0, 16 * 50'000), 2U);
+  EXPECT_EQ(shedder_.retention_ms(now_ms_) / minute_ms, 108U);
+}
+
+TEST_F(elastic_replies, yield_to_other_data_but_last_ten_minutes_after_their_last_write) {
+  constexpr std::uint64_t limit = 1'000'000'000;
+  add_replies(kv::reply_leases::make_id(1), 256);
+  add_replies(kv::reply_leases::make_id(2), 10);
+  add_replies(lease_id{3}, 1); // A service has chosen this retention.
+  EXPECT_EQ(pass(12 * minute_ms, limit, limit), 267U);
+  EXPECT_EQ(pass(minute_ms, limit, limit), 11U);
+  EXPECT_EQ(pass(8 * minute_ms, limit, limit), 11U);
+  EXPECT_EQ(pass(minute_ms, limit, limit), 1U);
 }
 
 } // namespace

@@ -1,4 +1,5 @@
 // Reminders and messages under operators' actions, unknown types and clock steps.
+#include "runtime/kv/reply_leases.hpp"
 #include "runtime/queues/transitions.hpp"
 #include "tests/durable/delivery_fixture.hpp"
 
@@ -322,6 +323,22 @@ TEST_F(durable_delivery, stores_a_reply_for_its_whole_retention_although_grants_
   commit();
   EXPECT_EQ(keys_in(folder::reply), 1U);
   EXPECT_GE(ttl_ms, delay_ms + options.reply_retention_ms);
+}
+
+TEST_F(durable_delivery, uses_an_elastic_lease_for_longer_only_while_it_has_few_replies) {
+  options.reply_retention_ms = 0;
+  restart();
+  const auto store_replies = [&](int count) {
+    for (int i = 0; i < count; ++i)
+      request("k", "?", std::to_string(last_call));
+    settle();
+    return store.leases().size();
+  };
+  EXPECT_EQ(store_replies(1), 1U);
+  EXPECT_EQ(store.leases().by_id().begin()->second.ttl_ms, kv::reply_leases::ttl_ms);
+  advance(500'000);
+  EXPECT_EQ(store_replies(254), 1U);
+  EXPECT_EQ(store_replies(1), 2U);
 }
 
 TEST_F(durable_delivery, revokes_a_reply_lease_that_new_leaders_have_extended) {

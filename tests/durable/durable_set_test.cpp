@@ -157,11 +157,13 @@ TEST_F(durable_set, compares_a_repeated_request_by_value) {
   EXPECT_EQ(subject.jobs().size(), 1U);
 }
 
-TEST_F(durable_set, expires_all_idempotency_keys_in_one_advance) {
+TEST_F(durable_set, expires_all_idempotency_keys_after_a_day) {
   for (const auto* id : {"1", "2", "3"}) {
     ASSERT_TRUE(subject.request("a", inquire{}, id));
     subject.advance(2min);
   }
+  subject.advance(23h + 50min);
+  EXPECT_FALSE(subject.request("a", inquire{1}, "1"));
   subject.advance(1h);
   EXPECT_TRUE(subject.request("a", inquire{1}, "3"));
 }

@@ -31,6 +31,7 @@ struct cluster_report {
   health_facts facts;
   health_findings findings;
   result<bool> is_copy = false;
+  std::optional<std::uint64_t> short_retention_s{}; ///< Of idempotency keys, if under a day.
 };
 
 /// The maximum time for reading shards, queues and dead letters.
@@ -65,6 +66,16 @@ result<nodes_page> query_nodes(call& context, cluster_access& cluster,
   return retries ? all_pages(membership, filter) : page;
 }
 
+std::optional<std::uint64_t> find_short_retention(const answers& replies) {
+  constexpr std::uint64_t day_s = 86'400;
+  for (const auto& [id, reply] : replies.said)
+    if (reply)
+      for (const auto& each : reply->counters)
+        if (each.name == "idempotency_retention_seconds" && each.value < day_s)
+          return each.value;
+  return std::nullopt;
+}
+
 result<cluster_report> fetch_cluster_report(call& command, cluster_access& cluster) {
   auto membership = cluster.membership();
   auto page = query_nodes(command, cluster, membership, {});
@@ -93,6 +104,7 @@ result<cluster_report> fetch_cluster_report(call& command, cluster_access& clust
                   static_cast<std::int64_t>(std::time(nullptr))};
   report.findings = assess_health(report.facts);
   report.is_copy = is_copy.get();
+  report.short_retention_s = find_short_retention(*replies);
   return report;
 }
 
@@ -191,6 +203,9 @@ std::string format_cluster_report(const cluster_report& report) {
     rows.push_back({"TLS", std::move(expiry)});
   for (const auto& set : report.findings.paused_sets)
     rows.push_back({"PAUSED", "the deliveries to the durable entities '" + set + '\''});
+  if (report.short_retention_s)
+    rows.push_back({"RETENTION", "for lack of memory, idempotency keys last only "
+                                   + rough_time(*report.short_retention_s * 1'000)});
   rows.push_back({"HEALTH", health.reasons.empty() ? "good" : "degraded"});
   auto text = table_text(rows);
   for (const auto& reason : health.reasons)

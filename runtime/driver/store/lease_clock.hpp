@@ -35,6 +35,11 @@ public:
   /// Keeps the lease for at least `hold_ms`. An inherited lease keeps its full `ttl_ms`, even if
   /// its expiry isn't scheduled yet.
   void hold(lease_id id, std::uint64_t ttl_ms, std::uint64_t hold_ms, std::uint64_t now_ms);
+  /// Makes the next `take_expired` end the lease, although its TTL hasn't passed.
+  void expire(lease_id id) {
+    if (!is_expiring(id))
+      schedule_expiry(id, 0);
+  }
   /// Discards the expiry time of a revoked lease, whose id may be used again.
   void forget(lease_id id);
   /// During the next `grace_ms`, leases expire that much later, because keep-alives may still be

@@ -2,7 +2,9 @@
 
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
+#include "runtime/base/tables/metrics.hpp"
 #include "runtime/kv/commands.hpp"
+#include "runtime/machine/memory.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -97,6 +99,12 @@ std::size_t lease_service::listed_count(const kv::lease_request& request) const 
   return lease != nullptr ? lease->keys.size() : 0;
 }
 
+void lease_service::add_counters(std::vector<counter>& out) const {
+  if (leader_ != nullptr)
+    base::append_counter(out, base::metric::idempotency_retention_seconds,
+                         leader_->replies.retention_ms(expiry_time_ms()) / 1'000);
+}
+
 // -- expiry ---------------------------------------------------------------------------------------
 
 void lease_service::start_ttl(lease_id lease, std::uint64_t ttl_ms) {
@@ -106,6 +114,8 @@ void lease_service::start_ttl(lease_id lease, std::uint64_t ttl_ms) {
 std::vector<lease_id> lease_service::take_expired() {
   const auto& leases = node_.store().leases();
   leader_->clock.schedule_inherited_leases(leases);
+  leader_->replies.step(node_.store(), machine::memory_bytes(node_.state()), node_.memory_limit(),
+                        leader_->clock, expiry_time_ms());
   auto expired = leader_->clock.take_expired(leases, limits::keys_per_change_max, expiry_time_ms());
   postpone_expiry_of_revoked_leases(expired);
   return expired;

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "runtime/driver/store/lease_clock.hpp"
+#include "runtime/driver/store/reply_shedder.hpp"
 #include "runtime/driver/store/store_context.hpp"
 
 #include <cstdint>
@@ -30,6 +31,8 @@ public:
   kv::lease_reply describe(const kv::lease_request& request) const;
   /// Returns how many leases or keys `describe` would list.
   std::size_t listed_count(const kv::lease_request& request) const;
+
+  void add_counters(std::vector<counter>& out) const;
 
   // -- expiry; these functions require leadership -------------------------------------------------
 
@@ -62,6 +65,7 @@ public:
 private:
   struct leader_state {
     lease_clock clock;
+    reply_shedder replies;
     std::vector<pending_keep_alive> deferred; ///< Keep-alives that wait for an expiry entry.
   };
 
