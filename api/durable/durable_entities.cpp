@@ -198,8 +198,9 @@ result<void> api::check_durable_options(const durable_options& options) {
     return refuse("staged_bytes_max must be greater than zero.");
   if (options.crashes_max <= durable::crash_guard::crashes_to_find_suspects)
     return refuse("crashes_max must be at least 3.");
-  if (options.idempotency_retention < std::chrono::seconds{1})
-    return refuse("idempotency_retention must be at least one second.");
+  if (options.idempotency_retention.count() != 0
+      && options.idempotency_retention < std::chrono::seconds{1})
+    return refuse("idempotency_retention must be zero, or at least one second.");
   if (options.first_backoff.count() <= 0 || options.longest_backoff < options.first_backoff)
     return refuse("first_backoff must be greater than zero, and at most longest_backoff.");
   if (options.history.bytes_max > history_options::bytes_limit)

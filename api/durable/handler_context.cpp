@@ -205,6 +205,10 @@ std::string durable_context::add_job(std::string_view queue_name, bool expects_r
   auto name = durable::split_tag(type.tag).type + '/' + *signature + '.' + kv::fixed_hex(host, 16)
               + '-' + std::to_string(call_number) + '-' + std::to_string(output.jobs.size());
   enqueue(queue, name, *value, options);
+  if (output.failure.code == errc::none) { // The name is unique.
+    output.jobs.back().conditions.clear();
+    output.jobs.back().otherwise.clear();
+  }
   if (expects_reply && output.failure.code == errc::none)
     call_.may_ask(type);
   return name;

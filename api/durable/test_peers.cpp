@@ -20,6 +20,8 @@ namespace {
 /// the leader produces pass unchanged, so that a test can supply them.
 result<std::string> final_job_outcome(const result<std::string>& returned) {
   const auto attempt = queues::to_attempt_result({}, returned);
+  if (returned && returned->size() > limits::job_bytes_max)
+    return queues::lost_result_error();
   const auto code = returned ? errc::none : returned.error().code;
   if (attempt.outcome == kv::attempt_outcome::done || code == errc::refused
       || code == errc::key_absent || code == errc::response_lost)

@@ -49,7 +49,8 @@ kv::change_result test_store::execute(const kv::change& change) {
   auto out = store_.execute(change);
   if (const auto* grant = std::get_if<kv::lease_grant>(&change))
     lease_expiries_.emplace(now_ms_ + grant->ttl_ms, grant->lease);
-  if (const auto* transaction = std::get_if<kv::txn>(&change))
+  if (const auto* transaction = std::get_if<kv::txn>(&change);
+      transaction != nullptr && out.outcome == errc::none)
     for (const auto& block : transaction->blocks)
       for (const auto& step : block.then)
         if (const auto* written = std::get_if<kv::put_step>(&step))

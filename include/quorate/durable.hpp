@@ -56,7 +56,8 @@ struct durable_options {
   /// `overloaded` while unanswered requests occupy as much.
   std::size_t staged_bytes_max = std::size_t{64} << 20;
   /// How long the reply to a request with an idempotency key is stored; at least one second.
-  std::chrono::milliseconds idempotency_retention = std::chrono::minutes{10};
+  /// Zero: for a day while memory allows, and for at least ten minutes.
+  std::chrono::milliseconds idempotency_retention{};
   /// A reminder, or a message from an entity, is dead-lettered after this many failed attempts, so
   /// that later messages pass it. Zero: it is retried until it succeeds or an operator removes it.
   std::uint32_t attempts_max = 0;
@@ -64,7 +65,7 @@ struct durable_options {
   std::chrono::milliseconds first_backoff = std::chrono::seconds{1};
   std::chrono::milliseconds longest_backoff = std::chrono::minutes{10};
   /// Receives failed and waiting deliveries, exceptions, stuck handlers, unreadable state, refused
-  /// writes, dropped jobs, and mistakes in schemas and handlers. `key` is empty if no single entity
+  /// writes, and mistakes in schemas and handlers. `key` is empty if no single entity
   /// is concerned. May block. Without this callback, they are logged
   /// (`node::set_problem_log`).
   std::function<void(const std::string& key, const error& reason)> on_problem{};

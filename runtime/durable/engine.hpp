@@ -49,7 +49,7 @@ struct engine_options {
   std::uint64_t idle_timeout_ms = 120'000;
   std::size_t cache_bytes_max = std::size_t{256} << 20;
   std::size_t staged_bytes_max = std::size_t{64} << 20;
-  std::uint64_t reply_retention_ms = 600'000;
+  std::uint64_t reply_retention_ms = 600'000; ///< Zero: see runtime/kv/reply_leases.hpp.
   std::uint32_t attempts_max = 0;
   base::backoff retry_backoff{1'000, 600'000};
   std::uint64_t handler_timeout_ms = 30'000; ///< A handler that runs longer is reported.

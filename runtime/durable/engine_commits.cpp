@@ -1,6 +1,5 @@
 // The part of `engine` that releases replies after a commit, and rolls back a failed commit.
 #include "runtime/durable/engine.hpp"
-#include "runtime/queues/keys.hpp"
 
 #include <algorithm>
 #include <set>
@@ -43,13 +42,6 @@ void engine::on_commit(commit_result outcome) {
     }
   if (database_ && base::has_trait(failure.code, base::out_of_space))
     database_->exports.on_memory_full();
-  for (const auto& [id, key] : outcome.dropped_jobs) {
-    const auto* entity = find(id);
-    const auto job = queues::parse_key(key).value_or(queues::parsed_key{});
-    report(entity != nullptr ? entity->location.second : "", errc::precondition_failed,
-           "The job '" + job.name + "' was dropped, because the queue '" + job.queue
-             + "' has a recent job of that name.");
-  }
   if (failure.code == errc::none) {
     counts_.commits_total += decided.empty() ? 0 : 1;
     counts_.changes_total += decided.size();

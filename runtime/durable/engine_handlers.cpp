@@ -26,7 +26,7 @@ result<void> check_outputs(const handler_result& outcome) {
     if (auto valid = check_request_keys(each.key, {}); !valid)
       return valid;
   }
-  return {};
+  return queues::check_distinct_names(outcome.jobs);
 }
 
 /// Returns whether a refusal is a complete outcome: an asker gets it, or the reminder repeats.

@@ -219,12 +219,12 @@ public:
   /// Returns the name of the question whose outcome is being handled, or an empty string.
   std::string question_name() const;
 
-  /// Adds a job like `queue::add`. Use jobs for side effects and for slow work. If the queue
-  /// already has a job of that name, the new job is dropped, and `durable_options::on_problem` is
-  /// called.
+  /// Adds a job like `queue::add`. Use jobs for side effects and for slow work. If the job has a
+  /// value and its name is taken, the call fails with `precondition_failed`, and changes nothing.
+  /// A job without a value is a duplicate of the job that has its name.
   void enqueue(const std::string& queue_name, const std::string& job_name, const std::string& value,
                const job_options& options = {});
-  /// Adds a typed job, and returns its name. The name is unique, so the job is never dropped.
+  /// Adds a typed job, and returns its name, which is unique.
   template <class Message, class... Listed>
   std::string enqueue(const job_queue<Listed...>& jobs, const Message& message,
                       const job_options& options = {}) {

@@ -68,6 +68,7 @@ enum class metric : std::uint8_t {
   feature_level,
   floor_refusals_total,
   heartbeats_sent_total,
+  idempotency_retention_seconds,
   jobs_done_total,
   jobs_failed_total,
   jobs_running,
