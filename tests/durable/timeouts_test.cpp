@@ -11,7 +11,7 @@ protected:
   void ask(int count) {
     actions["ask"] = [this](handler_result& out) {
       const auto id = std::to_string(asked_count_);
-      out.messages.push_back({"other", "receiver", "question", {}, "tag", id, true});
+      out.messages.push_back({"other", "receiver", "question", {}, "tag", id});
       out.questions.push_back(
         {id,
          {"other", "receiver", "tag", false, true, {}, handler_wall_ms + 1'000 + asked_count_++}});
