@@ -214,12 +214,14 @@ void queue_dispatcher::fail_timed_out_attempts(const leader_state& leader, base:
     const auto job = state_.find_job(leader.store, name);
     if (claim == nullptr || !job)
       continue;
-    // A new leader doesn't know the policy of a worker that hangs.
+    // A new leader doesn't know the policy of a worker that hangs. The job is then retried soon, so
+    // that the policy of its next worker decides.
+    constexpr kv::retry_policy prompt_retry{UINT32_MAX, UINT32_MAX, 1'000, 1'000};
     const auto worker = workers_.find(claim->lease);
     const auto policy = worker != workers_.end() ? worker->second.policy : std::nullopt;
     batch.add(fail_job(state_.make_write_context(leader, rng), *job,
                        timed_out_result({name, claim->create_revision}, job->details.timeout_ms),
-                       std::string{claim->value.view()}, policy.value_or(kv::retry_policy{})));
+                       std::string{claim->value.view()}, policy.value_or(prompt_retry)));
   }
   entry.add(std::move(batch));
 }

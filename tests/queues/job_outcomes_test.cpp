@@ -92,6 +92,18 @@ TEST_F(a_claimed_job, times_out_at_the_leader_under_the_policy_of_its_worker) {
             "The job timed out after 2000 ms.");
 }
 
+TEST_F(a_claimed_job, is_retried_soon_by_leaders_that_lack_the_policy_of_its_worker) {
+  for (std::uint32_t attempt = 1; attempt <= 8; ++attempt) {
+    leader.simulate_leader_change();
+    leader.run_for(0);
+    leader.run_for(4'500);
+    worker = leader.new_worker("w" + std::to_string(attempt), 1);
+    const auto assigned = leader.poll_and_wait(worker).jobs;
+    ASSERT_EQ(assigned.size(), 1U) << attempt;
+    EXPECT_EQ(assigned[0].failed_attempts, attempt);
+  }
+}
+
 TEST_F(a_claimed_job, times_out_at_a_leader_that_has_never_seen_its_worker) {
   leader.simulate_leader_change();
   leader.run_for(0);
