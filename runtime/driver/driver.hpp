@@ -366,7 +366,6 @@ private:
   void leave_joint_config();
   result<raft::log_position> propose_membership_change(membership::delta change);
   void report_to_controller();
-  membership::nodes_seen make_shutdown_report();
   result<membership::log_seen> probe_replication(const ops::health_request& query);
   void on(const std::string& from, membership::register_request& m);
   void on(const std::string& from, membership::join_request& m);

@@ -156,7 +156,7 @@ result<raft::log_position> driver::propose_membership_change(membership::delta c
 
 /// Sends the controller the replicas' progress and the outsiders' heartbeats.
 void driver::report_to_controller() {
-  auto seen = make_shutdown_report();
+  auto seen = node_.make_shutdown_report(shutdown_.has_value());
   seen.last = node_.replica->core.current_status().last_log_position.index;
   std::set<node_id> caught_up;
   for (const auto& peer : node_.replica->core.peers()) {

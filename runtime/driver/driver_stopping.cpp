@@ -249,16 +249,6 @@ void driver::on(const std::string& from, membership::stop_request& m) {
   outbox_.pending().controller_inputs.push_back(membership::stop_requested{from, std::move(m)});
 }
 
-/// Returns a report for the controller that lists the nodes that are stopping or have shut down.
-membership::nodes_seen driver::make_shutdown_report() {
-  membership::nodes_seen seen;
-  seen.now_ms = node_.awake_ms;
-  node_.processes.report_shutdowns(node_.replica->state.nodes(), seen);
-  if (shutdown_)
-    seen.stopping.push_back(node_.marker.id);
-  return seen;
-}
-
 /// Treats a shutdown notice like a closed connection.
 void driver::on(const std::string& from, goodbye& m) {
   if (!node_.marker.id || m.cluster != node_.marker.cluster || node_.replica == nullptr)
@@ -272,7 +262,7 @@ void driver::on(const std::string& from, goodbye& m) {
   if (!is_established_leader())
     return;
   node_.leadership->on_shutdown_notice(m.from.id);
-  auto seen = make_shutdown_report();
+  auto seen = node_.make_shutdown_report(shutdown_.has_value());
   if (is_first_notice)
     seen.parting.push_back(m.from.id);
   outbox_.pending().controller_inputs.push_back(std::move(seen));

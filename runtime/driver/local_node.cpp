@@ -206,6 +206,15 @@ error local_node::check_disk_space() const {
   return space.make_storage_full_error(active, marker.id, replica->state.nodes());
 }
 
+membership::nodes_seen local_node::make_shutdown_report(bool is_stopping) {
+  membership::nodes_seen seen;
+  seen.now_ms = awake_ms;
+  processes.report_shutdowns(replica->state.nodes(), seen);
+  if (is_stopping)
+    seen.stopping.push_back(marker.id);
+  return seen;
+}
+
 std::map<std::string, std::uint64_t> local_node::wrong_clocks() const {
   std::map<std::string, std::uint64_t> out;
   if (!leads())

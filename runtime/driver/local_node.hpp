@@ -100,6 +100,9 @@ struct local_node {
   /// to propose, if any; may start a leadership transfer.
   std::optional<membership::delta> tick_level_gate();
 
+  /// Returns a report for the controller that lists the nodes that are stopping or have shut down.
+  membership::nodes_seen make_shutdown_report(bool is_stopping);
+
   /// Determines the cluster's time, if the node is the leader.
   void update_cluster_time() {
     if (leadership && replica != nullptr)
