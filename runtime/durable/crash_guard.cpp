@@ -114,7 +114,8 @@ crash_guard::verdict crash_guard::admit_suspect(const address& entity, listed_en
     const bool may_share = known == entry.crashes.end();
     if (turn_ == turn::granted) {
       turn_ = turn::used;
-      turn_vacancies_ = may_share ? turn_size_ - 1 : 0;
+      const auto others = waiting_suspects_.size() - waiting_suspects_.count(entity);
+      turn_vacancies_ = may_share && others > 0 ? turn_size_ - 1 : 0;
       is_turn_shared_ = turn_vacancies_ > 0;
     } else if (turn_ == turn::used && may_share && turn_vacancies_ > 0) {
       --turn_vacancies_;
