@@ -160,7 +160,7 @@ TEST(queue_work, starts_the_jobs_of_a_transaction_in_order_and_refuses_by_exit_c
       .out,
     HasSubstr("job added\njob exists already\n"));
   const auto refused = quorate.run({"kv", "txn"}, "\nput order 1\nenqueue q a 4\n");
-  EXPECT_EQ(refused.code, exit_failed);
+  EXPECT_EQ(refused.code, exit_refused);
   EXPECT_THAT(refused.err, HasSubstr("already has a job 'a'"));
   EXPECT_NE(quorate.run({"kv", "get", "order"}).code, exit_ok);
   const auto worked = quorate.run({"queue", "work", "q", "--once", "--refusal-exit-code", "9", "--",

@@ -84,7 +84,6 @@ TEST_F(durable_api, keeps_state_and_replies_for_the_next_process) {
   const auto caller = checked(durable_entities::connect(cluster.client(), "notes", 8));
   EXPECT_EQ(checked(caller.request("k", append{"b"})), "ab");
   EXPECT_EQ(checked(caller.request("k", append{"a"}, {"id"})), "a");
-  EXPECT_EQ(checked(caller.request("only read", append{})), "");
   ASSERT_EQ(items(durable_item_kind::state).size(), 1U);
   EXPECT_EQ(items(durable_item_kind::state)[0].json, R"({"text":"ab"})");
 }

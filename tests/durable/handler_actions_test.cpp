@@ -84,8 +84,8 @@ TEST_F(handler_actions, returns_replies_and_refusals_in_the_order_of_the_questio
   }));
   EXPECT_EQ(text_of("b"), "1a2a3a");
   EXPECT_EQ(text_of("a"), "[journals/b 1a][journals/b refused][journals/b 1a2a]");
-  EXPECT_TRUE(subject.items(durable_item_kind::dead_letter).empty());
-  EXPECT_EQ(subject.problems().size(), 1U) << "Nobody receives the refusal of the sent message.";
+  EXPECT_EQ(subject.items(durable_item_kind::dead_letter).size(), 1U) << "It has no asker.";
+  EXPECT_EQ(subject.problems().size(), 1U);
 }
 
 TEST_F(handler_actions, returns_a_final_failure_once_and_keeps_a_one_way_letter) {

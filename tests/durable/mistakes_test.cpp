@@ -83,7 +83,7 @@ TEST_F(service_mistakes, include_a_refusal_that_nobody_receives) {
     return {};
   }));
   ASSERT_EQ(subject.problems().size(), 1U);
-  EXPECT_THAT(subject.problems()[0].message, HasSubstr("no asker gets the refusal: closed"));
+  EXPECT_THAT(subject.problems()[0].message, HasSubstr("was dead-lettered: closed"));
   EXPECT_EQ(subject.deliver("bob", credit{}, "ada").error().code, errc::refused);
   EXPECT_EQ(subject.problems().size(), 1U);
 }

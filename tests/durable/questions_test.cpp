@@ -232,14 +232,17 @@ TEST_F(open_questions, never_reach_the_next_entity_of_the_key) {
   EXPECT_EQ(final_text(), "late old ok;new0 ok;");
 }
 
-TEST_F(open_questions, still_reach_a_released_handler_after_an_erasure) {
+TEST_F(open_questions, never_recreate_an_erased_asker) {
   const auto other = join_helpers();
   run([](asker& self) {
     self.ask(helpers["h"], wash{});
     self.ask(helpers["h"], wash{});
     self.erase();
   });
-  EXPECT_EQ(final_text(), "ok;ok;");
+  ASSERT_TRUE(wait_until([&] { return items(item::dead_letter).size() == 2; }));
+  EXPECT_TRUE(items(item::state).empty());
+  EXPECT_EQ(discard_dead_letters(store, "askers", "").value(), 2U);
+  EXPECT_EQ(final_text(), "");
 }
 
 TEST_F(open_questions, are_answered_when_an_operator_removes_them) {

@@ -342,6 +342,7 @@ TEST_F(durable_waiting, blames_no_crash_on_a_withdrawal) {
 }
 
 TEST_F(durable_waiting, ends_a_question_after_the_store_has_refused_its_reply_for_long) {
+  options.attempts_max = 10;
   for (const bool is_erased : {false, true}) {
     const std::string asker = is_erased ? "second" : "first";
     change("q", asker);
@@ -362,10 +363,10 @@ TEST_F(durable_waiting, ends_a_question_after_the_store_has_refused_its_reply_fo
   }
 }
 
-TEST_F(durable_waiting, dead_letters_a_message_that_is_no_question) {
+TEST_F(durable_waiting, retries_a_message_that_waits_although_it_is_no_question) {
   add_message("k", "w");
   deliver();
-  EXPECT_EQ(keys_in(folder::dead), 1U);
+  EXPECT_EQ(read_delivery(records_in(range_of(keys, folder::inbox, "k")).at(0).value).attempts, 1U);
   EXPECT_THAT(problems, testing::HasSubstr("only a request or a question may wait"));
 }
 
