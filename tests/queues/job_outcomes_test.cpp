@@ -96,7 +96,8 @@ TEST_F(a_claimed_job, is_retried_soon_by_leaders_that_lack_the_policy_of_its_wor
   for (std::uint32_t attempt = 1; attempt <= 8; ++attempt) {
     leader.simulate_leader_change();
     leader.run_for(0);
-    leader.run_for(4'500);
+    leader.run_for(3'000);
+    leader.run_for(1'500);
     worker = leader.new_worker("w" + std::to_string(attempt), 1);
     const auto assigned = leader.poll_and_wait(worker).jobs;
     ASSERT_EQ(assigned.size(), 1U) << attempt;

@@ -95,6 +95,8 @@ void delivery_checks::on_call(const durable_call& call) {
   for (const auto question : {command.question, call.cancelled_question})
     if (question != 0 && !(question == command.question && call.is_late))
       cancel(command.entity, timeout_reminder_of(question));
+  if (command.question != 0 && call.is_late && history_.commands[command.question].has_timeout)
+    settled_timeouts_.insert(command.question + 2);
   if (call.effect != action::send && call.effect != action::remind)
     return;
   expect(call.created);
@@ -217,6 +219,9 @@ std::vector<delivery_checks::dead_letter> delivery_checks::end_revision(bool is_
     } else if (stored.queued == 0 && history_.commands[command].has_waited
                && dismissed_.count(command) != 0) {
       waiting_.erase(command);
+    } else if (stored.queued + stored.letters == 0 && settled_timeouts_.count(command) != 0) {
+      waiting_.erase(command);
+      dead_.erase(command);
     }
     const auto queued = stored.is_deferred ? 0 : static_cast<int>(waiting_.count(command));
     const auto letters = static_cast<int>(dead_.count(command));
@@ -236,6 +241,7 @@ std::vector<delivery_checks::dead_letter> delivery_checks::end_revision(bool is_
   require(!is_paused || (delivered_.empty() && out.empty()), "a paused set delivers nothing");
   overtaken_.clear();
   dismissed_.clear();
+  settled_timeouts_.clear();
   delivered_.clear();
   return out;
 }

@@ -101,6 +101,9 @@ private:
   std::set<std::size_t> overtaken_; ///< Messages that were waiting when a successor arrived.
   std::set<std::size_t> timely_;    ///< Messages that must have preceded a timeout or an expiry.
   std::set<std::size_t> dismissed_; ///< Questions that were answered without a handler call.
+  /// The timeouts of late replies. An expiry keeps a timeout's dead letter, which the reply
+  /// deletes.
+  std::set<std::size_t> settled_timeouts_;
   std::set<std::size_t> newly_held_;
 };
 
