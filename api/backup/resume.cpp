@@ -34,7 +34,8 @@ result<bool> resume_restored_set(client& store, const std::string& name, const s
 /// Deletes each record after its pause, so that a repetition completes an interrupted call.
 template <class Resume>
 result<void> resume_recorded(client& store, std::string_view folder, Resume resume_one,
-                             std::vector<std::string>& names) {
+                             std::vector<std::string>& names,
+                             std::vector<std::string>& still_paused) {
   constexpr std::uint32_t records_per_page = 100;
   range_options page;
   page.limit = records_per_page;
@@ -49,7 +50,7 @@ result<void> resume_recorded(client& store, std::string_view folder, Resume resu
       if (!erased)
         return erased.error();
       if (*changed)
-        names.push_back(std::move(name));
+        (record.value == jobs_stay_paused ? still_paused : names).push_back(std::move(name));
     }
   }
 }
@@ -58,9 +59,11 @@ result<void> resume_recorded(client& store, std::string_view folder, Resume resu
 
 result<resumed> resume(client store) {
   resumed out;
-  auto done = resume_recorded(store, kv::restored_set_keys, resume_restored_set, out.sets);
+  auto done = resume_recorded(store, kv::restored_set_keys, resume_restored_set, out.sets,
+                              out.sets);
   if (done)
-    done = resume_recorded(store, kv::restored_queue_keys, resume_restored_queue, out.queues);
+    done = resume_recorded(store, kv::restored_queue_keys, resume_restored_queue, out.queues,
+                           out.paused_queues);
   return done ? result<resumed>{std::move(out)} : done.error();
 }
 

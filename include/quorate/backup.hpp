@@ -168,6 +168,8 @@ QUORATE_EXPORT result<outcome> restore(const std::string& file, const std::strin
 struct resumed {
   std::vector<std::string> queues{};
   std::vector<std::string> sets{};
+  /// The queues whose schedules were resumed, but whose jobs stay paused, as in the original.
+  std::vector<std::string> paused_queues{};
 };
 
 /// Resumes all that `restore` has paused. What was paused in the original stays paused. Idempotent;

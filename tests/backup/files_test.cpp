@@ -327,7 +327,10 @@ TEST_F(a_backed_up_cluster, is_restored_paused_and_resumes_only_what_the_restore
     EXPECT_EQ(pause_of("mails"), queues::pause_with_schedules);
     EXPECT_EQ(read_application_facts(store, wait_timeout).paused_by_restore, 3U);
 
-    EXPECT_THAT(backup::resume(store).value().sets, ElementsAre("orders"));
+    const auto resumed = backup::resume(store).value();
+    EXPECT_THAT(resumed.sets, ElementsAre("orders"));
+    EXPECT_THAT(resumed.queues, ElementsAre("mails"));
+    EXPECT_THAT(resumed.paused_queues, ElementsAre("held"));
     EXPECT_EQ(pause_of("mails"), "none");
     EXPECT_EQ(pause_of("held"), "");
     EXPECT_FALSE(resume_durable_set(store, "orders").value());

@@ -281,9 +281,14 @@ int resume_after_restore(call& context) {
   const auto done = cluster ? backup::resume((*cluster)->client()) : cluster.error();
   if (!done)
     return context.fail(done.error());
-  const auto text = format_queues_and_sets("Resumed", done->queues, done->sets);
-  return context.answer("cli-resumed", {{"queues", done->queues}, {"sets", done->sets}},
-                        text.empty() ? "Nothing is paused by a restore.\n" : text);
+  auto text = format_queues_and_sets("Resumed", done->queues, done->sets);
+  for (const auto& name : done->paused_queues)
+    text += "Resumed only the schedules of " + printable(name)
+            + ", which was paused in the original.\n";
+  return context.answer(
+    "cli-resumed",
+    {{"queues", done->queues}, {"sets", done->sets}, {"paused_queues", done->paused_queues}},
+    text.empty() ? "Nothing is paused by a restore.\n" : text);
 }
 
 std::vector<option> restore_command_flags() {
