@@ -1,5 +1,6 @@
 // The functions of quorate/durable/inspection.hpp that change a set.
 #include "quorate/durable/inspection.hpp"
+#include "actors/lease_signals.hpp"
 #include "api/durable/database.hpp"
 #include "api/durable/items.hpp"
 #include "api/durable/set_operation.hpp"
@@ -94,23 +95,54 @@ result<std::map<std::string, durable::stored_reminders>> read_reminder_lists(
 }
 
 /// Returns the number of messages that run again.
-result<std::uint64_t> retry_held_messages(set_operation& operation, const kv::key_range& inboxes) {
-  std::vector<std::pair<std::string, std::uint64_t>> held; // Keys and stamps.
+result<std::uint64_t> retry_failing_messages(set_operation& operation,
+                                             const kv::key_range& inboxes) {
+  std::vector<std::pair<std::string, std::uint64_t>> failing; // Keys and stamps.
   const auto scanned = operation.for_each(inboxes, [&](const kv::record& message) {
-    if (durable::read_delivery(message.value).is_held())
-      held.emplace_back(message.key, durable::stamp_of(message));
+    if (const auto found = durable::read_delivery(message.value);
+        found.is_failing() || found.is_held())
+      failing.emplace_back(message.key, durable::stamp_of(message));
   });
   if (!scanned)
     return scanned.error();
   std::uint64_t retried = 0;
-  for (const auto& [key, stamp] : held) {
+  for (const auto& [key, stamp] : failing) {
     const auto changed = operation.apply_to_listed(
       key, stamp, [](const durable::set_editor& editor, const kv::record& message) {
-        return result<durable::edit>{editor.retry_held(message)};
+        return result<durable::edit>{editor.retry_in_place(message)};
       });
     if (!changed)
       return changed.error();
     retried += *changed ? 1 : 0;
+  }
+  return retried;
+}
+
+/// Returns the number of reminders that run again.
+result<std::uint64_t> retry_failing_reminders(set_operation& operation,
+                                              const durable::set_keys& keys,
+                                              const std::string& key) {
+  using durable::folder;
+  std::map<std::string, std::uint64_t> failing;
+  const auto scanned = operation.for_each(
+    durable::range_of(keys, folder::reminders, key), [&](const kv::record& list) {
+      const auto entity = keys.entity_of(folder::reminders, list.key);
+      if (const auto record = durable::read_entity_record(list.value.view()); record && entity)
+        for (const auto& each : record->reminders)
+          if (each.is_failing())
+            ++failing[*entity];
+    });
+  if (!scanned)
+    return scanned.error();
+  std::uint64_t retried = 0;
+  for (const auto& each : failing) {
+    const auto changed = operation.apply_to_reminders(
+      each.first, [&](const durable::set_editor& editor, const durable::stored_reminders& stored) {
+        return editor.retry_failing_reminders(each.first, stored, actors::unix_time_ms());
+      });
+    if (!changed)
+      return changed.error();
+    retried += *changed ? each.second : 0;
   }
   return retried;
 }
@@ -293,7 +325,7 @@ result<std::uint64_t> remove_durable_questions(const client& store, const std::s
 result<std::uint64_t> retry_dead_letters(const client& store, const std::string& set,
                                          const std::string& key) {
   const auto counts = redeliver_dead_letters(store, set, key, false);
-  return counts ? result<std::uint64_t>{counts->retried} : counts.error();
+  return counts ? result<std::uint64_t>{counts->retried + counts->failing} : counts.error();
 }
 
 result<dead_letter_counts> redeliver_dead_letters(const client& store, const std::string& set,
@@ -310,11 +342,12 @@ result<dead_letter_counts> redeliver_dead_letters(const client& store, const std
   };
   if (const auto scanned = operation.for_each(rest, add); !scanned)
     return scanned.error();
-  const auto held = retry_held_messages(operation,
-                                        durable::range_of(keys, durable::folder::inbox, key));
-  if (!held)
-    return held.error();
-  std::uint64_t retried = *held;
+  const auto messages = retry_failing_messages(
+    operation, durable::range_of(keys, durable::folder::inbox, key));
+  const auto reminders = messages ? retry_failing_reminders(operation, keys, key) : messages;
+  if (!reminders)
+    return reminders.error();
+  std::uint64_t retried = 0;
   std::uint64_t kept = 0;
   while (!kv::is_empty(rest)) {
     durable::retry_edit batch;
@@ -341,7 +374,7 @@ result<dead_letter_counts> redeliver_dead_letters(const client& store, const std
                       "Some dead letters stay, because their entities' reminders are at their "
                       "limit or unreadable: "
                         + std::to_string(kept) + " kept, " + std::to_string(retried) + " retried.");
-  return dead_letter_counts{retried, skipped};
+  return dead_letter_counts{retried, skipped, *messages + *reminders};
 }
 
 result<bool> retry_dead_letter(const client& store, const std::string& set,

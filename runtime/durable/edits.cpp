@@ -298,11 +298,29 @@ result<edit> set_editor::remove_reminder(const std::string& entity, const std::s
   return make_edit({entity}, changes);
 }
 
-edit set_editor::retry_held(const kv::record& message) const {
+edit set_editor::retry_in_place(const kv::record& message) const {
   return make_edit({keys_.entity_of(folder::inbox, message.key).value_or("")},
                    {{txns::mod_revision_equals(message.key, message.mod_revision)},
                     {txns::put(message.key, as_inbox_record(message))},
                     {}});
+}
+
+/// The reminders keep their attempts, so an expiry still waits for them.
+edit set_editor::retry_failing_reminders(const std::string& entity, const stored_reminders& stored,
+                                         std::uint64_t now_ms) const {
+  const auto record = read_entity_record(stored.list.value.view());
+  if (!record || !has_failing_reminder(record->reminders))
+    return {};
+  entity_record next{{}, record->rows};
+  for (auto each : record->reminders) {
+    if (each.is_failing())
+      each.due_ms = std::min(each.due_ms, now_ms);
+    insert_reminder(next.reminders, each);
+  }
+  kv::txn_block changes;
+  require_unchanged(entity, stored, changes);
+  write_reminders(entity, stored, next, changes);
+  return make_edit({entity}, changes);
 }
 
 retry_edit set_editor::retry(const std::vector<kv::record>& letters,

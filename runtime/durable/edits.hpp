@@ -137,8 +137,11 @@ public:
   retry_edit retry(const std::vector<kv::record>& letters,
                    const std::map<std::string, stored_reminders>& lists,
                    const letter_index& index) const;
-  /// Lets a held message run again, at its position in the inbox.
-  edit retry_held(const kv::record& message) const;
+  /// Lets a failing or held message run immediately, at its position in the inbox.
+  edit retry_in_place(const kv::record& message) const;
+  /// Lets the entity's failing reminders run by `now_ms`.
+  edit retry_failing_reminders(const std::string& entity, const stored_reminders& stored,
+                               std::uint64_t now_ms) const;
 
 private:
   explicit set_editor(const std::string& set) : set_(set), keys_(set), shard_keys_(set) {

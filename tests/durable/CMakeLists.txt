@@ -4,7 +4,7 @@ quorate_test(NAME durable_tests SOURCES callers_test.cpp crash_test.cpp database
                                         rewriter_test.cpp rows_test.cpp timeouts_test.cpp unknown_fields_test.cpp waiting_test.cpp)
 quorate_test(NAME durable_api_tests SOURCES backlog_test.cpp changed_types_test.cpp connect_test.cpp
                                             durable_api_test.cpp operations_test.cpp questions_test.cpp replies_test.cpp
-                                            rows_api_test.cpp trace_test.cpp waiting_api_test.cpp ACTORS)
+                                            retry_api_test.cpp rows_api_test.cpp trace_test.cpp waiting_api_test.cpp ACTORS)
 quorate_test(NAME typed_jobs_tests SOURCES transport_evolution_test.cpp typed_jobs_test.cpp ACTORS
              LIBRARIES nlohmann_json::nlohmann_json)
 # A program of its own, because `quorate::testing` would hide GoogleTest's namespace from the other tests.

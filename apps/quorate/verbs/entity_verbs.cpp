@@ -399,15 +399,21 @@ int resolve_dead_letters(call& context) {
   if (!count)
     return fail_entity_change(context, count.error(), " dead");
   json_object body{{"count", *count}};
+  if (retry->failing != 0)
+    body["failing"] = retry->failing;
   if (retry->skipped != 0)
     body["skipped"] = retry->skipped;
   if (retry->skipped != 0 && !context.json())
     context.around().err
       << retry->skipped
       << " skipped, because their askers were told of the failure; --include-answered retries them.\n";
+  const auto failing = retry->failing == 0 ? ""
+                       : retry->failing == 1
+                         ? "1 failing delivery is due now.\n"
+                         : std::to_string(retry->failing) + " failing deliveries are due now.\n";
   return context.answer("cli-entity-dead-letters", std::move(body),
                         std::to_string(*count) + (*count == 1 ? " dead letter " : " dead letters ")
-                          + (Retries ? "retried.\n" : "discarded.\n"));
+                          + (Retries ? "retried.\n" : "discarded.\n") + failing);
 }
 
 void add_entity_control_verbs(verb_table& table) {
@@ -505,12 +511,13 @@ void add_entity_verbs(verb_table& table) {
      "SET [KEY]",
      1,
      2,
-     "deliver dead letters again",
+     "retry dead letters and failing deliveries now",
      "Gives dead letters all attempts again. A message goes in front of the messages that wait in "
      "its inbox. A reminder is due immediately, and can be cancelled again. "
      "If the entity has a reminder or a newer dead "
      "letter of the same name, a reminder's letter is deleted, and isn't counted. "
-     "Questions whose askers have been told of the failure are skipped.",
+     "Questions whose askers have been told of the failure are skipped. "
+     "A failing or held message or reminder runs without waiting for its next attempt.",
      {{"entity retry accounts --all", "after fixing a handler"}},
      with_connection({all, with_value("include-answered", "",
                                       "also those questions; they send no second reply")}),

@@ -114,7 +114,8 @@ QUORATE_EXPORT result<durable_page> search_durable_items(
 
 /// Gives the dead letters of the entity `key`, or of all entities if `key` is empty, all attempts
 /// again, and returns their number. A message precedes the messages that wait in its inbox. A
-/// reminder is due immediately. Also retries and counts the messages that are held after crashes.
+/// reminder is due immediately. Also ends the backoff of failing and held deliveries, and counts
+/// them.
 ///
 /// If the entity has a reminder or a newer dead letter of the same name, a reminder's letter is
 /// deleted, and isn't counted. If the entity's reminders are at their limit or unreadable, the
@@ -128,6 +129,7 @@ QUORATE_EXPORT result<std::uint64_t> retry_dead_letters(const client& store, con
 struct dead_letter_counts {
   std::uint64_t retried = 0;
   std::uint64_t skipped = 0; ///< Questions that were answered as failed.
+  std::uint64_t failing = 0; ///< Failing or held deliveries that are now due.
 };
 
 /// Like `retry_dead_letters`. With `includes_answered`, also retries the answered questions, which

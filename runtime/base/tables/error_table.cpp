@@ -99,7 +99,7 @@ constexpr error_properties error_table[] = {
    "The session is unknown or expired; the write was not executed.", "Nothing was written. Retry."},
   {errc::precondition_failed, "precondition_failed", kind::refusal, has_revision,
    "The key's revision isn't the expected revision; nothing was written.",
-   "Read the key again, and retry with its current revision."},
+   "Retry when the condition holds. For a key, read its current revision first."},
   {errc::response_too_large, "response_too_large", kind::refusal, no_trait,
    "The response exceeds the size limit. A shard call that fails this way was handled.",
    "Request less data at a time."},

@@ -43,9 +43,16 @@ void work_finder::add(const std::string& set, const set_keys& keys, folder kind,
     const auto message = read_delivery(record.value);
     return add_delivery(std::move(work), message, message.open().period_ms);
   }
-  if (const auto stored = read_entity_record(record.value.view());
-      stored && !stored->reminders.empty())
-    add_delivery(std::move(work), stored->reminders.front(), stored->reminders.front().due_ms);
+  const auto stored = read_entity_record(record.value.view());
+  if (!stored || stored->reminders.empty())
+    return;
+  const auto& all = stored->reminders;
+  // An overdue expiry waits for a failing reminder, which is then the cause.
+  const auto failing = std::find_if(all.begin(), all.end(),
+                                    [](const delivery& x) { return x.is_failing(); });
+  add_delivery(std::move(work),
+               all.front().is_expiry() && failing != all.end() ? *failing : all.front(),
+               all.front().due_ms);
 }
 
 std::optional<std::uint64_t> work_finder::age_of(std::uint64_t since_ms) const noexcept {

@@ -69,7 +69,7 @@ durable::edit durable_operator::choose_edit(const record_list& records) {
     if (!durable::read_delivery(message.value).is_held())
       continue;
     if (!is_quiescing_ && rng_.chance(50))
-      return editor.retry_held(message);
+      return editor.retry_in_place(message);
     const auto entity = keys_.entity_of(folder::inbox, message.key).value();
     return settle_before(editor.erase(entity, {kv::single_key(message.key)}), editor, records);
   }
@@ -81,6 +81,14 @@ durable::edit durable_operator::choose_edit(const record_list& records) {
   const auto roll = rng_.below(100);
   if (roll < 12)
     return editor.set_paused(true);
+  if (roll < 20) {
+    for (const auto& message : select(records, folder::inbox, entity))
+      if (durable::read_delivery(message.value).is_failing())
+        return editor.retry_in_place(message);
+    // An operator's clock may be arbitrarily far behind.
+    return editor.retry_failing_reminders(entity, durable::reminders_among(records, keys_, entity),
+                                          1);
+  }
   if (roll < 55)
     return retry(editor, records, rng_.chance(50) ? entity : "");
   if (roll < 70)
