@@ -6,13 +6,40 @@
 #include "api/durable/hosted_messages.hpp"
 #include "api/durable/json_input.hpp"
 #include "api/durable/pending_request.hpp"
+#include "api/durable/schema_registry.hpp"
 #include "api/sharding/calls/call_host.hpp"
 #include "api/sharding/sharding_host.hpp"
 #include "api/sharding/shards.hpp"
 
+#include <map>
+#include <mutex>
 #include <vector>
 
 namespace quorate {
+
+namespace api {
+
+/// A caller's types for one message.
+class caller_types {
+public:
+  caller_types(const detail::type_description& message_type,
+               const detail::type_description& reply_type)
+    : message(local_type_of(message_type)),
+      reply(local_type_of(reply_type)),
+      completeness(durable::check_complete(message_type)) {
+    if (completeness)
+      completeness = durable::check_complete(reply_type);
+    const durable::request_types types{message, reply};
+    metadata = {types.full, types.compact};
+  }
+
+  const durable::stored_type& message;
+  const durable::stored_type& reply;
+  result<void> completeness;
+  request_metadata metadata;
+};
+
+} // namespace api
 
 class durable_entities::state {
 public:
@@ -41,44 +68,30 @@ public:
     return host != nullptr ? host_set : shared->current();
   }
 
+  /// Adds this handle's experience with the type's references.
+  api::request_metadata metadata_of(const api::caller_types& type) const {
+    auto out = type.metadata;
+    if (!out.compact.empty()) {
+      const std::lock_guard guard{mutex_};
+      auto& known = reference_use_[&type];
+      if (known == nullptr)
+        known = std::make_shared<durable::reference_use>();
+      out.use = known;
+    }
+    return out;
+  }
+
   const std::shared_ptr<client::state> process;
   const std::string name;
   const std::shared_ptr<api::shared_set> shared;
   const std::shared_ptr<api::durable_host> host;
   const api::shared_set::membership host_set;
-};
-
-namespace api {
-
-/// A caller's types for one message.
-class caller_types {
-public:
-  caller_types(const detail::type_description& message_type,
-               const detail::type_description& reply_type)
-    : message(message_type),
-      reply(reply_type),
-      metadata(durable::describe_request(message_type, reply_type)) {
-    // nop
-  }
-
-  /// Logs the mistakes in the schemas, once.
-  void report_schema_problems(const std::string& set, api::problem_log& log) const {
-    std::vector<error> problems;
-    reported_.add_schema_problems(message.description(), problems);
-    reported_.add_schema_problems(reply.description(), problems);
-    for (auto& reason : problems)
-      log.write(api::problem_of_set(set, {}, std::move(reason)));
-  }
-
-  const durable::stored_type message;
-  const durable::stored_type reply;
-  const shared_bytes metadata;
 
 private:
-  mutable api::reported_problems reported_;
+  mutable std::mutex mutex_;
+  mutable std::map<const api::caller_types*, std::shared_ptr<durable::reference_use>>
+    reference_use_;
 };
-
-} // namespace api
 
 class durable_entities::request_type : public api::caller_types {
 public:
@@ -130,7 +143,7 @@ result<json_reply> to_json_reply(const result<std::string>& response) {
 
 /// Passes the owner's encoded `reply_record` to `done`.
 void start_request(const durable_entities::state& target, std::string key,
-                   result<std::string> message, const shared_bytes& metadata,
+                   result<std::string> message, const api::request_metadata& metadata,
                    request_options options, client::callback<std::string> done) {
   const auto scope = target.set()->enter_request();
   if (const auto valid = message ? durable::check_request_keys(key, options.idempotency_key)
@@ -310,10 +323,11 @@ const durable_entities::request_type& durable_entities::make_request_type(
 void durable_entities::send(std::string key, const request_type& type, result<std::string> message,
                             const request_options& options,
                             client::callback<std::string> done) const {
-  type.report_schema_problems(name(), state_->process->sharding().problems());
+  if (!type.completeness)
+    message = type.completeness.error();
   if (message && !options.idempotency_key.empty())
     message = type.message.canonical(std::move(*message));
-  start_request(*state_, std::move(key), std::move(message), type.metadata, options,
+  start_request(*state_, std::move(key), std::move(message), state_->metadata_of(type), options,
                 [&type, callback = std::move(done)](const result<std::string>& reply) {
                   callback(api::to_local_reply(type.reply, reply));
                 });

@@ -72,15 +72,7 @@ durable_host::durable_host(std::shared_ptr<client::state> store, const std::stri
 }
 
 result<void> durable_host::register_types(const client& store) {
-  const auto problems = handlers_.register_types(store);
-  if (!problems)
-    return problems.error();
-  for (const auto& reason : *problems)
-    if (on_problem_)
-      report({{}, reason}, 0);
-    else
-      store_->sharding().problems().write(problem_of_set(handlers_.set(), {}, reason));
-  return {};
+  return handlers_.register_types(store);
 }
 
 /// Calls `event` under the lock, and performs the effects.

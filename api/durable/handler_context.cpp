@@ -88,7 +88,6 @@ error durable_context::wait_for(std::chrono::milliseconds delay) const {
 void durable_context::add_cron_reminder(std::string name, std::string_view rule,
                                         const detail::type_description& type,
                                         result<std::string> message) {
-  call_.handlers.reported().add_schema_problems(type, call_.output.problems);
   const auto parsed = queues::schedule_rule::parse(rule, api::find_time_zone);
   auto stored = call_.to_stored(type, parsed ? std::move(message) : parsed.error());
   const auto now_ms = call_.input.wall_ms;
@@ -102,7 +101,6 @@ void durable_context::add_cron_reminder(std::string name, std::string_view rule,
 void durable_context::add_reminder(std::string name, std::chrono::milliseconds delay,
                                    bool is_periodic, const detail::type_description& type,
                                    result<std::string> message) {
-  call_.handlers.reported().add_schema_problems(type, call_.output.problems);
   const auto delay_ms = api::clamp_job_duration_ms(delay);
   if (is_periodic && delay_ms == 0)
     message = make_error(errc::invalid_argument, "A reminder's period must be at least 1 ms.");
@@ -157,14 +155,15 @@ void durable_context::add_message(std::optional<std::string> set, std::string re
                                   result<std::string> message) {
   auto target = std::move(set).value_or(call_.handlers.set());
   auto& output = call_.output;
-  call_.handlers.reported().add_schema_problems(type, call_.output.problems);
   if (expects_reply && !call_.may_ask(type))
     return;
   const auto question_tag = expects_reply ? type.tag : "";
   if (target != call_.handlers.set()) {
-    if (call_.accept(message))
-      output.messages.push_back(
-        {std::move(target), std::move(receiver), std::move(*message), type.layout, question_tag});
+    if (!call_.accept(durable::check_complete(type)) || !call_.accept(message))
+      return;
+    auto sent = call_.handlers.schemas().describe(target, type, std::move(*message));
+    output.messages.push_back({std::move(target), std::move(receiver), std::move(sent.bytes),
+                               std::move(sent.layout), question_tag});
   } else if (auto stored = call_.to_stored(type, std::move(message))) {
     output.messages.push_back(
       {std::move(target), std::move(receiver), std::move(*stored), {}, question_tag});
@@ -191,11 +190,10 @@ std::string durable_context::add_job(std::string_view queue_name, bool expects_r
                                      const result<std::string>& message,
                                      const job_options& options) {
   auto& output = call_.output;
-  call_.handlers.reported().add_schema_problems(type, output.problems);
   const std::string queue{queue_name};
   const auto value = detail::to_job_text(type, message);
-  if (output.failure.code != errc::none || !call_.accept(value)
-      || !call_.accept(api::check_queue_name(queue)))
+  if (output.failure.code != errc::none || !call_.accept(durable::check_complete(type))
+      || !call_.accept(value) || !call_.accept(api::check_queue_name(queue)))
     return {};
   const auto signature = call_.handlers.register_job(queue, type, expects_reply);
   // Not the handler's fault.

@@ -41,11 +41,11 @@ public:
   /// Returns a message to an entity of this set in the stored form.
   std::optional<shared_bytes> to_stored(const detail::type_description& type,
                                         result<std::string> message) {
-    if (!accept(message))
+    if (!accept(durable::check_complete(type)) || !accept(message))
       return std::nullopt;
     const auto index = handlers.messages().find(*message);
-    auto stored = index ? handlers.messages().message(*index).from_sender(std::move(*message),
-                                                                          type.layout)
+    auto stored = index ? handlers.from_sender(handlers.messages().message(*index),
+                                               std::move(*message), type)
                         : make_error(errc::invalid_argument, index.error().message);
     return accept(stored) ? std::optional{std::move(*stored)} : std::nullopt;
   }

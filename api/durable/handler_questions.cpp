@@ -29,8 +29,9 @@ void durable_context::add_question(std::string_view queue_name, const std::strin
                              || call_.handlers.find_reply_handler(type.tag,
                                                                   detail::reply_handler_kind::late);
   if (needs_message || message->size() <= shown_bytes_max) {
-    record.layout = type.layout;
-    record.message = *message;
+    auto asked = call_.handlers.schemas().describe(call_.handlers.set(), type, *message);
+    record.layout = std::move(asked.layout);
+    record.message = std::move(asked.bytes);
   }
   if (record.is_job) {
     const durable::set_keys keys{call_.handlers.set()};

@@ -82,8 +82,7 @@ void table_access::put(const std::string& key, result<std::string> row) const {
                                             direction::ascending);
   const auto stored = replaced != nullptr ? replaced->second : shared_bytes{};
   const auto previous = table.rows.read(stored);
-  auto written = previous ? table.rows.write(std::move(*row), *previous, stored.view(),
-                                             call.handlers.defaults())
+  auto written = previous ? table.rows.write(std::move(*row), *previous, stored.view())
                           : previous.error();
   if (call.accept_stored(written))
     call.rows.put(table.prefix + key, std::move(*written));

@@ -9,6 +9,7 @@
 #include "runtime/base/handler_scope.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/durable/operator/rewriter.hpp"
+#include "runtime/kv/key_ranges.hpp"
 
 #include <algorithm>
 #include <exception>
@@ -65,6 +66,21 @@ result<void> check_type_names(const std::vector<const detail::type_description*>
   return {};
 }
 
+result<void> check_complete_types(const detail::durable_program& program) {
+  std::vector<const detail::type_description*> all;
+  for (const auto* types :
+       {&program.states, &program.messages, &program.replies, &program.questions})
+    all.insert(all.end(), types->begin(), types->end());
+  for (const auto& answer : program.answers)
+    all.push_back(answer.description);
+  for (const auto& table : program.tables)
+    all.push_back(table.row);
+  for (const auto* type : all)
+    if (auto complete = durable::check_complete(*type); !complete)
+      return complete;
+  return {};
+}
+
 handler_table::used_table make_used_table(const detail::table_type& table,
                                           const detail::durable_program& program) {
   std::vector<const detail::type_description*> versions{table.row};
@@ -87,28 +103,6 @@ handler_table::used_table make_used_table(const detail::table_type& table,
 }
 
 } // namespace
-
-bool reported_problems::is_first_report(const void* subject) {
-  const std::lock_guard guard{mutex_};
-  return subjects_.insert(subject).second;
-}
-
-void reported_problems::add_schema_problems(const detail::type_description& type,
-                                            std::vector<error>& out) {
-  if ((type.incomplete_schemas.empty() && type.incomplete_containers.empty())
-      || !is_first_report(&type))
-    return;
-  for (const auto& name : type.incomplete_schemas)
-    out.push_back(make_error(
-      errc::invalid_argument,
-      "A struct has a member that the schema '" + name
-        + "' doesn't list, so that member is neither stored nor sent. Append it to the struct's own QUORATE_SCHEMA, also if it belongs to a base class."));
-  for (const auto& lost : type.incomplete_containers)
-    out.push_back(
-      make_error(errc::invalid_argument, "Only the elements of the container '" + lost.first
-                                           + "' are stored or sent, but not " + lost.second
-                                           + ". Specialize quorate::codec for that type."));
-}
 
 void report_request_in_handler(const std::string& set) {
   if (current_call == nullptr)
@@ -163,6 +157,9 @@ result<void> handler_table::check_tables() const {
     if (!names.insert(table.name).second)
       return make_error(errc::invalid_argument,
                         "The behavior uses two tables named '" + table.name + "'.");
+    if (std::count(program_.dropped_tables.begin(), program_.dropped_tables.end(), table.name) != 0)
+      return make_error(errc::invalid_argument,
+                        "The behavior both uses and drops the table '" + table.name + "'.");
     if (auto unique = check_type_names(table.rows.versions()); !unique)
       return unique;
   }
@@ -173,6 +170,8 @@ result<void> handler_table::check_tables() const {
 }
 
 result<void> handler_table::check_program() const {
+  if (auto complete = check_complete_types(program_); !complete)
+    return complete;
   for (const auto* types : {&program_.states, &program_.messages})
     if (auto unique = check_type_names(*types); !unique)
       return unique;
@@ -190,14 +189,14 @@ result<void> handler_table::check_program() const {
   return check_tables();
 }
 
-result<std::vector<error>> handler_table::use_local_types() {
+result<void> handler_table::use_local_types() {
   if (const auto valid = check_program(); !valid)
     return valid.error();
   for (auto* each : versioned_types()) {
     std::vector<durable::stored_type> types;
     for (const auto* version : each->versions())
       types.emplace_back(*version);
-    each->use_types(std::move(types));
+    each->use_types(std::move(types), current_types_);
   }
   for (std::size_t index = 0; index < program_.messages.size(); ++index)
     messages_.add(durable::stored_type{*program_.messages[index]},
@@ -205,12 +204,11 @@ result<std::vector<error>> handler_table::use_local_types() {
   return finish_types();
 }
 
-result<std::vector<error>> handler_table::register_types(const client& store) {
+result<void> handler_table::register_types(const client& store) {
   if (const auto valid = check_program(); !valid)
     return valid.error();
-  store_ = store;
-  jobs_.use_store(store);
-  std::vector<std::string> recorded_tables;
+  current_types_.use_store(store, set_);
+  schemas_.use_store(store);
   // Hosts that start together write the same records.
   const auto registered = client_side::retry_conflicts(
     real_clock(),
@@ -219,28 +217,12 @@ result<std::vector<error>> handler_table::register_types(const client& store) {
       const auto added = registry ? add_types(*registry) : registry.error();
       if (!added)
         return result<bool>{added.error()};
-      recorded_tables = registry->tables();
       return registry->write();
     });
-  if (!registered)
-    return registered.error();
-  for (const auto* each : versioned_types())
-    if (const auto recorded = defaults_.record(store, set_, each->types()); !recorded)
-      return recorded.error();
-  auto problems = finish_types();
-  for (const auto& name : recorded_tables)
-    if (problems && std::none_of(tables_.begin(), tables_.end(), [&](const auto& x) {
-          return x.name == name;
-        }))
-      problems->push_back(make_error(
-        errc::invalid_argument,
-        "The set has recorded the table '" + name
-          + "', which this behavior doesn't use. No handler of this process sees its rows, also if the table was renamed. If it isn't needed, delete the key "
-          + durable::set_keys{set_}.table(name) + '.'));
-  return problems;
+  return registered ? finish_types() : registered.error();
 }
 
-result<std::vector<error>> handler_table::finish_types() {
+result<void> handler_table::finish_types() {
   for (const auto& each : program_.exposed)
     if (const auto exposed = json_.expose(each, messages_, program_); !exposed)
       return exposed.error();
@@ -248,17 +230,16 @@ result<std::vector<error>> handler_table::finish_types() {
     answers_.emplace_back(*each.description);
   for (const auto* type : program_.questions)
     questions_.emplace_back(*type);
-  std::vector<error> problems;
-  for (const auto* types : {&program_.states, &program_.messages, &program_.replies})
-    for (const auto* type : *types)
-      reported_.add_schema_problems(*type, problems);
-  for (const auto& table : program_.tables)
-    reported_.add_schema_problems(*table.row, problems);
-  return problems;
+  return {};
 }
 
 result<void> handler_table::add_types(type_registry& registry) {
   messages_ = {};
+  std::set<std::string> used_tables;
+  for (const auto& table : tables_)
+    used_tables.insert(table.name);
+  if (auto kept = registry.check_tables(used_tables, program_.dropped_tables); !kept)
+    return kept;
   for (auto* each : versioned_types()) {
     std::vector<durable::stored_type> types;
     for (const auto* version : each->versions()) {
@@ -267,7 +248,7 @@ result<void> handler_table::add_types(type_registry& registry) {
         return type.error();
       types.push_back(std::move(*type));
     }
-    each->use_types(std::move(types));
+    each->use_types(std::move(types), current_types_);
   }
   for (const auto& table : tables_)
     if (auto added = registry.add_table(table.name, table.key_layout, table.key_enums); !added)
@@ -311,8 +292,8 @@ result<std::string> handler_table::register_job(std::string_view queue,
                                                 const detail::type_description& type,
                                                 bool expects_reply) const {
   const auto index = expects_reply ? find_question(type.tag) : std::nullopt;
-  return jobs_.add(queue, type,
-                   index ? answers_[*index].description() : detail::description_of<void>());
+  return schemas_.add_job(queue, type,
+                          index ? answers_[*index].description() : detail::description_of<void>());
 }
 
 // -- requests -------------------------------------------------------------------------------------
@@ -329,9 +310,12 @@ result<durable::incoming_request> handler_table::accept(
     if (!converted)
       return converted.error();
     content.message = std::move(converted->first);
-    metadata = converted->second;
+    metadata = messages_.metadata(converted->second);
   }
-  auto out = messages_.accept(std::move(content), metadata, form);
+  auto out = messages_.accept(std::move(content), metadata, form,
+                              [this](const durable::stored_type& type, const std::string& layout) {
+                                return schemas_.check_peer(set_, type, layout);
+                              });
   if (is_json)
     form.wanted = durable::reply_form::kind::json;
   if (!out)
@@ -353,7 +337,7 @@ result<durable::incoming_request> handler_table::accept(
 result<std::string> handler_table::convert_state(const shared_bytes& stored) const {
   const auto state = states_.read(stored);
   auto local = state ? states_.upgrade(*state) : state.error();
-  return local ? states_.write(std::move(*local), *state, stored.view(), defaults_) : local;
+  return local ? states_.write(std::move(*local), *state, stored.view()) : local;
 }
 
 // -- handlers -------------------------------------------------------------------------------------
@@ -373,7 +357,7 @@ durable::handler_result handler_table::run(const durable::invocation& input) con
     input.envelope.is_reply() ? run_reply_handler(current) : run_message_handler(current);
     current.drop_cancelled_outputs();
     if (current.output.failure.code == errc::not_ready && !current.output.questions.empty()
-        && reported_.is_first_report(&program_))
+        && !has_reported_discarded_question_.exchange(true))
       current.output.problems.push_back(make_error(
         errc::invalid_argument,
         "The handler of " + subject_of(input)
@@ -401,8 +385,44 @@ void handler_table::run_rewrite(durable_context::call& current) const {
     output.state = std::move(*converted);
     output.forces_export = true;
   }
+  for (const auto& name : program_.dropped_tables)
+    current.rows.erase(kv::prefix_range(durable::table_prefix(name)));
   output.reply = fields::write_tagged(type).value_or("");
   output.passivates = true; // A scan of all entities would fill the cache.
+}
+
+/// Two structs of one program may have the same schema name.
+result<shared_bytes> handler_table::from_sender(const durable::stored_type& type,
+                                                shared_bytes message,
+                                                const detail::type_description& sent) const {
+  return &sent == &type.description()
+           ? type.from_local(std::move(message))
+           : from_sender(type, message, local_type_of(sent).layout_text());
+}
+
+/// Errors: `malformed`, if the types conflict; `unreachable`, if the sender's type is unknown.
+result<shared_bytes> handler_table::from_sender(const durable::stored_type& type,
+                                                const shared_bytes& value,
+                                                const std::string& layout) const {
+  const auto sender = schemas_.check_peer(set_, type, layout);
+  return sender ? type.from_sender(value, **sender) : sender.error();
+}
+
+/// The asker's set converts the reply to a question, like any message from another set.
+void handler_table::take_reply(durable_context::call& current, std::size_t index,
+                               std::string local) const {
+  const auto& type = messages_.reply(index);
+  const auto& question = current.input.envelope;
+  auto& output = current.output;
+  if (current.input.has_payloads)
+    output.replied = {&type.local_layout(), local};
+  if (question.kind == kv::envelope_kind::question) {
+    auto reply = schemas_.describe(question.sender_set, type.description(), std::move(local));
+    output.reply_layout = std::move(reply.layout);
+    output.reply = std::move(reply.bytes);
+  } else if (auto reply = type.write(std::move(local)); current.accept(reply)) {
+    output.reply = std::move(*reply);
+  }
 }
 
 void handler_table::run_message_handler(durable_context::call& current) const {
@@ -416,11 +436,11 @@ void handler_table::run_message_handler(durable_context::call& current) const {
   if (!index)
     return fail_handler_call(output, index.error(), failure_kind::unknown_type);
   const auto& type = messages_.message(*index);
+  const auto stored = from_sender(type, input.message, input.envelope.layout);
   // No host with the sender's fields could join the set, so waiting wouldn't help.
-  const auto stored = type.from_sender(input.message, input.envelope.layout);
-  if (!stored)
+  if (!stored && stored.error().code != errc::unreachable)
     return fail_handler_call(output, stored.error(), failure_kind::permanent);
-  const auto message = to_local(type, *index, *stored);
+  const auto message = stored ? to_local_message(type, *index, *stored) : stored.error();
   if (input.has_payloads && message)
     output.received = {&type.local_layout(), message->bytes};
   if (program_.message_kinds[*index] != detail::message_handler_kind::write)
@@ -430,27 +450,13 @@ void handler_table::run_message_handler(durable_context::call& current) const {
                              : message.error();
   if (!state)
     return fail_handler_call(output, state.error(), failure_kind::unknown_type);
-  if (message->had_unknown_fields && reported_.is_first_report(&type))
-    output.problems.push_back(
-      make_error(errc::malformed, "A newer release has added fields to the message "
-                                    + subject_of(input) + ", which this process ignores."));
   auto returned = program_.run(current, {state->type_index, state->bytes.view(), decoded},
                                {*index, message->bytes.view()});
   if (returned.decoded != nullptr && input.state.size() >= cached_state_bytes_min)
     output.decoded = std::make_shared<const durable::decoded_state>(
       durable::decoded_state{input.state, std::move(returned.decoded)});
-  if (returned.reply && *returned.reply) {
-    // The asker's set converts a reply, like any message from another set.
-    const bool is_question = input.envelope.kind == kv::envelope_kind::question;
-    auto& local = **returned.reply;
-    if (input.has_payloads)
-      output.replied = {&messages_.reply(*index).local_layout(), local};
-    auto reply = is_question ? std::move(local) : messages_.reply(*index).write(std::move(local));
-    if (current.accept(reply))
-      output.reply = std::move(*reply);
-    if (is_question)
-      output.reply_layout = program_.replies[*index]->layout;
-  }
+  if (returned.reply && *returned.reply)
+    take_reply(current, *index, std::move(**returned.reply));
   take_output(current, *state, std::move(returned));
 }
 
@@ -486,8 +492,48 @@ std::optional<std::size_t> handler_table::select_reply_handler(
               ". Add an on_reply that doesn't take the question.", failure_kind::invalid_action);
 }
 
-void handler_table::run_reply_handler(durable_context::call& current) const {
+/// Returns the outcome of a question as its handler gets it, or nothing if the reply has to wait.
+std::optional<result<std::string>> handler_table::read_answer(durable_context::call& current,
+                                                              std::size_t index) const {
   const auto& reply = current.input.envelope;
+  const auto& type = answers_[index];
+  const auto wait_for_release = [&current](const error& cause) {
+    fail_handler_call(current.output, cause, failure_kind::unknown_type);
+    return std::nullopt;
+  };
+  const auto lose = [&current](const std::string& subject, const error& cause) {
+    return current.output.problems.emplace_back(
+      make_error(errc::response_lost, subject + " is invalid: " + cause.message));
+  };
+  if (static_cast<errc>(reply.code) == errc::key_absent && reply.content.empty())
+    return make_error(errc::key_absent, "An operator has removed the message or its receiver.");
+  if (reply.code != 0)
+    return error{static_cast<errc>(reply.code), std::string{reply.content.view()}};
+  if (reply.kind == kv::envelope_kind::job_reply) {
+    const auto types = schemas_.find_job(reply.sender_set, reply.sender, *program_.questions[index],
+                                         type.description());
+    if (!types && types.error().code != errc::key_absent)
+      return wait_for_release(types.error());
+    auto out = types ? read_job_result(program_.answers[index], reply.content.view(), **types)
+                     : types.error();
+    return out ? out : lose("The job '" + reply.sender + "' is done, but its result", out.error());
+  }
+  if (type.description().tag.empty())
+    return std::string{};
+  const auto stored = type.matches(reply.content.view())
+                        ? from_sender(type, reply.content, reply.layout)
+                        : make_error(errc::malformed, "The asker expects another type for "
+                                                        + subject_of(current.input) + '.');
+  if (!stored && stored.error().code != errc::unreachable)
+    return lose("The entity '" + reply.sender + "' has handled the message, but its reply",
+                stored.error());
+  const auto local = stored ? to_local(type, index, *stored) : stored.error();
+  if (!local)
+    return wait_for_release(local.error());
+  return std::string{local->bytes.view()};
+}
+
+void handler_table::run_reply_handler(durable_context::call& current) const {
   auto& output = current.output;
   const auto index = select_reply_handler(current);
   if (!index)
@@ -495,49 +541,20 @@ void handler_table::run_reply_handler(durable_context::call& current) const {
   result<local_value> question = local_value{};
   if (program_.reply_kinds[*index] != detail::reply_handler_kind::plain) {
     const auto& asked = *current.input.questions.answered;
-    const auto stored = questions_[*index].from_sender(asked.message, asked.layout);
-    question = stored ? to_local(questions_[*index], *index, *stored) : stored.error();
+    const auto stored = from_sender(questions_[*index], asked.message, asked.layout);
+    question = stored ? to_local_message(questions_[*index], *index, *stored) : stored.error();
   }
   const auto state = question ? states_.read(current.input.state) : question.error();
   if (!state)
     return fail_handler_call(output, state.error(), failure_kind::unknown_type);
-  result<std::string> answer = std::string{};
-  if (static_cast<errc>(reply.code) == errc::key_absent && reply.content.empty()) {
-    answer = make_error(errc::key_absent, "An operator has removed the message or its receiver.");
-  } else if (reply.code != 0) {
-    answer = error{static_cast<errc>(reply.code), std::string{reply.content.view()}};
-  } else if (reply.kind == kv::envelope_kind::job_reply) {
-    const auto record = jobs_.find(reply.sender_set, reply.sender, *program_.questions[*index],
-                                   answers_[*index].description());
-    if (!record && record.error().code != errc::key_absent)
-      return fail_handler_call(output, record.error(), failure_kind::unknown_type);
-    answer = record ? read_job_result(program_.answers[*index], reply.content.view(), *record)
-                    : record;
-    if (!answer)
-      answer = output.problems.emplace_back(make_error(
-        errc::response_lost, "The job '" + reply.sender + "' is done, but its result is invalid: "
-                               + answer.error().message));
-  } else if (const auto& type = answers_[*index]; !type.description().tag.empty()) {
-    const auto stored = type.matches(reply.content.view())
-                          ? type.from_sender(reply.content, reply.layout)
-                          : make_error(errc::malformed, "The asker expects another type for "
-                                                          + subject_of(current.input) + '.');
-    const auto local = stored ? to_local(type, *index, *stored) : local_value{};
-    if (!local)
-      return fail_handler_call(output, local.error(), failure_kind::unknown_type);
-    if (stored)
-      answer = std::string{local->bytes.view()};
-    else
-      answer = output.problems.emplace_back(
-        make_error(errc::response_lost, "The entity '" + reply.sender
-                                          + "' has handled the message, but its reply is invalid: "
-                                          + stored.error().message));
-  }
-  if (current.input.has_payloads && answer)
-    output.received = {&answers_[*index].local_layout(), *answer};
+  auto answer = read_answer(current, *index);
+  if (!answer)
+    return;
+  if (current.input.has_payloads && *answer)
+    output.received = {&answers_[*index].local_layout(), **answer};
   take_output(current, *state,
               program_.run_reply(current, {state->type_index, state->bytes.view()}, *index,
-                                 {std::move(answer), question->bytes.view()}));
+                                 {std::move(*answer), question->bytes.view()}));
 }
 
 /// Takes the handler's error, or the state that the handler has left.
@@ -557,10 +574,11 @@ void handler_table::take_output(durable_context::call& current, const local_valu
     return;
   if (!returned.state)
     return;
-  auto written = returned.state->empty() ? std::string{}
-                                         : states_.write(std::move(*returned.state),
-                                                         output.erases ? local_value{} : state,
-                                                         current.input.state.view(), defaults_);
+  auto written = returned.state->empty()
+                   ? std::string{}
+                   : states_.write(std::move(*returned.state),
+                                   output.erases ? local_value{} : state,
+                                   output.erases ? std::string_view{} : current.input.state.view());
   if (current.accept_stored(written))
     output.state = std::move(*written);
 }

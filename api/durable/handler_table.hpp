@@ -3,9 +3,9 @@
 
 #include "quorate/client.hpp"
 #include "quorate/durable/behavior.hpp"
-#include "api/durable/job_registry.hpp"
+#include "api/durable/current_types.hpp"
 #include "api/durable/json_messages.hpp"
-#include "api/durable/recorded_defaults.hpp"
+#include "api/durable/schema_registry.hpp"
 #include "api/durable/stored_versions.hpp"
 #include "runtime/durable/handler.hpp"
 #include "runtime/durable/message_types.hpp"
@@ -14,9 +14,7 @@
 
 #include <atomic>
 #include <cstddef>
-#include <mutex>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -25,21 +23,6 @@
 namespace quorate::api {
 
 class type_registry;
-
-/// Remembers the lasting problems that have been reported, so that each is reported once.
-///
-/// Thread safety: all methods may be called from any thread.
-class reported_problems {
-public:
-  /// Returns true once for each object.
-  bool is_first_report(const void* subject);
-  /// Appends the mistakes that the compiler has found in the schemas of a type, once for each type.
-  void add_schema_problems(const detail::type_description& type, std::vector<error>& out);
-
-private:
-  std::mutex mutex_;
-  std::set<const void*> subjects_;
-};
 
 /// Reports a problem if this thread is in a handler, and now makes a request to an entity of `set`.
 void report_request_in_handler(const std::string& set);
@@ -66,10 +49,10 @@ public:
     return messages_;
   }
   /// Checks the types against each other and against their recorded layouts, and updates those
-  /// records. Blocks. Returns the mistakes in the schemas.
-  result<std::vector<error>> register_types(const client& store);
+  /// records. Blocks.
+  result<void> register_types(const client& store);
   /// Replaces `register_types` where there is no store.
-  result<std::vector<error>> use_local_types();
+  result<void> use_local_types();
   /// Returns this process's layout of a state, row or message, or an empty string.
   std::string layout_of(std::string_view stored) const;
   const json_messages& exposed() const noexcept {
@@ -80,8 +63,8 @@ public:
   }
   /// Returns the index of a table. Errors: `invalid_argument`.
   result<std::size_t> find_table(const detail::table_type& type) const;
-  const recorded_defaults& defaults() const noexcept {
-    return defaults_;
+  schema_registry& schemas() const noexcept {
+    return schemas_;
   }
   std::optional<std::size_t> find_reply_handler(std::string_view tag,
                                                 detail::reply_handler_kind kind) const;
@@ -91,13 +74,13 @@ public:
   result<std::string> register_job(std::string_view queue, const detail::type_description& type,
                                    bool expects_reply) const;
 
+  /// Converts a message of this process to the stored form of the handled `type`.
+  result<shared_bytes> from_sender(const durable::stored_type& type, shared_bytes message,
+                                   const detail::type_description& sent) const;
   /// Checks a request, and sets `form`.
   result<durable::incoming_request> accept(durable::extended_request request,
                                            std::string_view metadata, durable::reply_form& form,
                                            const detail::query_parameters& query = {}) const;
-  reported_problems& reported() const noexcept {
-    return reported_;
-  }
   /// Calls the handler, and turns a `std::exception` into a failure.
   durable::handler_result run(const durable::invocation& input) const;
   durable::checked_parts check_import(const durable::check_import_request& request) const;
@@ -107,15 +90,20 @@ private:
   result<void> check_program() const;
   std::vector<stored_versions*> versioned_types();
   result<void> add_types(type_registry& registry);
-  result<std::vector<error>> finish_types();
+  result<void> finish_types();
   result<std::string> convert_state(const shared_bytes& stored) const;
   void run_rewrite(durable_context::call& current) const;
   result<void> import_row(const durable::imported_value& value, durable::row_map& rows) const;
   result<void> import_into(const durable::imported_value& value,
                            durable::entity_content& out) const;
   void run_import(durable_context::call& current) const;
+  result<shared_bytes> from_sender(const durable::stored_type& type, const shared_bytes& value,
+                                   const std::string& layout) const;
+  void take_reply(durable_context::call& current, std::size_t index, std::string local) const;
   void run_message_handler(durable_context::call& current) const;
   std::optional<std::size_t> select_reply_handler(durable_context::call& current) const;
+  std::optional<result<std::string>> read_answer(durable_context::call& current,
+                                                 std::size_t index) const;
   void run_reply_handler(durable_context::call& current) const;
   void take_output(durable_context::call& current, const local_value& state,
                    detail::durable_program::output returned) const;
@@ -124,14 +112,13 @@ private:
   const detail::durable_program program_;
   stored_versions states_;
   std::vector<used_table> tables_;
-  recorded_defaults defaults_;
+  current_types current_types_;
   durable::message_types messages_;
   std::vector<durable::stored_type> answers_;
   std::vector<durable::stored_type> questions_;
   json_messages json_;
-  std::optional<client> store_;
-  mutable job_registry jobs_;
-  mutable reported_problems reported_;
+  mutable schema_registry schemas_;
+  mutable std::atomic<bool> has_reported_discarded_question_{false};
 };
 
 } // namespace quorate::api

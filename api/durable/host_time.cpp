@@ -29,6 +29,8 @@ bool durable_host::start_time_request() {
 }
 
 bool durable_host::on_time_reply(const result<kv::queue_list_reply>& reply) {
+  if (reply)
+    handlers_.schemas().set_feature_level(reply->feature_level);
   std::unique_lock lock{mutex_};
   const auto own = read_own_clocks();
   const bool was_right = clock_.error_ms() == 0;

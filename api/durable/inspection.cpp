@@ -155,9 +155,11 @@ result<durable_page> to_durable_page(client store, const std::string& set, durab
   const auto types = api::type_registry::read(std::move(store), set);
   if (!types)
     return types.error();
-  return durable_page{
-    api::items_in(records, keys, listed, [&](std::string_view x) { return types->layout_of(x); }),
-    std::move(page.next)};
+  return durable_page{api::items_in(
+                        records, keys, listed,
+                        [&](std::string_view x) { return types->layout_of(x); },
+                        [&](std::string_view x) { return types->resolve(x); }),
+                      std::move(page.next)};
 }
 
 } // namespace

@@ -56,8 +56,9 @@ void locate_row(durable_item& item, std::string_view row_key) {
                    .value_or("null");
 }
 
-std::vector<durable_item> questions_in(const std::vector<kv::record>& records,
-                                       const durable::set_keys& keys) {
+std::vector<durable_item> questions_in(
+  const std::vector<kv::record>& records, const durable::set_keys& keys,
+  const std::function<std::string(const std::string&)>& resolved) {
   std::vector<durable_item> out;
   std::map<std::string, durable::asker_record> askers;
   for (const auto& record : records) {
@@ -71,8 +72,8 @@ std::vector<durable_item> questions_in(const std::vector<kv::record>& records,
     const auto x = durable::read_question(record.value.view()).value_or(durable::question_record{});
     const bool is_open = askers.count(entity) != 0 && askers[entity].awaits(x);
     const auto type = durable::split_tag(x.tag);
-    const auto json = [&x](durable::json_form form) {
-      return durable::value_as_json(x.layout, x.message.view(), form).value_or("");
+    const auto json = [&](durable::json_form form) {
+      return durable::value_as_json(resolved(x.layout), x.message.view(), form).value_or("");
     };
     const auto note = (x.name.empty() ? "" : "named " + x.name + ", ")
                       + (is_open       ? "open, "
@@ -115,9 +116,13 @@ durable::folder folder_of(durable_item_kind kind) noexcept {
 
 std::vector<durable_item> items_in(const std::vector<kv::record>& records,
                                    const durable::set_keys& keys, durable::folder listed,
-                                   const std::function<std::string(std::string_view)>& layout_of) {
+                                   const std::function<std::string(std::string_view)>& layout_of,
+                                   const std::function<std::string(std::string_view)>& resolve) {
+  const auto resolved = [&resolve](const std::string& layout) {
+    return resolve && durable::is_layout_reference(layout) ? resolve(layout) : layout;
+  };
   if (listed == durable::folder::open)
-    return questions_in(records, keys);
+    return questions_in(records, keys, resolved);
   std::vector<durable_item> out;
   for (const auto& record : records) {
     const auto entity_key = keys.entity_of(listed, record.key);
@@ -133,7 +138,9 @@ std::vector<durable_item> items_in(const std::vector<kv::record>& records,
                            && opened.kind != kv::envelope_kind::cron_reminder;
       const bool is_text = opened.code != 0 || opened.kind == kv::envelope_kind::job_reply;
       const auto type = durable::split_tag(has_tag ? opened.subject : bytes);
-      const auto layout = is_text ? "" : opened.layout.empty() ? layout_of(bytes) : opened.layout;
+      const auto layout = is_text                 ? ""
+                          : opened.layout.empty() ? layout_of(bytes)
+                                                  : resolved(opened.layout);
       const auto* internal_type = opened.kind == kv::envelope_kind::expiry ? "_expiry"
                                                                            : "_withdrawal";
       const auto json = [&](durable::json_form form) {

@@ -16,8 +16,9 @@ durable::folder folder_of(durable_item_kind kind) noexcept;
 
 /// Returns the items in the records of one folder. `layout_of` returns the recorded layout of a
 /// stored value.
-std::vector<durable_item> items_in(const std::vector<kv::record>& records,
-                                   const durable::set_keys& keys, durable::folder listed,
-                                   const std::function<std::string(std::string_view)>& layout_of);
+std::vector<durable_item> items_in(
+  const std::vector<kv::record>& records, const durable::set_keys& keys, durable::folder listed,
+  const std::function<std::string(std::string_view)>& layout_of,
+  const std::function<std::string(std::string_view)>& resolve = {});
 
 } // namespace quorate::api

@@ -1,6 +1,6 @@
 // The worker behind `job_queue::work` (quorate/durable/names.hpp).
-#include "api/durable/job_registry.hpp"
 #include "api/durable/job_text.hpp"
+#include "api/durable/schema_registry.hpp"
 #include "runtime/schema/job_types.hpp"
 #include "runtime/schema/stored_type.hpp"
 
@@ -19,7 +19,11 @@ result<queue_workers> work_on_typed_jobs(const client& store, const std::string&
       return make_error(errc::invalid_argument, "The queue '" + queue_name + "' lists "
                                                   + durable::describe_tag(tag)
                                                   + " twice. Give each job type its own name.");
-  const auto registry = std::make_shared<api::job_registry>();
+  for (const auto& handler : handlers)
+    for (const auto* type : {handler.message.description, handler.reply})
+      if (const auto complete = durable::check_complete(*type); !complete)
+        return complete.error();
+  const auto registry = std::make_shared<api::schema_registry>();
   registry->use_store(store);
   auto run = [registry, queue_name,
               all = std::move(handlers)](const job& claimed) -> result<std::string> {
@@ -27,9 +31,9 @@ result<queue_workers> work_on_typed_jobs(const client& store, const std::string&
       const auto& type = *handler.message.description;
       if (!durable::is_job_of(type, claimed.name))
         continue;
-      const auto record = registry->find(queue_name, claimed.name, type, *handler.reply);
-      return record ? api::run_typed_job(handler, claimed, *record)
-                    : postpone(record.error().message);
+      const auto types = registry->find_job(queue_name, claimed.name, type, *handler.reply);
+      return types ? api::run_typed_job(handler, claimed, **types)
+                   : postpone(types.error().message);
     }
     return postpone("The worker has no handler for the job's type and version.");
   };

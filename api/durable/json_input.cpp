@@ -2,7 +2,6 @@
 
 #include "api/durable/json_values.hpp"
 #include "api/durable/protobuf_input.hpp"
-#include "platform/base64.hpp"
 #include "platform/json_text.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/schema/conversion.hpp"
@@ -32,17 +31,32 @@ bool resembles_milliseconds(long double count, const durable::time_unit& unit) {
          && std::abs(count) < 1e13L;
 }
 
+/// Returns the enumerator with that name or number, or null.
+const durable::layout* find_enumerator(const durable::layout& type, json_text value) {
+  const auto number = integer_in<std::uint64_t>(value);
+  const auto name = is_json_string(value) ? string_in(value) : "";
+  for (const auto& each : type.members)
+    if (number ? *number == each.number
+               : std::count(each.names.begin(), each.names.end(), name) != 0)
+      return &each;
+  return nullptr;
+}
+
 // NOLINTBEGIN(misc-no-recursion): up to `layout_depth_max`.
 
 class json_encoder {
 public:
-  /// Without a `type`, a missing field is omitted from the result.
-  json_encoder(const detail::type_description* type, json_source source)
+  /// Without a `type`, a missing field is omitted from the result. A framed result has no tag.
+  json_encoder(const detail::type_description* type, json_source source,
+               durable::value_form form = durable::value_form::plain)
     : type_(type),
       source_(source),
       is_job_(source == json_source::job),
       is_import_(source == json_source::import),
-      out_(type != nullptr ? type->tag : "") {
+      form_(form),
+      writes_frames_(form == durable::value_form::framed),
+      bytes_max_((writes_frames_ ? 2 : 1) * fields::durable_bytes_max),
+      out_(type != nullptr && !writes_frames_ ? type->tag : "") {
     // nop
   }
 
@@ -50,7 +64,7 @@ public:
     const auto value = platform::read_json_body(body);
     if (!value)
       return value.error();
-    if (encode(layout_cursor{fields}, *value) && out_.size() <= fields::durable_bytes_max)
+    if (encode(layout_cursor{fields}, *value) && out_.size() <= bytes_max_)
       return std::move(out_);
     if (problem_.text.empty())
       return make_error(errc::value_too_large,
@@ -84,7 +98,8 @@ private:
     case layout_kind::string:
       return encode_text(*type, value);
     case layout_kind::optional:
-      return write(value != "null") && (value == "null" || encode(type.member(0), value));
+      return is_unset(type.member(0), value) ? write(false)
+                                             : write(true) && encode(type.member(0), value);
     case layout_kind::variant:
       return encode_variant(type, value);
     case layout_kind::container:
@@ -106,6 +121,14 @@ private:
     return fail("has a type that JSON can't express");
   }
 
+  /// A lenient request leaves an optional enum empty, if its sender has added the enumerator.
+  bool is_unset(const layout_cursor& type, json_text value) const {
+    return value == "null"
+           || (source_ == json_source::lenient_request && durable::is_integer(type->kind)
+               && !type->members.empty() && find_enumerator(*type, value) == nullptr
+               && (is_json_string(value) || integer_in<std::int64_t>(value)));
+  }
+
   // -- scalars
 
   template <class Byte, class Wide>
@@ -125,13 +148,8 @@ private:
       return false;
     }
     if (!type->members.empty() && !((is_job_ || is_import_) && number)) {
-      const auto& all = type->members;
-      const auto name = is_json_string(value) ? string_in(value) : "";
-      const auto found = std::find_if(all.begin(), all.end(), [&](const durable::layout& x) {
-        return number ? *number == static_cast<Wide>(x.number)
-                      : std::count(x.names.begin(), x.names.end(), name) != 0;
-      });
-      if (found == all.end())
+      const auto* found = find_enumerator(*type, value);
+      if (found == nullptr)
         return fail("must be one of " + names_in(type));
       number = static_cast<Wide>(found->number);
     }
@@ -146,7 +164,7 @@ private:
     const auto ms = platform::json_number_in(value);
     if (!ms || std::abs(*ms) >= 1e14)
       return fail_time();
-    if (*ms >= 1e9 && *ms < 1e10)
+    if (is_import_ ? *ms != 0 && std::abs(*ms) < 1e10 : *ms >= 1e9 && *ms < 1e10)
       return fail("seems to be in seconds; send milliseconds, or RFC 3339 text");
     return write(static_cast<std::int64_t>(std::llround(static_cast<long double>(*ms) * 1'000)));
   }
@@ -194,8 +212,7 @@ private:
   }
 
   bool encode_bytes(json_text value) {
-    const auto bytes = is_json_string(value) ? platform::from_lenient_base64(string_in(value))
-                                             : std::nullopt;
+    const auto bytes = base64_in(value);
     return bytes ? write(*bytes) : fail("must be base64 text");
   }
 
@@ -245,10 +262,30 @@ private:
     std::vector<json_text> given(type->members.size());
     if (!collect_fields(type, value, given))
       return false;
+    while (writes_frames_ && !given.empty() && given.back().empty()
+           && type->members[given.size() - 1].is_absent)
+      given.pop_back();
+    const auto start = out_.size();
     for (std::size_t i = 0; i < given.size(); ++i)
-      if (given[i].empty() ? !write_default(type, i) : !encode(type.member(i), given[i]))
+      if (given[i].empty() ? !write_default(type, i) : !encode_field(type.member(i), given[i]))
         return problem_.within(durable::json_name_of(type, i));
-    return !given.empty() || write(false); // The padding.
+    if (!writes_frames_)
+      return !given.empty() || write(false); // The padding.
+    const auto fields = out_.substr(start);
+    out_.resize(start);
+    return write(fields);
+  }
+
+  bool encode_field(const layout_cursor& type, json_text value) {
+    const auto escaped = writes_frames_ ? escaped_in(value, durable::escaped_field_name) : "";
+    if (escaped.empty())
+      return encode(type, value);
+    const auto bytes = base64_in(escaped);
+    std::string_view rest = bytes ? std::string_view{*bytes} : "";
+    if (!durable::skip_framed(type, rest) || !rest.empty())
+      return fail("has an invalid escape");
+    out_ += *bytes;
+    return out_.size() <= bytes_max_;
   }
 
   /// Sets the value of each field that the object has.
@@ -281,14 +318,14 @@ private:
   }
 
   /// Returns the index of a field or an alternative, and searches from the index `first` on. A job
-  /// may also use a former name.
+  /// or an export may also use a former name.
   std::optional<std::size_t> find_member(const layout_cursor& type, const std::string& name,
                                          std::size_t first = 0) const {
     for (std::size_t i = 0; i < type->members.size(); ++i)
       if (const auto index = (first + i) % type->members.size();
           durable::json_name_of(type, index) == name)
         return index;
-    for (std::size_t i = 0; is_job_ && i < type->members.size(); ++i)
+    for (std::size_t i = 0; (is_job_ || is_import_) && i < type->members.size(); ++i)
       if (const auto aliases = durable::json_aliases_of(type, i);
           std::count(aliases.begin(), aliases.end(), name) != 0)
         return i;
@@ -311,20 +348,24 @@ private:
   bool write_default(const layout_cursor& type, std::size_t index) {
     if (type_ == nullptr)
       return true;
+    if (const auto& field = type->members[index]; writes_frames_ && field.is_absent) {
+      out_ += field.default_value;
+      return !field.default_value.empty() || fail("is missing");
+    }
     const auto [known, is_new] = defaults_.try_emplace(type->detail);
     if (is_new)
-      known->second = durable::default_fields(type, type_->defaults);
+      known->second = durable::default_fields(type, type_->defaults, form_);
     if (index >= known->second.size() || (!is_job_ && is_required_field(*type_, type, index)))
       return fail("is missing");
     out_ += known->second[index];
-    return out_.size() <= fields::durable_bytes_max;
+    return out_.size() <= bytes_max_;
   }
 
   // -- output and errors
 
   template <class T>
   bool write(const T& value) {
-    return fields::write(value, out_, fields::durable_bytes_max);
+    return fields::write(value, out_, bytes_max_);
   }
 
   static std::string names_in(const layout_cursor& type) {
@@ -347,6 +388,9 @@ private:
   const json_source source_;
   const bool is_job_;
   const bool is_import_;
+  const durable::value_form form_;
+  const bool writes_frames_;
+  const std::size_t bytes_max_;
   std::map<std::string, std::vector<std::string>> defaults_; ///< By `layout::detail`.
   std::string out_;
   json_problem problem_; ///< Empty after a failure: the value is too large.
@@ -366,6 +410,12 @@ result<std::string> from_json(const detail::json_type& type, const durable::layo
     return make_error(source == json_source::job ? errc::malformed : errc::invalid_argument,
                       normal.error().message);
   return normal;
+}
+
+result<std::string> from_exported_json(const detail::type_description& type,
+                                       const durable::layout& recorded, std::string_view text) {
+  return json_encoder{&type, json_source::import, durable::value_form::framed}.encode_all(recorded,
+                                                                                          text);
 }
 
 bool fits_layout(const durable::layout& fields, std::string_view text) {

@@ -14,7 +14,7 @@ namespace quorate::api {
 
 enum class json_source : std::uint8_t {
   request,         ///< Unknown fields and enumerators are refused.
-  lenient_request, ///< Unknown fields are ignored.
+  lenient_request, ///< Unknown fields are ignored, and unknown enumerators where none is needed.
   /// A job's value or result. An enum takes any number, and an unknown field is ignored unless its
   /// object lacks a declared field. JSON that doesn't fit the type is `malformed`.
   job,
@@ -28,6 +28,11 @@ enum class json_source : std::uint8_t {
 /// `value_too_large`.
 result<std::string> from_json(const detail::json_type& type, const durable::layout& fields,
                               std::string_view text, json_source source);
+
+/// Converts a value of an export to framed fields, which may include fields that this process
+/// lacks. `recorded` is the `stored_type::recorded_layout` of `type`. Errors: those of `from_json`.
+result<std::string> from_exported_json(const detail::type_description& type,
+                                       const durable::layout& recorded, std::string_view text);
 
 /// Returns whether a host whose message has this layout would take each field of a request.
 bool fits_layout(const durable::layout& fields, std::string_view text);

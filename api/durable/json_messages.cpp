@@ -3,6 +3,7 @@
 #include "api/durable/json_input.hpp"
 #include "api/durable/json_schema.hpp"
 #include "api/durable/query_input.hpp"
+#include "api/durable/schema_registry.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -22,15 +23,15 @@ result<void> json_messages::expose(const detail::json_type& message,
     return invalid(", but has no handler for that message.");
   const auto& reply = handled.reply(*index);
   entry added{message,
-              durable::stored_type{type},
+              &local_type_of(type),
               &reply.description(),
-              durable::describe_request(type, reply.description()),
+              *index,
               program.message_kinds[*index] == detail::message_handler_kind::stream,
               std::count(program.lenient.begin(), program.lenient.end(), &type) != 0};
   const auto is_unknown = [](const durable::layout& x) {
     return x.kind == durable::layout_kind::unknown;
   };
-  if (contains(added.local.local_layout(), is_unknown)
+  if (contains(added.local->local_layout(), is_unknown)
       || (!reply.description().tag.empty() && contains(reply.local_layout(), is_unknown)))
     return invalid(", but a struct in that message or its reply needs a QUORATE_SCHEMA for JSON.");
   if (!by_name_.emplace(durable::split_tag(type.tag).type, std::move(added)).second)
@@ -38,7 +39,7 @@ result<void> json_messages::expose(const detail::json_type& message,
   return {};
 }
 
-result<std::pair<std::string, std::string_view>> json_messages::read(
+result<std::pair<std::string, std::size_t>> json_messages::read(
   const kv::envelope& request, const detail::query_parameters& query) const {
   const auto found = by_name_.find(request.subject);
   if (found == by_name_.end()) {
@@ -48,18 +49,18 @@ result<std::pair<std::string, std::string_view>> json_messages::read(
     return make_error(errc::malformed, "The entity's owner doesn't expose that message; it exposes "
                                          + (names.empty() ? "none" : names) + '.');
   }
-  const auto& [message, local, reply, metadata, is_stream, is_lenient] = found->second;
+  const auto& [message, local, reply, index, is_stream, is_lenient] = found->second;
   const auto merged = query.empty()
                         ? std::string{}
-                        : add_query_fields(local.local_layout(), request.content.view(), query);
+                        : add_query_fields(local->local_layout(), request.content.view(), query);
   if (!merged)
     return merged.error();
-  auto tagged = from_json(message, local.local_layout(),
+  auto tagged = from_json(message, local->local_layout(),
                           query.empty() ? request.content.view() : *merged,
                           is_lenient ? json_source::lenient_request : json_source::request);
   if (!tagged)
     return tagged.error();
-  return std::pair{local.canonical(std::move(*tagged)), std::string_view{metadata}};
+  return std::pair{local->canonical(std::move(*tagged)), index};
 }
 
 bool json_messages::is_exposed(std::string_view message) const {

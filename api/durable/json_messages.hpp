@@ -31,11 +31,11 @@ public:
   result<void> expose(const detail::json_type& message, const durable::message_types& handled,
                       const detail::durable_program& program);
 
-  /// Converts a `json_request` to a tagged value, and returns it with the metadata that a caller
-  /// with the host's types would send. `query` adds fields. Errors: `malformed`, and those of
+  /// Converts a `json_request` to a tagged value, and returns it with its index among the handled
+  /// messages. `query` adds fields. Errors: `malformed`, and those of
   /// `from_json`.
-  result<std::pair<std::string, std::string_view>> read(
-    const kv::envelope& request, const detail::query_parameters& query) const;
+  result<std::pair<std::string, std::size_t>> read(const kv::envelope& request,
+                                                   const detail::query_parameters& query) const;
 
   /// Returns whether a request's message is JSON, which reaches only exposed handlers, or a tagged
   /// value of an exposed type.
@@ -48,9 +48,9 @@ public:
 private:
   struct entry {
     detail::json_type message;
-    durable::stored_type local;
+    const durable::stored_type* local = nullptr;
     const detail::type_description* reply = nullptr;
-    std::string metadata;
+    std::size_t index = 0;
     bool is_stream = false;
     bool is_lenient = false;
   };

@@ -3,6 +3,7 @@
 // Thread safety: values, and functions without shared state.
 #pragma once
 
+#include "platform/base64.hpp"
 #include "platform/json_text.hpp"
 
 #include <charconv>
@@ -24,6 +25,21 @@ inline bool is_json_string(json_text value) {
 
 inline std::string string_in(json_text value) {
   return platform::decode_json_string(value, platform::lone_surrogate::replace);
+}
+
+inline std::optional<std::string> base64_in(json_text value) {
+  return is_json_string(value) ? platform::from_lenient_base64(string_in(value)) : std::nullopt;
+}
+
+/// Returns the value of an object whose only field has that name, or else an empty text.
+inline json_text escaped_in(json_text object, std::string_view name) {
+  if (object.front() != '{')
+    return {};
+  platform::json_parts parts{object};
+  if (const auto key = parts.next(); key.empty() || string_in(key) != name)
+    return {};
+  const auto value = parts.next();
+  return parts.next().empty() ? value : json_text{};
 }
 
 template <class Integer>

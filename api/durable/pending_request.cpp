@@ -20,17 +20,19 @@ durable::request_retry::kind safety_of(const request_options& options) {
 
 } // namespace
 
-pending_request::pending_request(destination to, shared_bytes message, shared_bytes metadata,
+pending_request::pending_request(destination to, shared_bytes message, request_metadata metadata,
                                  const request_options& options, client::callback<std::string> done)
   : to_(std::move(to)),
     content_{options.only_reads ? std::string{} : options.idempotency_key, std::move(message)},
+    metadata_(std::move(metadata)),
     attributes_{
-      std::move(metadata),
+      {},
       base::pack_trace_context(options.traceparent, options.tracestate),
       durable::error_in_reply,
       false,
       nullptr,
       durable::write_caller_info({options.caller, options.port, false, options.allows_stale})},
+    is_compact_(metadata_.use != nullptr && metadata_.use->allows_references()),
     started_ms_(actors::boottime_ms()),
     deadline_ms_(started_ms_ + static_cast<std::uint64_t>(clamp_timeout(options.timeout).count())),
     expects_wait_(options.expects_wait),
@@ -66,6 +68,7 @@ void pending_request::attempt() {
     return;
   attempt_set_ = set;
   auto attributes = attributes_;
+  attributes.metadata = is_compact_ ? metadata_.compact : metadata_.full;
   attributes.is_waiting = retry_.is_waiting();
   attributes.assigned_id = attributes.is_waiting ? nullptr : &attempt_id_;
   set->call_shard_owner(
@@ -83,6 +86,13 @@ void pending_request::on_reply(const result<std::string>& reply) {
   // A host of this process has joined or left before the attempt was sent.
   if (!reply && reply.error().code == errc::shutting_down && to_.lock() != attempt_set_.lock())
     return attempt();
+  if (is_compact_ && !reply && reply.error().code == errc::malformed) {
+    metadata_.use->on_refusal();
+    is_compact_ = false;
+    return attempt();
+  }
+  if (metadata_.use != nullptr && !is_compact_ && reply)
+    metadata_.use->on_full_layouts_accepted();
   const auto delay_ms = reply ? std::nullopt
                               : retry_.on_failure(reply.error().code, remaining_ms());
   if (!delay_ms)

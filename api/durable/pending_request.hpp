@@ -17,6 +17,13 @@
 
 namespace quorate::api {
 
+/// The forms of `durable::request_types`. A raw or JSON request has none.
+struct request_metadata {
+  shared_bytes full{};
+  shared_bytes compact{};
+  std::shared_ptr<durable::reference_use> use{}; ///< Null unless there is a compact form.
+};
+
 class pending_request : public std::enable_shared_from_this<pending_request> {
 public:
   struct destination {
@@ -32,7 +39,7 @@ public:
   };
 
   /// `options.timeout` must be set. `done` gets the owner's encoded `reply_record`.
-  pending_request(destination to, shared_bytes message, shared_bytes metadata,
+  pending_request(destination to, shared_bytes message, request_metadata metadata,
                   const request_options& options, client::callback<std::string> done);
   pending_request(const pending_request&) = delete;
   pending_request& operator=(const pending_request&) = delete;
@@ -54,7 +61,9 @@ private:
 
   const destination to_;
   const durable::request_record content_;
+  const request_metadata metadata_;
   const call_attributes attributes_;
+  bool is_compact_ = false; ///< The attempts send the compact metadata.
   const std::uint64_t started_ms_;
   const std::uint64_t deadline_ms_;
   const bool expects_wait_;

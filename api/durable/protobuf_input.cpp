@@ -1,6 +1,5 @@
 #include "api/durable/protobuf_input.hpp"
 
-#include "platform/base64.hpp"
 #include "runtime/schema/protobuf_layout.hpp"
 #include "runtime/schema/text_forms.hpp"
 
@@ -69,6 +68,7 @@ public:
       packed_(schema),
       is_job_(source == json_source::job),
       keeps_unknown_fields_(is_job_ || source == json_source::import),
+      is_import_(source == json_source::import),
       is_lenient_(source == json_source::lenient_request),
       problem_(problem) {
     // nop
@@ -90,9 +90,11 @@ private:
       return encode_field(proto::member_numbered(type, 1), value, out);
     case proto::json_shape::timestamp:
     case proto::json_shape::duration:
-      return encode_time(shape, value, out);
     case proto::json_shape::field_mask:
-      return encode_field_mask(value, out);
+      if (is_import_ && value.front() == '{') // An export of an invalid value.
+        break;
+      return shape == proto::json_shape::field_mask ? encode_field_mask(value, out)
+                                                    : encode_time(shape, value, out);
     case proto::json_shape::value:
       return encode_field(proto::member_numbered(type, dynamic_field_for(value)), value, out);
     case proto::json_shape::any:
@@ -120,7 +122,9 @@ private:
       const auto name = string_in(key);
       const auto value = parts.next();
       const auto* field = find_protobuf_member(type, name);
-      if (value == "null" && (field == nullptr || is_null_absent(*field)))
+      if (value == "null"
+            ? field == nullptr || is_null_absent(*field)
+            : field != nullptr && field->kind == proto::singular_field && is_skipped(*field, value))
         continue;
       const auto oneof = field != nullptr ? proto::type_of(*field).oneof : "";
       const bool is_valid = field == nullptr            ? encode_unknown(type, name, value, unknown)
@@ -131,14 +135,16 @@ private:
       if (!is_valid)
         return problem_.within(name);
     }
+    // The last value of a field wins, and an operator's edit must win over the escaped value.
+    out += is_import_ ? std::exchange(unknown, {}) : "";
     for (const auto& field : encoded)
       out += field.second;
     out += unknown;
     return true;
   }
 
-  /// JavaScript writes `null` for NaN, which isn't a number's default. A layout doesn't record
-  /// `optional`, so a lenient request, whose sender can't be changed, keeps protobuf's rule.
+  /// JavaScript writes `null` for NaN, which isn't a number's default. A lenient request, whose
+  /// sender can't be changed, keeps protobuf's rule.
   bool is_null_absent(const layout& field) const {
     using kind = proto::value_kind;
     if (field.kind != proto::singular_field)
@@ -146,8 +152,15 @@ private:
     const auto type = proto::type_of(field);
     const bool is_number = type.kind == kind::signed_integer || type.kind == kind::zigzag_integer
                            || type.kind == kind::unsigned_integer || type.kind == kind::real;
-    return is_number ? is_lenient_ || !type.oneof.empty()
+    return is_number ? is_lenient_ || type.has_presence
                      : !proto::has_null(proto::type_at(*schema_, type.target));
+  }
+
+  /// A lenient request skips an enumerator that its sender has added, as protobuf's parser does.
+  bool is_skipped(const layout& field, json_text value) const {
+    const auto type = is_lenient_ ? proto::type_of(field) : proto::field_type{};
+    return type.kind == proto::value_kind::enumeration && !find_enumerator(type, value)
+           && (is_json_string(value) || integer_in<std::int32_t>(value));
   }
 
   bool encode_unknown(const layout& type, const std::string& name, json_text value,
@@ -171,7 +184,7 @@ private:
     platform::json_parts parts{value};
     std::size_t index = 0;
     for (auto element = parts.next(); !element.empty(); element = parts.next(), ++index)
-      if (!encode_value(field, element, out))
+      if (!is_skipped(field, element) && !encode_value(field, element, out))
         return problem_.within('[' + std::to_string(index) + ']');
     return true;
   }
@@ -181,10 +194,13 @@ private:
     std::map<std::string, std::string> entries;
     platform::json_parts parts{object};
     for (auto key = parts.next(); !key.empty(); key = parts.next()) {
+      const auto value = parts.next();
+      if (is_skipped(proto::member_numbered(entry, 2), value))
+        continue;
       std::string encoded;
       const bool is_valid = encode_value(proto::member_numbered(entry, 1), key, encoded)
                             && (entries.count(encoded) == 0 || problem_.set("occurs twice"))
-                            && encode_value(proto::member_numbered(entry, 2), parts.next(),
+                            && encode_value(proto::member_numbered(entry, 2), value,
                                             entries[encoded]);
       if (!is_valid)
         return problem_.within(string_in(key));
@@ -227,7 +243,7 @@ private:
       return type.bits == 64 ? read_integer<std::uint64_t>(value, bits)
                              : read_integer<std::uint32_t>(value, bits);
     case proto::value_kind::enumeration:
-      return read_enumerator(proto::type_at(*schema_, type.target), value, bits);
+      return read_enumerator(type, value, bits);
     case proto::value_kind::real:
       return type.bits == 64 ? read_real<double, std::uint64_t>(value, bits)
                              : read_real<float, std::uint32_t>(value, bits);
@@ -253,11 +269,23 @@ private:
                            + std::to_string(range::max()));
   }
 
-  bool read_enumerator(const layout& type, json_text value, std::uint64_t& bits) {
-    const auto* named = is_json_string(value) ? find_protobuf_member(type, string_in(value))
-                                              : nullptr;
-    const auto number = named != nullptr ? static_cast<std::int32_t>(named->number)
-                                         : integer_in<std::int32_t>(value);
+  /// An open enum takes any number.
+  std::optional<std::int32_t> find_enumerator(const proto::field_type& field,
+                                              json_text value) const {
+    const auto& type = proto::type_at(*schema_, field.target);
+    if (const auto* named = is_json_string(value) ? find_protobuf_member(type, string_in(value))
+                                                  : nullptr)
+      return static_cast<std::int32_t>(named->number);
+    const auto number = integer_in<std::int32_t>(value);
+    const bool is_known = number
+                          && proto::exists(
+                            proto::member_numbered(type, static_cast<std::uint32_t>(*number)));
+    return is_known || !field.is_closed ? number : std::nullopt;
+  }
+
+  bool read_enumerator(const proto::field_type& field, json_text value, std::uint64_t& bits) {
+    const auto& type = proto::type_at(*schema_, field.target);
+    const auto number = find_enumerator(field, value);
     bits = static_cast<std::uint64_t>(number.value_or(0));
     return number || (value == "null" && proto::has_null(type))
            || problem_.set("must be one of " + protobuf_names_in(type));
@@ -289,8 +317,7 @@ private:
   }
 
   bool read_base64(json_text value, std::string& out) {
-    const auto bytes = is_json_string(value) ? platform::from_lenient_base64(string_in(value))
-                                             : std::nullopt;
+    const auto bytes = base64_in(value);
     if (!bytes)
       return problem_.set("must be base64 text");
     out += *bytes;
@@ -371,6 +398,7 @@ private:
   proto::packed_schemas packed_;
   const bool is_job_;
   const bool keeps_unknown_fields_;
+  const bool is_import_;
   const bool is_lenient_;
   json_problem& problem_;
   std::size_t depth_ = 0;
@@ -382,10 +410,13 @@ private:
 
 const durable::layout* find_protobuf_member(const durable::layout& type, const std::string& name) {
   const auto escaped = detail::escape_member_name(name);
+  const auto rank = [&escaped](const durable::layout& x) {
+    return std::pair{!x.is_absent, x.names.back() == escaped};
+  };
   const durable::layout* out = nullptr;
   for (const auto& member : type.members)
     if (std::count(member.names.begin(), member.names.end(), escaped) != 0
-        && (out == nullptr || member.names.back() == escaped))
+        && (out == nullptr || rank(member) >= rank(*out)))
       out = &member;
   return out;
 }

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "quorate/durable/behavior.hpp"
-#include "api/durable/recorded_defaults.hpp"
+#include "api/durable/current_types.hpp"
 #include "runtime/schema/stored_type.hpp"
 
 #include <cstddef>
@@ -25,6 +25,9 @@ struct local_value {
 
 result<local_value> to_local(const durable::stored_type& type, std::size_t index,
                              const shared_bytes& stored);
+/// Likewise with `stored_type::read_message`.
+result<local_value> to_local_message(const durable::stored_type& type, std::size_t index,
+                                     const shared_bytes& stored);
 
 class stored_versions {
 public:
@@ -43,9 +46,10 @@ public:
   const std::vector<const detail::type_description*>& versions() const noexcept {
     return versions_;
   }
-  /// Takes one type for each of the `versions`.
-  void use_types(std::vector<durable::stored_type> types) {
+  /// Takes one type for each of the `versions`. `current` must outlive this object.
+  void use_types(std::vector<durable::stored_type> types, const current_types& current) {
     types_ = std::move(types);
+    current_ = &current;
   }
   const std::vector<durable::stored_type>& types() const noexcept {
     return types_;
@@ -56,15 +60,21 @@ public:
   /// Returns a value in the first version. Errors: `malformed`.
   result<std::string> upgrade(const local_value& value) const;
   /// Returns the stored form of `changed`, which replaces `previous`. Keeps the fields of the
-  /// `stored` value that this process doesn't know. Errors: `malformed`, `value_too_large`.
+  /// `stored` value that this process doesn't know. Errors: `malformed`, `value_too_large`;
+  /// `invalid_argument`, if the change leaves a protobuf field without JSON.
   result<std::string> write(std::string changed, const local_value& previous,
-                            std::string_view stored, const recorded_defaults& defaults) const;
+                            std::string_view stored) const;
 
 private:
+  result<std::string> to_stored(std::string changed, const local_value& previous,
+                                std::string_view stored) const;
+  result<durable::protobuf::findings> inspect(std::string_view stored) const;
+
   std::string subject_;
   std::vector<const detail::type_description*> versions_;
   converter convert_;
   std::vector<durable::stored_type> types_;
+  const current_types* current_ = nullptr;
 };
 
 } // namespace quorate::api

@@ -24,7 +24,7 @@ public:
       handlers_(name, std::move(program)),
       keys_(name),
       engine_((options.shards.count = 1, api::engine_options_of(name, options)), base::random{1}) {
-    problems = handlers_.use_local_types().value();
+    handlers_.use_local_types().value();
     if (const auto valid = api::check_durable_options(options); !valid)
       problems.push_back(valid.error());
     store.set_time(now_.wall_ms);
@@ -48,10 +48,11 @@ public:
     const durable::call_id call{++last_number_};
     pending_call pending{&type.reply};
     auto accepted = handlers_.accept(
-      {{id, id.empty() ? *message : durable::stored_type{type.message}.canonical(*message)},
+      {{id, id.empty() ? *message : api::local_type_of(type.message).canonical(*message)},
        {now_.wall_ms, timeout_ms != 0 ? call.value : 0},
        options.only_reads},
-      durable::describe_request(type.message, type.reply), pending.form);
+      durable::request_types{api::local_type_of(type.message), api::local_type_of(type.reply)}.full,
+      pending.form);
     if (!accepted)
       return outcome_of(problems.emplace_back(accepted.error()));
     accepted->caller = durable::caller_info{options.caller.empty() ? caller : options.caller}

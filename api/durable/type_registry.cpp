@@ -2,6 +2,7 @@
 
 #include "runtime/base/tables/error_table.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace quorate::api {
@@ -32,6 +33,19 @@ std::string type_registry::layout_of(std::string_view stored) const {
   return full.empty() ? value_of(keys_.layout(tag.type, tag.version)) : full;
 }
 
+void type_registry::set_value(const std::string& key, const std::string& value) {
+  if (value_of(key) != value)
+    records_[key] = {value, records_[key].modified, true};
+}
+
+std::string type_registry::resolve(std::string_view reference) const {
+  const auto [known, is_new] = resolved_.try_emplace(keys_.schema(reference));
+  if (is_new)
+    if (const auto found = client{store_}.get(known->first); found && *found)
+      known->second = (*found)->value;
+  return known->second;
+}
+
 result<durable::stored_type> type_registry::add(const detail::type_description& type,
                                                 const detail::type_description* message) {
   if (type.tag.empty())
@@ -41,21 +55,24 @@ result<durable::stored_type> type_registry::add(const detail::type_description& 
   const auto tag = durable::split_tag(named.tag);
   const auto key = keys_.type(tag.type, tag.version) + (has_schema ? "" : "/reply");
   const auto short_key = keys_.layout(tag.type, tag.version);
-  const auto recorded = has_schema ? layout_of(type.tag) : value_of(key);
+  auto recorded = has_schema ? layout_of(type.tag) : value_of(key);
+  if (recorded == type.short_layout && value_of(key).empty()) // It can't tell a blob from a string.
+    recorded.clear();
   auto merged = durable::record_of(type, recorded);
   if (!merged && is_protobuf(durable::parse_layout(type)))
     return make_error(
       errc::invalid_argument,
       "In " + durable::describe_tag(named.tag) + ", " + merged.error().message
-        + ". Undo the change and add a field with a new name and number or, if no such value is stored, delete the keys "
+        + ". For a change of meaning, keep the old field, and add a field with a new name and number or, if no such value is stored, delete the keys "
         + key + " and " + short_key + '.');
   if (!merged)
     return make_error(
       errc::invalid_argument,
       (has_schema ? "In " : "In the reply to ") + durable::describe_tag(named.tag) + ", "
-        + merged.error().message + ". The set has recorded " + recorded + ", and this process has "
-        + type.layout
-        + ". Give the type a new version, with upgrade_from for a state or row, or, if no such value is stored, delete the keys "
+        + merged.error().message + ". The set has recorded "
+        + to_brief_text(durable::parse_layout(recorded)) + ", and this process has "
+        + to_brief_text(durable::parse_layout(type))
+        + ". For a change of meaning, give the type a new version, with upgrade_from for a state or row, or, if no such value is stored, delete the keys "
         + key + " and " + short_key + '.');
   const auto text = to_text(*merged);
   durable::stored_type out{type, std::move(*merged)};
@@ -93,12 +110,29 @@ result<void> type_registry::add_table(const std::string& name, const std::string
   return {};
 }
 
-std::vector<std::string> type_registry::tables() const {
-  std::vector<std::string> out;
+result<void> type_registry::check_tables(const std::set<std::string>& used,
+                                         const std::vector<std::string>& dropped) {
+  const bool is_new_set = records_.empty();
+  std::set<std::string> recorded;
   for (const auto& [key, stored] : records_)
-    if (auto name = keys_.table_of(key))
-      out.push_back(std::move(*name));
-  return out;
+    if (auto name = keys_.table_of(key); name && value_of(keys_.dropped_table(*name)).empty())
+      recorded.insert(std::move(*name));
+  const bool is_rollback = !value_of(keys_.used_tables(used)).empty();
+  for (const auto& name : recorded)
+    if (std::count(dropped.begin(), dropped.end(), name) != 0)
+      set_value(keys_.dropped_table(name), "1");
+    else if (used.count(name) == 0 && !is_rollback)
+      return make_error(
+        errc::invalid_argument,
+        "The set has the table '" + name
+          + "', which this behavior doesn't use, so no handler would see its rows. A table's name can't change. Use the table, or declare behavior.drop_table(\""
+          + name + "\").");
+  for (const auto& name : used)
+    set_value(keys_.dropped_table(name), {});
+  const auto is_added = [&](const std::string& name) { return recorded.count(name) == 0; };
+  if (!is_new_set && std::any_of(used.begin(), used.end(), is_added))
+    set_value(keys_.used_tables(recorded), "1");
+  return {};
 }
 
 result<bool> type_registry::write() {

@@ -7,6 +7,7 @@
 #include "runtime/schema/stored_type.hpp"
 
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -21,6 +22,9 @@ public:
   /// Returns the recorded layout of a stored value, or an empty string.
   std::string layout_of(std::string_view stored) const;
 
+  /// Returns the layout for which a reference stands, or an empty string. Blocks, once for each.
+  std::string resolve(std::string_view reference) const;
+
   /// Checks a type, and remembers the changes to its record. A reply without a schema is recorded
   /// under the name of its `message`. Errors: `invalid_argument`.
   result<durable::stored_type> add(const detail::type_description& type,
@@ -28,8 +32,10 @@ public:
   /// Likewise for the type of a table's keys.
   result<void> add_table(const std::string& name, const std::string& key_layout,
                          const detail::key_enum_list& key_enums);
-  /// Returns the tables that the set has recorded.
-  std::vector<std::string> tables() const;
+  /// Fails if the behavior lacks a recorded table, unless it drops that table, or an earlier
+  /// release has had the same tables. Call it before `add` and `add_table`.
+  result<void> check_tables(const std::set<std::string>& used,
+                            const std::vector<std::string>& dropped);
   /// Writes the changed records. Returns false if another process has changed a record meanwhile.
   result<bool> write();
 
@@ -47,10 +53,12 @@ private:
   }
 
   std::string value_of(const std::string& key) const;
+  void set_value(const std::string& key, const std::string& value);
 
   client store_;
   durable::set_keys keys_;
   std::map<std::string, record> records_;
+  mutable std::map<std::string, std::string> resolved_;
 };
 
 } // namespace quorate::api

@@ -1,7 +1,9 @@
 #include "api/durable/value_import.hpp"
 
 #include "api/durable/json_input.hpp"
+#include "api/durable/json_values.hpp"
 #include "platform/json_text.hpp"
+#include "runtime/schema/layout_json.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -26,6 +28,45 @@ result<std::size_t> find_imported_version(const stored_versions& versions,
                     "The fields 'type' and 'version' must name one of " + known + '.');
 }
 
+/// Returns the value as any release of the type could have stored it.
+result<std::string> read_exported(const durable::stored_type& type, std::string_view json) {
+  const auto text = platform::read_json_body(json);
+  if (!text)
+    return text.error();
+  if (const auto escaped = escaped_in(*text, durable::escaped_value_name); !escaped.empty()) {
+    auto stored = base64_in(escaped);
+    if (!stored || !type.matches(*stored))
+      return make_error(errc::invalid_argument, "The JSON value has an invalid escape.");
+    return std::move(*stored);
+  }
+  const auto fields = from_exported_json(type.description(), type.recorded_layout(), *text);
+  return fields ? type.framed_tag() + *fields : fields;
+}
+
+/// Returns a value of the first version as a handler would write it, with its unknown fields.
+result<std::string> normalize(const durable::stored_type& type, const detail::json_type& written,
+                              const local_value& value, std::string_view exported) {
+  auto local = written.normalize != nullptr ? written.normalize(value.bytes.view())
+                                            : std::string{value.bytes.view()};
+  return local ? type.write(std::move(*local), value.had_unknown_fields ? exported : "") : local;
+}
+
+result<std::string> import_version(const stored_versions& versions,
+                                   const detail::json_type& written, std::size_t index,
+                                   std::string_view json) {
+  const auto exported = read_exported(versions.types()[index], json);
+  const auto value = exported ? to_local(versions.types()[index], index, *exported)
+                              : exported.error();
+  if (!value)
+    return value.error();
+  if (index == 0)
+    return normalize(versions.types().front(), written, *value, *exported);
+  if (value->had_unknown_fields)
+    return make_error(errc::malformed, "The JSON value has a field that the upgrade would lose.");
+  auto upgraded = versions.upgrade(*value);
+  return upgraded ? versions.types().front().write(std::move(*upgraded)) : upgraded;
+}
+
 } // namespace
 
 error within_field(const std::string& field, error reason) {
@@ -47,13 +88,20 @@ result<std::string> import_value(const stored_versions& versions, const detail::
   const auto index = find_imported_version(versions, value);
   if (!index)
     return index.error();
-  const auto& type = versions.types()[*index];
-  auto local = from_json(*index == 0 ? written : detail::json_type{&type.description()},
-                         type.local_layout(), value.json, json_source::import);
-  if (local && *index != 0)
-    local = versions.upgrade({*index, std::move(*local)});
-  auto stored = local ? versions.types().front().write(std::move(*local)) : local;
+  auto stored = import_version(versions, written, *index, value.json);
   return stored ? stored : within_field(field, stored.error());
+}
+
+result<std::string> import_message(const durable::stored_type& type, std::string_view json) {
+  const auto exported = read_exported(type, json);
+  const auto value = exported ? to_local(type, 0, *exported) : exported.error();
+  if (!value)
+    return value.error();
+  // Only a release with all fields that have values can deliver the message.
+  const auto stored = value->had_unknown_fields
+                        ? type.from_sender(*exported, {false, type.recorded_layout()})
+                        : type.from_local(value->bytes);
+  return stored ? result<std::string>{std::string{stored->view()}} : stored.error();
 }
 
 } // namespace quorate::api

@@ -16,6 +16,9 @@ namespace quorate::api {
 result<std::string> import_value(const stored_versions& versions, const detail::json_type& written,
                                  const durable::imported_value& value, const std::string& field);
 
+/// Returns the stored form of an imported message, with the errors of `import_value`.
+result<std::string> import_message(const durable::stored_type& type, std::string_view json);
+
 /// Makes an error of `from_json` name its field as a part of the line's member `field`.
 error within_field(const std::string& field, error reason);
 

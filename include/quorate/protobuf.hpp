@@ -52,7 +52,7 @@ inline result<void> parse_protobuf(const std::string& bytes, google::protobuf::M
     !message.ParsePartialFromString(bytes)
       ? " can't be parsed. Its strings must be UTF-8, and its nesting is limited to 100 levels."
     : !protobuf_range_checker{bytes}.fits(message.GetDescriptor())
-      ? " has an integer that is too large for its field in this release."
+      ? " has an integer that is too large for its field in this release, or that its enum lacks."
       : nullptr;
   if (problem == nullptr)
     return {};

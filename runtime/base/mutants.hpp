@@ -281,6 +281,14 @@ enum class mutant : std::uint16_t {
   new_leader_permits_stop,
   lagging_replica_serves,
   new_leader_strands_outsiders,
+  types_rename_undeclared,
+  types_default_follows_release,
+  types_unknown_field_ignored,
+  types_oneof_unchecked,
+  types_bytes_become_text,
+  types_removed_field_printed,
+  types_query_omits_defaults,
+  types_import_lacks_recorded_fields,
   count, ///< The number of enumerators.
 };
 

@@ -1,5 +1,6 @@
 #include "runtime/durable/keys.hpp"
 
+#include "runtime/base/hash.hpp"
 #include "runtime/base/shard_of.hpp"
 #include "runtime/kv/internal_keys.hpp"
 #include "runtime/kv/key_names.hpp"
@@ -53,8 +54,15 @@ std::string set_keys::type(std::string_view name, std::uint64_t version) const {
   return types_prefix() + type_path(name, version);
 }
 
-std::string set_keys::defaults(std::string_view name, std::uint64_t version) const {
-  return markers_ + "defaults/" + type_path(name, version);
+std::string set_keys::used_tables(const std::set<std::string>& names) const {
+  base::hasher hash;
+  for (const auto& name : names)
+    hash.add(name);
+  return types_prefix() + "%tables/" + kv::fixed_hex(hash.value(), 16);
+}
+
+std::string set_keys::schema(std::string_view reference) const {
+  return prefix_ + "schema/" + std::string{reference.substr(2, 16)};
 }
 
 kv::key_range set_keys::dead_reminders(std::string_view entity) const {

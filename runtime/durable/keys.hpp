@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -77,8 +78,14 @@ public:
              ? kv::unescape_name(store_key.substr(start.size()))
              : std::nullopt;
   }
-  /// Returns the key of the recorded `field_defaults` of a state's type.
-  std::string defaults(std::string_view name, std::uint64_t version) const;
+  /// Returns the key that exists while the set has dropped a table.
+  std::string dropped_table(std::string_view name) const {
+    return table(name) + "/dropped";
+  }
+  /// Returns the key that records that a release has used exactly these tables.
+  std::string used_tables(const std::set<std::string>& names) const;
+  /// Returns the key of the layout for which a reference stands.
+  std::string schema(std::string_view reference) const;
   /// Returns the key of the set's `control_record`.
   std::string control() const {
     return markers_ + "control";

@@ -9,6 +9,9 @@ namespace quorate::durable {
 
 namespace {
 
+/// Precedes the record of `request_types::compact`.
+constexpr char compact_metadata_format = 'R';
+
 result<std::string> reply_as_json(const stored_type& type, std::string_view record) {
   auto decoded = read_record<reply_record>(record);
   if (!decoded || decoded->code != 0)
@@ -28,13 +31,18 @@ result<std::string> reply_as_json(const stored_type& type, std::string_view reco
 
 } // namespace
 
-std::string describe_request(const detail::type_description& message,
-                             const detail::type_description& reply) {
-  return write_record(request_metadata{message.layout, reply.tag, reply.layout});
+request_types::request_types(const stored_type& message, const stored_type& reply)
+  : full(write_record(
+    request_metadata{message.layout_text(), reply.description().tag, reply.layout_text()})) {
+  if (is_layout_reference(message.compact_layout()) || is_layout_reference(reply.compact_layout()))
+    compact = compact_metadata_format
+              + write_record(request_metadata{message.compact_layout(), reply.description().tag,
+                                              reply.compact_layout()});
 }
 
 void message_types::add(stored_type message, stored_type reply) {
-  auto metadata = describe_request(message.description(), reply.description());
+  const request_types own{message, reply};
+  auto metadata = own.compact.empty() ? own.full : own.compact;
   types_.push_back({std::move(message), std::move(reply), std::move(metadata)});
 }
 
@@ -47,25 +55,27 @@ result<std::size_t> message_types::find(std::string_view bytes) const {
 }
 
 /// Returns whether the caller can read the reply as it is stored.
-result<bool> message_types::check_reply(std::size_t index, const request_metadata& caller) const {
+result<bool> message_types::check_reply(std::size_t index, const request_metadata& caller,
+                                        const peer_checker& check_peer) const {
   if (caller.reply_tag.empty()) // The caller ignores the reply.
     return true;
   const auto& tag = reply(index).description().tag;
   const auto checked = caller.reply_tag == tag
-                         ? reply(index).check_peer(caller.reply_layout)
+                         ? check_peer(reply(index), caller.reply_layout)
                          : make_error(errc::malformed,
-                                      "the caller expects " + describe_tag(caller.reply_tag)
+                                      "The caller expects " + describe_tag(caller.reply_tag)
                                         + ", but the handler returns "
-                                        + (tag.empty() ? "nothing" : describe_tag(tag)));
+                                        + (tag.empty() ? "nothing" : describe_tag(tag)) + '.');
   if (checked)
-    return checked->is_stored_unchanged;
-  return make_error(errc::malformed, "The caller's type conflicts with the set's: in the reply to "
-                                       + describe_tag(message(index).description().tag) + ", "
-                                       + checked.error().message + '.');
+    return (*checked)->is_stored_unchanged;
+  return make_error(errc::malformed, "The caller can't read the reply to "
+                                       + describe_tag(message(index).description().tag) + ". "
+                                       + checked.error().message);
 }
 
 result<incoming_request> message_types::accept(request_record request, std::string_view metadata,
-                                               reply_form& form) const {
+                                               reply_form& form,
+                                               const peer_checker& check_peer) const {
   incoming_request out{std::move(request.idempotency_key), std::move(request.message)};
   const auto index = find(out.message.view());
   if (!index)
@@ -75,10 +85,14 @@ result<incoming_request> message_types::accept(request_record request, std::stri
   form = {metadata.empty() ? reply_form::kind::original : reply_form::kind::stored, *index};
   if (!metadata.empty()
       && !(metadata == type.metadata && type.message.is_original() && type.reply.is_original())) {
-    const auto caller = read_record<request_metadata>(metadata);
-    const auto reads_stored = caller ? check_reply(*index, *caller) : caller.error();
-    auto stored = reads_stored ? type.message.from_sender(out.message, caller->message_layout)
-                               : reads_stored.error();
+    const auto caller = read_record<request_metadata>(
+      metadata.substr(metadata.front() == compact_metadata_format ? 1 : 0));
+    const auto reads_stored = caller ? check_reply(*index, *caller, check_peer) : caller.error();
+    const auto sender = reads_stored ? check_peer(type.message, caller->message_layout)
+                                     : reads_stored.error();
+    if (!sender)
+      return make_error(errc::malformed, sender.error().message);
+    auto stored = type.message.from_sender(out.message, **sender);
     if (!stored)
       return stored.error();
     out.message = std::move(*stored);

@@ -9,6 +9,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,9 +18,19 @@
 
 namespace quorate::durable {
 
-/// Returns the metadata of a request.
-std::string describe_request(const detail::type_description& message,
-                             const detail::type_description& reply);
+/// The metadata of a request.
+struct request_types {
+  request_types(const stored_type& message, const stored_type& reply);
+
+  std::string full;
+  /// Has references in place of long layouts. An owner that can't resolve them, such as a host of
+  /// release 0.7.0, refuses the request with `malformed`. Empty if there is no long layout.
+  std::string compact;
+};
+
+/// Calls `stored_type::check_peer`, after resolving a reference.
+using peer_checker = std::function<result<std::shared_ptr<const peer_type>>(
+  const stored_type&, const std::string& peer_layout)>;
 
 /// The form in which a caller can read its reply.
 struct reply_form {
@@ -45,7 +57,11 @@ public:
   /// Checks a request, and sets `form`. Callers of release 0.4.0 send no metadata. A
   /// message of an unknown type is accepted, because its reply may be stored.
   result<incoming_request> accept(request_record request, std::string_view metadata,
-                                  reply_form& form) const;
+                                  reply_form& form, const peer_checker& check_peer) const;
+  /// Returns the shortest metadata of a caller with the types of this process.
+  std::string_view metadata(std::size_t index) const {
+    return types_.at(index).metadata;
+  }
   /// Converts an encoded `reply_record`. Errors: `outcome_unknown`, `response_lost`.
   result<std::string> reply_in(const reply_form& form, std::string_view record) const;
 
@@ -56,7 +72,8 @@ private:
     std::string metadata;
   };
 
-  result<bool> check_reply(std::size_t index, const request_metadata& caller) const;
+  result<bool> check_reply(std::size_t index, const request_metadata& caller,
+                           const peer_checker& check_peer) const;
 
   std::vector<handled_type> types_;
 };

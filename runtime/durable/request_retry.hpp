@@ -12,6 +12,7 @@
 #include "runtime/durable/records.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <cstdint>
 #include <optional>
 #include <utility>
@@ -94,6 +95,27 @@ private:
   std::uint64_t backoff_ms_ = 0;
   std::uint32_t unknown_outcomes_ = 0;
   std::uint64_t remaining_at_failure_ms_ = 0;
+};
+
+/// Decides whether the requests of one type to one set carry references in place of their layouts.
+/// An owner records the layouts that it has accepted, so one request with the layouts suffices.
+///
+/// Thread safety: all methods may be called from any thread.
+class reference_use {
+public:
+  bool allows_references() const noexcept {
+    return full_requests_left_ <= 0;
+  }
+  void on_full_layouts_accepted() noexcept {
+    --full_requests_left_;
+  }
+  /// The owner may run release 0.7.0, or its store may be full. So the next try is much later.
+  void on_refusal() noexcept {
+    full_requests_left_ = 10'000;
+  }
+
+private:
+  std::atomic<std::int64_t> full_requests_left_{1};
 };
 
 } // namespace quorate::durable

@@ -49,6 +49,13 @@ void close_frame(std::string& out, std::size_t start) {
   out.insert(start, encoded_number(out.size() - start));
 }
 
+std::size_t present_field_count(const layout& type) {
+  const auto& all = type.members;
+  return static_cast<std::size_t>(
+    std::find_if(all.begin(), all.end(), [](const layout& x) { return x.is_absent; })
+    - all.begin());
+}
+
 /// Copies values from one form to another. Each call that succeeds consumes at least one byte.
 struct converter {
   bool reads_frames = false;
@@ -59,6 +66,9 @@ struct converter {
   /// Is called after the known fields of each struct, with its input bytes and its unknown fields.
   std::function<void(const layout_cursor&, std::string_view, std::string_view)> on_struct{};
   bool had_unknown_fields = false;
+  bool omits_defaults = false;      ///< See `to_shortest_framed`.
+  bool lacks_absent_fields = false; ///< The input is a plain value of this process.
+  const protobuf_visitor* on_protobuf = nullptr;
 
   bool copy(const layout_cursor& type, std::string_view& in, std::string& out) {
     std::uint64_t number = 0;
@@ -90,7 +100,7 @@ struct converter {
     case layout_kind::float64:
       return copy_real(sizeof(double), in, out);
     case layout_kind::string:
-      return copy_number(in, out, number) && copy_bytes(number, in, out);
+      return copy_number(in, out, number) && copy_text(*type, number, in, out);
     case layout_kind::unknown:
     case layout_kind::recursion:
     case layout_kind::enumerator:
@@ -111,6 +121,13 @@ struct converter {
     const bool is_valid = take_bytes(in, size, bytes);
     out += bytes;
     return is_valid;
+  }
+
+  bool copy_text(const layout& type, std::uint64_t size, std::string_view& in,
+                 std::string& out) const {
+    if (on_protobuf != nullptr && is_protobuf(type))
+      (*on_protobuf)(type, in.substr(0, size));
+    return copy_bytes(size, in, out);
   }
 
   bool copy_real(std::size_t size, std::string_view& in, std::string& out) const {
@@ -137,16 +154,24 @@ struct converter {
   }
 
   bool copy_struct(const layout_cursor& type, std::string_view& in, std::string& out) {
-    const auto count = type->members.size();
+    const auto count = lacks_absent_fields ? present_field_count(*type) : type->members.size();
     const auto input = in;
     const auto start = out.size();
     std::string_view frame;
     if (reads_frames ? !take_sized(in, frame) : count == 0 && !take_bytes(in, 1, frame))
       return false;
     std::size_t index = 0;
-    for (; index < count && !(reads_frames && frame.empty()); ++index)
+    auto needed_end = start;
+    for (; index < count && !(reads_frames && frame.empty()); ++index) {
+      const auto field_start = out.size();
       if (!copy(type.member(index), reads_frames ? frame : in, out))
         return false;
+      if (const auto& field = type->members[index];
+          !omits_defaults || !field.is_added
+          || std::string_view{out}.substr(field_start) != field.default_value)
+        needed_end = out.size();
+    }
+    out.resize(needed_end);
     const auto unknown_fields = reads_frames ? frame : std::string_view{};
     had_unknown_fields = had_unknown_fields || !unknown_fields.empty();
     if (on_struct)
@@ -155,15 +180,24 @@ struct converter {
       close_frame(out, start);
     else if (count == 0)
       out += '\0';
-    return index == count || append_defaults(type, index, out);
+    return writes_frames || append_defaults(type, index, out);
   }
 
   bool append_defaults(const layout_cursor& type, std::size_t first, std::string& out) const {
-    const auto values = defaults != nullptr ? default_fields(type, *defaults)
-                                            : std::vector<std::string>{};
-    for (auto i = first; i < values.size(); ++i)
-      out += values[i];
-    return first < values.size();
+    std::vector<std::string> local;
+    for (auto i = first; i < type->members.size(); ++i) {
+      if (std::string_view recorded = type->members[i].default_value; !recorded.empty()) {
+        if (!converter{true, false, is_canonical, defaults}.copy(type.member(i), recorded, out))
+          return false;
+        continue;
+      }
+      if (local.empty() && defaults != nullptr)
+        local = default_fields(type, *defaults);
+      if (i >= local.size())
+        return false;
+      out += local[i];
+    }
+    return true;
   }
 
   std::optional<std::string> copy_all(const layout& type, std::string_view in) {
@@ -373,37 +407,37 @@ private:
   std::string out_;
 };
 
-/// Adds the defaults of the structs within `type` that have a path.
-void add_field_defaults(const layout_cursor& type, const default_values& defaults,
-                        const std::map<const layout*, std::string>& paths, field_defaults& out) {
+/// `position` is the cursor at `type`.
+void add_field_defaults(layout& type, const layout_cursor& position,
+                        const default_values& defaults) {
   constexpr std::size_t default_bytes_max = 1'024;
-  if (const auto path = paths.find(&*type); path != paths.end()) {
-    const auto values = default_fields(type, defaults);
-    const auto repeated = default_fields(type, defaults); // Reveals a default such as a random id.
-    for (std::size_t i = 0; i < std::min(values.size(), repeated.size()); ++i) {
-      std::string_view plain = values[i];
-      auto& framed = out[path->second].emplace_back();
-      if (plain != repeated[i] || plain.size() > default_bytes_max
-          || !converter{false, true}.copy(type.member(i), plain, framed))
-        framed.clear();
-    }
+  if (type.kind == layout_kind::structure) {
+    const auto values = default_fields(position, defaults, value_form::framed);
+    // The repetition reveals a default such as a random id.
+    const auto repeated = default_fields(position, defaults, value_form::framed);
+    for (std::size_t i = 0; i < std::min(values.size(), repeated.size()); ++i)
+      if (values[i] == repeated[i] && values[i].size() <= default_bytes_max)
+        type.members[i].default_value = values[i];
   }
-  for (std::size_t i = 0; i < type->members.size(); ++i)
-    if (type->members[i].kind != layout_kind::recursion)
-      add_field_defaults(type.member(i), defaults, paths, out);
+  for (std::size_t i = 0; i < type.members.size() && !is_protobuf(type); ++i)
+    add_field_defaults(type.members[i], position.member(i), defaults);
 }
 
 } // namespace
 
-std::vector<std::string> default_fields(const layout_cursor& type, const default_values& defaults) {
+std::vector<std::string> default_fields(const layout_cursor& type, const default_values& defaults,
+                                        value_form form) {
   const auto position = base::parse_decimal(type->detail);
   if (!position || *position >= defaults.size())
     return {};
   const auto whole = defaults[*position]();
   std::string_view rest = whole;
-  std::vector<std::string> out(type->members.size());
+  converter splitter{false, form == value_form::framed};
+  splitter.lacks_absent_fields = form == value_form::framed;
+  std::vector<std::string> out(splitter.lacks_absent_fields ? present_field_count(*type)
+                                                            : type->members.size());
   for (std::size_t i = 0; i < out.size(); ++i)
-    if (!converter{}.copy(type.member(i), rest, out[i]))
+    if (!splitter.copy(type.member(i), rest, out[i]))
       return {};
   return out;
 }
@@ -412,6 +446,25 @@ std::vector<std::string> default_fields(const layout_cursor& type, const default
 
 std::optional<std::string> to_framed(const layout& type, std::string_view plain) {
   return converter{false, true}.copy_all(type, plain);
+}
+
+std::optional<std::string> to_shortest_framed(const layout& type, std::string_view value,
+                                              bool is_framed) {
+  converter writer{is_framed, true};
+  writer.omits_defaults = true;
+  auto out = writer.copy_all(type, value);
+  return writer.had_unknown_fields ? std::nullopt : std::move(out);
+}
+
+bool skip_framed(const layout_cursor& type, std::string_view& in) {
+  std::string ignored;
+  return converter{true, true}.copy(type, in, ignored);
+}
+
+bool for_each_protobuf(const layout& type, std::string_view framed, const protobuf_visitor& visit) {
+  converter reader{true, true};
+  reader.on_protobuf = &visit;
+  return reader.copy_all(type, framed).has_value();
 }
 
 std::optional<plain_value> to_plain(const layout& type, std::string_view framed,
@@ -430,10 +483,8 @@ std::optional<std::string> to_framed_preserving(const layout& type, std::string_
   return preserver{defaults}.merge_all(type, previous, plain, recorded);
 }
 
-field_defaults field_defaults_of(const layout& type, const default_values& defaults) {
-  field_defaults out;
-  add_field_defaults(layout_cursor{type}, defaults, nested_struct_paths(type), out);
-  return out;
+void describe_defaults(layout& type, const default_values& defaults) {
+  add_field_defaults(type, layout_cursor{type}, defaults);
 }
 
 std::optional<std::string> to_canonical(const layout& type, std::string_view plain) {

@@ -12,6 +12,7 @@
 #include "runtime/schema/field_defaults.hpp"
 #include "runtime/schema/layout.hpp"
 
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
@@ -25,12 +26,24 @@ using default_values = std::vector<std::function<std::string()>>;
 
 std::optional<std::string> to_framed(const layout& type, std::string_view plain);
 
+/// Like `to_framed`, for a plain or framed message. Omits the added fields at the end of a struct
+/// that have their defaults. So a release can tell whether it lacks a field that matters.
+std::optional<std::string> to_shortest_framed(const layout& type, std::string_view value,
+                                              bool is_framed);
+
+/// Removes one framed value from the start of `in`.
+bool skip_framed(const layout_cursor& type, std::string_view& in);
+
+/// Calls `visit` with the schema and the bytes of each protobuf message in a value.
+using protobuf_visitor = std::function<void(const layout&, std::string_view)>;
+bool for_each_protobuf(const layout& type, std::string_view framed, const protobuf_visitor& visit);
+
 struct plain_value {
   std::string bytes;
   bool had_unknown_fields = false;
 };
 
-/// Drops unknown fields, and gives missing fields their defaults.
+/// Drops unknown fields. A missing field gets its default in the layout, or else in `defaults`.
 std::optional<plain_value> to_plain(const layout& type, std::string_view framed,
                                     const default_values& defaults);
 
@@ -46,11 +59,15 @@ std::optional<std::string> to_framed_preserving(const layout& type, std::string_
                                                 const default_values& defaults,
                                                 const field_defaults& recorded = {});
 
-/// Returns the defaults that a host records for the other releases.
-field_defaults field_defaults_of(const layout& type, const default_values& defaults);
+/// Sets `layout::default_value` within a layout of this process.
+void describe_defaults(layout& type, const default_values& defaults);
 
-/// Returns the plain default value of each field of a struct, or nothing if it has no default.
-std::vector<std::string> default_fields(const layout_cursor& type, const default_values& defaults);
+enum class value_form : std::uint8_t { plain, framed };
+
+/// Returns the default value of each field of a struct, or nothing if it has no default. The framed
+/// form also takes a set's record, and ends before the first absent field.
+std::vector<std::string> default_fields(const layout_cursor& type, const default_values& defaults,
+                                        value_form form = value_form::plain);
 
 /// Returns the same plain bytes for equal values: unordered containers are sorted, and negative
 /// zero is zero.

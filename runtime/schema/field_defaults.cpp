@@ -23,11 +23,12 @@ std::map<const layout*, std::string> nested_struct_paths(const layout& type) {
   return out;
 }
 
-field_defaults merge_defaults(field_defaults preferred, const field_defaults& other) {
-  for (const auto& [path, values] : other)
-    for (auto& merged = preferred[path]; merged.size() < values.size();)
-      merged.push_back(values[merged.size()]);
-  return preferred;
+field_defaults field_defaults_of(const layout& recorded) {
+  field_defaults out;
+  for (const auto& [type, path] : nested_struct_paths(recorded))
+    for (const auto& member : type->members)
+      out[path].push_back(member.default_value);
+  return out;
 }
 
 bool are_defaults(const field_defaults& defaults, const std::string& path, std::size_t first,

@@ -21,8 +21,8 @@ using field_defaults = std::map<std::string, std::vector<std::string>>;
 /// Returns the path of each struct, except that of a root that doesn't contain itself.
 std::map<const layout*, std::string> nested_struct_paths(const layout& type);
 
-/// Returns `preferred` with the structs and fields that only `other` has.
-field_defaults merge_defaults(field_defaults preferred, const field_defaults& other);
+/// Returns the defaults in a set's record.
+field_defaults field_defaults_of(const layout& recorded);
 
 /// Returns whether `bytes` are the defaults of zero or more fields, from the field `first` on.
 bool are_defaults(const field_defaults& defaults, const std::string& path, std::size_t first,

@@ -29,6 +29,8 @@ void adopt_json_form(layout& local, const layout& sender) {
     local.names.push_back(sender.names.back());
   if (local.kind == layout_kind::container)
     local.number = sender.number;
+  if (local.kind == layout_kind::string)
+    local.detail = sender.detail;
   local.is_absent = false;
   auto& members = local.members;
   if (is_protobuf(local)) { // The sender's schema converts to bytes, which each release can read.
@@ -49,10 +51,10 @@ void adopt_json_form(layout& local, const layout& sender) {
   }
 }
 
-result<layout> layout_for_sender(const detail::type_description& type, std::string_view sent,
+result<layout> layout_for_sender(const stored_type& type, std::string_view sent,
                                  const std::string& subject) {
-  auto local = parse_layout(type);
-  if (sent.empty() || sent == type.layout)
+  auto local = type.local_layout();
+  if (sent.empty() || sent == type.layout_text())
     return local;
   const auto sender = parse_layout(sent);
   auto merged = sender;
@@ -64,11 +66,21 @@ result<layout> layout_for_sender(const detail::type_description& type, std::stri
   return local;
 }
 
+/// `rest` is the record after its first line.
+result<layout> result_layout_for(const stored_type& reply, std::string_view rest) {
+  const auto& tag = reply.description().tag;
+  const auto expected = take_record_line(rest);
+  if (!expected.empty() && (tag.empty() || split_tag(tag).type != rest))
+    return make_error(errc::malformed, "The job was added with another reply type than "
+                                         + (tag.empty() ? "void" : describe_tag(tag)) + '.');
+  return layout_for_sender(reply, expected, "reply type");
+}
+
 } // namespace
 
-std::string job_record_of(const detail::type_description& message,
-                          const detail::type_description& reply) {
-  return message.layout + '\n' + reply.layout + '\n' + split_tag(reply.tag).type;
+std::string job_record_of(const stored_type& message, const stored_type& reply) {
+  return message.layout_text() + '\n' + reply.layout_text() + '\n'
+         + split_tag(reply.description().tag).type;
 }
 
 std::string job_signature_of(const detail::type_description& message, std::string_view record) {
@@ -100,23 +112,16 @@ bool is_job_of(const detail::type_description& message, std::string_view job_nam
          && (signature.empty() || signature.rfind(signature_prefix_of(message), 0) == 0);
 }
 
-result<layout> job_value_layout(const detail::type_description& message, std::string_view record) {
-  return layout_for_sender(message, take_record_line(record), "type");
-}
-
-result<layout> job_result_layout(const detail::type_description& reply, std::string_view record) {
-  take_record_line(record);
-  const auto expected = take_record_line(record);
-  if (!expected.empty() && (reply.tag.empty() || split_tag(reply.tag).type != record))
-    return make_error(errc::malformed, "The job was added with another reply type than "
-                                         + (reply.tag.empty() ? "void" : describe_tag(reply.tag))
-                                         + '.');
-  return layout_for_sender(reply, expected, "reply type");
-}
-
-bool expects_result(std::string_view record) {
-  take_record_line(record);
-  return !take_record_line(record).empty();
+job_types::job_types(const stored_type& message, const stored_type& reply, std::string_view record)
+  : value_layout(layout{}),
+    result_layout(layout{}) {
+  auto rest = record;
+  const auto sent = take_record_line(rest);
+  value_layout = layout_for_sender(message, sent, "type");
+  result_layout = result_layout_for(reply, rest);
+  may_have_result = record.empty() || !take_record_line(rest).empty();
+  if (auto checked = message.check_peer(sent); checked && !checked->is_stored_unchanged)
+    sender = std::move(*checked);
 }
 
 } // namespace quorate::durable

@@ -7,16 +7,16 @@
 #pragma once
 
 #include "quorate/durable/description.hpp"
-#include "runtime/schema/layout.hpp"
+#include "runtime/schema/stored_type.hpp"
 
+#include <optional>
 #include <string>
 #include <string_view>
 
 namespace quorate::durable {
 
 /// Returns the record of a job's types. `reply` is empty if no entity waits for a result.
-std::string job_record_of(const detail::type_description& message,
-                          const detail::type_description& reply);
+std::string job_record_of(const stored_type& message, const stored_type& reply);
 std::string job_signature_of(const detail::type_description& message, std::string_view record);
 
 /// Returns the signature in a job's name. A job from release 0.5.0 or `queue::add` has none.
@@ -24,13 +24,19 @@ std::string_view job_signature_in(std::string_view job_name);
 /// Returns whether a job has the type's name and, if the job has a signature, its version.
 bool is_job_of(const detail::type_description& message, std::string_view job_name);
 
-/// Return a local layout that describes the JSON of a job's value or result: each member also has
-/// its name in `record`, or else `is_absent`. An empty record changes nothing. Errors: `malformed`,
-/// if the types conflict by the rules of messages.
-result<layout> job_value_layout(const detail::type_description& message, std::string_view record);
-result<layout> job_result_layout(const detail::type_description& reply, std::string_view record);
+/// How this process converts the jobs of one record. An empty record stands for its own types.
+struct job_types {
+  job_types(const stored_type& message, const stored_type& reply, std::string_view record);
 
-/// Returns whether the job was added by an `ask` whose reply isn't `void`.
-bool expects_result(std::string_view record);
+  /// Local layouts that describe the JSON of a job's value and result: each member also has its
+  /// name in the record, or else `is_absent`. Errors: `malformed`, if the types conflict by the
+  /// rules of messages.
+  result<layout> value_layout;
+  result<layout> result_layout;
+  /// Is set if the sender's type has other fields than that of this process.
+  std::optional<peer_type> sender{};
+  /// Is false if the record shows that no `ask` with a reply has added the job.
+  bool may_have_result = true;
+};
 
 } // namespace quorate::durable

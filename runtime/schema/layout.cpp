@@ -1,5 +1,7 @@
 #include "runtime/schema/layout.hpp"
 
+#include "runtime/base/hash.hpp"
+#include "runtime/base/mutants.hpp"
 #include "runtime/schema/protobuf_merge.hpp"
 
 #include <algorithm>
@@ -23,6 +25,36 @@ std::string consume_until(std::string_view& text, std::string_view delimiters) {
   std::string out{text.substr(0, text.find_first_of(delimiters))};
   text.remove_prefix(out.size());
   return out;
+}
+
+/// In a layout's text, a struct's detail may be `=` and the defaults of its fields in hexadecimal,
+/// each followed by a dot.
+void parse_defaults(layout& type) {
+  std::string_view text = type.detail;
+  if (type.kind != layout_kind::structure || !consume(text, '='))
+    return;
+  for (auto& member : type.members)
+    for (; text.size() >= 2 && !consume(text, '.'); text.remove_prefix(2)) {
+      unsigned byte = 0;
+      std::from_chars(text.data(), text.data() + 2, byte, 16);
+      member.default_value += static_cast<char>(byte);
+    }
+  type.detail.clear();
+}
+
+void append_hexadecimal(std::string& out, std::uint64_t number, int digits) {
+  while (digits-- > 0)
+    out += "0123456789abcdef"[(number >> (4 * digits)) & 15];
+}
+
+std::string defaults_text(const layout& type) {
+  std::string out;
+  for (const auto& member : type.members) {
+    for (const char byte : member.default_value)
+      append_hexadecimal(out, static_cast<unsigned char>(byte), 2);
+    out += '.';
+  }
+  return out.size() == type.members.size() ? "" : "{=" + out + '}';
 }
 
 bool parse_member(std::string_view& text, layout& out, std::size_t depth) {
@@ -51,6 +83,7 @@ bool parse_member(std::string_view& text, layout& out, std::size_t depth) {
     if (!parse_member(text, out.members.emplace_back(), depth + 1))
       return false;
   } while (consume(text, ','));
+  parse_defaults(out);
   return consume(text, ')');
 }
 
@@ -70,6 +103,28 @@ bool may_have_enumerators(const layout& type) {
 
 bool has_name(const layout& member, const std::string& name) {
   return std::find(member.names.begin(), member.names.end(), name) != member.names.end();
+}
+
+/// Returns whether `current` takes the place of `known` under a name that neither has declared. The
+/// field of an `inspect` that has no name is named after its position.
+bool is_undeclared_rename(const layout& known, const layout& current) {
+  const auto is_named = [](const layout& x) {
+    return !x.names.empty() && x.names.back().find_first_not_of("0123456789") != std::string::npos;
+  };
+  return is_named(known) && is_named(current)
+         && std::none_of(current.names.begin(), current.names.end(),
+                         [&known](const std::string& x) { return has_name(known, x); })
+         && !mutated(mutant::types_rename_undeclared);
+}
+
+std::string rename_remedy(const layout& parent, const layout& known, const layout& current) {
+  const auto former = unescape_member_name(known.names.back());
+  const auto rename = former + " -> " + unescape_member_name(current.names.back()) + ')';
+  return "takes the place of '" + former + "'. If that is a rename, add "
+         + (may_have_enumerators(parent) ? "QUORATE_RENAMED_FOR(the enum, " + rename
+            : parent.kind == layout_kind::variant
+              ? "QUORATE_RENAMED(" + rename + " to the alternative's struct"
+              : "QUORATE_RENAMED(" + rename + " to the struct");
 }
 
 /// Returns the type's own text, without its name and members.
@@ -118,7 +173,7 @@ private:
   bool merge_protobuf(layout& recorded, const layout& current) {
     if (is_protobuf(recorded) != is_protobuf(current))
       return fail("has changed between a protobuf message and another type");
-    auto merged = protobuf::merge_schemas(recorded, current);
+    auto merged = protobuf::merge_schemas(recorded, current, user_);
     if (!merged)
       return fail(merged.error().message);
     recorded.members = std::move(*merged);
@@ -130,6 +185,9 @@ private:
       return false;
     if (recorded.kind == layout_kind::recursion || recorded.kind == layout_kind::enumerator)
       return recorded.number == current.number;
+    // A string and a blob have the same bytes, but not the same JSON.
+    if (recorded.kind == layout_kind::string)
+      return recorded.detail == current.detail || user_ == layout_user::caller;
     if (recorded.number == 0 || recorded.kind == layout_kind::container) {
       recorded.number = current.number;
       recorded.detail = current.detail;
@@ -154,10 +212,6 @@ private:
                                                            : index;
       (position < known_count ? matches[position] : added.emplace_back()) = &member;
     }
-    // Next to another change, a new name may just as well belong to another member.
-    bool may_rename = added.empty();
-    for (std::size_t i = 0; i < known_count; ++i)
-      may_rename = may_rename && known[i].is_absent == (matches[i] == nullptr);
     for (const auto* member : added)
       if (!check_position(known, matches, *member))
         return false;
@@ -166,14 +220,14 @@ private:
       if (matches[i] == nullptr)
         continue;
       const auto& names = matches[i]->names;
-      const bool is_renamed = !names.empty() && !known[i].names.empty()
-                              && !has_name(known[i], names.back());
+      const bool is_renamed = !names.empty() && !has_name(known[i], names.back());
       if (is_renamed && !check_position(known, matches, *matches[i]))
         return false;
-      if (is_renamed && !may_rename)
-        return fail("takes the place of '" + known[i].names.back()
-                      + "', which is a rename only if nothing is added or removed with it",
-                    names);
+      // The members of a tuple have only the names of their types.
+      if (recorded.kind != layout_kind::tuple && is_undeclared_rename(known[i], *matches[i]))
+        return fail(rename_remedy(recorded, known[i], *matches[i]), names);
+      if (known[i].default_value.empty() || mutated(mutant::types_default_follows_release))
+        known[i].default_value = matches[i]->default_value;
       if (!merge(known[i], *matches[i]))
         return fail(reason_, names);
       if (!names.empty()) {
@@ -255,10 +309,37 @@ std::string to_text(const layout& type) {
   auto out = std::string{type.is_added ? "+" : ""} + (type.is_absent ? "-" : "");
   for (const auto& name : type.names)
     out += name + (&name == &type.names.back() ? ':' : '|');
-  out += summary_of(type);
+  out += summary_of(type) + defaults_text(type);
   for (const auto& member : type.members)
     out += (&member == &type.members.front() ? '(' : ',') + to_text(member);
   return type.members.empty() ? out : out + ')';
+}
+
+std::string to_brief_text(layout type) {
+  adopt_defaults(type, {});
+  return to_text(type);
+}
+
+std::string reference_to(std::string_view layout_text) {
+  base::hasher hash;
+  hash.add(layout_text);
+  std::string out = "?{";
+  append_hexadecimal(out, hash.value(), 16);
+  return out + '}';
+}
+
+bool is_layout_reference(std::string_view text) noexcept {
+  return text.size() == 19 && text.substr(0, 2) == "?{";
+}
+
+void adopt_defaults(layout& type, const layout& recorded) {
+  static const layout unknown;
+  for (std::size_t i = 0; i < type.members.size() && !is_protobuf(type); ++i) {
+    const auto& known = i < recorded.members.size() ? recorded.members[i] : unknown;
+    type.members[i].is_added = known.is_added;
+    type.members[i].default_value = known.default_value;
+    adopt_defaults(type.members[i], known);
+  }
 }
 
 result<void> merge_layout(layout& recorded, const layout& current, layout_user user) {

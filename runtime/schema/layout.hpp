@@ -58,6 +58,10 @@ struct layout { // NOLINT(misc-no-recursion)
   std::vector<std::string> names{}; ///< All names that the member has had, the latest last.
   bool is_added = false;            ///< The field was appended after the version's first use.
   bool is_absent = false;           ///< The host that joined last lacks the member.
+  /// A field's default as a framed value (conversion.hpp). Empty if it is unknown, varies, or is
+  /// too large. A set's record keeps the first default, which all values without the field then
+  /// have.
+  std::string default_value{};
 
   /// Is set for a protobuf message of this process, and isn't part of the text.
   quorate::detail::layout_finder find_layout = nullptr;
@@ -76,6 +80,15 @@ layout parse_layout(std::string_view text);
 /// Parses the layout of a type of this process.
 layout parse_layout(const detail::type_description& type);
 std::string to_text(const layout& type);
+/// Like `to_text`, but without the defaults, for an error message.
+std::string to_brief_text(layout type);
+
+/// A *reference* is a short text that stands for a layout, whose record is in the store. Release
+/// 0.7.0 reads a reference as an unknown type, and can therefore deliver a framed value.
+std::string reference_to(std::string_view layout_text);
+bool is_layout_reference(std::string_view text) noexcept;
+/// A layout up to this size accompanies its value, instead of a reference.
+inline constexpr std::size_t inline_layout_bytes_max = 128;
 
 /// Who uses a layout. A caller's integers may be narrower, because decoding checks their range.
 enum class layout_user : std::uint8_t { host, caller };
@@ -83,8 +96,12 @@ enum class layout_user : std::uint8_t { host, caller };
 /// Merges `current` into the layout that is recorded for the same type and version. Fails with
 /// `invalid_argument` unless each member means the same in both; `recorded` is then unspecified.
 ///
-/// Either layout may have more members at the end of a struct or variant, or more enumerators.
+/// Either layout may have more members at the end of a struct or variant, or more enumerators. The
+/// two versions of a member must share a name, so one of them has to declare a rename.
 result<void> merge_layout(layout& recorded, const layout& current, layout_user user);
+
+/// Gives the fields of `type` their `is_added` and their defaults in the compatible `recorded`.
+void adopt_defaults(layout& type, const layout& recorded);
 
 /// Returns the layout without the fields that were added after its first use.
 layout original_layout(layout recorded);

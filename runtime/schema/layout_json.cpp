@@ -1,5 +1,6 @@
 #include "runtime/schema/layout_json.hpp"
 
+#include "runtime/base/mutants.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/schema/json_output.hpp"
 #include "runtime/schema/protobuf_json.hpp"
@@ -14,23 +15,37 @@ namespace quorate::durable {
 
 namespace {
 
+std::string escape_start(std::string_view name) {
+  return "{\"" + std::string{name} + "\":";
+}
+
+std::string escaped(std::string_view name, std::string_view bytes) {
+  return escape_start(name) + '"' + encode_base64(bytes) + "\"}";
+}
+
+/// Returns whether an import would mistake the JSON for that escape.
+bool resembles_escape(std::string_view name, std::string_view json) {
+  return json.substr(0, 3) == "{\"@" && json.substr(0, name.size() + 4) == escape_start(name);
+}
+
 // NOLINTBEGIN(misc-no-recursion): up to `layout_depth_max`.
 
 /// Prints a framed value.
 class json_printer {
 public:
   json_printer(std::string_view encoded, json_form form)
-    : in_(encoded),
+    : encoded_(encoded),
+      in_(std::in_place, encoded),
       form_(form),
-      is_for_api_(form == json_form::api || form == json_form::job),
+      is_for_api_(form == json_form::api || is_exact(form)),
       names_enumerators_(form != json_form::inspection),
-      is_for_job_(form == json_form::job) {
+      is_exact_(is_exact(form)) {
     // nop
   }
 
   std::optional<std::string> print_all(const layout& type) {
-    return print(layout_cursor{type}) && in_.left() == 0 ? std::optional{std::move(out_)}
-                                                         : std::nullopt;
+    return print(layout_cursor{type}) && in_->left() == 0 ? std::optional{std::move(out_)}
+                                                          : std::nullopt;
   }
 
   error failure() const {
@@ -48,7 +63,7 @@ private:
       return fail("is too large as JSON.");
     switch (type->kind) {
     case layout_kind::boolean:
-      return in_.number(number) && append(number != 0 ? "true" : "false");
+      return in_->number(number) && append(number != 0 ? "true" : "false");
     case layout_kind::signed_byte:
       return print_integer<std::int8_t>(type);
     case layout_kind::unsigned_byte:
@@ -62,22 +77,22 @@ private:
     case layout_kind::float64:
       return print_number<double>();
     case layout_kind::string:
-      return in_.text(text) && print_text(*type, text);
+      return in_->text(text) && print_text(*type, text);
     case layout_kind::optional:
-      return in_.number(number) && (number == 0 ? append("null") : print_present(type.member(0)));
+      return in_->number(number) && (number == 0 ? append("null") : print_present(type.member(0)));
     case layout_kind::variant:
-      return in_.number(number) && print_alternative(type, number);
+      return in_->number(number) && print_alternative(type, number);
     case layout_kind::container:
       if (is_for_api_ && is_json_object(type))
-        return in_.number(number) && append("{") && print_entries(type.member(0), number)
+        return in_->number(number) && append("{") && print_entries(type.member(0), number)
                && append("}");
-      return in_.number(number) && append("[") && print_elements(type.member(0), number)
+      return in_->number(number) && append("[") && print_elements(type.member(0), number)
              && append("]");
     case layout_kind::tuple:
       return append("[") && print_tuple(type) && append("]");
     case layout_kind::structure:
-      return in_.number(number) && number <= in_.left() && append("{")
-             && print_fields(type, in_.position() + number) && append("}");
+      return in_->number(number) && number <= in_->left() && append("{")
+             && print_fields(type, position_in_value() + number) && append("}");
     case layout_kind::unknown:
     case layout_kind::recursion:
     case layout_kind::enumerator:
@@ -98,7 +113,7 @@ private:
   bool print_present(const layout_cursor& type) {
     const auto start = out_.size();
     return print(type)
-           && (!is_for_job_ || out_.compare(start, out_.npos, "null") != 0
+           && (!is_exact_ || out_.compare(start, out_.npos, "null") != 0
                || fail("has an empty optional within an optional, which JSON can't express."));
   }
 
@@ -135,54 +150,96 @@ private:
       if (!append(i == 0 ? "" : ",") || !print(type.member(i)))
         return false;
     char padding = 0;
-    return !type->members.empty() || in_.raw(&padding, 1);
+    return !type->members.empty() || in_->raw(&padding, 1);
   }
 
+  /// The forms for programs show a missing field with its default.
   bool print_fields(const layout_cursor& type, std::size_t end) {
-    for (std::size_t i = 0; i < type->members.size() && in_.position() < end; ++i) {
-      const auto& names = type->members[i].names;
-      append(i == 0 ? "" : ",");
-      append_quoted(is_for_api_     ? json_name_of(type, i)
-                    : names.empty() ? '_' + std::to_string(i)
-                                    : names.back());
-      if (!append(":") || !print(type.member(i))) {
+    for (std::size_t i = 0; i < type->members.size(); ++i) {
+      const auto& field = type->members[i];
+      const bool is_missing = position_in_value() >= end;
+      if (is_missing
+          && (!is_for_api_ || field.is_absent || field.default_value.empty()
+              || mutated(mutant::types_query_omits_defaults)))
+        continue;
+      const auto start = out_.size();
+      append(out_.back() == '{' ? "" : ",");
+      append_quoted(is_for_api_           ? json_name_of(type, i)
+                    : field.names.empty() ? '_' + std::to_string(i)
+                                          : field.names.back());
+      append(":");
+      if (is_missing ? !print_default(type.member(i), field.default_value)
+                     : !print_field(type.member(i))) {
         path_.insert(0, json_name_of(type, i) + (path_.empty() ? "" : "."));
         return false;
       }
+      if (field.is_absent && form_ == json_form::api
+          && !mutated(mutant::types_removed_field_printed))
+        out_.resize(start);
     }
-    return in_.position() == end;
+    return position_in_value() == end;
+  }
+
+  bool print_default(const layout_cursor& type, std::string_view value) {
+    json_printer printer{value, form_};
+    printer.out_ = std::move(out_);
+    const bool is_printed = printer.print_field(type);
+    out_ = std::move(printer.out_);
+    return is_printed;
+  }
+
+  bool print_field(const layout_cursor& type) {
+    if (form_ != json_form::exported)
+      return print(type);
+    const auto start = out_.size();
+    const auto position = position_in_value();
+    if (print(type) && !resembles_escape(escaped_field_name, std::string_view{out_}.substr(start)))
+      return true;
+    auto rest = encoded_.substr(position);
+    if (out_.size() > json_bytes_max || !skip_framed(type, rest))
+      return false;
+    const auto bytes = encoded_.substr(position, encoded_.size() - rest.size() - position);
+    in_.emplace(rest);
+    out_.replace(start, out_.npos, escaped(escaped_field_name, bytes));
+    return true;
   }
 
   template <class Integer>
   bool print_integer(const layout_cursor& type) {
     Integer value{};
-    if (!fields::visit(in_, value))
+    if (!fields::visit(*in_, value))
       return false;
     if (is_timestamp(*type))
       return append_quoted(format_rfc3339(static_cast<std::int64_t>(value)));
     for (std::size_t i = 0; names_enumerators_ && i < type->members.size(); ++i)
       if (static_cast<Integer>(type->members[i].number) == value
-          && !(is_for_job_ && type->members[i].is_absent))
+          && !(is_exact_ && type->members[i].is_absent))
         return append_quoted(json_name_of(type, i));
     const auto digits = std::to_string(value);
-    return is_for_api_ && type->number >= 64 ? append_quoted(digits) : append(digits.c_str());
+    // A set's record has the first width of an integer. Tools such as jq round large numbers.
+    const bool is_wide = type->number >= 64 || (form_ == json_form::exported && digits.size() > 15);
+    return is_for_api_ && is_wide ? append_quoted(digits) : append(digits.c_str());
   }
 
   template <class Number>
   bool print_number() {
     Number value{};
-    if (!fields::visit(in_, value))
+    if (!fields::visit(*in_, value))
       return false;
     if (!std::isfinite(static_cast<double>(value)))
-      return is_for_job_ ? fail("is infinite or NaN, which JSON can't express.") : append("null");
+      return is_exact_ ? fail("is infinite or NaN, which JSON can't express.") : append("null");
     char digits[32];
     out_.append(digits, std::to_chars(digits, digits + sizeof digits, value).ptr);
     return true;
   }
 
+  std::size_t position_in_value() const noexcept {
+    return encoded_.size() - in_->left();
+  }
+
   bool append_quoted(std::string_view text) {
     append_json_string(out_, text, !is_for_api_);
-    return !is_for_job_ || base::is_utf8(text)
+    return !is_exact_ || base::is_utf8(text)
            || fail("isn't UTF-8, which JSON requires. Use quorate::blob for binary data.");
   }
 
@@ -196,23 +253,18 @@ private:
     return false;
   }
 
-  fields::reader in_;
+  const std::string_view encoded_;
+  std::optional<fields::reader> in_; ///< Reads a suffix of `encoded_`. An escape replaces it.
   const json_form form_;
   const bool is_for_api_;
   const bool names_enumerators_;
-  const bool is_for_job_;
+  const bool is_exact_;
   std::string out_;
   std::string problem_; ///< Empty after a failure: the layout doesn't describe the value.
   std::string path_;    ///< The field that has failed.
 };
 
 // NOLINTEND(misc-no-recursion)
-
-result<std::string> print_exactly(const layout& type, std::string_view framed) {
-  json_printer printer{framed, json_form::job};
-  auto json = printer.print_all(type);
-  return json ? result<std::string>{std::move(*json)} : printer.failure();
-}
 
 } // namespace
 
@@ -232,11 +284,16 @@ std::optional<std::string> json_converter::convert(std::string_view stored, json
 }
 
 result<std::string> json_converter::convert_exactly(std::string_view stored) const {
-  return print_exactly(type_, framed(stored).value_or(""));
+  auto json = convert(stored, json_form::exported);
+  return json && !resembles_escape(escaped_value_name, *json) ? std::move(*json)
+                                                              : escaped(escaped_value_name, stored);
 }
 
 result<std::string> to_job_json(const layout& type, std::string_view tagged) {
-  return print_exactly(type, to_framed(type, split_tag(tagged).fields).value_or(""));
+  const auto framed = to_framed(type, split_tag(tagged).fields).value_or("");
+  json_printer printer{framed, json_form::job};
+  auto json = printer.print_all(type);
+  return json ? result<std::string>{std::move(*json)} : printer.failure();
 }
 
 std::optional<std::string> to_api_json(const layout& type, std::string_view tagged) {

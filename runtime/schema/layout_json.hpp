@@ -20,7 +20,19 @@ enum class json_form : std::uint8_t {
   api,
   /// Like `api`, but refuses a value that JSON would change. An absent enumerator is a number.
   job,
+  /// Like `job`, but with the fields that the latest host lacks, and with an escape for each field
+  /// that JSON would change.
+  exported,
 };
+
+constexpr bool is_exact(json_form form) noexcept {
+  return form == json_form::job || form == json_form::exported;
+}
+
+/// In an export, an object with only one of these names has a framed field, or a whole stored
+/// value, as base64.
+inline constexpr std::string_view escaped_field_name = "@bytes";
+inline constexpr std::string_view escaped_value_name = "@stored";
 
 /// Converts the fields of a stored value to JSON. Accepts any input, and returns nothing if the
 /// layout doesn't describe the value. A byte that isn't UTF-8 appears as the code point of its
@@ -37,7 +49,7 @@ public:
   }
 
   std::optional<std::string> convert(std::string_view stored, json_form form) const;
-  /// Converts to `json_form::job`. Errors: `invalid_argument`, which names the field.
+  /// Converts to `json_form::exported`. A value that the layout doesn't describe is escaped.
   result<std::string> convert_exactly(std::string_view stored) const;
 
 private:

@@ -1,5 +1,6 @@
 #include "runtime/schema/protobuf_json.hpp"
 
+#include "runtime/base/mutants.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/schema/json_output.hpp"
 #include "runtime/schema/protobuf_layout.hpp"
@@ -28,10 +29,12 @@ struct parsed_message {
         return false;
       const auto& field = member_numbered(type, next.number);
       const auto wire = type_of(field).wire;
-      if (exists(field) && next.wire == wire)
-        known[next.number].push_back(next.value);
-      else if (field.kind != repeated_field || next.wire != wire_type::sized)
+      const bool is_packed = field.kind == repeated_field && next.wire == wire_type::sized;
+      if (!exists(field) || (field.is_absent && !mutated(mutant::types_removed_field_printed))
+          || (next.wire != wire && !is_packed))
         append_field(unknown, next);
+      else if (next.wire == wire)
+        known[next.number].push_back(next.value);
       else
         for (auto packed = next.value.bytes; !packed.empty();)
           if (!take_value(packed, wire, known[next.number].emplace_back()))
@@ -85,6 +88,22 @@ bool append_camel_case(std::string& out, std::string_view path) {
   return !follows_underscore && !path.empty();
 }
 
+const char* problem_in(const layout& type, const parsed_message& message) {
+  const auto shape = shape_of(type);
+  if ((shape == json_shape::timestamp || shape == json_shape::duration)
+      && !is_valid_time(shape, static_cast<std::int64_t>(message.last(1).bits),
+                        static_cast<std::int64_t>(message.last(2).bits)))
+    return "has a Timestamp or a Duration outside the range of its type.";
+  if (const auto paths = message.known.find(1);
+      shape == json_shape::field_mask && paths != message.known.end())
+    for (const auto& path : paths->second)
+      if (std::string ignored; !append_camel_case(ignored, path.bytes))
+        return "has a FieldMask with a path that isn't in snake case.";
+  if (shape == json_shape::value && real_text<double>(message.last(2).bits).front() == '"')
+    return "has a Value that is infinite or NaN, which JSON can't express.";
+  return nullptr;
+}
+
 // NOLINTBEGIN(misc-no-recursion): up to `depth_max`.
 
 class message_printer {
@@ -114,7 +133,15 @@ private:
   }
 
   bool print_in_shape(const layout& type, parsed_message& message) {
-    switch (const auto shape = shape_of(type)) {
+    const auto shape = shape_of(type);
+    if (const auto* problem = problem_in(type, message)) {
+      // An object can't stand for a `Value`, which may be any object.
+      if (form_ == json_form::job || (form_ == json_form::exported && shape == json_shape::value))
+        return fail(problem);
+      if (shape != json_shape::value)
+        return print_object(type, message);
+    }
+    switch (shape) {
     case json_shape::first_field:
       return print_field(member_numbered(type, 1), message.known[1]);
     case json_shape::timestamp:
@@ -132,10 +159,17 @@ private:
     case json_shape::null:
       break;
     }
+    return print_object(type, message);
+  }
+
+  bool print_object(const layout& type, parsed_message& message) {
+    if (form_ == json_form::api && !mutated(mutant::types_query_omits_defaults))
+      for (const auto& field : type.members)
+        if (!field.is_absent && !type_of(field).has_presence)
+          message.known.try_emplace(field.number);
     append("{");
     for (const auto& [number, values] : message.known)
-      if (const auto& field = member_numbered(type, number);
-          !append_name(name_of(field)) || !print_field(field, values))
+      if (!print_member(member_numbered(type, number), values, message.unknown))
         return false;
     if (!message.unknown.empty() && (form_ != json_form::api || !exists(type))) {
       append_name(unknown_fields_name);
@@ -145,6 +179,21 @@ private:
   }
 
   // -- fields
+
+  /// An export keeps a field that has no JSON among the `unknown` fields.
+  bool print_member(const layout& field, const wire_values& values, std::string& unknown) {
+    const auto start = out_.size();
+    const auto* const schema = schema_;
+    if (append_name(name_of(field)) && print_field(field, values))
+      return true;
+    if (form_ != json_form::exported || out_.size() > json_bytes_max)
+      return false;
+    out_.resize(start);
+    schema_ = schema;
+    for (const auto& value : values)
+      append_field(unknown, {field.number, type_of(field).wire, value});
+    return true;
+  }
 
   bool print_field(const layout& field, const wire_values& values) {
     const auto type = type_of(field);
@@ -209,8 +258,6 @@ private:
   // -- well-known types
 
   bool print_time(json_shape shape, std::int64_t seconds, std::int64_t nanos) {
-    if (!is_valid_time(shape, seconds, nanos))
-      return fail("has a Timestamp or a Duration outside the range of its type.");
     if (shape == json_shape::duration)
       return append_quoted((seconds < 0 || nanos < 0 ? "-" : "") + std::to_string(std::abs(seconds))
                            + fraction_text(nanos) + 's');
@@ -222,8 +269,7 @@ private:
     std::string text;
     for (const auto& path : paths) {
       text += text.empty() ? "" : ",";
-      if (!append_camel_case(text, path.bytes))
-        return fail("has a FieldMask with a path that isn't in snake case.");
+      append_camel_case(text, path.bytes);
     }
     return append_quoted(text);
   }
@@ -232,10 +278,7 @@ private:
     if (message.known.empty())
       return append("null");
     const auto& [number, values] = *message.known.begin();
-    const auto& field = member_numbered(type, number);
-    return print_field(field, values)
-           && (type_of(field).kind != value_kind::real || out_.back() != '"'
-               || fail("has a Value that is infinite or NaN, which JSON can't express."));
+    return print_field(member_numbered(type, number), values);
   }
 
   /// Without the schema of the packed message, all its fields are unknown.
@@ -264,7 +307,7 @@ private:
 
   bool append_quoted(std::string_view text) {
     append_json_string(out_, text, form_ != json_form::api);
-    return form_ != json_form::job || base::is_utf8(text)
+    return !is_exact(form_) || base::is_utf8(text)
            || fail("has a string that isn't UTF-8, which JSON requires. Use a bytes field.");
   }
 
@@ -291,6 +334,13 @@ private:
 
 result<std::string> to_json(const layout& schema, std::string_view bytes, json_form form) {
   return message_printer{schema, form}.print_all(bytes);
+}
+
+const char* problem_of_well_known(const layout& type, std::string_view bytes) {
+  parsed_message message;
+  return shape_of(type) != json_shape::regular && message.parse(type, bytes)
+           ? problem_in(type, message)
+           : nullptr;
 }
 
 } // namespace quorate::durable::protobuf

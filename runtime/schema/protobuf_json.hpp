@@ -11,8 +11,14 @@
 
 namespace quorate::durable::protobuf {
 
-/// All forms but `json_form::api` keep unknown fields. Errors: `invalid_argument`, with a text that
+/// A field that the latest host lacks counts as unknown. `json_form::api` omits unknown fields, and
+/// prints the default of each field that has no presence. The other forms keep unknown fields.
+/// Errors: `invalid_argument`, with a text that
 /// starts with a verb.
 result<std::string> to_json(const layout& schema, std::string_view bytes, json_form form);
+
+/// Returns why a value of a well-known type has no JSON, as a text that starts with a verb, or
+/// null.
+const char* problem_of_well_known(const layout& type, std::string_view bytes);
 
 } // namespace quorate::durable::protobuf

@@ -74,6 +74,13 @@ field_type type_of(const layout& field) {
   auto out = found != std::end(field_types) ? *found : field_type{name};
   out.target = target.value_or(SIZE_MAX);
   out.oneof = oneof;
+  if (!field.members.empty()) {
+    const auto& attributes = field.members.front();
+    out.has_attributes = true;
+    out.has_presence = (attributes.number & 1) != 0;
+    out.is_closed = (attributes.number & 2) != 0;
+    out.default_text = attributes.detail;
+  }
   return out;
 }
 
@@ -90,6 +97,13 @@ const layout& member_numbered(const layout& type, std::uint64_t number) noexcept
   const auto found = std::partition_point(type.members.begin(), type.members.end(),
                                           [number](const layout& x) { return x.number < number; });
   return found != type.members.end() && found->number == number ? *found : missing();
+}
+
+bool reserves_name_of(const layout& type, const layout& member) {
+  const auto reserved = ' ' + type.detail + ' ';
+  return std::any_of(member.names.begin(), member.names.end(), [&](const std::string& name) {
+    return reserved.find(' ' + name + ' ') != reserved.npos;
+  });
 }
 
 std::string name_of(const layout& member) {

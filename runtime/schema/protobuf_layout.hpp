@@ -39,7 +39,8 @@ enum class value_kind : std::uint8_t {
   message,
 };
 
-/// A field's parsed detail, `type[#target][@oneof]`. Must not outlive the field.
+/// A field's parsed detail, `type[#target][@oneof]`, and its attributes. Must not outlive the
+/// field.
 struct field_type {
   std::string_view name{};
   value_kind kind = value_kind::unknown;
@@ -47,6 +48,10 @@ struct field_type {
   int bits = 0;
   std::size_t target = SIZE_MAX; ///< The index of a message type or an enum in the schema.
   std::string_view oneof{};
+  bool has_attributes = false;     ///< Release 0.7.0 records none of the following members.
+  bool has_presence = true;        ///< An unset field differs from one that has its default.
+  bool is_closed = false;          ///< An enum that takes only the numbers of its enumerators.
+  std::string_view default_text{}; ///< Empty for zero, and for an empty string.
 };
 
 field_type type_of(const layout& field);
@@ -58,6 +63,12 @@ const layout& type_at(const layout& schema, std::size_t index) noexcept;
 const layout& member_numbered(const layout& type, std::uint64_t number) noexcept;
 inline bool exists(const layout& member) noexcept {
   return member.kind != layout_kind::unknown;
+}
+/// Returns whether a message type or an enum reserves one of the names of `member`.
+bool reserves_name_of(const layout& type, const layout& member);
+/// Returns whether a message type leaves a field's number to extensions.
+inline bool is_extension(const layout& type, std::uint64_t number) noexcept {
+  return type.number != 0 && number >= type.number;
 }
 /// Returns a type's full name, or the JSON name of a field or an enumerator.
 std::string name_of(const layout& member);

@@ -1,5 +1,6 @@
 #include "runtime/schema/protobuf_merge.hpp"
 
+#include "runtime/base/mutants.hpp"
 #include "runtime/schema/protobuf_layout.hpp"
 
 #include <algorithm>
@@ -47,8 +48,38 @@ const layout* former_namesake(const layout& recorded, const layout& member) {
   return nullptr;
 }
 
+/// Returns why a field or an enumerator doesn't mean what it has meant, or an empty text.
+std::string change_of(const layout& recorded, const layout& current, const layout& member,
+                      layout_user user) {
+  const auto& known = member_numbered(recorded, member.number);
+  const auto before = type_of(known);
+  const auto after = type_of(member);
+  // A string and bytes have the same encoding, but not the same JSON.
+  const bool changes_json = user == layout_user::host && before.has_attributes
+                            && before.wire == wire_type::sized && before.kind != after.kind
+                            && !mutated(mutant::types_bytes_become_text);
+  if (exists(known) && (!are_compatible(known, member) || changes_json))
+    return " has changed from " + type_text(known) + " to " + type_text(member);
+  if (const auto* former = former_namesake(recorded, member))
+    return " had the number " + std::to_string(static_cast<std::int32_t>(former->number));
+  if (before.has_attributes && after.has_attributes && before.default_text != after.default_text
+      && !mutated(mutant::types_default_follows_release))
+    return " has another default";
+  const bool keeps_name = std::find_first_of(known.names.begin(), known.names.end(),
+                                             member.names.begin(), member.names.end())
+                          != known.names.end();
+  if (known.names.empty() || keeps_name || mutated(mutant::types_rename_undeclared))
+    return {};
+  if (known.is_absent)
+    return " reuses the number of the removed " + known.names.front();
+  if (reserves_name_of(current, known) || reserves_name_of(recorded, member))
+    return {};
+  return " takes the place of " + known.names.front() + ". If that is a rename, add `reserved \""
+         + known.names.front() + "\";` to " + name_of(current);
+}
+
 /// Compares two versions of one message type or enum.
-result<void> check_members(const layout& recorded, const layout& current) {
+result<void> check_members(const layout& recorded, const layout& current, layout_user user) {
   std::map<std::string_view, std::string_view> former_oneofs;
   for (const auto& member : current.members) {
     const auto conflict = [&](const std::string& change) {
@@ -57,12 +88,9 @@ result<void> check_members(const layout& recorded, const layout& current) {
                           + (member.names.empty() ? "" : member.names.front()) + " = "
                           + std::to_string(static_cast<std::int32_t>(member.number)) + change);
     };
+    if (const auto change = change_of(recorded, current, member, user); !change.empty())
+      return conflict(change);
     const auto& known = member_numbered(recorded, member.number);
-    if (exists(known) && !are_compatible(known, member))
-      return conflict(" has changed from " + type_text(known) + " to " + type_text(member));
-    if (const auto* former = former_namesake(recorded, member))
-      return conflict(" had the number "
-                      + std::to_string(static_cast<std::int32_t>(former->number)));
     const auto oneof = type_of(member).oneof;
     if (oneof.empty() || !exists(known) || known.is_absent)
       continue;
@@ -74,16 +102,34 @@ result<void> check_members(const layout& recorded, const layout& current) {
   return {};
 }
 
+using oneof_names = std::map<std::string_view, std::string_view>;
+
+/// Returns the recorded oneofs that have a field which `current` lacks, with their current names.
+/// The record keeps these oneofs, because that field and the others still exclude each other.
+oneof_names oneofs_with_absent_fields(const layout& recorded, const layout& current) {
+  oneof_names out;
+  for (const auto& known : recorded.members)
+    if (const auto oneof = type_of(known).oneof;
+        !oneof.empty() && !exists(member_numbered(current, known.number)))
+      out.emplace(oneof, oneof);
+  for (const auto& member : current.members)
+    if (const auto kept = out.find(type_of(member_numbered(recorded, member.number)).oneof);
+        kept != out.end() && !type_of(member).oneof.empty())
+      kept->second = type_of(member).oneof;
+  return out;
+}
+
 /// Types are matched by the fields that lead to them, because their names may change.
 class schema_merger {
 public:
-  result<std::vector<layout>> merge(const layout& recorded, const layout& current) {
+  result<std::vector<layout>> merge(const layout& recorded, const layout& current,
+                                    layout_user user) {
     std::vector<layout> out;
     std::size_t member_count = 0;
     for (index_of({0, 0}); out.size() < pairs_.size();) {
       const auto& known = type_at(recorded, pairs_[out.size()].first);
       const auto& type = type_at(current, pairs_[out.size()].second);
-      if (const auto valid = check_members(known, type); !valid)
+      if (const auto valid = check_members(known, type, user); !valid)
         return valid.error();
       member_count += out.emplace_back(merge_type(known, type)).members.size();
       if (member_count > merged_members_max)
@@ -105,19 +151,21 @@ private:
 
   layout merge_type(const layout& recorded, const layout& current) {
     const auto& latest = exists(current) ? current : recorded;
-    layout out{latest.kind};
+    layout out{latest.kind, latest.number, latest.detail};
     out.names = latest.names;
     std::set<std::uint64_t> numbers;
     for (const auto* type : {&recorded, &current})
       for (const auto& member : type->members)
         numbers.insert(member.number);
+    const auto kept_oneofs = oneofs_with_absent_fields(recorded, current);
     for (const auto number : numbers)
-      out.members.push_back(
-        merge_member(member_numbered(recorded, number), member_numbered(current, number)));
+      out.members.push_back(merge_member(member_numbered(recorded, number),
+                                         member_numbered(current, number), kept_oneofs));
     return out;
   }
 
-  layout merge_member(const layout& recorded, const layout& current) {
+  layout merge_member(const layout& recorded, const layout& current,
+                      const oneof_names& kept_oneofs) {
     auto out = exists(recorded) ? recorded : current;
     out.is_absent = !exists(current);
     for (const auto& name : current.names) {
@@ -126,11 +174,14 @@ private:
     }
     const auto before = type_of(recorded);
     const auto after = type_of(current);
-    auto widest = !exists(recorded) || widens(before, after) ? after : before;
-    if (widest.target != SIZE_MAX)
-      widest.target = index_of({before.target, after.target});
-    widest.oneof = after.oneof;
-    out.detail = to_detail(widest);
+    auto latest = exists(current) ? after : before;
+    if (latest.target != SIZE_MAX)
+      latest.target = index_of({before.target, after.target});
+    const auto kept = kept_oneofs.find(before.oneof);
+    latest.oneof = after.oneof.empty() && kept != kept_oneofs.end() ? kept->second : after.oneof;
+    out.detail = to_detail(latest);
+    if (after.has_attributes)
+      out.members = current.members;
     return out;
   }
 
@@ -140,8 +191,9 @@ private:
 
 } // namespace
 
-result<std::vector<layout>> merge_schemas(const layout& recorded, const layout& current) {
-  return schema_merger{}.merge(recorded, current);
+result<std::vector<layout>> merge_schemas(const layout& recorded, const layout& current,
+                                          layout_user user) {
+  return schema_merger{}.merge(recorded, current, user);
 }
 
 } // namespace quorate::durable::protobuf

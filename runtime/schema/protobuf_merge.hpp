@@ -11,6 +11,7 @@ namespace quorate::durable::protobuf {
 
 /// Returns the members of a schema that has the fields of both schemas, so that a record remembers
 /// the numbers of removed fields. Errors: `invalid_argument`, with a text that starts with a verb.
-result<std::vector<layout>> merge_schemas(const layout& recorded, const layout& current);
+result<std::vector<layout>> merge_schemas(const layout& recorded, const layout& current,
+                                          layout_user user);
 
 } // namespace quorate::durable::protobuf

@@ -1,6 +1,7 @@
 #include "runtime/schema/stored_type.hpp"
 
 #include "runtime/base/limits.hpp"
+#include "runtime/base/mutants.hpp"
 
 #include <utility>
 
@@ -22,6 +23,27 @@ error unplaceable_fields(std::string_view tag) {
       + ", and this process can't tell where they belong after the handler's change. Run a release that knows those fields.");
 }
 
+layout described_layout(const detail::type_description& type) {
+  auto out = parse_layout(type);
+  describe_defaults(out, type.defaults);
+  return out;
+}
+
+/// Gives a record what it needs to convert JSON in this process. A field that the process lacks may
+/// have any width.
+// NOLINTNEXTLINE(misc-no-recursion): up to `layout_depth_max`.
+void adopt_local_details(layout& recorded, const layout& local) {
+  static const layout unknown;
+  recorded.find_layout = local.find_layout;
+  if (recorded.kind == layout_kind::structure)
+    recorded.detail = local.detail;
+  if (recorded.kind == layout_kind::signed_integer
+      || recorded.kind == layout_kind::unsigned_integer)
+    recorded.number = local.kind == recorded.kind ? local.number : 64;
+  for (std::size_t i = 0; i < recorded.members.size() && !is_protobuf(recorded); ++i)
+    adopt_local_details(recorded.members[i], i < local.members.size() ? local.members[i] : unknown);
+}
+
 } // namespace
 
 tagged_value split_tag(std::string_view bytes) {
@@ -41,9 +63,24 @@ std::string describe_tag(std::string_view bytes) {
                             : '\'' + value.type + "' version " + std::to_string(value.version);
 }
 
+result<void> check_complete(const detail::type_description& type) {
+  if (!type.incomplete_schemas.empty())
+    return make_error(
+      errc::invalid_argument,
+      "The struct '" + type.incomplete_schemas.front()
+        + "' has a member that it doesn't list, so that member would be lost. Append it to the struct's own QUORATE_SCHEMA or inspect, also if it belongs to a base class, or add QUORATE_NOT_STORED(the member) to the struct.");
+  if (type.incomplete_containers.empty())
+    return {};
+  const auto& [name, lost] = *type.incomplete_containers.begin();
+  return make_error(
+    errc::invalid_argument,
+    "Only the elements of the container '" + name + "' would be stored or sent, but not " + lost
+      + ". Specialize quorate::codec for that type, or add QUORATE_NOT_STORED_FOR(the type, *this).");
+}
+
 result<layout> record_of(const detail::type_description& type, std::string_view recorded) {
   auto out = parse_layout(recorded);
-  const auto local = parse_layout(type.layout);
+  const auto local = described_layout(type);
   if (const auto merged = merge_layout(out, local, layout_user::host); !merged)
     return merged.error();
   const auto is_unknown = [](const layout& x) { return x.kind == layout_kind::unknown; };
@@ -56,20 +93,29 @@ result<layout> record_of(const detail::type_description& type, std::string_view 
 }
 
 stored_type::stored_type(const detail::type_description& type)
-  : stored_type(type, parse_layout(type.layout)) {
+  : stored_type(type, described_layout(type)) {
   // nop
 }
 
 stored_type::stored_type(const detail::type_description& type, layout recorded)
   : description_(&type),
-    local_(parse_layout(type)),
+    local_(described_layout(type)),
     recorded_(std::move(recorded)),
     original_(original_layout(recorded_)),
+    recorded_defaults_(field_defaults_of(recorded_)),
+    layout_text_(type.layout.empty() ? "" : to_text(local_)),
+    compact_layout_(layout_text_.size() > inline_layout_bytes_max ? reference_to(layout_text_)
+                                                                  : layout_text_),
+    has_protobuf_(contains(local_, is_protobuf)),
     is_original_(have_same_fields(original_, local_)),
     is_always_canonical_(!contains(local_, [](const layout& x) {
       return x.kind == layout_kind::float32 || x.kind == layout_kind::float64
              || (x.kind == layout_kind::container && (x.number & layout::unordered_flag) != 0);
     })) {
+  adopt_defaults(local_, recorded_);
+  adopt_local_details(recorded_, local_);
+  if (mutated(mutant::types_import_lacks_recorded_fields))
+    recorded_ = local_;
   auto tag = split_tag(type.tag);
   tag.version |= framed_flag;
   fields::writer out{framed_tag_, fields::durable_bytes_max};
@@ -113,8 +159,27 @@ result<plain_value> stored_type::read(std::string_view stored) const {
   return std::move(*out);
 }
 
-result<std::string> stored_type::write(std::string local, std::string_view previous,
-                                       const field_defaults& recorded) const {
+result<plain_value> stored_type::read_message(std::string_view stored) const {
+  auto out = read(stored);
+  if (out && out->had_unknown_fields && !mutated(mutant::types_unknown_field_ignored))
+    return make_error(
+      errc::malformed,
+      "The message " + describe_tag(stored)
+        + " has a value in a field that this process lacks. Run a release that has the field.");
+  return out;
+}
+
+protobuf::findings stored_type::inspect(std::string_view stored) const {
+  protobuf::findings out;
+  if (const auto framed = as_framed(stored))
+    for_each_protobuf(recorded_, split_tag(*framed).fields,
+                      [&out](const layout& schema, std::string_view bytes) {
+                        protobuf::inspect_message(schema, bytes, out);
+                      });
+  return out;
+}
+
+result<std::string> stored_type::write(std::string local, std::string_view previous) const {
   if (previous.empty() && is_original_)
     return local;
   const auto fields = split_tag(local).fields;
@@ -124,7 +189,7 @@ result<std::string> stored_type::write(std::string local, std::string_view previ
   if (!framed)
     return framed.error();
   const auto merged = to_framed_preserving(local_, fields, split_tag(*framed).fields,
-                                           description_->defaults, recorded);
+                                           description_->defaults, recorded_defaults_);
   return merged ? with_framed_tag(merged) : unplaceable_fields(local);
 }
 
@@ -146,7 +211,7 @@ std::optional<result<std::string>> stored_type::write_into(const stored_type& ne
       || !have_same_fields(both, newer.local_) || have_same_fields(local_, newer.local_))
     return std::nullopt;
   const auto merged = to_framed_preserving(local_, split_tag(changed).fields, *framed,
-                                           description_->defaults, newer.defaults());
+                                           description_->defaults, newer.recorded_defaults_);
   const auto out = merged ? to_plain(newer.local_, *merged, newer.description_->defaults)
                           : std::nullopt;
   return out ? result<std::string>{newer.description_->tag + out->bytes}
@@ -156,29 +221,27 @@ std::optional<result<std::string>> stored_type::write_into(const stored_type& ne
 // -- the values of callers and senders ------------------------------------------------------------
 
 result<peer_type> stored_type::check_peer(std::string_view peer_layout) const {
-  if (peer_layout == description_->layout)
+  if (peer_layout.empty())
+    return peer_type{};
+  if (peer_layout == compact_layout_ || peer_layout == layout_text_)
     return peer_type{is_original_};
   auto peer = parse_layout(peer_layout);
   auto merged = recorded_;
   if (const auto valid = merge_layout(merged, peer, layout_user::caller); !valid)
-    return valid.error();
+    return make_error(errc::malformed, "The sender's type conflicts with the set's: in "
+                                         + describe_tag(description_->tag) + ", "
+                                         + valid.error().message + '.');
+  adopt_defaults(peer, merged);
   const bool is_unchanged = have_same_fields(original_, peer);
   return peer_type{is_unchanged, std::move(peer)};
 }
 
-result<shared_bytes> stored_type::from_sender(shared_bytes value,
-                                              std::string_view sender_layout) const {
-  if (sender_layout.empty())
+result<shared_bytes> stored_type::from_sender(shared_bytes value, const peer_type& sender) const {
+  if (sender.is_stored_unchanged)
     return value;
-  const auto sender = check_peer(sender_layout);
-  if (!sender)
-    return make_error(errc::malformed, "The sender's type conflicts with the set's: in "
-                                         + describe_tag(value.view()) + ", "
-                                         + sender.error().message + '.');
-  if (sender->is_stored_unchanged)
-    return value;
+  const auto sent = split_tag(value.view());
   auto converted = with_framed_tag(
-    to_framed(sender->fields ? *sender->fields : local_, split_tag(value.view()).fields));
+    to_shortest_framed(sender.fields ? *sender.fields : local_, sent.fields, sent.is_framed));
   return converted ? result<shared_bytes>{std::move(*converted)} : converted.error();
 }
 

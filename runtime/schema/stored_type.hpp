@@ -11,6 +11,7 @@
 #include "quorate/durable/description.hpp"
 #include "quorate/result.hpp"
 #include "runtime/schema/conversion.hpp"
+#include "runtime/schema/protobuf_checks.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -31,6 +32,9 @@ tagged_value split_tag(std::string_view bytes);
 /// Returns a text such as `'account' version 2`.
 std::string describe_tag(std::string_view bytes);
 
+/// Errors: `invalid_argument`, if the type has data that is neither stored nor declared as such.
+result<void> check_complete(const detail::type_description& type);
+
 /// Returns the layout to record after a host has joined with `type`. `recorded` is the set's
 /// current record, that of release 0.4.0, or empty. Errors: `invalid_argument`.
 result<layout> record_of(const detail::type_description& type, std::string_view recorded);
@@ -38,7 +42,8 @@ result<layout> record_of(const detail::type_description& type, std::string_view 
 /// The type of a caller or sender, after `stored_type::check_peer`.
 struct peer_type {
   bool is_stored_unchanged = true;
-  std::optional<layout> fields{}; ///< Empty if the peer has the layout of this process.
+  /// With the set's defaults. Empty if the peer has the layout of this process.
+  std::optional<layout> fields{};
 };
 
 /// A *local* value is what `fields::write_tagged` produces for the type in this process. All errors
@@ -55,6 +60,18 @@ public:
   const layout& local_layout() const noexcept {
     return local_;
   }
+  /// Returns the local layout with its defaults, for other processes.
+  const std::string& layout_text() const noexcept {
+    return layout_text_;
+  }
+  /// Returns that text or, if it is long, its reference.
+  const std::string& compact_layout() const noexcept {
+    return compact_layout_;
+  }
+  /// Returns the set's record, with the integer widths and the default indexes of this process.
+  const layout& recorded_layout() const noexcept {
+    return recorded_;
+  }
   /// Returns whether local values are stored unchanged.
   bool is_original() const noexcept {
     return is_original_;
@@ -62,23 +79,32 @@ public:
   /// Returns whether a stored or local value has this name and version.
   bool matches(std::string_view bytes) const noexcept;
   bool is_framed(std::string_view stored) const noexcept;
+  const std::string& framed_tag() const noexcept {
+    return framed_tag_;
+  }
 
   /// Converts a stored value to a local value. Returns empty bytes if the two are the same.
   result<plain_value> read(std::string_view stored) const;
+  /// Like `read`, but fails if the message has a field that this process lacks.
+  result<plain_value> read_message(std::string_view stored) const;
   /// Converts a local value to a stored value, and keeps the unknown fields of the stored value
   /// `previous` as `to_framed_preserving` does. Errors: also `value_too_large`.
-  result<std::string> write(std::string local, std::string_view previous = {},
-                            const field_defaults& recorded = {}) const;
-  /// Returns this process's part of the `recorded` defaults.
-  field_defaults defaults() const {
-    return field_defaults_of(local_, description_->defaults);
+  result<std::string> write(std::string local, std::string_view previous = {}) const;
+  bool has_protobuf() const noexcept {
+    return has_protobuf_;
   }
+  /// Inspects the protobuf messages within a stored value.
+  protobuf::findings inspect(std::string_view stored) const;
 
-  /// Checks the layout of a caller or sender. Errors: those of `merge_layout`.
+  /// Checks the layout of a caller or sender, which is a reference only if it is `compact_layout`.
+  /// An empty layout stands for stored values.
   result<peer_type> check_peer(std::string_view peer_layout) const;
-  /// Converts a value from the sender's layout to the stored form. An empty layout stands for a
-  /// stored value. Errors: also `value_too_large`.
-  result<shared_bytes> from_sender(shared_bytes value, std::string_view sender_layout) const;
+  /// Converts a plain or framed message to the stored form. Errors: also `value_too_large`.
+  result<shared_bytes> from_sender(shared_bytes value, const peer_type& sender) const;
+  /// Likewise for a local message.
+  result<shared_bytes> from_local(shared_bytes value) const {
+    return from_sender(std::move(value), peer_type{is_original_});
+  }
   /// Returns a stored value in the framed form, or with only the original fields in the plain form.
   result<std::string> as_framed(std::string_view stored) const;
   result<std::string> as_original(std::string_view stored) const;
@@ -100,6 +126,10 @@ private:
   layout local_;
   layout recorded_;
   layout original_;
+  field_defaults recorded_defaults_;
+  std::string layout_text_;
+  std::string compact_layout_;
+  bool has_protobuf_ = false;
   bool is_original_ = true;
   bool is_always_canonical_ = true;
 };

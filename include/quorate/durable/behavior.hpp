@@ -110,6 +110,7 @@ struct durable_program {
   std::vector<const type_description*> lenient; ///< The messages that ignore unknown fields.
   json_type written_state;
   std::vector<row_check> row_checks; ///< One for each table.
+  std::vector<std::string> dropped_tables;
 };
 
 template <class Reply>
@@ -229,6 +230,11 @@ public:
     (program_.row_checks.push_back(program::row_check_of<Keys, Rows>()), ...);
     return *this;
   }
+  /// Declares that the set no longer needs a table. `quorate entity rewrite` erases its rows.
+  durable_behavior& drop_table(std::string name) {
+    program_.dropped_tables.push_back(std::move(name));
+    return *this;
+  }
   /// Accepts rows that were stored as `Stored`, another version of `Row`. `convert(Stored)` returns
   /// the `Row`. A row's stored version stays until a handler replaces that row.
   template <class Stored, class Key, class Row, class Convert>
@@ -327,7 +333,7 @@ private:
     } else {
       static_assert(
         std::is_convertible_v<returned, result<reply>>,
-        "quorate: a handler must return the type that its message declares with `using reply = ...`.");
+        "quorate: a handler must return the type that its message declares with `using reply = ...` or QUORATE_PROTOBUF.");
       const result<reply> outcome = handler(self, inputs...);
       if (!outcome)
         return outcome.error();

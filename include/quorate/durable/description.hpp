@@ -35,7 +35,7 @@ struct type_description {
   std::string short_layout{}; ///< The layout that release 0.4.0 compares.
   /// Each function encodes a default-constructed struct. The layout has the indexes.
   std::vector<std::function<std::string()>> defaults{};
-  /// The names of the schemas that omit a member of their struct.
+  /// The names of the structs that have a member which is neither listed nor declared.
   std::vector<std::string> incomplete_schemas{};
 
   /// The parts of a struct that only its JSON needs.
@@ -47,7 +47,8 @@ struct type_description {
 
   /// The containers that have more data than their elements: each name, and what isn't stored.
   std::map<std::string, std::string> incomplete_containers{};
-  layout_finder find_layout = nullptr; ///< For the content of a `google.protobuf.Any`.
+  layout_finder find_layout = nullptr;          ///< For the content of a `google.protobuf.Any`.
+  mutable std::shared_ptr<const void> parsed{}; ///< The library's cache; accessed atomically.
 };
 
 // -- names, from the compiler's signature of a function -------------------------------------------
@@ -62,6 +63,24 @@ inline std::string escape_member_name(std::string_view name) {
     out += is_identifier_character(each) || each == '.'
              ? std::string{each}
              : '%' + std::to_string(static_cast<unsigned char>(each));
+  return out;
+}
+
+/// Returns the former names of a member, each followed by `|`. `renames` is a text such as
+/// `price -> amount, qty -> count`.
+inline std::string former_names(std::string_view renames, std::string_view name) {
+  const auto trimmed = [](std::string_view text) {
+    text.remove_prefix(std::min(text.find_first_not_of(" \""), text.size()));
+    return text.substr(0, text.find_last_not_of(" \"") + 1);
+  };
+  std::string out;
+  while (!renames.empty()) {
+    const auto rename = renames.substr(0, renames.find(','));
+    renames.remove_prefix(std::min(rename.size() + 1, renames.size()));
+    if (const auto arrow = rename.find("->");
+        arrow != rename.npos && trimmed(rename.substr(arrow + 2)) == name)
+      out += escape_member_name(trimmed(rename.substr(0, arrow))) + '|';
+  }
   return out;
 }
 
@@ -128,6 +147,7 @@ public:
 
   struct listed_field {
     const void* address;
+    std::size_t size;
     std::string layout;
   };
 
@@ -206,7 +226,7 @@ public:
     } else if constexpr (fields::is_variant<T>::value) {
       return 'V' + alternatives(static_cast<const T*>(nullptr));
     } else if constexpr (fields::is_tuple<T>::value) {
-      return 'T' + members<T>({}, std::make_index_sequence<std::tuple_size_v<T>>{});
+      return 'T' + members<T>({}, {}, std::make_index_sequence<std::tuple_size_v<T>>{});
     } else if constexpr (fields::is_container<T>::value && !fields::has_schema<T>::value) {
       static_assert(!recurses_without_struct<T>(),
                     "quorate: a container can only contain itself through a struct. Specialize "
@@ -226,10 +246,11 @@ private:
   /// Joins `name:layout` pairs.
   class member_list {
   public:
-    void add(std::string_view name, const std::string& layout) {
+    void add(std::string_view name, const std::string& layout, std::string_view renames) {
       text_ += text_.empty() ? "" : ",";
-      text_ += escape_member_name(name);
-      text_ += (name.empty() ? "" : ":") + layout;
+      if (!name.empty())
+        text_ += former_names(renames, name) + escape_member_name(name) + ':';
+      text_ += layout;
     }
     std::string text() const {
       return '(' + text_ + ')';
@@ -243,13 +264,17 @@ private:
   template <class T>
   static inline char identity = 0;
 
+  template <class T>
+  static constexpr std::string_view
+    renames_in = fields::renames_of<typename fields::source_of<T>::type>;
+
   template <class Enum, std::size_t... Number>
   static std::string enumerators(std::index_sequence<Number...>) {
     constexpr std::string_view names[]{enumerator_name<Enum, Number>...};
     member_list out;
     for (std::size_t number = 0; number < sizeof...(Number); ++number)
       if (!names[number].empty())
-        out.add(names[number], '=' + std::to_string(number));
+        out.add(names[number], '=' + std::to_string(number), renames_in<Enum>);
     return out.text();
   }
 
@@ -270,27 +295,29 @@ private:
     }
   }
 
-  /// `arguments` are those of a `QUORATE_SCHEMA`, or empty.
+  /// `arguments` and `renames` are those of a struct with a `QUORATE_SCHEMA`, or empty.
   template <class Tuple, std::size_t... Index>
-  std::string members(std::string_view arguments, std::index_sequence<Index...>) {
+  std::string members(std::string_view arguments, std::string_view renames,
+                      std::index_sequence<Index...>) {
     member_list out;
-    [[maybe_unused]] const auto add = [&](std::string_view name, const std::string& member) {
-      if (const auto start = arguments.find_first_not_of(", ", arguments.find(','));
-          start != arguments.npos) {
-        arguments.remove_prefix(start);
-        name = arguments.substr(0, arguments.find_first_of(", :("));
-      }
-      out.add(name, member);
+    [[maybe_unused]] const auto add = [&](std::string_view name, const std::string& member,
+                                          std::string_view renames_of_type) {
+      const auto start = arguments.find_first_not_of(", ", arguments.find(','));
+      if (start == arguments.npos)
+        return out.add(name, member, renames_of_type);
+      arguments.remove_prefix(start);
+      out.add(arguments.substr(0, arguments.find_first_of(", :(")), member, renames);
     };
     (add(name_of<std::decay_t<std::tuple_element_t<Index, Tuple>>>(),
-         layout<std::decay_t<std::tuple_element_t<Index, Tuple>>>()),
+         layout<std::decay_t<std::tuple_element_t<Index, Tuple>>>(),
+         renames_in<std::decay_t<std::tuple_element_t<Index, Tuple>>>),
      ...);
     return out.text();
   }
 
   template <class... Ts>
   std::string alternatives(const std::variant<Ts...>*) {
-    return members<std::tuple<Ts...>>({}, std::index_sequence_for<Ts...>{});
+    return members<std::tuple<Ts...>>({}, {}, std::index_sequence_for<Ts...>{});
   }
 
   template <class T>
@@ -312,12 +339,20 @@ private:
       constexpr auto schema = T::quorate_schema();
       if (is_new && has_unlisted_member<T>(static_cast<const listed*>(nullptr)))
         out_.incomplete_schemas.emplace_back(schema.name);
-      out = 'S' + std::to_string(schema.version) + index + members<listed>(schema.arguments, each);
+      out = 'S' + std::to_string(schema.version) + index
+            + members<listed>(schema.arguments, renames_in<T>, each);
     } else {
       T object{};
       field_collector found{*this};
-      out = fields::is_done(inspect(found, object))
-              ? 'S' + index + inspected_members(found, std::addressof(object), sizeof(T))
+      const bool is_described = fields::is_done(inspect(found, object));
+      member_extents listed;
+      for (const auto& field : found.listed)
+        listed.add(std::addressof(object), field.address, field.size);
+      if (is_new && is_described && has_unlisted_data<T>(std::move(listed)))
+        out_.incomplete_schemas.emplace_back(name_of<T>());
+      out = is_described
+              ? 'S' + index
+                  + inspected_members(found, std::addressof(object), sizeof(T), renames_in<T>)
               : "?";
     }
     enclosing_.pop_back();
@@ -325,8 +360,8 @@ private:
   }
 
   /// Names a field without a name after its position in memory, which reveals a reordered list.
-  static std::string inspected_members(field_collector& found, const void* object,
-                                       std::size_t size) {
+  static std::string inspected_members(field_collector& found, const void* object, std::size_t size,
+                                       std::string_view renames) {
     const std::less<> precedes;
     const void* end = static_cast<const char*>(object) + size;
     const auto is_member = [&](const void* x) { return !precedes(x, object) && precedes(x, end); };
@@ -338,7 +373,7 @@ private:
         position += is_member(other.address) && precedes(other.address, field.address) ? 1U : 0U;
       if (name.empty() && is_member(field.address))
         name = std::to_string(position);
-      out.add(name, field.layout);
+      out.add(name, field.layout, renames);
     }
     return out.text();
   }
@@ -360,7 +395,7 @@ private:
 template <class T>
 bool visit(field_collector& f, T& value) {
   auto layout = f.describer.template layout<std::remove_const_t<T>>();
-  f.listed.push_back({std::addressof(value), std::move(layout)});
+  f.listed.push_back({std::addressof(value), sizeof value, std::move(layout)});
   return true;
 }
 

@@ -44,8 +44,7 @@ struct timestamp : std::chrono::time_point<std::chrono::system_clock, std::chron
   }
 };
 
-/// Bytes, which are base64 text in JSON. They are stored like a `std::string`, so a field may
-/// change from one type to the other.
+/// Bytes, which are base64 text in JSON.
 struct blob : std::string {
   using std::string::basic_string;
 

@@ -7,9 +7,11 @@
 
 #include <google/protobuf/descriptor.h>
 #include <quorate/durable/description.hpp>
+#include <quorate/durable/protobuf_ranges.hpp>
 
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <map>
 #include <string>
 #include <variant>
@@ -54,7 +56,11 @@ private:
     members_by_number members;
     for (int i = 0; i < message.field_count(); ++i)
       members[static_cast<std::uint32_t>(message.field(i)->number())] = layout(*message.field(i));
-    return std::string{message.full_name()} + ":P" + join(members);
+    const auto extensions = message.extension_range_count() > 0
+                              ? std::to_string(first_extension_of(message))
+                              : "";
+    return std::string{message.full_name()} + ":P" + extensions + reserved_names(message)
+           + join(members);
   }
 
   std::string layout(const google::protobuf::FieldDescriptor& field) {
@@ -69,7 +75,60 @@ private:
       out += '#' + index_of(field.enum_type());
     if (const auto* oneof = field.real_containing_oneof())
       out += '@' + std::string{oneof->name()};
-    return out + '}';
+    const auto flags = (field.has_presence() ? 1 : 0) + (is_closed_enum(field) ? 2 : 0);
+    const auto value = field.is_repeated() ? "" : default_of(field);
+    return out + "}(A" + (flags != 0 ? std::to_string(flags) : "")
+           + (value.empty() || value == "0" ? "" : '{' + escape_member_name(value) + '}') + ')';
+  }
+
+  static std::string default_of(const google::protobuf::FieldDescriptor& field) {
+    using type = google::protobuf::FieldDescriptor;
+    const auto bits_of = [](double value) {
+      std::uint64_t bits = 0;
+      std::memcpy(&bits, &value, sizeof bits);
+      return std::to_string(bits);
+    };
+    switch (field.cpp_type()) {
+    case type::CPPTYPE_INT32:
+      return std::to_string(field.default_value_int32());
+    case type::CPPTYPE_INT64:
+      return std::to_string(field.default_value_int64());
+    case type::CPPTYPE_UINT32:
+      return std::to_string(field.default_value_uint32());
+    case type::CPPTYPE_UINT64:
+      return std::to_string(field.default_value_uint64());
+    case type::CPPTYPE_DOUBLE:
+      return bits_of(field.default_value_double());
+    case type::CPPTYPE_FLOAT:
+      return bits_of(static_cast<double>(field.default_value_float()));
+    case type::CPPTYPE_BOOL:
+      return field.default_value_bool() ? "1" : "0";
+    case type::CPPTYPE_ENUM:
+      return std::to_string(field.default_value_enum()->number());
+    case type::CPPTYPE_STRING: // The prefix tells the text "0" from the number.
+      return field.default_value_string().empty() ? ""
+                                                  : 's' + std::string{field.default_value_string()};
+    case type::CPPTYPE_MESSAGE:
+      break;
+    }
+    return {};
+  }
+
+  static int first_extension_of(const google::protobuf::Descriptor& message) {
+#if GOOGLE_PROTOBUF_VERSION >= 4024000
+    return message.extension_range(0)->start_number();
+#else
+    return message.extension_range(0)->start;
+#endif
+  }
+
+  /// A reserved name declares the rename of a field or an enumerator.
+  template <class Type>
+  static std::string reserved_names(const Type& type) {
+    std::string out;
+    for (int i = 0; i < type.reserved_name_count(); ++i)
+      out += (i == 0 ? '{' : ' ') + escape_member_name(std::string{type.reserved_name(i)});
+    return out.empty() ? out : out + '}';
   }
 
   /// Of several aliases, the first is written in JSON, so it is the last name in the layout.
@@ -81,7 +140,7 @@ private:
       member.insert(0, std::string{type.value(i)->name()}
                          + (member.empty() ? ":=" + std::to_string(number) : "|"));
     }
-    return std::string{type.full_name()} + ":E" + join(members);
+    return std::string{type.full_name()} + ":E" + reserved_names(type) + join(members);
   }
 
   static std::string join(const members_by_number& members) {

@@ -1,5 +1,6 @@
-// Finds the integers that protobuf's parser truncates: those of a field that another release has
-// widened. Without this check, a handler would get the truncated value, and store it.
+// Finds the numbers that protobuf's parser changes: it truncates those of a field that another
+// release has widened, and replaces a value that a closed enum lacks by the default. Without this
+// check, a handler would get the changed value.
 //
 // Services include quorate/protobuf.hpp instead.
 #pragma once
@@ -11,6 +12,16 @@
 #include <string>
 
 namespace quorate::detail {
+
+/// Returns whether the field is an enum that takes only the numbers of its enumerators.
+inline bool is_closed_enum(const google::protobuf::FieldDescriptor& field) {
+#if GOOGLE_PROTOBUF_VERSION >= 4023000
+  return field.legacy_enum_field_treated_as_closed();
+#else
+  return field.enum_type() != nullptr
+         && field.file()->syntax() == google::protobuf::FileDescriptor::SYNTAX_PROTO2;
+#endif
+}
 
 // NOLINTBEGIN(misc-no-recursion): protobuf's parser has limited the nesting.
 
@@ -68,7 +79,9 @@ private:
     if (!in_.ReadVarint64(&bits))
       return false;
     if (is_signed32(field))
-      return static_cast<std::int64_t>(bits) == static_cast<std::int32_t>(bits);
+      return static_cast<std::int64_t>(bits) == static_cast<std::int32_t>(bits)
+             && (!is_closed_enum(*field)
+                 || field->enum_type()->FindValueByNumber(static_cast<int>(bits)) != nullptr);
     return !is_unsigned32(field) || bits <= UINT32_MAX;
   }
 

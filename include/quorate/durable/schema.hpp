@@ -22,8 +22,9 @@
 #include <variant>
 
 /// `QUORATE_SCHEMA(name, version, fields...)` goes into the public part of a struct. The name and
-/// the version are stored with each value. Within a version, fields may be appended, renamed, or
-/// widened. Any other change needs a new version. Members that aren't listed aren't stored.
+/// the version are stored with each value. Within a version, fields may be appended, widened, or
+/// renamed with `QUORATE_RENAMED`. Any other change needs a new version. Each member must be listed
+/// here, or in `QUORATE_NOT_STORED`.
 #define QUORATE_SCHEMA(name, ...)                                                                  \
   static constexpr ::quorate::fields::schema quorate_schema() {                                    \
     return {name, QUORATE_SCHEMA_VERSION(__VA_ARGS__, 0), #__VA_ARGS__};                           \
@@ -42,6 +43,7 @@
   template <>                                                                                      \
   struct codec<::type> {                                                                           \
     struct quorate_stored : ::type {                                                               \
+      using quorate_source = ::type;                                                               \
       QUORATE_SCHEMA(__VA_ARGS__)                                                                  \
     };                                                                                             \
     using stored = quorate_stored;                                                                 \
@@ -53,6 +55,33 @@
     }                                                                                              \
   };                                                                                               \
   }
+
+/// `QUORATE_RENAMED(price -> amount, ...)` goes into the public part of a struct, and declares that
+/// a field has a new name, but the same meaning. A struct that is an alternative of a variant
+/// declares its own new name in the same way.
+#define QUORATE_RENAMED(...)                                                                       \
+  static constexpr ::std::string_view quorate_renames() {                                          \
+    return #__VA_ARGS__;                                                                           \
+  }
+/// `QUORATE_RENAMED_FOR(type, open -> active, ...)` does that for an enum, or for a struct that you
+/// can't change. It goes into the global namespace, before every use of the type with quorate.
+#define QUORATE_RENAMED_FOR(type, ...)                                                             \
+  template <>                                                                                      \
+  inline constexpr ::std::string_view quorate::fields::renames_of<::type> = #__VA_ARGS__;
+
+/// `QUORATE_NOT_STORED(members...)` goes into the public part of a struct, and names the members
+/// that are neither stored nor sent, such as a cache. `*this` stands for all unlisted members.
+#define QUORATE_NOT_STORED(...)                                                                    \
+  auto quorate_unstored() {                                                                        \
+    return ::std::tie(__VA_ARGS__);                                                                \
+  }
+/// `QUORATE_NOT_STORED_FOR(type, members...)` does that for a type that you can't change. It goes
+/// into the global namespace, before every use of the type with quorate.
+#define QUORATE_NOT_STORED_FOR(type, ...)                                                          \
+  template <>                                                                                      \
+  struct quorate::fields::with_unstored<::type> : ::type {                                         \
+    QUORATE_NOT_STORED(__VA_ARGS__)                                                                \
+  };
 // NOLINTEND(bugprone-macro-parentheses)
 
 namespace quorate::fields {
@@ -71,6 +100,27 @@ template <class... Fields>
 std::tuple<Fields&...> tie_fields(std::uint32_t /*version*/, Fields&... members) {
   return {members...};
 }
+
+/// The user's own type, for the struct that `QUORATE_SCHEMA_FOR` derives from it.
+template <class T, class = void>
+struct source_of {
+  using type = T;
+};
+template <class T>
+struct source_of<T, std::void_t<typename T::quorate_source>> {
+  using type = typename T::quorate_source;
+};
+
+/// The arguments of `QUORATE_RENAMED`.
+template <class T, class = void>
+inline constexpr std::string_view renames_of{};
+template <class T>
+inline constexpr std::string_view renames_of<T, std::void_t<decltype(T::quorate_renames())>> =
+  T::quorate_renames();
+
+/// `QUORATE_NOT_STORED_FOR` derives this struct from `T`.
+template <class T>
+struct with_unstored {};
 
 // -- layouts (docs/internals/storage_format.md) -------------------------------------------------------------
 

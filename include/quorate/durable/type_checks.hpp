@@ -48,46 +48,82 @@ inline constexpr bool
   takes_initializers<T, std::tuple<Ts...>, std::void_t<decltype(T{std::declval<Ts>()...})>> = true;
 #pragma GCC diagnostic pop
 
-template <class Class, class Result>
-Class* class_of(Result (Class::*)());
-
-/// Returns whether data precedes all listed fields, as that of an omitted base class does.
-template <class T>
-bool starts_with_unlisted_data() {
-  // All members of a standard-layout type belong to one class.
-  if constexpr (std::is_standard_layout_v<
-                  T> || std::is_empty_v<T> || !std::is_default_constructible_v<T>) {
-    return false;
-  } else {
-    auto object = T();
-    const auto address = [](auto& x) {
-      return reinterpret_cast<std::uintptr_t>(std::addressof(x));
-    };
-    const auto offsets = std::apply(
-      [&](auto&... each) {
-        return std::minmax<std::uintptr_t>({sizeof(T), address(each) - address(object)...});
-      },
-      object.quorate_fields());
-    const auto start = std::is_polymorphic_v<T> ? std::max(sizeof(void*), alignof(T)) : 0;
-    // A field outside the object belongs to a pointer, which isn't listed itself.
-    return offsets.first > start && offsets.second == sizeof(T);
+/// The bytes of an object that its known members occupy.
+class member_extents {
+public:
+  /// Adds a member of `object`.
+  void add(const void* object, const void* member, std::size_t size) {
+    const auto start = reinterpret_cast<std::uintptr_t>(member)
+                       - reinterpret_cast<std::uintptr_t>(object);
+    extents_.emplace_back(start, size);
   }
+  template <class... Members>
+  void add_all([[maybe_unused]] const void* object, const std::tuple<Members&...>& members) {
+    std::apply([&](auto&... each) { (add(object, std::addressof(each), sizeof each), ...); },
+               members);
+  }
+
+  /// Returns whether a `T` has further bytes that are too many to be padding, or the pointer to its
+  /// virtual functions.
+  template <class T>
+  bool leave_gap_in() {
+    constexpr auto gap_min = alignof(T) + (std::is_polymorphic_v<T> ? sizeof(void*) : 0);
+    extents_.emplace_back(sizeof(T), 0);
+    std::sort(extents_.begin(), extents_.end());
+    // A field outside the object belongs to a pointer or an accessor, whose member is unknown.
+    if (std::is_empty_v<T> || extents_.back().first > sizeof(T))
+      return false;
+    std::size_t end = 0;
+    for (const auto& [start, size] : extents_) {
+      if (start >= end + gap_min)
+        return true;
+      end = std::max(end, start + size);
+    }
+    return false;
+  }
+
+private:
+  std::vector<std::pair<std::size_t, std::size_t>> extents_;
+};
+
+template <class T, class = void>
+inline constexpr bool lists_unstored = false;
+template <class T>
+inline constexpr bool
+  lists_unstored<T, std::void_t<decltype(std::declval<T&>().quorate_unstored())>> = true;
+
+/// The class that has the `QUORATE_NOT_STORED` of `T`, if there is one.
+template <class T>
+using unstored_list = std::conditional_t<
+  lists_unstored<T>, T, fields::with_unstored<typename fields::source_of<T>::type>>;
+
+/// Returns whether `T` has data besides its `listed` members and those that aren't stored.
+template <class T>
+bool has_unlisted_data(member_extents listed) {
+  if constexpr (lists_unstored<unstored_list<T>>) {
+    auto object = unstored_list<T>();
+    listed.add_all(std::addressof(object), object.quorate_unstored());
+  }
+  return listed.leave_gap_in<T>();
 }
 
-/// Returns true if `T` or a base class has a member that the schema, with its `Fields`, omits.
+/// Returns true if `T` or a base class has a member that the schema, with its `Fields`, omits. In
+/// an aggregate, counting also finds a member that is smaller than the padding.
 template <class T, class... Fields>
 bool has_unlisted_member(const std::tuple<Fields&...>*) {
-  using declaring = std::remove_pointer_t<decltype(class_of(&T::quorate_fields))>;
   using member = any_member<T, Fields...>;
   using one_more_than_listed = std::tuple<member, std::conditional_t<true, member, Fields>...>;
-  if constexpr (sizeof(T) > sizeof(declaring))
-    return true;
-  else if constexpr (!std::is_aggregate_v<T>)
-    return starts_with_unlisted_data<T>();
-  else // Counting fails if the first base class is empty, or has a constructor.
-    return takes_initializers<
-             T,
-             one_more_than_listed> || (!takes_initializers<T, std::tuple<member>> && starts_with_unlisted_data<T>());
+  if constexpr (std::is_aggregate_v<T> && !lists_unstored<unstored_list<T>>)
+    if (takes_initializers<T, one_more_than_listed>)
+      return true;
+  if constexpr (std::is_default_constructible_v<T>) {
+    auto object = T();
+    member_extents listed;
+    listed.add_all(std::addressof(object), object.quorate_fields());
+    return has_unlisted_data<T>(std::move(listed));
+  } else {
+    return false;
+  }
 }
 
 // -- containers -----------------------------------------------------------------------------------
@@ -112,7 +148,9 @@ constexpr const char* unstored_part_of() {
     T, std::vector, std::deque, std::list, std::basic_string, std::set, std::multiset, std::map,
     std::multimap, std::unordered_set, std::unordered_multiset, std::unordered_map,
     std::unordered_multimap>;
-  if constexpr (standard_size != 0)
+  if constexpr (lists_unstored<unstored_list<T>>)
+    return nullptr;
+  else if constexpr (standard_size != 0)
     return sizeof(T) > standard_size ? "its other members" : nullptr;
   else if constexpr (fields::is_ring_buffer<T>::value)
     return "its capacity";

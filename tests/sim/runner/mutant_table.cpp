@@ -284,6 +284,14 @@ constexpr planted_bug mutant_table[] = {
   PLANTED(new_leader_permits_stop, "A new leader lets a member exit before it has heard from the waiting nodes."),
   PLANTED(lagging_replica_serves, "A follower that takes no entries keeps serving."),
   PLANTED(new_leader_strands_outsiders, "After hand-overs, outsiders only know members that have exited."),
+  PLANTED(types_rename_undeclared, "A field that replaces another field inherits its values."),
+  PLANTED(types_default_follows_release, "A changed default changes the stored values that lack the field."),
+  PLANTED(types_unknown_field_ignored, "A host ignores a message's field that it lacks."),
+  PLANTED(types_oneof_unchecked, "A host assigns a oneof that has a field which the host lacks."),
+  PLANTED(types_bytes_become_text, "An export of bytes is imported as text."),
+  PLANTED(types_removed_field_printed, "JSON shows the value of a removed field."),
+  PLANTED(types_query_omits_defaults, "JSON for queries lacks the fields that have their defaults."),
+  PLANTED(types_import_lacks_recorded_fields, "An import refuses the fields that its host lacks."),
 };
 // clang-format on
 
@@ -346,6 +354,10 @@ std::vector<base::mutant> quickly_found_mutants() {
                              // Covered by tests/sim/database/simulation_test.cpp.
                              if (x >= mutant::database_older_export_wins
                                  && x <= mutant::database_plain_host_joins)
+                               return true;
+                             // Covered by the evolution tests in tests/durable.
+                             if (x >= mutant::types_rename_undeclared
+                                 && x <= mutant::types_import_lacks_recorded_fields)
                                return true;
                              return std::find(std::begin(out_of_reach), std::end(out_of_reach), x)
                                     != std::end(out_of_reach);
