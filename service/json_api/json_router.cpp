@@ -32,6 +32,15 @@ auto precedence_of(const json_route& route) {
                          std::cref(route.suffix));
 }
 
+/// Also accepts the suffix `+json` (RFC 6839), but not within a parameter.
+bool is_json_media_type(std::string_view header) {
+  constexpr std::string_view suffix = "+json";
+  const auto type = header.substr(0, header.find_first_of(";, \t"));
+  return web::starts_with_ignoring_case(type, "application/json")
+         || (web::starts_with_ignoring_case(type, "application/")
+             && web::equals_ignoring_case(type.substr(type.size() - suffix.size()), suffix));
+}
+
 /// A page of another origin can't send a POST of JSON without a CORS preflight, which prevents
 /// cross-site request forgery.
 std::optional<web::response> check_method(const json_route& route, const web::request& request) {
@@ -47,7 +56,7 @@ std::optional<web::response> check_method(const json_route& route, const web::re
     out.fields.emplace_back("Allow", may_stream ? "GET, POST" : is_post ? "POST" : "GET, HEAD");
     return out;
   }
-  if (is_post && !web::starts_with_ignoring_case(request.field("Content-Type"), "application/json"))
+  if (is_post && !is_json_media_type(request.field("Content-Type")))
     return protocol_error_response(415, "Send Content-Type: application/json.");
   if (is_post && request.body.rfind("\x1F\x8B", 0) == 0)
     return protocol_error_response(400, "The body is compressed with gzip, which isn't supported.");

@@ -294,6 +294,20 @@ TEST_F(entity_http, reaches_only_exposed_messages) {
   EXPECT_THAT(join(behavior().expose<add>()).error().message, HasSubstr("another message"));
 }
 
+TEST_F(entity_http, accepts_a_json_suffix_but_no_type_that_a_form_can_send) {
+  const auto status_of = [this](const char* type) {
+    return web::http_client{address}
+      .send_request("POST", "/totals/k/add", "{}", {{"Content-Type", type}})
+      ->status;
+  };
+  for (const auto* type :
+       {"application/cloudevents+json", "Application/Vnd.A+JSON ; charset=utf-8"})
+    EXPECT_EQ(status_of(type), 200) << type;
+  for (const auto* type : {"text/plain; a=+json", "application/x-www-form-urlencoded;+json",
+                           "application/x-www-form-urlencoded,+json", "application/", "+json"})
+    EXPECT_EQ(status_of(type), 415) << type;
+}
+
 TEST_F(entity_http, answers_a_request_in_progress_before_it_stops) {
   auto held = std::async(std::launch::async, [this] { return post("slow/hold", ""); });
   entered.get_future().wait();
