@@ -37,7 +37,7 @@ asan-build         needed      .           .           the test programs and the
 asan               long        code        asan-build  these tests, except the slow tests
 asan-slow          long        code        asan-build  the slow tests
 fuzzers            long        code        asan-build  a minute for each fuzzer
-saga               long        all         build       the saga under 20 minutes of faults; a client generated from OpenAPI; a polyfill
+saga               long        all         build       the saga under 20 minutes of faults; a client generated from OpenAPI; a polyfill; webhooks
 postgres           long        code        build       the ledger with PostgreSQL under 20 minutes of faults; PgBouncer; failovers
 leases             long        code        build       leases under 50 leader failures
 etcd-clients       long        all         build       Patroni, Restate, Node.js, migration from etcd, Kubernetes
@@ -143,7 +143,7 @@ declare -A long_tests=(
   [etcd-clients]='^etcd_clients\.' [leases]='^leases\.' [simulated-hour]='^simulation\.whole_hour'
   [simulated-stack]='^simulation\.(durable_differential|embedded|failover|features|jobs|reports|shutdown|stack)_'
   [simulated-examples]='^simulation\.examples_' [simulated-overload]='^simulation\.any_lasting_fault_'
-  [postgres]='^postgres\.' [saga]='^saga\.|^http\.both_event_sources' [simulated-saga]='^simulation\.saga_' [simulated-events]='^simulation\.any_event_')
+  [postgres]='^postgres\.' [saga]='^saga\.|^http\.(both_event_sources|the_standardwebhooks)' [simulated-saga]='^simulation\.saga_' [simulated-events]='^simulation\.any_event_')
 long_tests_of() { unity_tests --label-regex '^long$' --tests-regex "${long_tests[$1]}"; }
 
 step_etcd_clients() {
@@ -154,7 +154,7 @@ step_etcd_clients() {
 step_saga() {
   install_npm
   quietly npm install --prefix build/openapi --no-audit --no-fund swagger-typescript-api@13.2.7 @apidevtools/swagger-cli@4.0.4 \
-    event-source-polyfill@1.0.31
+    event-source-polyfill@1.0.31 standardwebhooks@1.0.0
   QUORATE_NPM_TOOLS=$PWD/build/openapi/node_modules long_tests_of saga
 }
 step_postgres() {

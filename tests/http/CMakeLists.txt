@@ -4,7 +4,8 @@ if(NOT TARGET quorate_ledger OR NOT TARGET quorate_app OR NOT QUORATE_BUILD_ROCK
   return()
 endif()
 
-quorate_executable(NAME probe_service SOURCES probe_service.cpp LIBRARIES quorate::service OpenSSL::Crypto)
+quorate_executable(NAME probe_service SOURCES probe_service.cpp
+                   LIBRARIES quorate::service OpenSSL::Crypto nlohmann_json::nlohmann_json)
 add_custom_target(http_programs ALL)
 add_dependencies(http_programs probe_service quorate_app tested_chat tested_ledger tested_saga)
 
@@ -77,8 +78,12 @@ quorate_http_tests("${Python3_EXECUTABLE}" callers_test.py
                    each_port_reaches_only_the_sets_that_both_sides_allow
                    a_hook_s_name_reaches_waits_streams_and_the_log
                    a_cluster_s_user_is_the_caller
-                   a_command_gets_only_its_own_user_s_stored_reply
-                   a_signed_webhook_takes_effect_once)
+                   a_command_gets_only_its_own_user_s_stored_reply)
+quorate_http_tests("${Python3_EXECUTABLE}" webhooks_test.py
+                   a_signed_webhook_takes_effect_once
+                   a_github_webhook_has_its_id_and_type_in_headers
+                   UNSANITIZED the_standardwebhooks_package_is_a_sender)
+set_tests_properties(http.the_standardwebhooks_package_is_a_sender PROPERTIES LABELS long SKIP_RETURN_CODE 77)
 quorate_http_tests("${Python3_EXECUTABLE}" streams_test.py
                    a_stream_s_message_takes_its_fields_from_the_query
                    temporary_failures_are_events_and_are_counted

@@ -1,16 +1,9 @@
-"""Tests the reach of ports, the callers' names and incoming webhooks, with probe_service.cpp."""
+"""Tests the reach of ports and the callers' names, with probe_service.cpp."""
 
-import base64
-import hmac
-import json
 import signal
-import time
-from contextlib import closing
-from typing import Optional
 
 from fault_cluster import API_PORT, wait_until
-from http_cluster import (ENTITIES, QUEUES, HttpCluster, OpenRequests, Stream, call, connect, credentials, log_events,
-                          main, probe_service, receive)
+from http_cluster import ENTITIES, HttpCluster, OpenRequests, Stream, call, credentials, log_events, main, probe_service
 
 SERVES_ALL = "--serves=plain,authorized,authenticated,closed,gateway"
 SERVICES = {
@@ -118,38 +111,6 @@ def a_command_gets_only_its_own_user_s_stored_reply(cluster: HttpCluster) -> Non
     assert "Another caller" in refused.stderr and "ann#1" not in refused.stdout, refused
     assert all("ann#1" in cluster.attempt(repetition, x).stdout for x in ("ann", "operator"))
     assert "bob#2" in cluster.attempt("entity call probes k visit", "bob").stdout
-
-
-def deliver(body: bytes, age: int = 0, signed: Optional[bytes] = None, path: str = "/hooks/provider/event") -> int:
-    sent_at = str(int(time.time()) - age)
-    signature = base64.b64encode(hmac.digest(b"secret", f"msg_1.{sent_at}.".encode() + (signed or body), "sha256"))
-    with closing(connect(ENTITIES)) as connection:
-        connection.request("POST", path, body, {
-            "Content-Type": "application/json; charset=utf-8", "Webhook-Id": "msg_1", "Webhook-Timestamp": sent_at,
-            "Webhook-Signature": f"v1,retired v1,{signature.decode()}"})
-        return receive(connection).status
-
-
-def a_signed_webhook_takes_effect_once(cluster: HttpCluster) -> None:
-    def event(number: int, **further: object) -> bytes:
-        data = {"order": "é", "cents": 450, "card": {"brand": "visa"}}
-        return json.dumps({"id": f"evt_{number}", "type": "payment.succeeded", "data": data, "live": True, **further},
-                          indent=2).replace("\n", "\r\n").encode()
-
-    def count(prefix: str) -> int:
-        return len([x for x in cluster.keys("_quorate/1/") if prefix in x])
-
-    cluster.launch([probe_service()], "--hook=webhook")
-    assert [deliver(event(1)), deliver(event(1, attempt=2))] == [200, 200]
-    assert [deliver(event(9), signed=event(1)), deliver(event(9), age=400), deliver(event(9), age=-400),
-            deliver(event(9), path="/hooks/other/event"), deliver(event(9, data={"cents": "many"})),
-            call(ENTITIES, "/hooks/provider/event", json.loads(event(9))).status] == [401, 401, 401, 403, 400, 401]
-    cluster.stop(1, signal.SIGKILL)
-    cluster.launch([probe_service()], "--hook=webhook")
-    assert wait_until(lambda: deliver(event(1)) == 200, "the repetition is accepted") and deliver(event(2)) == 200
-    wait_until(lambda: count("/hooks/state/") == 2 and count("/hooks/inbox/") == 0, "the events are handled")
-    jobs = [call(QUEUES, "/v1/claim", {"queue": "shipments", "parse_json": True}).json()["job"] for _ in range(3)]
-    assert [x and x["value"] for x in jobs] == [{"order": "é", "cents": "450"}] * 2 + [None], jobs
 
 
 if __name__ == "__main__":

@@ -103,7 +103,10 @@ result<void> add_hook(const std::string& kind, durable_service& service) {
     });
   if (kind == "webhook")
     service.host(incoming_webhooks::hooks, incoming_webhooks::behavior())
-      .authenticate([](const auto& x) { return incoming_webhooks::verify("secret", x); });
+      .authenticate([](const auto& x) {
+        return incoming_webhooks::verify(
+          {"whsec_dGhlIHByb3ZpZGVyJ3Mgc2VjcmV0IGtleSE=", "GitHub's secret"}, x);
+      });
   return {};
 }
 
