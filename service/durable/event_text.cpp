@@ -75,8 +75,10 @@ result<event_batch> to_events(std::string_view json, std::uint64_t cursor) {
     if (!id || *id <= out.last_cursor)
       return unordered_events_error();
     out.last_cursor = *id;
-    out.text.append("id: ").append(std::to_string(*id)).append("\ndata: ");
-    out.text.append(parts.next()).append("\n\n");
+    out.text.append("id: ").append(std::to_string(*id));
+    if (const auto data = parts.next(); data != "null")
+      out.text.append("\ndata: ").append(data);
+    out.text.append("\n\n");
   }
   return out;
 }

@@ -33,12 +33,13 @@ struct stream_start {
 result<stream_start> read_stream_start(std::string_view last_event_id, std::string_view query);
 
 struct event_batch {
-  std::string text; ///< Empty if there is no event.
+  std::string text; ///< Empty if the list is empty.
   std::uint64_t last_cursor = 0;
 };
 
-/// Converts an `event_list` from JSON. Errors: `handler_failed`, unless its cursors ascend from
-/// above `cursor`.
+/// Converts an `event_list` from JSON. A `null` becomes an id without data, which an `EventSource`
+/// records without an event. Errors: `handler_failed`, unless the cursors ascend from above
+/// `cursor`.
 result<event_batch> to_events(std::string_view json, std::uint64_t cursor);
 
 } // namespace quorate::service

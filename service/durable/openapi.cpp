@@ -82,8 +82,10 @@ json make_query_parameter(const std::string& name, const json& schema) {
 
 /// Returns the GET of a stream, whose POST is the operation `id`.
 json make_stream_operation(const std::string& id, const exposed_message& message) {
-  auto out = make_openapi_operation(id, "Server-sent events. Each pair of " + id
-                                          + "_reply is an event's id and its data.");
+  auto out = make_openapi_operation(
+    id,
+    "Server-sent events. Each pair of " + id
+      + "_reply is an event's id and its data. A pair with null is sent as an id without data.");
   out["operationId"] = id + ".stream"; // No other id has a dot.
   out.erase("requestBody");
   out["parameters"] = json::parse(stream_parameters);

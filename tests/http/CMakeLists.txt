@@ -86,6 +86,7 @@ quorate_http_tests("${Python3_EXECUTABLE}" webhooks_test.py
 set_tests_properties(http.the_standardwebhooks_package_is_a_sender PROPERTIES LABELS long SKIP_RETURN_CODE 77)
 quorate_http_tests("${Python3_EXECUTABLE}" streams_test.py
                    a_stream_s_message_takes_its_fields_from_the_query
+                   a_filtered_stream_advances_its_cursor_without_an_event
                    temporary_failures_are_events_and_are_counted
                    a_stream_sends_no_event_a_second_after_a_logout
                    an_idle_stream_gets_comments_without_handler_calls)

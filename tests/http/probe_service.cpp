@@ -1,4 +1,5 @@
 // A service whose set, hook and reach are options. Its handlers report what they have received.
+#include "examples/patterns/filtered_stream.hpp"
 #include "examples/patterns/incoming_webhooks.hpp"
 
 #include <quorate/application.hpp>
@@ -110,6 +111,12 @@ result<void> add_hook(const std::string& kind, durable_service& service) {
   return {};
 }
 
+result<void> add_channels(const std::string& value, durable_service& service) {
+  if (value == "on")
+    service.host(filtered_stream::channels, filtered_stream::behavior());
+  return {};
+}
+
 } // namespace
 
 int main(int argc, char** argv) {
@@ -134,6 +141,7 @@ int main(int argc, char** argv) {
     .option({"set", "probes", "The hosted set.", false}, name)
     .configure({"accepts", "automatic", "The other ports that the set accepts."}, host)
     .configure({"serves", "unnamed", "The served sets."}, serve)
+    .configure({"channels", "off", "Whether to host the filtered stream."}, add_channels)
     .configure({"hook", "none", "authorize, authenticate or webhook."}, add_hook)
     .run(argc, argv);
 }

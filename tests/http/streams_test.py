@@ -52,6 +52,24 @@ def a_stream_s_message_takes_its_fields_from_the_query(cluster: HttpCluster) -> 
     assert {x["name"] for x in parameters if x.get("in") == "query"} == set(DEFAULTS)
 
 
+def a_filtered_stream_advances_its_cursor_without_an_event(cluster: HttpCluster) -> None:
+    def publish(topic: str) -> None:
+        call(ENTITIES, "/channels/k/article", {"topic": topic}).json()
+
+    cluster.launch([probe_service()], "--channels=on")
+    for topic in "news", "sport", "news", "news":
+        publish(topic)
+    stream = Stream("/channels/k/follow_topic?topic=sport")
+    assert stream.next_event() == ("2", {"topic": "sport"})
+    lines = (x for x in stream.response if x.strip(b":\n"))
+    assert next(lines) == b"id: 4\n"
+    publish("news")
+    assert next(lines) == b"id: 5\n"
+    publish("sport")
+    for each in stream, Stream("/channels/k/follow_topic?topic=sport", {"Last-Event-ID": "5"}):
+        assert each.next_event() == ("6", {"topic": "sport"})
+
+
 def counted(status: int) -> int:
     pattern = rf'^quorate_http_requests_total\{{.*message="follow".*status="{status}".*\}} (\d+)$'
     return sum(map(int, re.findall(pattern, call(CONSOLE, "/metrics").text, re.MULTILINE)))

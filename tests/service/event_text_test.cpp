@@ -28,12 +28,18 @@ TEST(event_text, prefers_the_last_event_id_to_the_query) {
 }
 
 TEST(event_text, accepts_only_ascending_events) {
-  const auto batch = to_events(R"([["3",{"text":"a\n],"}],["9",null]])", 2).value();
-  EXPECT_EQ(batch.text, "id: 3\ndata: {\"text\":\"a\\n],\"}\n\nid: 9\ndata: null\n\n");
+  const auto batch = to_events(R"([["3",{"text":"a\n],"}],["9",0]])", 2).value();
+  EXPECT_EQ(batch.text, "id: 3\ndata: {\"text\":\"a\\n],\"}\n\nid: 9\ndata: 0\n\n");
   EXPECT_EQ(batch.last_cursor, 9U);
   EXPECT_EQ(to_events("[]", 2).value().text, "");
   for (const auto* invalid : {R"([["2",1]])", R"([["4",1],["4",1]])", "[3]", "{}", ""})
     EXPECT_EQ(to_events(invalid, 2).error().code, errc::handler_failed) << invalid;
+}
+
+TEST(event_text, sends_null_as_an_id_without_data) {
+  const auto batch = to_events(R"([["3",null],["4","null"],["9",null]])", 2).value();
+  EXPECT_EQ(batch.text, "id: 3\n\nid: 4\ndata: \"null\"\n\nid: 9\n\n");
+  EXPECT_EQ(batch.last_cursor, 9U);
 }
 
 } // namespace

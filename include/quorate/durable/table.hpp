@@ -43,7 +43,8 @@ struct table {
 template <class Key, class Row>
 using row_list = std::vector<std::pair<Key, Row>>;
 
-/// The reply of `durable_behavior::stream`: events with their ascending cursors.
+/// The reply of `durable_behavior::stream`: events with their ascending cursors. An empty
+/// `std::optional` only advances the cursor.
 template <class Event>
 using event_list = row_list<std::uint64_t, Event>;
 
