@@ -256,16 +256,21 @@ public:
                         numbers);
   }
 
+  /// A successful probe may make a load balancer send requests.
+  service::health probe() {
+    auto out = readiness();
+    if (out.ok && options_.serving)
+      options_.serving->record_use();
+    return out;
+  }
+
   service::health readiness() {
     const auto status = status_->get(options_.age_max);
     auto out = readiness_.evaluate(*status, waits_for(), steady_clock_ms(), [this] {
       return rollout_blocker_ ? *rollout_blocker_->get(options_.age_max) : std::string{};
     });
-    if (options_.serving) {
+    if (options_.serving)
       out.ok = out.checks.emplace_back(options_.serving->readiness()).ok && out.ok;
-      if (out.ok)
-        options_.serving->record_use();
-    }
     return out;
   }
 
@@ -436,7 +441,7 @@ private:
   }
 
   http_response ready() {
-    const auto health = readiness();
+    const auto health = probe();
     return {health.ok ? 200 : 503, "application/json", health_json(health)};
   }
 
@@ -530,6 +535,10 @@ std::string monitor::metrics() const {
 }
 
 bool monitor::is_ready() const {
+  return state_->probe().ok;
+}
+
+bool monitor::peek_ready() const {
   return state_->readiness().ok;
 }
 

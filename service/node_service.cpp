@@ -143,6 +143,9 @@ public:
   bool is_ready() const {
     return monitor_ && monitor_->is_ready();
   }
+  bool peek_ready() const {
+    return monitor_ && monitor_->peek_ready();
+  }
   serving_state& serving() noexcept {
     return *serving_;
   }
@@ -218,6 +221,10 @@ void node_service::set_port_certificate_failure(const std::string& port, error f
 
 bool node_service::is_ready() const {
   return state_->is_ready();
+}
+
+bool node_service::peek_ready() const {
+  return state_->peek_ready();
 }
 
 void node_service::set_ready(bool is_ready) noexcept {

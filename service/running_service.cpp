@@ -37,7 +37,13 @@ bool running_service::is_ready() const {
 result<void> running_service::wait_until_ready(std::chrono::milliseconds timeout) const {
   constexpr std::chrono::milliseconds interval{20};
   const auto deadline = std::chrono::steady_clock::now() + bounded_timeout(timeout);
-  for (; !is_ready(); std::this_thread::sleep_for(interval)) {
+  const auto check = [this, is_probe = timeout.count() <= 0] {
+    bool out = false;
+    lifecycle_->with_services(
+      [&](const node_service& x) { out = is_probe ? x.is_ready() : x.peek_ready(); });
+    return out;
+  };
+  for (; !check(); std::this_thread::sleep_for(interval)) {
     if (auto viable = lifecycle_->check_viable(); !viable)
       return viable;
     if (std::chrono::steady_clock::now() >= deadline)

@@ -79,6 +79,24 @@ TEST(embedded, a_service_is_ready_only_between_joining_its_sets_and_draining) {
   });
 }
 
+TEST(embedded, a_stop_has_its_delay_only_after_a_probe) {
+  for (const bool is_probed : {false, true})
+    expect_pass_in_process([is_probed](simulation& world, const node_options& options) {
+      service::start_options settings{options};
+      settings.process.shutdown_delay = 1min;
+      auto running = service::durable_service{}
+                       .host(counters, counter_behavior())
+                       .start(settings)
+                       .value();
+      running.wait_until_ready(1min).value();
+      while (is_probed && !running.is_ready())
+        sleep_for(100ms);
+      const auto before = world.elapsed();
+      EXPECT_EQ(code_of(running.stop(5min)), errc::none);
+      EXPECT_EQ(world.elapsed() - before > 50s, is_probed);
+    });
+}
+
 TEST(embedded, a_stop_completes_a_long_job_that_calls_an_entity) {
   expect_pass_in_process([](simulation&, const node_options& options) {
     auto running = start_counters(options);

@@ -86,6 +86,8 @@ public:
   std::string metrics() const;
   /// Returns the result of `/readyz`, for a probe on another port. Waits for the node as that does.
   bool is_ready() const;
+  /// Like `is_ready`, but isn't a probe, so it causes no shutdown delay.
+  bool peek_ready() const;
 
   /// Logs recent events, such as audit records, without waiting for the next periodic sample. Call
   /// it before stopping the node. Blocks for up to `monitor_options::patience`.

@@ -53,6 +53,8 @@ public:
   std::string metrics() const;
   /// Returns the result of `/readyz`, for a probe on another port. May block for two seconds.
   bool is_ready() const;
+  /// Like `is_ready`, but isn't a probe, so it causes no shutdown delay.
+  bool peek_ready() const;
   /// Sets whether the service's own parts can take requests, which is one check of `/readyz`.
   void set_ready(bool is_ready) noexcept;
   /// Logs recent events, such as audit records, without waiting for the next periodic sample. Call

@@ -54,6 +54,7 @@ public:
   bool is_ready() const;
   /// Errors: `deadline_exceeded`, while the service keeps trying. Any other error is permanent:
   /// that of a halted node, a set, a worker or the API's port; or `shutting_down`.
+  /// With a timeout of zero, this is a probe like `is_ready`, after which `stop` has its delay.
   result<void> wait_until_ready(std::chrono::milliseconds timeout) const;
 
   /// Returns the node, which exists until `stop` is called.
