@@ -250,7 +250,8 @@ error connection::error_in(const row_set& failed) {
   for (const auto* refusal : {"22", "23", "54", "P0"})
     if (code.substr(0, 2) == refusal)
       out.code = errc::invalid_argument;
-  is_terminated_ = code.substr(0, 3) == "57P"; // The server is shutting down or has crashed.
+  // The server is shutting down or has crashed, or a pooler has closed the connection.
+  is_terminated_ = code.substr(0, 3) == "57P" || code.substr(0, 2) == "08";
   return out;
 }
 

@@ -89,6 +89,15 @@ TEST_F(real_postgres, replaces_a_connection_that_the_server_has_closed) {
   EXPECT_TRUE(database->execute("set", binding_query{}));
 }
 
+/// PgBouncer reports its `client_idle_timeout` with this state, before it closes the socket.
+TEST_F(real_postgres, takes_a_connection_exception_for_a_lost_connection) {
+  for (const std::string state : {"08P01", "42501"}) {
+    auto link = connection::open(url).value();
+    EXPECT_FALSE(link.run({{"DO $$ BEGIN RAISE SQLSTATE '" + state + "'; END $$"}}));
+    EXPECT_EQ(link.is_lost(), state == "08P01");
+  }
+}
+
 TEST_F(real_postgres, tries_the_next_host_after_a_silent_host) {
   const int listener = ::socket(AF_INET, SOCK_STREAM, 0);
   sockaddr_in address{AF_INET, 0, {htonl(INADDR_LOOPBACK)}, {}};

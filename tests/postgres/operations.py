@@ -275,7 +275,8 @@ def works_through_pgbouncer(case: Case) -> None:
     (directory / "pgbouncer.ini").write_text(
         f"[databases]\npostgres = host=127.0.0.1 port={PORT}\n[pgbouncer]\nlisten_addr = 127.0.0.1\n"
         f"listen_port = {PORT + 2}\nunix_socket_dir =\nauth_type = scram-sha-256\nauth_file = users.txt\n"
-        "pool_mode = transaction\ndefault_pool_size = 2\nserver_round_robin = 1\nserver_lifetime = 2\n")
+        "pool_mode = transaction\ndefault_pool_size = 2\nserver_round_robin = 1\nserver_lifetime = 2\n"
+        "client_idle_timeout = 3\n")
     program = shutil.which("pgbouncer", path=os.environ["PATH"] + ":/usr/sbin") or "pgbouncer"
     with subprocess.Popen([program, "-q", "pgbouncer.ini"], cwd=directory, **USER) as bouncer:
         try:
@@ -286,6 +287,7 @@ def works_through_pgbouncer(case: Case) -> None:
                 case.await_eviction()
                 case.restart()
                 case.require_balances(balance)
+                time.sleep(4)  # PgBouncer closes the idle connections.
             require(case.server.sql(SUM) == str(3 * len(ACCOUNTS)), "the view lacks states")
             require("PostgreSQL:" not in case.logs(), "a request has failed")
         finally:
