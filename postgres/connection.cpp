@@ -14,6 +14,10 @@ namespace {
 
 constexpr int binary_format = 1;
 
+/// The statements rely on seeing each commit that they have waited for. This must precede the first
+/// query, and lasts for the transaction. SET TRANSACTION would log a warning without BEGIN.
+constexpr const char* isolation_sql = "SET transaction_isolation = 'read committed'";
+
 /// The settings last for the transaction. A stricter `synchronous_commit` than `off` stays. Without
 /// `row_security`, a policy raises an error instead of hiding rows. The server times out too, or
 /// abandoned transactions would keep their locks.
@@ -182,6 +186,7 @@ result<std::vector<row_set>> connection::run(std::vector<statement> statements, 
                                text(is_prepared ? "force_generic_plan" : "auto"),
                                text(kind == work::lookup ? "off" : "on")},
                               "quorate_settings"});
+  statements.insert(statements.begin(), statement{isolation_sql});
   auto out = resume(statements);
   if (!out)
     return out;

@@ -82,6 +82,13 @@ TEST_F(real_postgres, commits_synchronously_whatever_the_session_says) {
   EXPECT_EQ(sql("SELECT commit_mode FROM quorate_states"), "on");
 }
 
+TEST_F(real_postgres, reads_committed_whatever_the_session_says) {
+  auto link = connection::open(url + "%20-cdefault_transaction_isolation%3Dserializable").value();
+  const statement query{"SELECT current_setting('transaction_isolation')"};
+  EXPECT_EQ(link.run({query}).value().front().bytes_at(0, 0), "read committed");
+  EXPECT_EQ(link.resume({query}).value().front().bytes_at(0, 0), "serializable");
+}
+
 TEST_F(real_postgres, replaces_a_connection_that_the_server_has_closed) {
   bind();
   sql("SELECT count(pg_terminate_backend(pid, 10000))::text FROM pg_stat_activity "
