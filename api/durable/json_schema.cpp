@@ -224,14 +224,17 @@ private:
     return out;
   }
 
-  /// Adds the default of a scalar, unless a request can't spell it.
+  /// Describes the default of a scalar, unless a request can't spell it. With the keyword
+  /// `default`, openapi-typescript would make the field mandatory.
   static void add_default(schema_object& schema, const durable::layout& type,
                           const std::string& encoded) {
     if (!schema.contains("type") || schema["type"] == "object" || schema["type"] == "array")
       return;
     const auto text = durable::to_api_json(type, fields::tag_of<int>() + encoded).value_or("null");
-    if (text != "null" && fits_layout(type, text))
-      schema["default"] = schema_object::parse(text);
+    if (text == "null" || !fits_layout(type, text))
+      return;
+    const auto unit = schema.value("description", std::string{});
+    schema["description"] = unit + (unit.empty() ? "" : " ") + "Default: " + text;
   }
 
   // -- protobuf

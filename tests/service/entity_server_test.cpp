@@ -359,10 +359,12 @@ TEST_F(entity_http, describes_its_messages_in_openapi) {
   auto& fields = schemas["sample_input"]["properties"];
   EXPECT_EQ(fields["parts"]["items"]["$ref"], "#/components/schemas/sample_input");
   EXPECT_EQ(written(fields["box"]),
-            R"({"type":"string","enum":["small","large"],"default":"small"})");
+            R"({"type":"string","enum":["small","large"],"description":"Default: \"small\""})");
+  EXPECT_EQ(fields["count"]["description"], "Default: 1");
+  EXPECT_THAT(written(schemas), testing::Not(HasSubstr(R"("default":)")));
   EXPECT_EQ(fields["id"]["type"], "string");
   EXPECT_EQ(fields["limit"]["nullable"], true);
-  EXPECT_EQ(fields["delay"]["description"], "A duration, in units of 1/1000 s.");
+  EXPECT_EQ(fields["delay"]["description"], R"(A duration, in units of 1/1000 s. Default: "0")");
   EXPECT_EQ(fields["items"]["additionalProperties"]["type"], "integer");
   EXPECT_EQ(fields["payment"]["oneOf"][1]["required"][0], "gift-card");
 }
