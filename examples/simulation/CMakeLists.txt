@@ -6,3 +6,7 @@ find_package(quorate 0.7 REQUIRED COMPONENTS simulation)
 find_package(GTest REQUIRED)
 add_executable(counter_test counter_test.cpp)
 target_link_libraries(counter_test PRIVATE quorate::simulation GTest::gtest_main)
+
+find_package(quorate 0.7 REQUIRED COMPONENTS service simulation)
+add_executable(wallet_test wallet_test.cpp)
+target_link_libraries(wallet_test PRIVATE quorate::service quorate::simulation GTest::gtest_main)
