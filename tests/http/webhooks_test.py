@@ -58,8 +58,10 @@ def check_jobs(cluster: HttpCluster, queue: str, expected: list[Any]) -> None:
 def a_signed_webhook_takes_effect_once(cluster: HttpCluster) -> None:
     cluster.launch([probe_service()], "--hook=webhook")
     assert [deliver("msg_1"), deliver("msg_1")] == [200, 200]
-    for headers in ({}, signed("msg_9", event(1)), signed("msg_9", age=400), signed("msg_9", age=-400), signed(""),
-                    signed("msg.9"), signed("m" * 2_000), signed("msg_1") | {"webhook-id": "msg_9"}):
+    forged: list[dict[str, str]] = [
+        {}, signed("msg_9", event(1)), signed("msg_9", age=400), signed("msg_9", age=-400), signed(""), signed("msg.9"),
+        signed("m" * 2_000), signed("msg_1") | {"webhook-id": "msg_9"}]
+    for headers in forged:
         assert post(PROVIDER, PAID, headers) == 401, headers
     for path in "/hooks/other/event", "/hooks/provider/github_event", "/hooks/provider/payment":
         assert post(path, PAID, signed("msg_9")) == 403, path
