@@ -115,11 +115,11 @@ result<durable::database_reply> api::read_database_page(const client& store, con
   return administrator ? administrator->read_page(cursor) : administrator.error();
 }
 
-result<shared_bytes> api::read_database_state(const client& store, const std::string& set,
-                                              entity_database& database, const std::string& key) {
+result<durable::row_value> api::read_database_entity(const client& store, const std::string& set,
+                                                     entity_database& database,
+                                                     const std::string& key) {
   const auto administrator = administrator_of(store, set, database);
-  const auto entity = administrator ? administrator->read_entity(key) : administrator.error();
-  return entity ? result<shared_bytes>{entity->state} : entity.error();
+  return administrator ? administrator->read_entity(key) : administrator.error();
 }
 
 result<bool> has_durable_database(const client& store, const std::string& set) {

@@ -5,6 +5,7 @@
 
 #include "quorate/client.hpp"
 #include "runtime/durable/database/entity_database.hpp"
+#include "runtime/durable/database/row_value.hpp"
 #include "runtime/durable/records.hpp"
 
 #include <string>
@@ -24,9 +25,9 @@ result<std::vector<std::string>> list_attached_sets(const client& store);
 result<durable::database_reply> read_database_page(const client& store, const std::string& set,
                                                    entity_database& database,
                                                    const std::string& cursor);
-/// Returns an entity's state from the store or the database; empty if it has none.
-result<shared_bytes> read_database_state(const client& store, const std::string& set,
-                                         entity_database& database, const std::string& key);
+/// Returns an entity's state and reminders from the store or the database.
+result<durable::row_value> read_database_entity(const client& store, const std::string& set,
+                                                entity_database& database, const std::string& key);
 /// See `database_administrator::evict_reminders`.
 result<void> allow_evicted_reminders(const client& store, const std::string& set,
                                      entity_database& database);

@@ -1,13 +1,16 @@
 #include "api/durable/entity_lines.hpp"
 #include "api/durable/json_values.hpp"
+#include "api/durable/value_import.hpp"
 #include "platform/base64.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/utf8.hpp"
+#include "runtime/schema/text_forms.hpp"
 
 #include <algorithm>
 #include <array>
 #include <istream>
 #include <optional>
+#include <set>
 #include <unordered_set>
 
 namespace quorate::api {
@@ -43,10 +46,31 @@ bool read_entity_line(std::streambuf& in, std::string& line) {
   return true;
 }
 
-/// The members of a line's object.
+/// The members that an object may have. The unused names are empty.
+struct line_object_kind {
+  std::array<std::string_view, 14> names;
+  const char* unknown_field_problem;
+};
+
+constexpr line_object_kind whole_line_kind{
+  {"key", "key_encoding", "stamp", "rows", "table", "table_encoding", "type", "type_encoding",
+   "version", "state", "row_key", "row", "reminders", "expires"},
+  "doesn't exist; a line has key, stamp, rows, type, version, state, reminders and expires, or "
+  "key, table, row_key, type, version and row"};
+
+constexpr line_object_kind line_reminder_kind{
+  {"name", "name_encoding", "due", "period_ms", "cron", "type", "type_encoding", "version",
+   "message"},
+  "doesn't exist; a reminder has name, due, period_ms or cron, type, version and message"};
+
+/// The members of a line's object, or of a reminder in it.
 class line_members {
 public:
-  result<void> parse(std::string_view line) {
+  explicit line_members(const line_object_kind& kind) : kind_(kind) {
+    // nop
+  }
+
+  result<void> parse_line(std::string_view line) {
     if (line.size() > entity_line_bytes_max)
       return make_error(errc::invalid_argument, "A line is limited to 4,032 KiB.");
     const auto object = platform::read_json_body(line);
@@ -54,13 +78,16 @@ public:
       return make_error(errc::invalid_argument,
                         "Each line must be a whole JSON object in UTF-8, as 'jq -c' writes it."
                           + (object ? "" : ' ' + object.error().message));
-    platform::json_parts parts{*object};
+    return parse_object(*object);
+  }
+
+  result<void> parse_object(json_text object) {
+    platform::json_parts parts{object};
     for (auto key = parts.next(); !key.empty(); key = parts.next()) {
       const auto name = string_in(key);
       const auto index = index_of(name);
-      if (index == names.size())
-        return bad_line_field(name, "doesn't exist; a line has key, stamp, rows, type, version and "
-                                    "state, or key, table, row_key, type, version and row");
+      if (name.empty() || index == values_.size())
+        return bad_line_field(name, kind_.unknown_field_problem);
       if (!std::exchange(values_[index], parts.next()).empty())
         return bad_line_field(name, "occurs twice");
     }
@@ -103,17 +130,94 @@ public:
     return number;
   }
 
-private:
-  static constexpr std::array<std::string_view, 12> names{
-    "key",  "key_encoding",  "stamp",   "rows",  "table",   "table_encoding",
-    "type", "type_encoding", "version", "state", "row_key", "row"};
+  result<std::uint64_t> time_ms_of(std::string_view name) const {
+    constexpr std::int64_t year_2200_ms = 7'258'118'400'000;
+    const auto value = (*this)[name];
+    const auto time_ms = !value.empty() && is_json_string(value)
+                           ? durable::parse_rfc3339(string_in(value), {1, 1'000, true})
+                           : std::nullopt;
+    if (!time_ms || *time_ms < 0 || *time_ms >= year_2200_ms)
+      return bad_line_field(name, "must be a time from 1970 to 2199, such as 2027-01-31T07:00:00Z");
+    return static_cast<std::uint64_t>(*time_ms);
+  }
 
-  static std::size_t index_of(std::string_view name) {
+  /// Completes `value` with the member `field`, and with its type and version.
+  result<durable::imported_value> value_of(std::string_view field,
+                                           durable::imported_value value) const {
+    auto type = (*this)["type"].empty() ? std::string{} : bytes_of("type", limits::name_bytes_max);
+    const auto version = type ? number_of("version") : type.error();
+    if (!version)
+      return version.error();
+    value.type = std::move(*type);
+    value.version = *version;
+    value.json = (*this)[field];
+    return value;
+  }
+
+private:
+  std::size_t index_of(std::string_view name) const {
+    const auto& names = kind_.names;
     return static_cast<std::size_t>(std::find(names.begin(), names.end(), name) - names.begin());
   }
 
-  std::array<json_text, names.size()> values_{};
+  const line_object_kind& kind_;
+  decltype(line_object_kind::names) values_{};
 };
+
+result<durable::imported_timer> read_line_reminder(json_text object, std::uint64_t line) {
+  if (object.front() != '{')
+    return make_error(errc::invalid_argument, "A reminder must be an object.");
+  line_members members{line_reminder_kind};
+  const auto parsed = members.parse_object(object);
+  auto name = parsed ? members.bytes_of("name", limits::durable_key_bytes_max) : parsed.error();
+  const auto due_ms = name ? members.time_ms_of("due") : name.error();
+  const auto period_ms = due_ms ? members.number_of("period_ms") : due_ms.error();
+  auto message = period_ms ? members.value_of("message", {line}) : period_ms.error();
+  if (!message)
+    return message.error();
+  for (const auto* field : {"type", "message"})
+    if (members[field].empty())
+      return bad_line_field(field, "is missing");
+  if (*name == durable::expiry_reminder || name->rfind(durable::timeout_reminder_prefix, 0) == 0)
+    return bad_line_field("name", "is reserved");
+  if (*period_ms && (**period_ms == 0 || **period_ms > limits::job_duration_ms_max))
+    return bad_line_field("period_ms", "must be from 1 ms to 100 years");
+  const auto cron = members["cron"];
+  auto rule = !cron.empty() && is_json_string(cron) ? string_in(cron) : std::string{};
+  if (!cron.empty() && (rule.empty() || *period_ms))
+    return bad_line_field("cron", "must be the text of a rule, and excludes 'period_ms'");
+  return durable::imported_timer{std::move(*name), *due_ms, period_ms->value_or(0), std::move(rule),
+                                 std::move(*message)};
+}
+
+/// Returns the reminders of an entity's line in their order, followed by its expiry.
+result<std::vector<durable::imported_timer>> read_line_timers(const line_members& members,
+                                                              std::uint64_t line) {
+  const auto list = members["reminders"];
+  if (list.empty() || list.front() != '[')
+    return bad_line_field("reminders", "must be an array, which may be empty");
+  const bool expires = !members["expires"].empty() && members["expires"] != "null";
+  platform::json_parts parts{list};
+  if (parts.count() + (expires ? 1 : 0) > limits::durable_reminders_max)
+    return bad_line_field("reminders", "exceeds 4,096 reminders, including the expiry");
+  std::vector<durable::imported_timer> out;
+  std::set<std::string> names;
+  for (auto object = parts.next(); !object.empty(); object = parts.next()) {
+    auto timer = read_line_reminder(object, line);
+    if (timer && !names.insert(timer->name).second)
+      timer = bad_line_field("name", "repeats the name of an earlier reminder");
+    if (!timer)
+      return within_field("reminders[" + std::to_string(out.size()) + ']', timer.error());
+    out.push_back(std::move(*timer));
+  }
+  if (!expires)
+    return out;
+  const auto due_ms = members.time_ms_of("expires");
+  if (!due_ms)
+    return due_ms.error();
+  out.push_back({std::string{durable::expiry_reminder}, *due_ms, 0, {}, {line}});
+  return out;
+}
 
 /// Groups the lines into the parts of entities.
 class entity_line_reader {
@@ -128,7 +232,7 @@ public:
     for (std::string line; visited_ && read_entity_line(in, line);) {
       ++line_;
       std::string key;
-      if (platform::is_empty_json_body(line))
+      if (line.size() <= entity_line_bytes_max && platform::is_empty_json_body(line))
         continue;
       if (const auto added = add_line(line, key); !added) {
         bad_lines_.add({std::move(key), line_, added.error().message});
@@ -141,8 +245,8 @@ public:
 
 private:
   result<void> add_line(std::string_view line, std::string& key) {
-    line_members members;
-    const auto parsed = members.parse(line);
+    line_members members{whole_line_kind};
+    const auto parsed = members.parse_line(line);
     auto read = parsed ? members.bytes_of("key", limits::durable_key_bytes_max) : parsed.error();
     if (!read)
       return read.error();
@@ -157,6 +261,7 @@ private:
       return bad_line_field("key", "repeats the key of the previous entity");
     end_entity();
     part_ = {key, line_};
+    timer_bytes_ = 0;
     const auto rows = members.number_of("rows");
     if (!rows)
       return rows.error();
@@ -167,6 +272,14 @@ private:
         return bad_line_field("stamp", "must be a string of 16 hexadecimal digits");
       part_.stamp = *stamp;
     }
+    part_.keeps_timers = members["reminders"].empty() && members["expires"].empty();
+    if (!part_.keeps_timers) {
+      auto timers = read_line_timers(members, line_);
+      if (!timers)
+        return timers.error();
+      part_.content.timers = std::move(*timers);
+      part_.bytes = timer_bytes_ = members["reminders"].size();
+    }
     has_state_ = !members["state"].empty();
     return has_state_ ? add_value(members, {line_}, "state") : result<void>{};
   }
@@ -175,7 +288,7 @@ private:
     if (key != part_.key)
       return bad_line_field("key", "differs from that of the previous entity. A row must follow "
                                    "the line of its entity, which may have only a key");
-    for (const auto* name : {"stamp", "rows", "state"})
+    for (const auto* name : {"stamp", "rows", "state", "reminders", "expires"})
       if (!members[name].empty())
         return bad_line_field(name, "doesn't belong to a row");
     for (const auto* name : {"row_key", "row"})
@@ -194,31 +307,35 @@ private:
     return add_value(members, {line_, std::move(*table), std::string{members["row_key"]}}, "row");
   }
 
-  result<void> add_value(const line_members& members, durable::imported_value value,
+  result<void> add_value(const line_members& members, durable::imported_value start,
                          std::string_view field) {
-    auto type = members["type"].empty() ? std::string{}
-                                        : members.bytes_of("type", limits::name_bytes_max);
-    const auto version = type ? members.number_of("version") : type.error();
-    if (!version)
-      return version.error();
-    value.type = std::move(*type);
-    value.version = *version;
-    value.json = members[field];
-    const auto bytes = sizeof value + value.table.size() + value.row_key.size() + value.type.size()
-                       + value.json.size();
-    const auto rows = part_.values.size() - (part_.is_first && has_state_ ? 1 : 0);
-    if (!part_.values.empty()
+    auto value = members.value_of(field, std::move(start));
+    if (!value)
+      return value.error();
+    if (timer_bytes_ + value->json.size() > entity_line_bytes_max)
+      return bad_line_field(field, "exceeds 4,032 KiB together with the entity's reminders");
+    const auto bytes = sizeof *value + value->table.size() + value->row_key.size()
+                       + value->type.size() + value->json.size();
+    const auto count = part_.content.values.size();
+    const auto rows = count - (part_.is_first && has_state_ ? 1 : 0);
+    if (count != 0
         && (rows >= durable::import_part_rows_max
             || part_.bytes + bytes > durable::import_part_bytes_max))
       end_part(false);
     part_.bytes += bytes;
-    part_.values.push_back(std::move(value));
+    part_.content.values.push_back(std::move(*value));
     return {};
   }
 
   void end_part(bool is_last) {
-    auto ended = std::exchange(part_, {part_.key, part_.line, part_.stamp, {}, 0, false});
-    ended.is_last = is_last;
+    auto ended = std::exchange(part_, {part_.key,
+                                       part_.line,
+                                       part_.stamp,
+                                       part_.keeps_timers,
+                                       {{}, part_.content.timers},
+                                       timer_bytes_,
+                                       false});
+    ended.content.is_last = is_last;
     if (visited_)
       visited_ = visit_(std::move(ended));
   }
@@ -233,7 +350,7 @@ private:
     if (is_counted && announced_rows_.value_or(row_count) != row_count)
       fail("rows", "is " + std::to_string(*announced_rows_) + ", but " + std::to_string(row_count)
                      + " rows follow");
-    else if (is_counted && row_count == 0 && !has_state_)
+    else if (is_counted && row_count == 0 && !has_state_ && part_.content.timers.empty())
       fail("state", "is missing");
     if (!part_.key.empty())
       end_part(true);
@@ -249,6 +366,7 @@ private:
   durable::entity_part part_;
   std::optional<std::uint64_t> announced_rows_;
   std::unordered_set<std::uint64_t> row_keys_; ///< Hashes of the JSON texts.
+  std::size_t timer_bytes_ = 0;                ///< Each part carries the timers.
   bool has_state_ = false;
   bool has_bad_line_ = false;
 };

@@ -4,6 +4,9 @@
 #include "runtime/base/utf8.hpp"
 #include "runtime/schema/json_output.hpp"
 #include "runtime/schema/stored_type.hpp"
+#include "runtime/schema/text_forms.hpp"
+
+#include <algorithm>
 
 namespace quorate::api {
 
@@ -16,6 +19,12 @@ void append_name_member(std::string& out, const std::string& field, std::string_
   durable::append_json_string(out, is_text ? std::string{bytes} : platform::to_base64(bytes));
   if (!is_text)
     out += ",\"" + field + R"(_encoding":"base64")";
+}
+
+std::string due_time_json(const durable::delivery& timer) {
+  constexpr std::uint64_t year_9999_ms = 253'370'764'800'000;
+  const auto due_ms = std::min(durable::occurrence_ms(timer), year_9999_ms);
+  return '"' + durable::format_rfc3339(static_cast<std::int64_t>(due_ms) * 1'000) + '"';
 }
 
 error with_subject(const std::string& subject, error reason) {
@@ -51,16 +60,42 @@ result<void> entity_line_writer::append_value(std::string& out, const char* fiel
   return {};
 }
 
+/// Writes `reminders` even if there are none, which tells an import to cancel those of its target.
+result<void> entity_line_writer::append_timers(std::string& out,
+                                               const durable::reminder_list& timers) {
+  out += R"(,"reminders":[)";
+  for (const auto& timer : timers) {
+    if (timer.is_expiry())
+      continue;
+    const auto content = timer.open();
+    append_name_member(out += out.back() == '[' ? "{" : ",{", "name", timer.reminder);
+    out += R"(,"due":)" + due_time_json(timer);
+    if (content.kind == kv::envelope_kind::periodic_reminder)
+      out += R"(,"period_ms":)" + std::to_string(content.period_ms);
+    if (content.kind == kv::envelope_kind::cron_reminder)
+      durable::append_json_string(out += R"(,"cron":)", content.subject);
+    if (const auto added = append_value(out, "message", content.content.view()); !added)
+      return with_subject("The reminder '" + timer.reminder + '\'', added.error());
+    out += '}';
+  }
+  out += ']';
+  if (const auto expiry = durable::find_reminder(timers, durable::expiry_reminder);
+      expiry != timers.end())
+    out += R"(,"expires":)" + due_time_json(*expiry);
+  return {};
+}
+
 result<std::string> entity_line_writer::to_lines(const durable::entity_content& entity) {
   std::string start = "{";
   append_name_member(start, "key", entity.key);
-  auto out = start + R"(,"stamp":")"
-             + durable::write_stamp(durable::entity_digest(entity.state.view(), entity.rows)) + '"';
+  auto out = start + R"(,"stamp":")" + durable::write_stamp(durable::stamp_of(entity)) + '"';
   if (!entity.rows.empty())
     out += ",\"rows\":" + std::to_string(entity.rows.size());
   if (!entity.state.empty())
     if (const auto added = append_value(out, "state", entity.state.view()); !added)
       return with_subject("The state", added.error());
+  if (const auto added = append_timers(out, entity.timers); !added)
+    return added.error();
   out += "}\n";
   for (const auto& [key, row] : entity.rows) {
     const auto prefix = durable::table_prefix_in(key);

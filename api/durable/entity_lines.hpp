@@ -1,5 +1,5 @@
-// The JSON Lines of an export or an import (docs/repair.md). An entity is one line with its key and
-// its state, followed by one line for each row.
+// The JSON Lines of an export or an import (docs/repair.md). An entity is one line with its key,
+// state and timers, followed by one line for each row.
 //
 // Thread safety: not thread-safe.
 #pragma once
@@ -31,6 +31,7 @@ public:
 
 private:
   result<void> append_value(std::string& out, const char* field, std::string_view stored);
+  result<void> append_timers(std::string& out, const durable::reminder_list& timers);
   result<std::string> convert(std::string_view stored);
 
   layout_lookup layout_of_;

@@ -1,18 +1,48 @@
-// The part of `handler_table` that checks and writes imported states and rows.
+// The part of `handler_table` that checks and writes imported states, rows and timers.
 #include "api/durable/call_tracer.hpp"
 #include "api/durable/handler_context.hpp"
+#include "api/durable/json_input.hpp"
 #include "api/durable/row_key_json.hpp"
 #include "api/durable/value_import.hpp"
+#include "api/queues/zones.hpp"
 #include "platform/json_text.hpp"
 #include "runtime/base/limits.hpp"
-#include "runtime/durable/operator/entity_digest.hpp"
+#include "runtime/durable/operator/import_plan.hpp"
 #include "runtime/kv/key_ranges.hpp"
+#include "runtime/queues/schedule_rule.hpp"
 #include "runtime/queues/transitions.hpp"
 
 #include <algorithm>
 #include <exception>
 
 namespace quorate::api {
+
+namespace {
+
+/// Returns the stored form of a reminder's message.
+result<std::string> import_reminder_message(const durable::stored_type& type,
+                                            std::string_view json) {
+  auto local = from_json({&type.description()}, type.local_layout(), json, json_source::import);
+  return local ? type.write(std::move(*local)) : local;
+}
+
+/// Without a version, the type's name must be unique.
+result<std::size_t> find_reminder_type(const std::vector<const detail::type_description*>& types,
+                                       const durable::imported_value& message) {
+  std::vector<std::size_t> found;
+  for (std::size_t index = 0; index < types.size(); ++index)
+    if (const auto tag = durable::split_tag(types[index]->tag);
+        tag.type == message.type && tag.version == message.version.value_or(tag.version))
+      found.push_back(index);
+  if (found.size() == 1)
+    return found.front();
+  return make_error(errc::invalid_argument,
+                    found.empty() ? "The set has no handler for this type and version of a message."
+                                  : "The set handles several versions of this message. Add the "
+                                    "field 'version'.");
+}
+
+} // namespace
 
 result<void> handler_table::import_row(const durable::imported_value& value,
                                        durable::row_map& rows) const {
@@ -57,18 +87,66 @@ result<void> handler_table::import_into(const durable::imported_value& value,
   }
 }
 
+result<durable::delivery> handler_table::import_timer(const durable::imported_timer& timer,
+                                                      const std::string& field) const {
+  if (timer.name == durable::expiry_reminder)
+    return durable::to_timer(timer, {});
+  auto normalized = timer;
+  if (!timer.cron.empty()) {
+    const auto rule = queues::schedule_rule::parse(timer.cron, find_time_zone);
+    if (!rule)
+      return within_field(field + ".cron", rule.error());
+    normalized.cron = rule->text();
+  }
+  const auto index = find_reminder_type(program_.messages, timer.message);
+  if (!index)
+    return within_field(field + ".type", index.error());
+  auto message = import_reminder_message(messages_.message(*index), timer.message.json);
+  if (!message)
+    return within_field(field + ".message", message.error());
+  return durable::to_timer(normalized, std::move(*message));
+}
+
+/// Adds the timers to `out`, in the order of the part. A `codec` may throw.
+result<void> handler_table::import_timers(const durable::import_part& part,
+                                          durable::entity_content& out) const {
+  try {
+    for (const auto& each : part.timers) {
+      auto timer = import_timer(each, "reminders[" + std::to_string(out.timers.size()) + ']');
+      if (!timer)
+        return timer.error();
+      timer->delay_ms = limits::job_duration_ms_max; // The delay counts towards the limit.
+      out.timers.push_back(std::move(*timer));
+    }
+  } catch (const std::exception& thrown) {
+    return make_error(errc::invalid_argument,
+                      std::string{"The type of a reminder's message has thrown: "} + thrown.what());
+  }
+  if (durable::write_entity_record(out.timers, {true}).size() > limits::durable_reminder_bytes_max)
+    return make_error(errc::invalid_argument,
+                      "The field 'reminders' exceeds 1 MiB when it is stored.");
+  return {};
+}
+
 durable::checked_parts handler_table::check_import(
   const durable::check_import_request& request) const {
   constexpr std::size_t cause_bytes_max = 1'000;
   durable::checked_parts out;
   for (const auto& part : request.parts) {
+    auto& checked = out.emplace_back();
+    const auto check = [&checked](std::uint64_t line, const result<void>& added) {
+      if (!added)
+        checked.bad_lines.push_back(
+          {line, std::string{queues::truncate_utf8(added.error().message, cause_bytes_max)}});
+    };
     durable::entity_content entity;
-    for (const auto& value : part)
-      if (const auto added = import_into(value, entity); !added) {
-        out.bad_lines.push_back(value.line);
-        out.causes.emplace_back(queues::truncate_utf8(added.error().message, cause_bytes_max));
-      }
-    out.digests.push_back(durable::entity_digest(entity.state.view(), entity.rows));
+    for (const auto& value : part.values)
+      check(value.line, import_into(value, entity));
+    if (!part.timers.empty())
+      check(part.timers.front().message.line, import_timers(part, entity));
+    checked.digest = durable::stamp_of(entity);
+    for (const auto& [key, row] : entity.rows)
+      checked.row_bytes += key.size() + row.size();
   }
   return out;
 }
@@ -82,17 +160,21 @@ void handler_table::run_import(durable_context::call& current) const {
   if (!current.accept_as(durable::failure_kind::attempt, request))
     return;
   durable::entity_content added;
-  for (const auto& value : request->values)
+  for (const auto& value : request->part.values)
     if (!current.accept_as(durable::failure_kind::attempt, import_into(value, added)))
       return;
+  if (!current.accept_as(durable::failure_kind::attempt, import_timers(request->part, added)))
+    return;
   const auto& rows = input.rows != nullptr ? input.rows->rows() : no_rows;
-  durable::import_reply reply{durable::entity_digest(input.state.view(), rows),
-                              durable::entity_digest(added.state.view(), added.rows)};
-  reply.is_accepted = request->is_accepted(reply.found, reply.added);
+  auto [reply, timer_changes] = durable::plan_import(
+    *request,
+    {durable::entity_digest(input.state.view(), rows), durable::timers_among(*input.reminders)},
+    added, input.wall_ms);
   output.reply = durable::write_record(reply);
   output.passivates = !request->total; // An import of many entities would fill the cache.
-  if (!reply.is_accepted || request->is_dry_run)
+  if (reply.verdict != durable::import_verdict::accepted || request->is_dry_run)
     return;
+  output.reminders = std::move(timer_changes);
   if (request->is_first) {
     output.state = added.state;
     for (auto row = rows.begin(); row != rows.end();) {

@@ -96,6 +96,9 @@ private:
   result<void> import_row(const durable::imported_value& value, durable::row_map& rows) const;
   result<void> import_into(const durable::imported_value& value,
                            durable::entity_content& out) const;
+  result<durable::delivery> import_timer(const durable::imported_timer& timer,
+                                         const std::string& field) const;
+  result<void> import_timers(const durable::import_part& part, durable::entity_content& out) const;
   void run_import(durable_context::call& current) const;
   result<shared_bytes> from_sender(const durable::stored_type& type, const shared_bytes& value,
                                    const std::string& layout) const;

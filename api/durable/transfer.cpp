@@ -29,8 +29,8 @@ durable::set_reader::endpoints export_endpoints(const client& store, const std::
   io.read_database_page = [&store, &set, database](const std::string& cursor) {
     return api::read_database_page(store, set, *database, cursor);
   };
-  io.read_evicted_state = [&store, &set, database](const std::string& key) {
-    return api::read_database_state(store, set, *database, key);
+  io.read_evicted = [&store, &set, database](const std::string& key) {
+    return api::read_database_entity(store, set, *database, key);
   };
   return io;
 }
@@ -58,7 +58,7 @@ result<export_outcome> export_durable_entities(const client& store, const std::s
       ++outcome.entities;
       outcome.rows += entity.rows.size();
     } else if (lines.error().code == errc::invalid_argument) {
-      const auto digest = durable::entity_digest(entity.state.view(), entity.rows);
+      const auto digest = durable::stamp_of(entity);
       outcome.refused.add(
         {entity.key, 0,
          lines.error().message + " The entity's stamp is " + durable::write_stamp(digest) + '.'});
@@ -69,7 +69,10 @@ result<export_outcome> export_durable_entities(const client& store, const std::s
       options.progress(outcome);
     return check_output();
   };
-  auto done = durable::set_reader{set, std::move(io), timeout_ms}.run(
+  io.refuse = [&outcome](const std::string& key, std::string cause) {
+    outcome.refused.add({key, 0, std::move(cause)});
+  };
+  auto done = durable::set_reader{set, std::move(io), options.omits_pending, timeout_ms}.run(
     options.key, options.is_prefix || options.key.empty());
   out.flush();
   if (done)

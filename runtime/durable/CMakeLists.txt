@@ -44,6 +44,7 @@ quorate_runtime_sources(
   operator/call_history.cpp
   operator/call_record.cpp
   operator/history_text.cpp
+  operator/import_plan.cpp
   operator/importer.cpp
   operator/rewriter.cpp
   operator/set_reader.cpp

@@ -88,10 +88,10 @@ TEST_F(entity_repair, history_names_the_missing_article) {
   EXPECT_THAT(disabled.out, testing::HasSubstr("--call-history"));
 }
 
-TEST_F(entity_repair, export_and_import_say_what_they_omit_and_fail_for_a_bad_line) {
+TEST_F(entity_repair, an_import_fails_for_a_bad_line_and_for_a_conflict) {
   stock.request("tea", saga::restock{5}).value();
   const auto exported = quorate.run({"entity", "export", "stock", "tea"});
-  EXPECT_THAT(exported.err, testing::HasSubstr("has no reminders"));
+  EXPECT_THAT(exported.err, testing::HasSubstr("1 entity with 0 rows exported."));
   EXPECT_EQ(quorate.run({"entity", "export", "stock", "coffee"}).code, exit_refused);
   auto line = exported.object();
 
@@ -106,8 +106,19 @@ TEST_F(entity_repair, export_and_import_say_what_they_omit_and_fail_for_a_bad_li
   EXPECT_EQ(conflict.object()["conflicts"]["count"], 1);
   const auto done = quorate.run({"entity", "import", "stock", "--overwrite"}, line.dump());
   EXPECT_EQ(done.out, "1 entity checked: 0 created, 1 replaced, 0 unchanged, 0 in conflict.\n");
-  EXPECT_THAT(done.err, testing::HasSubstr("doesn't add or change reminders"));
   EXPECT_EQ(stock.request("tea", saga::restock{0})->available, 9);
+}
+
+TEST_F(entity_repair, export_refuses_an_open_question_unless_its_loss_is_accepted) {
+  ASSERT_EQ(quorate.run({"entity", "pause", "stock"}).code, exit_ok);
+  place("17", "tea");
+  const auto refused = quorate.run({"entity", "export", "orders", "17"});
+  EXPECT_EQ(refused.code, exit_failed);
+  EXPECT_EQ(refused.out, "");
+  EXPECT_THAT(refused.err, testing::ContainsRegex("'17': .*open questions.*--omit-pending"));
+  const auto accepted = quorate.run({"entity", "export", "orders", "17", "--omit-pending"});
+  EXPECT_EQ(accepted.code, exit_ok);
+  EXPECT_EQ(accepted.object()["reminders"][0]["name"], "timeout");
 }
 
 } // namespace

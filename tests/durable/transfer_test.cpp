@@ -174,13 +174,14 @@ TEST_F(entity_transfer, changes_nothing_if_any_line_is_bad) {
     {R"({"key": "k", "state": {"count": 1.5}})", "2: The field 'state.count'"},
     {R"({"key": "k", "state": {"cuont": 1}})", "2: The field 'state.cuont'"},
     {R"({"key": "k", "state": {}, "version": 3})", "2: The fields 'type' and 'version'"},
-    {R"({"key": "k", "state": {}, "reminders": []})", "2: The field 'reminders'"},
+    {R"({"key": "k", "state": {}, "timers": []})", "2: The field 'timers'"},
     {R"({"key": "k", "state": {}, "stamp": 1})", "2: The field 'stamp'"},
     {R"({"key": "k", "state": {}, "rows": 1})", "2: The field 'rows' is 1, but 0 rows follow"},
     {R"({"key": "k", "state": {"label": "cut off)", "2: Each line must be a whole JSON object"},
     {R"({"key": "k", "state": null})", "2: The field 'state'"},
     {R"({"key": "k"})", "2: The field 'state' is missing"},
     {R"({"key": "", "state": {}})", "2: The field 'key'"},
+    {std::string(5 << 20, ' ') + R"({"key": "k", "state": {}})", "2: A line is limited"},
     {good, "2: The field 'key' repeats"},
     {replaced(row, "good", "other"), "2: The field 'key' differs"},
     {replaced(row, "items", "other"), "2: The field 'table'"},
@@ -188,8 +189,20 @@ TEST_F(entity_transfer, changes_nothing_if_any_line_is_bad) {
     {row + "\r\n" + replaced(row, ", 1]", ",1]"), "3: The field 'row_key' repeats"},
   };
   for (const auto& [bad, expected] : cases)
-    EXPECT_THAT(import("s", good + bad), StartsWith("0 0 0; " + expected)) << bad;
+    EXPECT_THAT(import("s", good + bad), StartsWith("0 0 0; " + expected)) << bad.substr(0, 100);
   EXPECT_THAT(import("s", "\n"), HasSubstr("no entities"));
+  EXPECT_EQ(lines_of("s"), "");
+}
+
+TEST_F(entity_transfer, checks_the_size_of_all_rows_before_it_writes_any) {
+  const auto host = join("s");
+  std::string lines = R"({"key": "k"})";
+  for (int row = 0; row < 135; ++row)
+    lines += "\n"
+             R"({"key": "k", "table": "items", "row_key": ["a", )"
+             + std::to_string(row) + R"(], "row": {"text": ")" + std::string(500'000, 'x')
+             + R"("}})";
+  EXPECT_THAT(import("s", lines), StartsWith("0 0 0; 1: The entity's rows exceed 64 MiB"));
   EXPECT_EQ(lines_of("s"), "");
 }
 

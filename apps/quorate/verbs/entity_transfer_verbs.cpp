@@ -19,9 +19,6 @@ namespace quorate::app {
 
 namespace {
 
-constexpr const char* not_carried =
-  "reminders, expiries, pending messages, dead letters, open questions or stored replies";
-
 std::string counted_entities(std::uint64_t count) {
   return std::to_string(count) + (count == 1 ? " entity" : " entities");
 }
@@ -57,6 +54,7 @@ int export_entities(call& context) {
   const auto& given = context.given();
   export_options options;
   options.is_prefix = given.has("prefix");
+  options.omits_pending = given.has("omit-pending");
   options.key = given.operands.size() > 1 ? given.operands[1] : given.value("prefix").value_or("");
   if (given.operands.size() > 1 && (options.is_prefix || options.key.empty()))
     return context.misuse("give either a key that isn't empty, or --prefix.");
@@ -79,10 +77,10 @@ int export_entities(call& context) {
     return fail_bulk_operation(context, done.error());
   if (given.operands.size() > 1 && done->entities + done->refused.count == 0)
     return context.fail_with_advice(
-      make_error(errc::key_absent, "That entity has neither a state nor rows."),
+      make_error(errc::key_absent, "That entity has no state, rows or reminders."),
       "'quorate entity ls SET' lists the entities.");
   report_transfer_failures(context, done->refused);
-  context.around().err << export_summary(*done) << ". The export has no " << not_carried << ".\n";
+  context.around().err << export_summary(*done) << ".\n";
   return done->refused.count == 0 ? exit_ok : exit_failed;
 }
 
@@ -129,8 +127,6 @@ int report_import(call& context, const import_outcome& outcome, const import_opt
   if (const auto count = outcome.bad_lines.count; count != 0)
     text = std::to_string(count) + (count == 1 ? " line is" : " lines are")
            + " bad, so nothing was changed.\n";
-  else
-    err << "An import doesn't add or change " << not_carried << ".\n";
   if (outcome.conflicts.count != 0)
     err << "--overwrite replaces an entity that still has its line's stamp, or that of --stamp.\n";
   return context.answer(outcome.bad_lines.count + outcome.conflicts.count == 0 ? exit_ok
@@ -178,15 +174,17 @@ void add_entity_transfer_verbs(verb_table& table) {
      "SET [KEY]",
      1,
      2,
-     "print states and rows as JSON Lines",
-     std::string{"Prints one entity, those with a prefix, or all, and needs no host "
-                 "(docs/repair.md). A set with a database needs --postgres. The export has no "}
-       + not_carried
-       + ". Exits with code 1 if JSON would change a value, and names up to 1,000 such entities.",
+     "print entities as JSON Lines",
+     "Prints one entity, those with a prefix, or all, and needs no host (docs/repair.md). A set "
+     "with a database needs --postgres. The export has the states, rows, reminders and expiries."
+     " An entity with pending messages, open questions or dead letters is refused. Exits with "
+     "code 1 if any entity is refused, and names up to 1,000 of them.",
      {{"entity export stock tea", "one entity, to repair it"},
       {"entity export orders --prefix 2027- --postgres postgresql://db/shop",
        "including evicted states"}},
      with_connection({with_value("prefix", "TEXT", "the entities whose keys start with this text"),
+                      with_value("omit-pending", "",
+                                 "accept the loss of pending messages, questions and dead letters"),
                       database_option()}),
      export_entities});
   table.push_back(
@@ -194,14 +192,13 @@ void add_entity_transfer_verbs(verb_table& table) {
      "SET [FILE]",
      1,
      2,
-     "write states and rows from JSON Lines",
-     std::string{"The running hosts check all lines, and then create the absent entities "
-                 "(docs/repair.md). Without FILE, reads standard input. An import doesn't add or "
-                 "change "}
-       + not_carried
-       + ".\nExits with code 1 if a line is bad, which changes nothing, or if an entity is in "
-         "conflict, which skips that entity. A step that fails is retried for one minute, or for "
-         "--timeout. The command is safe to repeat, and needs the permission --entities.",
+     "write entities from JSON Lines",
+     "The running hosts check all lines, and then create the absent entities with their "
+     "reminders and expiries (docs/repair.md). Without FILE, reads standard input. An import "
+     "doesn't change pending messages, open questions or stored replies.\n"
+     "Exits with code 1 if a line is bad, which changes nothing, or if an entity is in conflict,"
+     " which skips that entity. A step that fails is retried for one minute, or for --timeout. "
+     "The command is safe to repeat, and needs the permission --entities.",
      {{"entity import stock stock.jsonl --dry-run", "count what would change"},
       {"entity import stock tea.jsonl --overwrite", "write an edited export back"}},
      with_connection(

@@ -1,5 +1,6 @@
-// Exports and imports the states and rows of durable entities as JSON Lines (docs/repair.md).
-// Reminders, expiries, pending messages, dead letters, questions and stored replies aren't carried.
+// Exports and imports durable entities as JSON Lines (docs/repair.md): their states, rows,
+// reminders and expiries. Pending messages, open questions, dead letters and stored replies aren't
+// carried.
 #pragma once
 
 #include <quorate/client.hpp>
@@ -43,7 +44,8 @@ struct transfer_failures {
 struct export_outcome {
   std::uint64_t entities = 0;
   std::uint64_t rows = 0;
-  transfer_failures refused{}; ///< The entities with a value that JSON would change.
+  /// The entities with pending messages, open questions, dead letters or an unreadable value.
+  transfer_failures refused{};
 };
 
 /// Options of `export_durable_entities`.
@@ -55,9 +57,12 @@ struct export_options {
   /// How long one step is retried while the store or the database fails.
   std::chrono::milliseconds retry_timeout = std::chrono::minutes{1};
   std::function<void(const export_outcome&)> progress{}; ///< Called often, on the caller's thread.
+  /// Exports an entity without its pending messages, open questions and dead letters. Otherwise
+  /// such an entity is refused, after about a second of waiting for its messages and questions.
+  bool omits_pending = false;
 };
 
-/// Writes each entity that exists throughout the call once, with its state and rows of one moment.
+/// Writes each entity that exists throughout the call once, as it is at one moment.
 /// Blocks, and needs no host. **Check `export_outcome::refused`.**
 ///
 /// Errors: `key_absent` if the set doesn't exist; `invalid_argument` if its database is missing;
@@ -72,14 +77,16 @@ struct import_outcome {
   std::uint64_t entities = 0; ///< The number of entities in the input.
   std::uint64_t created = 0;
   std::uint64_t replaced = 0;
-  std::uint64_t unchanged = 0;   ///< These entities already have the input's state and rows.
+  std::uint64_t unchanged = 0;   ///< These entities already are as the input describes them.
   transfer_failures bad_lines{}; ///< If there is any, nothing was changed.
-  transfer_failures conflicts{}; ///< The entities that exist, or have changed since their export.
+  /// The entities that exist, have changed since their export, or whose line has expired.
+  transfer_failures conflicts{};
 };
 
 /// Options of `import_durable_entities`.
 struct import_options {
-  /// Replaces the state and all rows of each entity that still has the `stamp` of its line.
+  /// Replaces the state, rows, reminders and expiry of each entity that still has its line's
+  /// `stamp`.
   bool overwrites = false;
   /// Replaces the `stamp` of an input with a single entity. Needs `overwrites`.
   std::string stamp{};

@@ -12,6 +12,15 @@ namespace {
 
 constexpr std::size_t import_batch_parts_max = 256;
 
+/// A host of another release can't read the requests of an import.
+error with_release_advice(error reason) {
+  if (reason.code == errc::malformed)
+    reason.message = "A host of the set can't read this release's import. Repeat the import when "
+                     "all hosts have this release. The host says: "
+                     + reason.message;
+  return reason;
+}
+
 } // namespace
 
 importer::importer(const std::string& set, endpoints io, import_options options,
@@ -73,23 +82,28 @@ result<void> importer::run_pass(pass kind) {
 
 result<void> importer::check_batch() {
   check_import_request request;
-  for (auto& part : batch_)
-    request.parts.push_back(std::move(part.values));
+  for (const auto& part : batch_) {
+    auto& content = request.parts.emplace_back(part.content);
+    if (!content.is_last)
+      content.timers.clear();
+  }
   auto checked = steps_.retry([&] { return io_.check(request); });
   if (!checked)
-    return checked.error();
-  if (checked->digests.size() != batch_.size()
-      || checked->causes.size() != checked->bad_lines.size())
+    return with_release_advice(checked.error());
+  if (checked->size() != batch_.size())
     return make_error(errc::malformed, "A host's reply to the check of an import is incomplete.");
-  std::size_t bad = 0;
   for (std::size_t index = 0; index < batch_.size(); ++index) {
     const auto& part = batch_[index];
+    auto& found = (*checked)[index];
     outcome_.entities += part.is_first ? 1 : 0;
-    if (!part.is_first || !part.is_last)
-      totals_[part.line] += checked->digests[index];
-    for (const auto& value : request.parts[index])
-      if (bad < checked->bad_lines.size() && checked->bad_lines[bad] == value.line)
-        outcome_.bad_lines.add({part.key, value.line, std::move(checked->causes[bad++])});
+    if (!part.is_first || !part.content.is_last)
+      totals_[part.line] += found.digest;
+    checked_row_bytes_ = (part.is_first ? 0 : checked_row_bytes_) + found.row_bytes;
+    if (part.content.is_last && checked_row_bytes_ > limits::durable_rows_bytes_max)
+      found.bad_lines.push_back(
+        {part.line, "The entity's rows exceed 64 MiB when they are stored. Remove some of them."});
+    for (auto& bad : found.bad_lines)
+      outcome_.bad_lines.add({part.key, bad.line, std::move(bad.cause)});
   }
   return {};
 }
@@ -102,9 +116,18 @@ std::uint64_t importer::expected_stamp(const entity_part& part) const {
 
 import_request importer::make_request(const entity_part& part) const {
   const auto total = totals_.find(part.line);
-  return {part.values, part.is_first ? expected_stamp(part) : current_.written_digest,
-          total != totals_.end() ? std::optional{total->second} : std::nullopt, part.is_first,
-          options_.is_dry_run};
+  import_request out{part.content,
+                     part.is_first ? expected_stamp(part) : current_.written_digest,
+                     total != totals_.end() ? std::optional{total->second} : std::nullopt,
+                     part.is_first,
+                     options_.is_dry_run,
+                     part.keeps_timers,
+                     expected_stamp(part) == part.stamp};
+  auto& timers = out.part.timers;
+  if (!part.is_first && current_.due_ms.size() == timers.size())
+    for (std::size_t index = 0; index < timers.size(); ++index)
+      timers[index].due_ms = current_.due_ms[index];
+  return out;
 }
 
 /// The first batch ignores the store's memory, so that an entity can be repaired in a full store.
@@ -129,7 +152,7 @@ result<void> importer::write_batch() {
       else if (out || is_transient_in_bulk(out.error().code))
         out = make_error(reply.error().code, "The import stopped at the entity in line "
                                                + std::to_string(batch_[indexes[sent]].line) + ": "
-                                               + reply.error().message);
+                                               + with_release_advice(reply.error()).message);
     return out;
   });
   for (std::size_t index = 0; index < batch_.size(); ++index)
@@ -140,30 +163,39 @@ result<void> importer::write_batch() {
 
 void importer::on_reply(const entity_part& part, const import_reply& reply) {
   if (part.is_first)
-    current_ = {};
+    current_ = {0, reply.due_ms};
+  const bool is_accepted = reply.verdict == import_verdict::accepted;
   current_.written_digest += reply.added;
-  current_.has_written = current_.has_written || reply.is_accepted;
-  const auto total = part.is_first && part.is_last ? reply.added : totals_[part.line];
-  const auto digest = reply.is_accepted ? current_.written_digest : reply.found;
-  const bool is_complete = digest == total || (reply.is_accepted && options_.is_dry_run);
-  current_.is_decided = is_complete || part.is_last;
+  current_.has_written = current_.has_written || is_accepted;
+  const bool is_complete = reply.verdict == import_verdict::equal
+                           || (is_accepted && (part.content.is_last || options_.is_dry_run));
+  // After another stamp, a later part may continue an import that was interrupted.
+  current_.is_decided = is_complete || part.content.is_last
+                        || (!is_accepted && reply.verdict != import_verdict::other_stamp);
   if (is_complete)
     ++(!current_.has_written       ? outcome_.unchanged
        : expected_stamp(part) != 0 ? outcome_.replaced
                                    : outcome_.created);
-  else if (part.is_last)
-    outcome_.conflicts.add({part.key, part.line, describe_conflict(part, digest)});
+  else if (current_.is_decided)
+    outcome_.conflicts.add({part.key, part.line, describe_conflict(part, reply)});
 }
 
-std::string importer::describe_conflict(const entity_part& part, std::uint64_t found) const {
-  if (found == 0)
+std::string importer::describe_conflict(const entity_part& part, const import_reply& reply) const {
+  if (reply.verdict == import_verdict::expired)
+    return "The line's expiry has passed, and would erase the entity at once. To import the "
+           "entity, change or remove the field 'expires'.";
+  if (reply.verdict == import_verdict::foreign_timers)
+    return "The entity has reminders or an expiry, which belong to another state than the line's. "
+           "Give the line the fields 'reminders' and 'expires' that it needs; \"reminders\":[] "
+           "cancels all.";
+  if (reply.found == 0)
     return "The entity was erased since its export. An import without overwriting creates it.";
   const auto* cause = current_.has_written ? "The entity has changed while its rows were imported, "
                                              "and now lacks some of them."
                       : !options_.overwrites      ? "The entity exists."
                       : expected_stamp(part) == 0 ? "The entity exists, and its line has no stamp."
                                                   : "The entity has changed since its export.";
-  return cause + (" Its stamp is " + write_stamp(found) + '.');
+  return cause + (" Its stamp is " + write_stamp(reply.found) + '.');
 }
 
 } // namespace quorate::durable

@@ -27,12 +27,12 @@ inline constexpr std::size_t import_part_bytes_max = std::size_t{1} << 20;
 /// A part of an entity in the input. The parts of an entity follow each other.
 struct entity_part {
   std::string key{};
-  std::uint64_t line = 0;  ///< The entity's first line.
-  std::uint64_t stamp = 0; ///< Zero if the line has none.
-  import_part values{};
+  std::uint64_t line = 0;   ///< The entity's first line.
+  std::uint64_t stamp = 0;  ///< Zero if the line has none.
+  bool keeps_timers = true; ///< The line says nothing about timers.
+  import_part content{};
   std::size_t bytes = 0;
   bool is_first = true;
-  bool is_last = true;
 };
 
 class importer {
@@ -58,7 +58,8 @@ public:
 private:
   /// The entity whose parts are being written.
   struct entity_progress {
-    std::uint64_t written_digest = 0; ///< The digest of the parts written so far.
+    std::uint64_t written_digest = 0;    ///< The digest of the parts written so far.
+    std::vector<std::uint64_t> due_ms{}; ///< From the reply to the first part.
     bool has_written = false;
     bool is_decided = false;
   };
@@ -70,13 +71,14 @@ private:
   import_request make_request(const entity_part& part) const;
   std::uint64_t expected_stamp(const entity_part& part) const;
   void on_reply(const entity_part& part, const import_reply& reply);
-  std::string describe_conflict(const entity_part& part, std::uint64_t found) const;
+  std::string describe_conflict(const entity_part& part, const import_reply& reply) const;
 
   const bulk_steps steps_;
   const endpoints io_;
   const import_options options_;
   std::vector<entity_part> batch_;
   std::size_t batch_bytes_ = 0;
+  std::uint64_t checked_row_bytes_ = 0; ///< Of the entity that is being checked.
   bool has_sent_ = false;
   std::map<std::uint64_t, std::uint64_t> totals_; ///< See `import_request`. By the entity's line.
   entity_progress current_;

@@ -20,61 +20,92 @@ namespace quorate::durable {
 struct history_request {
   using reply = entity_history;
   static constexpr std::string_view name = "_quorate/history";
+  static constexpr char version = 1;
 
   std::string key{};
   std::uint64_t limit = 0;
 };
 
-/// A state or a row in JSON.
+/// A state, a row or the message of a reminder in JSON.
 struct imported_value {
   std::uint64_t line = 0;
-  std::string table{}; ///< Empty for a state.
+  std::string table{}; ///< Empty unless the value is a row.
   std::string row_key{};
   std::string type{};                     ///< Empty: the hosts' current type.
   std::optional<std::uint64_t> version{}; ///< Unset: the current version.
   std::string json{};
 };
 
-/// Values of one entity that fit into a transaction.
-using import_part = std::vector<imported_value>;
-
-struct checked_parts {
-  std::vector<std::uint64_t> digests{}; ///< One for each part; see `entity_digest`.
-  std::vector<std::uint64_t> bad_lines{};
-  std::vector<std::string> causes{}; ///< One for each bad line.
+/// A reminder, or the expiry, which has no message.
+struct imported_timer {
+  std::string name{};
+  std::uint64_t due_ms = 0;
+  std::uint64_t period_ms = 0; ///< Zero unless the reminder is periodic.
+  std::string cron{};
+  imported_value message{};
 };
+
+/// Values of one entity that fit into a transaction.
+struct import_part {
+  std::vector<imported_value> values{};
+  std::vector<imported_timer> timers{}; ///< Those of the whole entity.
+  bool is_last = true;                  ///< Only the last part writes the `timers`.
+};
+
+struct bad_import_line {
+  std::uint64_t line = 0;
+  std::string cause{};
+};
+
+struct checked_part {
+  std::uint64_t digest = 0;    ///< See `stamp_of`.
+  std::uint64_t row_bytes = 0; ///< As `limits::durable_rows_bytes_max` counts them.
+  std::vector<bad_import_line> bad_lines{};
+};
+
+using checked_parts = std::vector<checked_part>;
 
 /// Converts values without loading an entity, so any owner handles the parts of any entities.
 struct check_import_request {
   using reply = checked_parts;
   static constexpr std::string_view name = "_quorate/check-import";
+  static constexpr char version = 2;
 
   std::vector<import_part> parts{};
 };
 
-struct import_reply {
-  std::uint64_t found = 0; ///< The entity's digest before the request.
-  std::uint64_t added = 0; ///< The digest of the request's values.
-  bool is_accepted = false;
+enum class import_verdict : std::uint8_t {
+  accepted = 1,
+  equal,          ///< The entity already is what all parts together describe.
+  other_stamp,    ///< The entity doesn't have the expected stamp.
+  foreign_timers, ///< The line has no timers, and those of the entity belong to another state.
+  expired,        ///< The line's expiry would erase the entity at once.
 };
 
-/// Writes a part if the entity has the digest `expected`. The first part replaces the entity's
-/// state and rows, and the other parts add rows. So a request is idempotent, and an import that is
-/// repeated continues with the first part that is missing.
+struct import_reply {
+  import_verdict verdict = import_verdict::accepted;
+  std::uint64_t found = 0; ///< The entity's stamp before the request.
+  std::uint64_t added = 0; ///< The digest of what the part writes.
+  /// The due time of each timer, for the last part. The first part cancels the entity's timers, so
+  /// only that part sees which occurrences have fired.
+  std::vector<std::uint64_t> due_ms{};
+};
+
+/// Writes a part if the entity has the stamp `expected`. The first part replaces the entity's state
+/// and rows, and the other parts add rows. So a request is idempotent, and an import that is
+/// repeated continues with the first part that is missing. See `plan_import`.
 struct import_request {
   using reply = import_reply;
   static constexpr std::string_view name = "_quorate/import";
+  static constexpr char version = 2;
 
-  import_part values{};
+  import_part part{};
   std::uint64_t expected = 0;
   std::optional<std::uint64_t> total{}; ///< The digest of all parts, if there are several.
   bool is_first = true;
   bool is_dry_run = false;
-
-  /// `found` and `added` are those of the reply.
-  bool is_accepted(std::uint64_t found, std::uint64_t added) const noexcept {
-    return found == expected && found != total.value_or(added);
-  }
+  bool keeps_timers = false; ///< The line says nothing about timers.
+  bool is_own_stamp = true;  ///< The line is from an export of the state that it replaces.
 };
 
 template <class Inspector>
@@ -90,9 +121,27 @@ inspected<Inspector, imported_value> inspect(Inspector& f, imported_value& x) {
 }
 
 template <class Inspector>
-inspected<Inspector, checked_parts> inspect(Inspector& f, checked_parts& x) {
-  return f.object(x).fields(f.field("digests", x.digests), f.field("bad_lines", x.bad_lines),
-                            f.field("causes", x.causes));
+inspected<Inspector, imported_timer> inspect(Inspector& f, imported_timer& x) {
+  return f.object(x).fields(f.field("name", x.name), f.field("due_ms", x.due_ms),
+                            f.field("period_ms", x.period_ms), f.field("cron", x.cron),
+                            f.field("message", x.message));
+}
+
+template <class Inspector>
+inspected<Inspector, import_part> inspect(Inspector& f, import_part& x) {
+  return f.object(x).fields(f.field("values", x.values), f.field("timers", x.timers),
+                            f.field("is_last", x.is_last));
+}
+
+template <class Inspector>
+inspected<Inspector, bad_import_line> inspect(Inspector& f, bad_import_line& x) {
+  return f.object(x).fields(f.field("line", x.line), f.field("cause", x.cause));
+}
+
+template <class Inspector>
+inspected<Inspector, checked_part> inspect(Inspector& f, checked_part& x) {
+  return f.object(x).fields(f.field("digest", x.digest), f.field("row_bytes", x.row_bytes),
+                            f.field("bad_lines", x.bad_lines));
 }
 
 template <class Inspector>
@@ -102,21 +151,22 @@ inspected<Inspector, check_import_request> inspect(Inspector& f, check_import_re
 
 template <class Inspector>
 inspected<Inspector, import_reply> inspect(Inspector& f, import_reply& x) {
-  return f.object(x).fields(f.field("found", x.found), f.field("added", x.added),
-                            f.field("is_accepted", x.is_accepted));
+  return f.object(x).fields(f.field("verdict", x.verdict), f.field("found", x.found),
+                            f.field("added", x.added), f.field("due_ms", x.due_ms));
 }
 
 template <class Inspector>
 inspected<Inspector, import_request> inspect(Inspector& f, import_request& x) {
-  return f.object(x).fields(f.field("values", x.values), f.field("expected", x.expected),
-                            f.field("total", x.total), f.field("is_first", x.is_first),
-                            f.field("is_dry_run", x.is_dry_run));
+  return f.object(x).fields(
+    f.field("part", x.part), f.field("expected", x.expected), f.field("total", x.total),
+    f.field("is_first", x.is_first), f.field("is_dry_run", x.is_dry_run),
+    f.field("keeps_timers", x.keeps_timers), f.field("is_own_stamp", x.is_own_stamp));
 }
 
-/// Returns what `fields::tag_of` would for version 1 of the request's name.
+/// Returns what `fields::tag_of` would for the request's name and version.
 template <class Request>
 std::string request_tag() {
-  return static_cast<char>(Request::name.size()) + std::string{Request::name} + '\1';
+  return static_cast<char>(Request::name.size()) + std::string{Request::name} + Request::version;
 }
 
 /// Returns whether a request's message has this name, in any version.
@@ -136,8 +186,10 @@ std::string write_operator_request(const Request& request) {
 template <class Request>
 result<Request> read_operator_request(std::string_view message) {
   const auto tag = request_tag<Request>();
-  return read_record<Request>(message.substr(0, tag.size()) == tag ? message.substr(tag.size())
-                                                                   : std::string_view{});
+  if (message.substr(0, tag.size()) != tag)
+    return make_error(errc::malformed,
+                      "The request is from another release. Use the release of the set's hosts.");
+  return read_record<Request>(message.substr(tag.size()));
 }
 
 } // namespace quorate::durable
@@ -171,6 +223,11 @@ inspected<Inspector, entity_history> inspect(Inspector& f, entity_history& x) {
 } // namespace quorate
 
 namespace quorate::base {
+
+template <>
+struct enum_bounds<durable::import_verdict>
+  : contiguous_enum_range<durable::import_verdict, durable::import_verdict::accepted,
+                          durable::import_verdict::expired> {};
 
 template <>
 struct enum_bounds<call_trigger>

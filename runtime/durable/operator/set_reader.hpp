@@ -1,12 +1,13 @@
-// The procedure of `export_durable_entities`: visits each entity once, with its stored state and
-// rows of one moment.
+// The procedure of `export_durable_entities`: visits each entity once, with its stored state, rows
+// and timers of one moment, or refuses it because of its pending work.
 //
 // Thread safety: not thread-safe. All I/O goes through the blocking functions of `endpoints`.
-// Memory: one page, one entity, and 16 bytes for each entity that has rows or, in a set with a
-// database, is in the store.
+// Memory: one page, one transaction's reply, one entity, the keys of 10,000 busy entities, and 16
+// bytes for each entity that has more than a state or, in a set with a database, is in the store.
 #pragma once
 
 #include "runtime/durable/database/entity_database.hpp"
+#include "runtime/durable/database/row_value.hpp"
 #include "runtime/durable/operator/bulk_steps.hpp"
 #include "runtime/durable/operator/entity_digest.hpp"
 
@@ -25,12 +26,15 @@ public:
     std::function<result<kv::txn_read_reply>(kv::txn)> read_together{};
     /// These two are unset if the caller has no database. See `database_administrator`.
     std::function<result<database_reply>(const std::string& cursor)> read_database_page{};
-    std::function<result<shared_bytes>(const std::string& key)> read_evicted_state{};
+    std::function<result<row_value>(const std::string& key)> read_evicted{};
     /// An error ends the run.
     std::function<result<void>(const entity_content&)> visit{};
+    std::function<void(const std::string& key, std::string cause)> refuse{};
   };
 
-  set_reader(const std::string& set, endpoints io, std::uint64_t retry_timeout_ms);
+  /// `omits_pending`: also visits the entities with messages, open questions or dead letters.
+  set_reader(const std::string& set, endpoints io, bool omits_pending,
+             std::uint64_t retry_timeout_ms);
 
   /// Visits the entity `key`, or the entities whose keys start with it.
   result<void> run(const std::string& key, bool is_prefix) &&;
@@ -40,30 +44,48 @@ private:
 
   struct listed_entity {
     entity_content content;
-    bool has_rows = false;
+    bool is_whole = false; ///< Otherwise the entity has to be read by its key.
   };
   struct page {
     std::vector<listed_entity> entities{};
     std::string cursor{}; ///< The cursor of the next page; empty after the last page.
   };
-  using page_lister = result<page> (set_reader::*)(const std::string& cursor) const;
+  using page_lister = std::function<result<page>(const std::string& cursor)>;
 
-  result<page> list_states(const std::string& cursor) const;
-  result<page> list_row_owners(const std::string& cursor) const;
-  result<page> list_database(const std::string& cursor) const;
+  struct stored_entity {
+    entity_content content{};
+    row_status rows{};
+    revision read_at{};
+    bool has_messages = false;
+    bool has_questions = false;
+    bool has_dead_letters = false;
+  };
+
+  result<void> visit_set();
+  std::vector<folder> side_folders() const;
+  bool is_wanted(const std::string& key) const;
   result<kv::range_reply> read_folder(folder kind, const std::string& cursor) const;
-  result<void> find_rows(page& listed, revision as_of) const;
-  result<void> visit_pages(page_lister list, bool may_be_listed_again);
+  result<page> list_owners(folder kind, const std::string& cursor) const;
+  result<page> list_states(const std::string& cursor) const;
+  result<page> list_database(const std::string& cursor) const;
+  result<void> mark_owners(folder kind, page& listed, revision as_of) const;
+  result<void> visit_pages(const page_lister& list, bool may_be_listed_again);
 
-  result<void> visit_entity(const std::string& key) const;
-  result<entity_content> read_entity(const std::string& key) const;
-  result<entity_content> read_from_store(const std::string& key) const;
+  result<void> visit_entities(const std::vector<std::string>& keys, bool may_wait);
+  result<void> visit_entity(const stored_entity& entity, bool may_wait);
+  result<void> visit_busy_entities();
+  result<std::vector<stored_entity>> read_heads(const std::vector<std::string>& keys) const;
+  result<stored_entity> read_entity(const std::string& key) const;
+  result<stored_entity> read_from_store(const std::string& key) const;
 
   const bulk_steps steps_;
   const endpoints io_;
+  const bool omits_pending_;
   std::string prefix_;
   bool has_database_ = false;
-  std::deque<key_digest> visited_; ///< The keys that a later listing may repeat.
+  std::deque<key_digest> visited_;  ///< The keys that a later listing may repeat.
+  std::ptrdiff_t sorted_count_ = 0; ///< The first of `visited_`, which earlier listings have added.
+  std::vector<std::string> busy_;   ///< The entities whose messages or questions may end soon.
 };
 
 } // namespace quorate::durable
