@@ -27,12 +27,6 @@ std::string due_time_json(const durable::delivery& timer) {
   return '"' + durable::format_rfc3339(static_cast<std::int64_t>(due_ms) * 1'000) + '"';
 }
 
-error with_subject(const std::string& subject, error reason) {
-  if (reason.code == errc::invalid_argument)
-    reason.message.insert(0, subject + ": ");
-  return reason;
-}
-
 } // namespace
 
 /// A newer release may have added a field since the layout was read, so a failure reads it again.
@@ -40,13 +34,13 @@ result<std::string> entity_line_writer::convert(std::string_view stored) {
   auto tag = durable::split_tag(stored);
   const std::pair type{std::move(tag.type), tag.version};
   if (const auto known = converters_.find(type); known != converters_.end())
-    if (auto json = known->second.convert_exactly(stored))
+    if (auto json = known->second.to_exported(stored); !durable::is_escaped_value(json))
       return json;
   const auto layout = layout_of_(stored);
   if (!layout)
     return layout.error();
   return converters_.insert_or_assign(type, durable::json_converter{*layout})
-    .first->second.convert_exactly(stored);
+    .first->second.to_exported(stored);
 }
 
 result<void> entity_line_writer::append_value(std::string& out, const char* field,
@@ -75,7 +69,7 @@ result<void> entity_line_writer::append_timers(std::string& out,
     if (content.kind == kv::envelope_kind::cron_reminder)
       durable::append_json_string(out += R"(,"cron":)", content.subject);
     if (const auto added = append_value(out, "message", content.content.view()); !added)
-      return with_subject("The reminder '" + timer.reminder + '\'', added.error());
+      return added;
     out += '}';
   }
   out += ']';
@@ -93,21 +87,21 @@ result<std::string> entity_line_writer::to_lines(const durable::entity_content& 
     out += ",\"rows\":" + std::to_string(entity.rows.size());
   if (!entity.state.empty())
     if (const auto added = append_value(out, "state", entity.state.view()); !added)
-      return with_subject("The state", added.error());
+      return added.error();
   if (const auto added = append_timers(out, entity.timers); !added)
     return added.error();
   out += "}\n";
   for (const auto& [key, row] : entity.rows) {
     const auto prefix = durable::table_prefix_in(key);
     const auto table = kv::unescape_name(prefix.substr(0, prefix.size() - 1)).value_or("");
-    const auto row_key = row_key_to_json(std::string_view{key}.substr(prefix.size()),
-                                         durable::json_form::job);
-    if (!row_key)
-      return with_subject("A key in the table '" + table + '\'', row_key.error());
+    const auto encoded_key = std::string_view{key}.substr(prefix.size());
+    const auto row_key = row_key_to_json(encoded_key, durable::json_form::job)
+                           .value_or(
+                             durable::escaped_json(durable::escaped_field_name, encoded_key));
     append_name_member(out += start + ',', "table", table);
-    out += ",\"row_key\":" + *row_key;
+    out += ",\"row_key\":" + row_key;
     if (const auto added = append_value(out, "row", row.view()); !added)
-      return with_subject("The row " + *row_key + " in the table '" + table + '\'', added.error());
+      return added.error();
     out += "}\n";
   }
   return out;

@@ -26,7 +26,7 @@ public:
     // nop
   }
 
-  /// Errors: `invalid_argument` if JSON would change a value; those of the lookup.
+  /// Errors: those of the lookup.
   result<std::string> to_lines(const durable::entity_content& entity);
 
 private:

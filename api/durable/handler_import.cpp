@@ -1,7 +1,7 @@
 // The part of `handler_table` that checks and writes imported states, rows and timers.
 #include "api/durable/call_tracer.hpp"
 #include "api/durable/handler_context.hpp"
-#include "api/durable/json_input.hpp"
+#include "api/durable/json_values.hpp"
 #include "api/durable/row_key_json.hpp"
 #include "api/durable/value_import.hpp"
 #include "api/queues/zones.hpp"
@@ -11,6 +11,7 @@
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/queues/schedule_rule.hpp"
 #include "runtime/queues/transitions.hpp"
+#include "runtime/schema/layout_json.hpp"
 
 #include <algorithm>
 #include <exception>
@@ -19,11 +20,11 @@ namespace quorate::api {
 
 namespace {
 
-/// Returns the stored form of a reminder's message.
-result<std::string> import_reminder_message(const durable::stored_type& type,
-                                            std::string_view json) {
-  auto local = from_json({&type.description()}, type.local_layout(), json, json_source::import);
-  return local ? type.write(std::move(*local)) : local;
+result<std::string> import_row_key(const std::string& key_layout, json_text text) {
+  const auto escaped = escaped_in(text, durable::escaped_field_name);
+  if (escaped.empty())
+    return row_key_from_json(key_layout, text);
+  return base64_in(escaped).value_or(""); // No table has an empty key.
 }
 
 /// Without a version, the type's name must be unique.
@@ -51,11 +52,14 @@ result<void> handler_table::import_row(const durable::imported_value& value,
   };
   const auto table = std::find_if(tables_.begin(), tables_.end(),
                                   [&](const used_table& x) { return x.name == value.table; });
+  const auto& dropped = program_.dropped_tables;
+  if (std::count(dropped.begin(), dropped.end(), value.table) != 0)
+    return {};
   if (table == tables_.end())
     return invalid("The field 'table' names no table that the set uses.");
   const auto& check = program_.row_checks[static_cast<std::size_t>(table - tables_.begin())];
   const auto key_text = platform::read_json_body(value.row_key);
-  const auto key = key_text ? row_key_from_json(table->key_layout, *key_text) : key_text.error();
+  const auto key = key_text ? import_row_key(table->key_layout, *key_text) : key_text.error();
   if (!key)
     return within_field("row_key", key.error());
   if (key->size() > limits::durable_row_key_bytes_max || !check.is_key(*key))
@@ -101,7 +105,7 @@ result<durable::delivery> handler_table::import_timer(const durable::imported_ti
   const auto index = find_reminder_type(program_.messages, timer.message);
   if (!index)
     return within_field(field + ".type", index.error());
-  auto message = import_reminder_message(messages_.message(*index), timer.message.json);
+  auto message = import_message(messages_.message(*index), timer.message.json);
   if (!message)
     return within_field(field + ".message", message.error());
   return durable::to_timer(normalized, std::move(*message));

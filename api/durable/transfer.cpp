@@ -53,18 +53,11 @@ result<export_outcome> export_durable_entities(const client& store, const std::s
   export_outcome outcome;
   io.visit = [&](const durable::entity_content& entity) -> result<void> {
     const auto lines = writer.to_lines(entity);
-    if (lines) {
-      out << *lines;
-      ++outcome.entities;
-      outcome.rows += entity.rows.size();
-    } else if (lines.error().code == errc::invalid_argument) {
-      const auto digest = durable::stamp_of(entity);
-      outcome.refused.add(
-        {entity.key, 0,
-         lines.error().message + " The entity's stamp is " + durable::write_stamp(digest) + '.'});
-    } else {
+    if (!lines)
       return lines.error();
-    }
+    out << *lines;
+    ++outcome.entities;
+    outcome.rows += entity.rows.size();
     if (options.progress)
       options.progress(outcome);
     return check_output();

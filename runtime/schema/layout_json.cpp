@@ -19,10 +19,6 @@ std::string escape_start(std::string_view name) {
   return "{\"" + std::string{name} + "\":";
 }
 
-std::string escaped(std::string_view name, std::string_view bytes) {
-  return escape_start(name) + '"' + encode_base64(bytes) + "\"}";
-}
-
 /// Returns whether an import would mistake the JSON for that escape.
 bool resembles_escape(std::string_view name, std::string_view json) {
   return json.substr(0, 3) == "{\"@" && json.substr(0, name.size() + 4) == escape_start(name);
@@ -200,7 +196,7 @@ private:
       return false;
     const auto bytes = encoded_.substr(position, encoded_.size() - rest.size() - position);
     in_.emplace(rest);
-    out_.replace(start, out_.npos, escaped(escaped_field_name, bytes));
+    out_.replace(start, out_.npos, escaped_json(escaped_field_name, bytes));
     return true;
   }
 
@@ -268,6 +264,14 @@ private:
 
 } // namespace
 
+std::string escaped_json(std::string_view name, std::string_view bytes) {
+  return escape_start(name) + '"' + encode_base64(bytes) + "\"}";
+}
+
+bool is_escaped_value(std::string_view json) {
+  return resembles_escape(escaped_value_name, json);
+}
+
 std::optional<std::string> value_as_json(std::string_view recorded_layout, std::string_view stored,
                                          json_form form) {
   return json_converter{recorded_layout}.convert(stored, form);
@@ -283,10 +287,10 @@ std::optional<std::string> json_converter::convert(std::string_view stored, json
   return fields ? json_printer{*fields, form}.print_all(type_) : std::nullopt;
 }
 
-result<std::string> json_converter::convert_exactly(std::string_view stored) const {
+std::string json_converter::to_exported(std::string_view stored) const {
   auto json = convert(stored, json_form::exported);
-  return json && !resembles_escape(escaped_value_name, *json) ? std::move(*json)
-                                                              : escaped(escaped_value_name, stored);
+  return json && !is_escaped_value(*json) ? std::move(*json)
+                                          : escaped_json(escaped_value_name, stored);
 }
 
 result<std::string> to_job_json(const layout& type, std::string_view tagged) {

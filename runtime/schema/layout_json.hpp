@@ -34,6 +34,9 @@ constexpr bool is_exact(json_form form) noexcept {
 inline constexpr std::string_view escaped_field_name = "@bytes";
 inline constexpr std::string_view escaped_value_name = "@stored";
 
+std::string escaped_json(std::string_view name, std::string_view bytes);
+bool is_escaped_value(std::string_view json);
+
 /// Converts the fields of a stored value to JSON. Accepts any input, and returns nothing if the
 /// layout doesn't describe the value. A byte that isn't UTF-8 appears as the code point of its
 /// number, but as U+FFFD in `json_form::api`.
@@ -50,7 +53,7 @@ public:
 
   std::optional<std::string> convert(std::string_view stored, json_form form) const;
   /// Converts to `json_form::exported`. A value that the layout doesn't describe is escaped.
-  result<std::string> convert_exactly(std::string_view stored) const;
+  std::string to_exported(std::string_view stored) const;
 
 private:
   std::optional<std::string> framed(std::string_view stored) const;

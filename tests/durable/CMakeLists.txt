@@ -5,8 +5,8 @@ quorate_test(NAME durable_tests SOURCES callers_test.cpp crash_test.cpp database
 quorate_test(NAME durable_api_tests SOURCES backlog_test.cpp changed_types_test.cpp connect_test.cpp
                                             durable_api_test.cpp operations_test.cpp questions_test.cpp replies_test.cpp
                                             retry_api_test.cpp rows_api_test.cpp trace_test.cpp waiting_api_test.cpp ACTORS)
-quorate_test(NAME typed_jobs_tests SOURCES transport_evolution_test.cpp typed_jobs_test.cpp ACTORS
-             LIBRARIES nlohmann_json::nlohmann_json)
+quorate_test(NAME typed_jobs_tests SOURCES large_schemas_test.cpp release_pairs_test.cpp transport_evolution_test.cpp
+                                           typed_jobs_test.cpp ACTORS LIBRARIES nlohmann_json::nlohmann_json)
 # A program of its own, because `quorate::testing` would hide GoogleTest's namespace from the other tests.
 quorate_test(NAME durable_handler_tests SOURCES database_api_test.cpp database_health_test.cpp durable_set_test.cpp
                                                 evicted_reminders_test.cpp handler_actions_test.cpp mistakes_test.cpp rewrite_api_test.cpp
@@ -36,7 +36,8 @@ if(TARGET protobuf::protoc)
                              $<TARGET_PROPERTY:protobuf::libprotobuf,INTERFACE_INCLUDE_DIRECTORIES>)
   # Private, because protobuf may add -pthread, which is incompatible with the precompiled CAF header.
   target_link_libraries(quorate_test_messages PRIVATE protobuf::libprotobuf)
-  list(APPEND types_sources protobuf_api_test.cpp protobuf_evolution_test.cpp protobuf_json_test.cpp ../support/json_schema.cpp)
+  list(APPEND types_sources protobuf_api_test.cpp protobuf_evolution_test.cpp protobuf_json_test.cpp protobuf_pairs_test.cpp
+                            ../support/json_schema.cpp)
   list(APPEND types_libraries quorate_test_messages)
 endif()
 quorate_test(NAME service_types_tests SOURCES ${types_sources} ACTORS LIBRARIES ${types_libraries})

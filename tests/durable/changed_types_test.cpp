@@ -1,4 +1,5 @@
 // Releases with different types on one set, through the public interface.
+#include "quorate/durable/rewrite.hpp"
 #include "quorate/quorate.hpp"
 #include "runtime/durable/records.hpp"
 #include "tests/durable/single_node.hpp"
@@ -213,8 +214,8 @@ TEST_F(durable_types, learns_the_defaults_of_a_release_that_joins_later) {
 TEST_F(durable_types, converts_messages_and_replies_between_releases) {
   {
     const auto host = join(old_release()).value();
-    EXPECT_EQ(host.request("k", next::pay{5, "JPY"}, {"id"})->items.at(0).color, "none");
-    EXPECT_TRUE(reports("which this process ignores"));
+    EXPECT_EQ(host.request("k", next::pay{5, "JPY"}, {"id"}).error().code, errc::malformed);
+    EXPECT_EQ(host.request("k", next::pay{5}, {"id"})->items.at(0).color, "none");
   }
   const auto host = join(new_release()).value();
   EXPECT_EQ(host.request("k", pay{5}, {"id"})->total, 5);
@@ -253,11 +254,11 @@ TEST_F(durable_types, refuses_a_host_whose_fields_mean_something_else) {
 TEST_F(durable_types, refines_a_layout_of_release_0_4_and_leaves_it_in_place) {
   auto store = cluster.client();
   const string key = "_quorate/1/entities/set/layout/box/1";
-  ASSERT_TRUE(store.put(key, "S(old_name:i)"));
+  ASSERT_TRUE(store.put(key, "S(value:i)"));
   EXPECT_FALSE(join(durable_behavior<box<unsigned>>{}));
   EXPECT_TRUE(join(durable_behavior<box<std::chrono::seconds>>{}));
   EXPECT_FALSE(join(durable_behavior<box<std::chrono::hours>>{}));
-  EXPECT_EQ(store.range(only(key))->entries.at(0).value, "S(old_name:i)");
+  EXPECT_EQ(store.range(only(key))->entries.at(0).value, "S(value:i)");
 }
 
 TEST_F(durable_types, checks_callers_replies_and_senders) {
@@ -287,11 +288,79 @@ TEST_F(durable_types, checks_callers_replies_and_senders) {
   EXPECT_THAT(join(other_reply).error().message, HasSubstr("In the reply to 'order'"));
 }
 
-TEST_F(durable_types, reports_a_member_that_its_schema_omits) {
-  EXPECT_TRUE(detail::description_of<next::cart>().incomplete_schemas.empty());
-  const auto host = join(durable_behavior<box<std::pair<incomplete, derived_item>>>{});
-  EXPECT_TRUE(reports("the schema 'incomplete' doesn't list"));
-  EXPECT_TRUE(reports("the schema 'item' doesn't list"));
+TEST_F(durable_types, refuses_a_member_that_its_schema_omits) {
+  EXPECT_THAT(join(durable_behavior<box<incomplete>>{}).error().message, HasSubstr("'incomplete'"));
+  EXPECT_THAT(join(durable_behavior<box<derived_item>>{}).error().message, HasSubstr("'item'"));
+  EXPECT_THAT(join(old_release())->request("k", incomplete{}).error().message,
+              HasSubstr("QUORATE_NOT_STORED"));
+  const auto sent = run<cart>("k", [](auto& self) { self.send("other", "k", incomplete{}); });
+  EXPECT_THAT(sent.error().message, HasSubstr("QUORATE_NOT_STORED"));
+}
+
+struct counted_item {
+  int amount = 0;
+  string color = "red";
+  QUORATE_SCHEMA("item", 1, amount, color)
+  QUORATE_RENAMED(count->amount)
+};
+struct discounted_item {
+  int discount = 0;
+  QUORATE_SCHEMA("item", 1, discount)
+};
+
+TEST_F(durable_types, accepts_only_a_rename_that_is_declared) {
+  EXPECT_THAT((conflict<item, discounted_item>()), HasSubstr("QUORATE_RENAMED(count -> discount)"));
+  EXPECT_THAT((conflict<string, blob>()), HasSubstr("has changed from s to s{base64}"));
+  EXPECT_EQ((conflict<item, counted_item>()), "");
+  EXPECT_EQ((conflict<counted_item, item>()), "");
+}
+
+TEST_F(durable_types, keeps_the_first_default_for_the_values_that_lack_a_field) {
+  ASSERT_TRUE(run<item>("idle", [](auto& self) { self->count = 1; }));
+  ASSERT_TRUE(join(durable_behavior<next::item>{}));
+  ASSERT_TRUE(run<counted_item>("idle", [](auto& self) { EXPECT_EQ(self->color, "none"); }));
+  ASSERT_TRUE(run<counted_item>("new", [](auto& self) { EXPECT_EQ(self->color, "red"); }));
+}
+
+TEST_F(durable_types, holds_a_message_for_the_release_that_has_its_field) {
+  durable_behavior<box<int>> sender;
+  sender.on<touch>([](auto& self, const touch&) {
+    self.send("set", "k", next::pay{1});
+    self.send("set", "k", next::pay{0, "USD"});
+  });
+  {
+    const auto host = join(old_release()).value();
+    ASSERT_TRUE(join(sender, "senders")->request("k", touch{}));
+    ASSERT_TRUE(reports("has a value in a field that this process lacks"));
+    ASSERT_TRUE(wait_until([&] { return items(durable_item_kind::message).size() == 1; }));
+    EXPECT_EQ(items(durable_item_kind::message).at(0).attempts, 0U);
+  }
+  const auto host = join(new_release()).value();
+  EXPECT_TRUE(wait_until([&] { return host.request("k", next::pay{})->currency == "USD"; }));
+}
+
+TEST_F(durable_types, accepts_a_rollback_to_fewer_tables_and_erases_a_dropped_table) {
+  constexpr table<int, item> first{"first"};
+  constexpr table<int, item> second{"second"};
+  const auto release = [&](const std::vector<table<int, item>>& tables, const string& dropped) {
+    durable_behavior<cart> behavior;
+    for (const auto& each : tables)
+      behavior.use(each);
+    behavior.on<touch>(
+      [tables](auto& self, const touch&) { self[tables.back()].put(1, {++self->total}); });
+    return join(dropped.empty() ? behavior : behavior.drop_table(dropped));
+  };
+  ASSERT_TRUE(release({first}, "")->request("k", touch{}));
+  EXPECT_THAT(release({second}, "").error().message, HasSubstr("drop_table(\"first\")"));
+  ASSERT_TRUE(release({first, second}, "")->request("k", touch{}));
+  EXPECT_TRUE(release({first}, ""));
+  {
+    const auto host = release({second}, "first").value();
+    ASSERT_TRUE(rewrite_durable_set(cluster.client(), "set"));
+  }
+  EXPECT_TRUE(wait_until([&] { return items(durable_item_kind::row).size() == 1; }));
+  EXPECT_EQ(items(durable_item_kind::row).at(0).table, "second");
+  EXPECT_TRUE(release({second}, ""));
 }
 
 // -- intent ---------------------------------------------------------------------------------------

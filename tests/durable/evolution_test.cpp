@@ -67,7 +67,6 @@ private:
       return false;
     recorded_ = to_text(*merged);
     hosts_.push_back({schema, stored_type{type, *merged}});
-    defaults_ = merge_defaults(hosts_.back().type->defaults(), defaults_);
     return true;
   }
 
@@ -96,7 +95,7 @@ private:
     fill_in(next, view_of(owner.schema, next));
     draw_.change_value(owner.schema, next);
     const auto written = owner.type->write(encoded(owner.schema, next, tag_),
-                                           *has_unknown_fields ? stored_ : "", defaults_);
+                                           *has_unknown_fields ? stored_ : "");
     EXPECT_TRUE(written || *has_unknown_fields);
     counts_.refused_values += written ? 0 : 1;
     if (written) {
@@ -112,9 +111,10 @@ private:
     draw_.change_schema(schema);
     const auto& layout = description_of(schema).layout;
     const auto sent = draw_.make_value(schema);
-    if (!owner.type->check_peer(layout))
+    const auto caller = owner.type->check_peer(layout);
+    if (!caller)
       return;
-    const auto stored = owner.type->from_sender(encoded(schema, sent, tag_), layout).value();
+    const auto stored = owner.type->from_sender(encoded(schema, sent, tag_), *caller).value();
     read(owner, std::string{stored.view()}, sent);
   }
 
@@ -124,7 +124,6 @@ private:
   std::deque<detail::type_description> descriptions_;
   std::deque<host> hosts_;
   std::string recorded_;
-  field_defaults defaults_;
   std::string stored_;
   model_value truth_;
 };
@@ -154,7 +153,9 @@ TEST(durable_evolution, accepts_any_layout_and_any_bytes) {
   for (int round = 0; round < 20'000; ++round) {
     const auto schema = draw.make_type('S', 0);
     detail::type_description type;
-    const auto layout = parse_layout(damage(describe(schema, type), "STLOV^?dfs0(),:+|"));
+    type.layout = describe(schema, type);
+    const auto layout = parse_layout(
+      damage(stored_type{type}.layout_text(), "STLOV^?dfs0(),:+|.="));
     const auto plain = damage(encoded(schema, draw.make_value(schema)), {"\0\1\2\x7f\xff", 5});
     to_canonical(layout, plain);
     const auto framed = to_framed(layout, plain);
@@ -163,8 +164,8 @@ TEST(durable_evolution, accepts_any_layout_and_any_bytes) {
     ++converted;
     const auto damaged = damage(*framed, {"\0\1\2\x7f\xff", 5});
     to_plain(layout, damaged, type.defaults);
-    to_framed_preserving(layout, plain, damaged, type.defaults,
-                         field_defaults_of(layout, type.defaults));
+    to_framed_preserving(layout, plain, damaged, type.defaults, field_defaults_of(layout));
+    to_shortest_framed(layout, damaged, true);
     ASSERT_TRUE(to_plain(layout, *framed, type.defaults)) << to_text(layout);
   }
   EXPECT_GT(converted, 2'000);

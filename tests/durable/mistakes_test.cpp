@@ -153,15 +153,11 @@ TEST_F(mistakes_in_a_cluster, include_a_changed_enum_in_the_key_of_a_row) {
 
 TEST_F(mistakes_in_a_cluster, include_a_recorded_table_that_the_behavior_lacks) {
   ASSERT_TRUE(join_with_key<size>());
-  const auto reported = std::make_shared<std::atomic<bool>>(false);
-  quorate::durable_options options;
-  options.on_problem = [reported](const std::string&, const quorate::error& reason) {
-    *reported = *reported || reason.message.find("the table 'stock'") != std::string::npos;
-  };
-  const auto renamed = quorate::durable_entities::join(
-    store, "shops", quorate::durable_behavior<tally>{}.on<act>([](entity&, const act&) {}),
-    options);
-  EXPECT_TRUE(quorate::wait_until([&] { return reported->load(); }));
+  quorate::durable_behavior<tally> behavior;
+  const auto join = [&] { return quorate::durable_entities::join(store, "shops", behavior); };
+  EXPECT_THAT(join().error().message, HasSubstr("behavior.drop_table(\"stock\")"));
+  behavior.drop_table("stock");
+  EXPECT_TRUE(join());
 }
 
 TEST_F(mistakes_in_a_cluster, include_two_job_types_with_one_name) {

@@ -1,9 +1,13 @@
 // protobuf messages in each role, on a cluster in this process.
 #include "quorate/durable/inspection.hpp"
+#include "quorate/durable/transfer.hpp"
 #include "tests/durable/bank.hpp"
 #include "tests/durable/single_node.hpp"
 #include "tests/durable/type_samples.hpp"
 #include "tests/support/wait_until.hpp"
+
+#include <cmath>
+#include <sstream>
 
 namespace quorate::type_samples::protobuf_api {
 namespace {
@@ -75,10 +79,10 @@ TEST_F(protobuf_entities, are_states_rows_requests_replies_and_events) {
   const auto host = join(account_behavior()).value();
   EXPECT_EQ(host.request("k", *from_request<Deposit>(R"({"amount":400})"))->balance(), 400);
   EXPECT_EQ(host.request_json("k", "test_bank.Deposit", R"({"amount":50})")->json,
-            R"({"balance":450})");
+            R"({"balance":450,"owner":""})");
   EXPECT_EQ(host.request("k", Follow{})->at(0).second.amount(), 400);
   EXPECT_EQ(host.request_json("k", "test_bank.Follow", R"({"cursor":1})")->json,
-            R"([["2",{"amount":50}]])");
+            R"([["2",{"amount":50,"labels":{},"ownerName":""}]])");
   EXPECT_EQ(shown_state(), R"({"balance":450})");
 }
 
@@ -88,7 +92,8 @@ TEST_F(protobuf_entities, are_jobs_results_and_messages) {
                          .work(cluster.client(), 1, [](const job&, const Sample& x) { return x; })
                          .value();
   const auto* json = R"({"packed":{"@type":"type.googleapis.com/test_bank.Deposit","amount":7}})";
-  EXPECT_EQ(host.request_json("k", "test_bank.Sample", json)->json, json);
+  EXPECT_THAT(host.request_json("k", "test_bank.Sample", json)->json,
+              HasSubstr(R"(/test_bank.Deposit","amount":7,)"));
   EXPECT_TRUE(wait_until([&] { return shown_state() == R"({"balance":7})"; }));
 }
 
@@ -105,7 +110,7 @@ TEST_F(protobuf_entities, apply_a_keyed_request_once_in_any_order_of_its_map) {
     EXPECT_EQ(host.request("k", each, keyed)->balance(), 5);
   }
   EXPECT_EQ(host.request_json("k", "test_bank.Deposit", json_of(attempts[0]), keyed)->json,
-            R"({"balance":5})");
+            R"({"balance":5,"owner":""})");
   EXPECT_FALSE(host.request("k", Deposit{}, keyed));
 }
 
@@ -122,11 +127,40 @@ TEST_F(protobuf_entities, keep_unknown_fields_and_refuse_to_truncate) {
   ASSERT_TRUE(merge_with<Account>(R"({"balance":1})"));
   ASSERT_TRUE(merge_with<WideAccount>(R"({"currency":"EUR"})"));
   ASSERT_TRUE(merge_with<Account>(R"({"owner":"Ann"})"));
-  EXPECT_EQ(shown_state(), R"({"value":{"balance":"1","owner":"Ann","currency":"EUR"}})");
+  EXPECT_EQ(shown_state(), R"({"value":{"balance":1,"owner":"Ann","@unknown":"GgNFVVI="}})");
   EXPECT_EQ(merge_with<WideAccount>(R"({"cents":5000000000})")->value.currency(), "EUR");
   EXPECT_EQ(code_of(merge_with<Account>("{}")), errc::malformed);
   EXPECT_THAT(failure_of(join(durable_behavior<box<Follow>>{})),
-              HasSubstr("test_bank.Follow.cursor = 1 has changed from int64 to uint64"));
+              HasSubstr("test_bank.Follow.cursor = 1 has changed from int32 to uint64"));
+}
+
+TEST_F(protobuf_entities, refuse_to_store_a_time_that_has_no_json) {
+  durable_behavior<Sample> behavior;
+  behavior.on<Follow>([](auto& self, const Follow& x) {
+    self->mutable_next()->mutable_time()->set_seconds(static_cast<std::int64_t>(x.cursor()));
+    return event_list<Deposit>{};
+  });
+  const auto host = join(behavior).value();
+  Follow time;
+  time.set_cursor(1'800'000'000'000);
+  EXPECT_THAT(failure_of(host.request("k", time)),
+              HasSubstr("its field next.time has a Timestamp"));
+  time.set_cursor(1'800'000'000);
+  EXPECT_TRUE(host.request("k", time));
+}
+
+TEST_F(protobuf_entities, show_export_and_import_an_invalid_time_of_an_earlier_release) {
+  const auto host = join(durable_behavior<Sample>{}).value();
+  Sample stored;
+  stored.mutable_time()->set_seconds(1'800'000'000'000);
+  stored.mutable_dynamic()->set_number_value(NAN);
+  auto store = cluster.client();
+  ASSERT_TRUE(store.put("_quorate/1/entities/accounts/state/k", *fields::write_tagged(stored)));
+  EXPECT_THAT(shown_state(), HasSubstr(R"("time":{"seconds":"1800000000000"})"));
+  std::stringstream lines;
+  ASSERT_EQ(export_durable_entities(store, "accounts", lines)->entities, 1U);
+  EXPECT_THAT(lines.str(), HasSubstr(R"({"time":{"seconds":"1800000000000"},"@unknown":")"));
+  EXPECT_EQ(import_durable_entities(store, "accounts", lines)->unchanged, 1U);
 }
 
 TEST_F(protobuf_entities, upgrade_from_a_struct) {

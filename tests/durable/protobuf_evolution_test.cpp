@@ -2,6 +2,7 @@
 // refused, or reads every state, job and result as it was meant, or refuses the value.
 #include "quorate/protobuf.hpp"
 #include "api/durable/job_text.hpp"
+#include "api/durable/schema_registry.hpp"
 #include "runtime/base/random.hpp"
 #include "runtime/schema/job_types.hpp"
 #include "runtime/schema/stored_type.hpp"
@@ -35,8 +36,11 @@ public:
       R"(name: "t" syntax: "proto3" message_type { name: "t"
            field { name: "child" number: 1 type: TYPE_MESSAGE type_name: "t" } })",
       &file));
-    for (const auto& field : listed)
-      *file.mutable_message_type(0)->add_field() = field.second;
+    for (const auto& [id, field] : listed) {
+      *file.mutable_message_type(0)->add_field() = field;
+      for (auto former = field.name(); former.back() == 'r';) // Each rename appends a letter.
+        file.mutable_message_type(0)->add_reserved_name(former.erase(former.size() - 1));
+    }
     type_ = pool_.BuildFile(file)->message_type(0);
     description.layout = detail::protobuf_describer::describe(type_);
   }
@@ -131,7 +135,7 @@ public:
       const auto written = any_host().handle(stored_, truth_, rng_);
       ++(written ? counts_.reads : counts_.refused_values);
       stored_ = written.value_or(stored_);
-      EXPECT_EQ(durable::value_as_json(recorded_, stored_).value().find('@'), std::string::npos);
+      EXPECT_TRUE(durable::value_as_json(recorded_, stored_));
     }
   }
 
@@ -179,7 +183,7 @@ private:
       listed.erase(chosen);
       return true;
     case 1:
-      field.set_name(name);
+      field.set_name(field.name() + 'r');
       return true;
     case 2:
       field.set_number(last_id_);
@@ -194,9 +198,9 @@ private:
     case 5:
       field.set_type(type);
       return false;
-    default: // The first four pairs of types are compatible.
+    default: // The first three pairs of types are compatible.
       field.set_type(types[position ^ 1]);
-      return position < 8;
+      return position < 6;
     }
   }
 
@@ -206,15 +210,21 @@ private:
     const auto sent = sender.handle(stored_, truth, rng_);
     if (!sent)
       return;
-    const auto record = durable::job_record_of(sender.description, sender.description);
+    const auto& sent_type = api::local_type_of(sender.description);
+    const auto types_at =
+      [record = durable::job_record_of(sent_type, sent_type)](const release& x) {
+        const auto& local = api::local_type_of(x.description);
+        return durable::job_types{local, local, record};
+      };
     const auto handler = [&](const job&, std::string_view x) {
       return worker.handle(x, truth, rng_);
     };
     const auto text = api::run_typed_job({worker.json_type(), &worker.description, handler},
                                          {"t/1", *detail::to_job_text(sender.description, sent)},
-                                         record);
+                                         types_at(worker));
     auto& asker = any_host();
-    const auto reply = text ? api::read_job_result(asker.json_type(), *text, record) : text;
+    const auto reply = text ? api::read_job_result(asker.json_type(), *text, types_at(asker))
+                            : text;
     ++(reply && asker.handle(*reply, truth, rng_) ? counts_.results : counts_.refused_values);
   }
 
@@ -262,8 +272,14 @@ TEST(durable_evolution, checks_protobuf_oneofs_enums_and_removed_fields) {
   EXPECT_THAT(
     conflict_in({"t:P(a:F1{enum#1}),e:E(A:=0,B:=1)", "t:P(a:F1{enum#1}),e:E(A:=0,N:=1,B:=2)"}),
     HasSubstr("e.B = 2 had the number 1"));
+  EXPECT_THAT(conflict_in({"t:P(a:F1{bool})", "t:P(b:F1{bool})"}),
+              HasSubstr("add `reserved \"a\";` to t"));
+  EXPECT_THAT(conflict_in({"t:P(a:F1{bool})", "t:P{a}()", "t:P{a}(b:F1{bool})"}),
+              HasSubstr("reuses the number of the removed a"));
+  // A record of release 0.7.0 has no attributes, and has the wider of the two types.
+  EXPECT_EQ(conflict_in({"t:P(a:F1{bytes})", "t:P(a:F1{string}(A))"}), "no error");
   const auto* first = "t:P(a:F1{int32})";
-  for (const auto* next : {"t:P(a:F1{int32@o},b:F2{bool@o})", "t:P(old:F1{int32},a:F2{string})",
+  for (const auto* next : {"t:P(a:F1{int32@o},b:F2{bool@o})", "t:P{a}(renamed:F1{int32})",
                            "t:P(a:F1{enum#1}),e:E(A:=0)"})
     EXPECT_EQ(conflict_in({first, next, first, next}), "no error");
 }

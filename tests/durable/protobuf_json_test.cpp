@@ -56,6 +56,12 @@ Sample random_sample(base::random& rng) {
   return out;
 }
 
+/// A job's JSON omits the defaults.
+std::string job_text_of(const Sample& sample) {
+  return detail::to_job_text(detail::description_of<Sample>(), fields::write_tagged(sample))
+    .value();
+}
+
 TEST(protobuf_json, takes_fields_from_a_query) {
   const auto text = api::add_query_fields(durable::parse_layout(detail::description_of<Sample>()),
                                           "{}",
@@ -83,14 +89,43 @@ TEST(protobuf_json, ignores_unknown_fields_on_request) {
   EXPECT_TRUE(read(api::json_source::lenient_request));
 }
 
+template <class T>
+result<T> from_lenient_request(std::string_view text) {
+  const auto layout = durable::parse_layout(detail::description_of<T>());
+  return detail::read_reply<T>(
+    api::from_json(detail::json_type_of<T>(), layout, text, api::json_source::lenient_request));
+}
+
+enum class speed { standard, express };
+
+TEST(protobuf_json, skips_a_new_enumerator_on_request) {
+  const auto* text = R"({"colors":["BLUE","RED"],"byFlag":{"true":"BLUE","false":"DARK"}})";
+  EXPECT_EQ(job_text_of(from_lenient_request<Sample>(text).value()),
+            R"({"colors":["RED"],"byFlag":{"false":"DARK"}})");
+  EXPECT_FALSE(from_lenient_request<Sample>(R"({"colors":[{}]})"));
+  for (const auto* unknown : {R"({"speed":"DRONE"})", R"({"speed":7})"}) {
+    EXPECT_FALSE(from_lenient_request<Legacy>(unknown).value().has_speed());
+    EXPECT_THAT(failure_of(from_request<Legacy>(unknown)), HasSubstr("must be one of SLOW, FAST"));
+  }
+  EXPECT_EQ(from_lenient_request<box<std::optional<speed>>>(R"({"value":"drone"})")->value,
+            std::nullopt);
+  EXPECT_FALSE(from_lenient_request<box<speed>>(R"({"value":"drone"})"));
+}
+
 TEST(protobuf_json, equals_that_of_protobuf_and_matches_its_schema) {
   const auto& type = detail::description_of<Sample>();
   const auto schema = json::parse(api::describe_message("sample", type, type).reply_schema);
+  google::protobuf::util::JsonPrintOptions with_defaults;
+#if GOOGLE_PROTOBUF_VERSION >= 5026000
+  with_defaults.always_print_fields_with_no_presence = true;
+#else
+  with_defaults.always_print_primitive_fields = true;
+#endif
   base::random rng{1};
   for (int round = 0; round < 500 && !HasFailure(); ++round) {
     const auto sample = random_sample(rng);
     std::string expected;
-    ASSERT_TRUE(google::protobuf::util::MessageToJsonString(sample, &expected).ok());
+    ASSERT_TRUE(google::protobuf::util::MessageToJsonString(sample, &expected, with_defaults).ok());
     SCOPED_TRACE(expected);
     EXPECT_EQ(json::parse(json_of(sample)), json::parse(expected));
     EXPECT_EQ(serialize_protobuf(*from_request<Sample>(expected)), serialize_protobuf(sample));
@@ -103,8 +138,8 @@ TEST(protobuf_json, accepts_the_other_spellings) {
   const auto sample = from_request<Sample>(
     R"({"an_int32":"1", "anInt64":2e1, "aFloat":"-0", "flag":null, "blobs":["_w"],
         "colors":["CRIMSON",-5], "time":"1970-01-01T01:00:00.5+01:00"})");
-  EXPECT_EQ(json_of(*sample), R"({"anInt32":1,"anInt64":"20","aFloat":-0,"blobs":["/w=="],)"
-                              R"("colors":["RED","DARK"],"time":"1970-01-01T00:00:00.500Z"})");
+  EXPECT_EQ(job_text_of(*sample), R"({"anInt32":1,"anInt64":"20","aFloat":-0,"blobs":["/w=="],)"
+                                  R"("colors":["RED","DARK"],"time":"1970-01-01T00:00:00.500Z"})");
 }
 
 TEST(protobuf_json, names_the_field_that_is_wrong) {
@@ -139,7 +174,7 @@ TEST(protobuf_json, of_a_job_keeps_groups_extensions_and_unknown_packed_types) {
   Sample sample;
   sample.mutable_packed()->set_type_url("x/y");
   sample.mutable_packed()->set_value("\x08\x01");
-  EXPECT_EQ(json_of(sample), R"({"packed":{"@type":"x/y","@unknown":"CAE="}})");
+  EXPECT_EQ(job_text_of(sample), R"({"packed":{"@type":"x/y","@unknown":"CAE="}})");
   EXPECT_EQ(serialize_protobuf(*through_job(sample)), serialize_protobuf(sample));
 }
 

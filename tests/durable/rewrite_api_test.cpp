@@ -25,6 +25,7 @@ struct note {
 struct renamed_note {
   std::string body{};
   QUORATE_SCHEMA("note", 1, body)
+  QUORATE_RENAMED(text->body)
 };
 struct rated_note {
   std::string text{};

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 namespace quorate::durable::schema_model {
 
@@ -21,6 +22,8 @@ struct schema_node {
   int bits = 32;
   std::int64_t unit_ms = 1;
   std::vector<schema_node> members{};
+  std::string former_names{};     ///< The declared renames, each followed by `|`.
+  std::int64_t default_count = 0; ///< A changed default. The field's first default is zero.
 };
 
 struct model_value {
@@ -32,13 +35,14 @@ struct model_value {
   }
 };
 
-inline model_value default_value(const schema_node& type) {
-  model_value out;
+/// `is_current`: the release's own default, instead of what a value without the field means.
+inline model_value default_value(const schema_node& type, bool is_current = false) {
+  model_value out{is_current ? type.default_count * type.unit_ms : 0};
   if (type.kind == 'e' || type.kind == 'V')
     out.number = type.members.front().id;
   for (const auto& member : type.members)
     if (type.kind == 'S' || (type.kind == 'V' && member.id == out.number))
-      out.parts[member.id] = default_value(member);
+      out.parts[member.id] = default_value(member, is_current);
   return out;
 }
 
@@ -113,11 +117,11 @@ inline std::string describe(const schema_node& type, detail::type_description& o
                                         : type.kind + std::string{"("};
   if (type.kind == 'S') {
     text = "S1{" + to_string(out.defaults.size()) + "}(";
-    out.defaults.emplace_back([type] { return encoded(type, default_value(type)); });
+    out.defaults.emplace_back([type] { return encoded(type, default_value(type, true)); });
   }
   for (const auto& member : type.members)
     text += (&member == type.members.data() ? "" : ",")
-            + (member.name.empty() ? "" : member.name + ':')
+            + (member.name.empty() ? "" : member.former_names + member.name + ':')
             + (type.kind == 'e' ? '=' + to_string(index_of(type, member.id))
                                 : describe(member, out));
   return text + (type.kind == 'M' ? "))" : ")");
@@ -182,10 +186,10 @@ public:
     auto& member = members[rng.below(members.size())];
     if (member.name.empty() || (type.kind != 'e' && rng.chance(55)))
       return change_schema(member, depth + 1);
-    switch (rng.below(8)) {
+    switch (rng.below(9)) {
     case 0:
-      member.name = 'n' + std::to_string(++last_id_);
-      return false; // A rollback may have removed a member, which makes the rename ambiguous.
+      member.former_names += std::exchange(member.name, 'n' + std::to_string(++last_id_)) + '|';
+      return true;
     case 1:
       std::swap(member, members[rng.below(members.size())]);
       return false;
@@ -195,6 +199,10 @@ public:
     case 3:
       if (members.size() > 1)
         members.erase(members.begin() + (&member - members.data()));
+      return false;
+    case 4: // Another member takes the place and the type.
+      member.former_names.clear();
+      member.name = 'n' + std::to_string(member.id = ++last_id_);
       return false;
     default:
       members.push_back(make_member(depth + 1));

@@ -2,6 +2,7 @@
 #include "quorate/internal/durable.hpp"
 #include "quorate/quorate.hpp"
 #include "quorate/testing/memory_database.hpp"
+#include "runtime/schema/text_forms.hpp"
 #include "tests/durable/single_node.hpp"
 #include "tests/support/wait_until.hpp"
 
@@ -206,14 +207,27 @@ TEST_F(entity_transfer, checks_the_size_of_all_rows_before_it_writes_any) {
   EXPECT_EQ(lines_of("s"), "");
 }
 
-TEST_F(entity_transfer, upgrades_an_old_version_and_refuses_what_json_would_change) {
+TEST_F(entity_transfer, upgrades_an_old_version) {
   const auto host = join("s");
   EXPECT_EQ(import("s", R"({"key": 17, "version": 1, "state": {"count": 4}})"), "1 0 0");
-  host.request("binary", stock_up{{1, "\xff"}}).value();
   EXPECT_THAT(lines_of("s"), AllOf(StartsWith(R"({"key":"17")"), HasSubstr(R"("upgraded")")));
-  EXPECT_EQ(exported.entities, 1U);
-  EXPECT_EQ(exported.refused.listed.at(0).key, "binary");
-  EXPECT_THAT(exported.refused.listed.at(0).cause, HasSubstr("label"));
+}
+
+TEST_F(entity_transfer, escapes_what_json_would_change) {
+  const auto host = join("s");
+  const auto copy = join("copy");
+  host.request("binary", stock_up{{1, "\xff", std::numeric_limits<double>::infinity()}}).value();
+  const auto lines = lines_of("s");
+  EXPECT_THAT(lines, HasSubstr(R"("count":"1","label":{"@bytes":"Af8="},"weight":{"@bytes":)"));
+  EXPECT_EQ(import("s", lines), "0 0 1");
+  std::string key;
+  quorate::detail::write_row_key(std::pair{std::string{"\xff"}, 1}, key);
+  const auto row = R"({"key":"binary","table":"items","row_key":{"@bytes":")"
+                   + quorate::durable::encode_base64(key) + "\"},";
+  EXPECT_EQ(import("copy", lines + row + R"("row":{}})"), "1 0 0");
+  EXPECT_THAT(lines_of("copy"), AllOf(HasSubstr(R"("label":{"@bytes":"Af8="})"), HasSubstr(row)));
+  EXPECT_THAT(import("copy", R"({"key":"k","state":{"label":{"@bytes":"Ag=="}}})"),
+              HasSubstr("'state.label' has an invalid escape"));
 }
 
 TEST_F(entity_transfer, includes_evicted_states_and_notices_their_changes) {

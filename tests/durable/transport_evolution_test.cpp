@@ -1,56 +1,18 @@
 // Sends random values between random releases, in every way that a value travels. Each value
-// arrives as it was meant, or is refused. evolution_test.cpp covers handlers that change a state.
+// arrives as it was meant, or is refused. evolution_test.cpp covers handlers that change a state,
+// and release_pairs_test.cpp exports and queries.
 #include "api/durable/job_text.hpp"
 #include "api/durable/json_messages.hpp"
-#include "api/durable/value_import.hpp"
-#include "runtime/durable/database/row_json.hpp"
+#include "api/durable/schema_registry.hpp"
 #include "runtime/schema/job_types.hpp"
-#include "runtime/schema/layout_json.hpp"
-#include "tests/durable/schema_model.hpp"
+#include "tests/durable/schema_model_json.hpp"
 
 #include <gtest/gtest.h>
-#include <nlohmann/json.hpp>
 
 #include <deque>
 
 namespace quorate::durable::schema_model {
 namespace {
-
-using member_names = std::map<int, std::string>;
-
-void collect_names(const schema_node& type, member_names& out) {
-  out[type.id] = type.name;
-  for (const auto& member : type.members)
-    collect_names(member, out);
-}
-
-/// Returns the JSON that the manual describes, with all integers as strings.
-nlohmann::json json_of(const schema_node& type, const model_value& value,
-                       const member_names& names) {
-  if (type.members.empty())
-    return std::to_string(value.number / type.unit_ms);
-  if (type.kind == 'e')
-    return names.at(static_cast<int>(value.number));
-  if (type.kind == 'O')
-    return value.parts.empty() ? nullptr : json_of(type.members[0], value.parts.at(0), names);
-  auto out = type.kind == 'L' ? nlohmann::json::array() : nlohmann::json::object();
-  for (const auto& [key, part] : value.parts)
-    if (type.kind == 'L')
-      out.push_back(json_of(type.members[0], part, names));
-    else if (type.kind == 'M')
-      out[std::to_string(key)] = json_of(type.members[0], part, names);
-    else
-      out[names.at(key)] = json_of(type.members.at(index_of(type, key)), part, names);
-  return out;
-}
-
-nlohmann::json parse_with_quoted_integers(std::string_view text) {
-  return nlohmann::json::parse(text, [](int, nlohmann::json::parse_event_t, nlohmann::json& x) {
-    if (x.is_number())
-      x = x.dump();
-    return true;
-  });
-}
 
 /// JSON has only one `null`, so it can't express an empty optional within an optional.
 bool has_nested_null(const schema_node& type, const model_value& value) {
@@ -133,7 +95,6 @@ private:
       return hosts_.pop_back();
     recorded_ = to_text(*merged);
     host.hosted.add({host.description, *merged}, {host.description, *merged});
-    collect_names(host.schema, latest_names_);
   }
 
   void check(const std::string& way, const sent_value& sent, const release& reader,
@@ -169,51 +130,30 @@ private:
     const auto& reader = owner.hosted.message(0);
     const shared_bytes state = writer.write(sent.tagged).value();
     check("state", sent, owner, load(reader, state));
-    check("reminder", sent, owner,
-          load(reader, writer.from_sender(sent.tagged, sent.sender.description.layout)));
-    export_request exported;
-    exported.rows.push_back({"key", state});
-    exported.layouts["t/1"] = recorded_;
-    add_json(exported);
-    EXPECT_EQ(parse_with_quoted_integers(exported.rows[0].json),
-              json_of(sent.sender.schema, sent.meaning, latest_names_))
-      << "the SQL view of " << recorded_;
-    transfer(sent, state, owner);
+    check("reminder", sent, owner, load(reader, writer.from_local(sent.tagged)));
   }
 
-  /// Exports a state, and imports it at `owner`. The writer's release exports the same text again.
-  void transfer(const sent_value& sent, const shared_bytes& state, const release& owner) {
-    const auto json = json_converter{recorded_}.convert_exactly(state.view());
-    ASSERT_EQ(!json, has_nested_null(sent.sender.schema, sent.meaning));
-    if (!json)
-      return;
-    api::stored_versions versions{"The state", {&owner.description}, nullptr};
-    versions.use_types({owner.hosted.message(0)});
-    const auto imported = api::import_value(versions, owner.json_type(), {1, {}, {}, "t", 1, *json},
-                                            "state");
-    if (!imported && sent.sender.names != latest_names_) // The export has the latest names.
-      return;
-    check("import", sent, owner,
-          imported ? load(owner.hosted.message(0), shared_bytes{*imported}) : imported.error());
-    if (imported && &owner == &sent.sender) {
-      EXPECT_EQ(json_converter{recorded_}.convert_exactly(*imported).value(), *json);
-    }
+  static result<std::shared_ptr<const peer_type>> check_peer(const stored_type& type,
+                                                             const std::string& layout) {
+    return api::schema_registry{}.check_peer("set", type, layout);
   }
 
   void call(const sent_value& sent, const release& host) {
-    const auto& caller = sent.sender.description;
+    const auto& caller = api::local_type_of(sent.sender.description);
     reply_form form;
-    const auto request = host.hosted.accept({{}, sent.tagged}, describe_request(caller, caller),
-                                            form);
+    const auto request = host.hosted.accept({{}, sent.tagged}, request_types{caller, caller}.full,
+                                            form, check_peer);
     check("request", sent, host,
           request ? load(host.hosted.message(0), request->message) : request.error());
     if (const auto reply = value_of(host); request)
-      check("reply", reply, sent.sender, load(stored_type{caller}, reply_in(form, reply, host)));
+      check("reply", reply, sent.sender, load(caller, reply_in(form, reply, host)));
   }
 
   void send(const sent_value& sent, const release& host) {
     const auto receive = [&sent](const stored_type& type) {
-      return load(type, type.from_sender(sent.tagged, sent.sender.description.layout));
+      const auto sender = check_peer(type,
+                                     api::local_type_of(sent.sender.description).layout_text());
+      return load(type, sender ? type.from_sender(sent.tagged, **sender) : sender.error());
     };
     check("message", sent, host, receive(host.hosted.message(0)));
     check("reply to a question", sent, host, receive(stored_type{host.description}));
@@ -250,12 +190,17 @@ private:
       received = std::string{message};
       return reply.tagged;
     };
-    const auto record = job_record_of(type, type);
+    const auto record = job_record_of(api::local_type_of(type), api::local_type_of(type));
+    const auto types_at = [&record](const release& process) {
+      const auto& local = api::local_type_of(process.description);
+      return job_types{local, local, record};
+    };
     const auto text = api::run_typed_job({worker.json_type(), &worker.description, handler},
-                                         {"t/1", *value}, record);
+                                         {"t/1", *value}, types_at(worker));
     check("job", sent, worker, received);
     if (text)
-      check("result", reply, asker, api::read_job_result(asker.json_type(), *text, record));
+      check("result", reply, asker,
+            api::read_job_result(asker.json_type(), *text, types_at(asker)));
     else if (received)
       EXPECT_TRUE(has_nested_null(worker.schema, reply.meaning));
     else
@@ -266,7 +211,6 @@ private:
   std::map<std::string, way_counts>& counts_;
   std::deque<release> hosts_;
   std::string recorded_;
-  member_names latest_names_;
 };
 
 TEST(durable_evolution, keeps_the_meaning_of_a_value_in_every_way_that_it_travels) {
@@ -277,7 +221,7 @@ TEST(durable_evolution, keeps_the_meaning_of_a_value_in_every_way_that_it_travel
     for (int step = 0; step < 15 && !HasFailure(); ++step)
       service.step();
   }
-  EXPECT_EQ(counts.size(), 11U);
+  EXPECT_EQ(counts.size(), 10U);
   for (const auto& [way, each] : counts) {
     EXPECT_GT(each.read, 300) << way;
     EXPECT_GT(each.refused, 20) << way;

@@ -30,6 +30,12 @@ struct renamed {
   std::string note{};
   double rate = 0;
   QUORATE_SCHEMA("rental", 1, duration, level, note, rate)
+  QUORATE_RENAMED(time->duration)
+};
+struct replaced {
+  using reply = rental;
+  std::chrono::seconds pause{};
+  QUORATE_SCHEMA("rental", 1, pause)
 };
 template <class Unit, std::uint32_t Version = 1, class Reply = rental>
 struct short_rental {
@@ -134,6 +140,8 @@ TEST_F(typed_jobs, wait_for_a_worker_whose_types_fit) {
   const auto name = ask().value();
   expect_to_wait<last_outcome>(name, "no handler");
   expect_to_wait<short_rental<milliseconds>>(name, "'time' has changed");
+  expect_to_wait<replaced>(name, "add QUORATE_RENAMED(time -> pause)");
+  expect_to_wait<short_rental<seconds>>(name, "a value in a field that this process lacks");
   expect_to_wait<short_rental<seconds, 2>>(name, "no handler");
   expect_to_wait<short_rental<seconds, 1, short_rental<milliseconds>>>(name,
                                                                        "reply type conflicts");
@@ -144,9 +152,16 @@ TEST_F(typed_jobs, wait_for_a_worker_whose_types_fit) {
   EXPECT_EQ(outcome(), "3600 s, grade 200");
 }
 
+TEST_F(typed_jobs, run_on_a_worker_that_lacks_only_fields_with_their_defaults) {
+  using older = short_rental<std::chrono::seconds>;
+  const auto workers = work<older>([](const job&, const older& x) { return rental{x.time}; });
+  ASSERT_TRUE(ask({1h}));
+  EXPECT_EQ(outcome(), "3600 s, grade 0");
+}
+
 TEST_F(typed_jobs, are_read_by_field_names_without_a_signature) {
   ASSERT_TRUE(jobs.add("rental/0123456789abcdef-1-0", R"({"time":"5"})"));
-  expect_to_wait<renamed>("rental/0123456789abcdef-1-0", "'time' doesn't exist");
+  expect_to_wait<replaced>("rental/0123456789abcdef-1-0", "'time' doesn't exist");
   ASSERT_TRUE(jobs.add("rental/garbled", "{"));
   const auto workers = echo<rental>();
   ASSERT_TRUE(wait_until([&] { return jobs.list(job_state::waiting).value().jobs.empty(); }));

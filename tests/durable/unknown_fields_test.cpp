@@ -48,11 +48,15 @@ struct wallet {
 };
 using new_wallet = wallet<new_payment>;
 
+std::string recorded_after_both_releases() {
+  const auto first = record_of(detail::description_of<wallet<old_payment>>(), "").value();
+  return to_text(record_of(detail::description_of<new_wallet>(), to_text(first)).value());
+}
+
 template <class Payment>
 const stored_type& release() {
   static const auto& type = detail::description_of<wallet<Payment>>();
-  static const stored_type out{
-    type, record_of(type, detail::description_of<wallet<old_payment>>().layout).value()};
+  static const stored_type out{type, record_of(type, recorded_after_both_releases()).value()};
   return out;
 }
 
@@ -74,14 +78,11 @@ std::string store(const new_wallet& state) {
 /// Runs `edit` in the older release. Returns false if that release refuses the change.
 template <class Edit>
 bool run_in_old_release(std::string& stored, const Edit& edit) {
-  static const auto recorded = merge_defaults(release<old_payment>().defaults(),
-                                              release<new_payment>().defaults());
   auto expected = load<new_payment>(stored);
   auto state = load<old_payment>(stored);
   edit(expected);
   edit(state);
-  const auto written = release<old_payment>().write(fields::write_tagged(state).value(), stored,
-                                                    recorded);
+  const auto written = release<old_payment>().write(fields::write_tagged(state).value(), stored);
   if (!written) {
     EXPECT_EQ(written.error().code, errc::malformed);
     return false;
@@ -130,8 +131,11 @@ TEST(durable_unknown_fields, keeps_an_edited_elements_default_when_the_default_c
 }
 
 TEST(durable_unknown_fields, records_no_default_that_varies) {
-  EXPECT_EQ(release<new_payment>().defaults().at("/0/0").at(2), "\3EUR");
-  EXPECT_EQ(release<numbered_payment>().defaults().at("/0/0").at(2), "");
+  const auto recorded_default = [](const detail::type_description& type) {
+    return field_defaults_of(record_of(type, "").value()).at("/0/0").at(2);
+  };
+  EXPECT_EQ(recorded_default(detail::description_of<new_wallet>()), "\3EUR");
+  EXPECT_EQ(recorded_default(detail::description_of<wallet<numbered_payment>>()), "");
 }
 
 // -- random edits ---------------------------------------------------------------------------------

@@ -44,7 +44,7 @@ struct transfer_failures {
 struct export_outcome {
   std::uint64_t entities = 0;
   std::uint64_t rows = 0;
-  /// The entities with pending messages, open questions, dead letters or an unreadable value.
+  /// The entities with pending messages, open questions or dead letters.
   transfer_failures refused{};
 };
 
