@@ -25,7 +25,7 @@ TEST_F(durable_delivery, holds_only_the_inbox_whose_message_crashes_its_process)
   EXPECT_THAT(problems, HasSubstr("crashes_max is 4"));
   EXPECT_EQ(subject->troubled_entities().at(0).check, health_check::overdue_deliveries);
   actions.clear();
-  operate(editor().retry_held(records_in(range_of(keys, folder::inbox, "77")).at(0)));
+  operate(editor().retry_in_place(records_in(range_of(keys, folder::inbox, "77")).at(0)));
   deliver();
   EXPECT_EQ(state_of("77"), "a!c");
 }
