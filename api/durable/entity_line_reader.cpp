@@ -17,10 +17,6 @@ namespace quorate::api {
 
 namespace {
 
-/// Leaves room for the rest of a request in a shard call.
-constexpr std::size_t entity_line_bytes_max = limits::shard_call_bytes_max
-                                              - (std::size_t{64} << 10);
-
 error bad_line_field(std::string_view field, const std::string& problem) {
   return make_error(errc::invalid_argument,
                     std::string{platform::field_error_start}

@@ -45,9 +45,12 @@ result<std::string> entity_line_writer::convert(std::string_view stored) {
 
 result<void> entity_line_writer::append_value(std::string& out, const char* field,
                                               std::string_view stored) {
-  const auto json = convert(stored);
+  constexpr std::size_t other_members_bytes_max = std::size_t{32} << 10;
+  auto json = convert(stored);
   if (!json)
     return json.error();
+  if (json->size() + other_members_bytes_max > entity_line_bytes_max)
+    json = durable::escaped_json(durable::escaped_value_name, stored);
   const auto tag = durable::split_tag(stored);
   append_name_member(out += ',', "type", tag.type);
   out += ",\"version\":" + std::to_string(tag.version) + ",\"" + field + "\":" + *json;

@@ -4,6 +4,7 @@
 // Thread safety: not thread-safe.
 #pragma once
 
+#include "runtime/base/limits.hpp"
 #include "runtime/durable/operator/entity_digest.hpp"
 #include "runtime/durable/operator/importer.hpp"
 #include "runtime/schema/layout_json.hpp"
@@ -16,6 +17,10 @@
 #include <utility>
 
 namespace quorate::api {
+
+/// Leaves room for the rest of a request in a shard call.
+inline constexpr std::size_t entity_line_bytes_max = limits::shard_call_bytes_max
+                                                     - (std::size_t{64} << 10);
 
 class entity_line_writer {
 public:

@@ -22,6 +22,7 @@ struct document {
   std::string text;
   int instance = ++document_count; ///< Not stored, so it identifies the decoded object.
   QUORATE_SCHEMA("document", 1, text)
+  QUORATE_NOT_STORED(instance)
 };
 struct quote {
   using reply = std::string;

@@ -271,7 +271,7 @@ TEST(durable_evolution, checks_protobuf_oneofs_enums_and_removed_fields) {
               HasSubstr("e.B = 0 had the number 1"));
   EXPECT_THAT(
     conflict_in({"t:P(a:F1{enum#1}),e:E(A:=0,B:=1)", "t:P(a:F1{enum#1}),e:E(A:=0,N:=1,B:=2)"}),
-    HasSubstr("e.B = 2 had the number 1"));
+    HasSubstr("e.N = 1 takes the place of B"));
   EXPECT_THAT(conflict_in({"t:P(a:F1{bool})", "t:P(b:F1{bool})"}),
               HasSubstr("add `reserved \"a\";` to t"));
   EXPECT_THAT(conflict_in({"t:P(a:F1{bool})", "t:P{a}()", "t:P{a}(b:F1{bool})"}),

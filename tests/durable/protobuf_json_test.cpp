@@ -112,6 +112,18 @@ TEST(protobuf_json, skips_a_new_enumerator_on_request) {
   EXPECT_FALSE(from_lenient_request<box<speed>>(R"({"value":"drone"})"));
 }
 
+/// protobuf 3.21 prints no defaults within an `Any`.
+json without_packed_defaults(const std::string& text) {
+  return json::parse(text, [](int, json::parse_event_t event, json& x) {
+    if (event == json::parse_event_t::object_end && x.contains("@type")
+        && x.value("balance", 0) == 0) {
+      x.erase("balance");
+      x.erase("owner");
+    }
+    return true;
+  });
+}
+
 TEST(protobuf_json, equals_that_of_protobuf_and_matches_its_schema) {
   const auto& type = detail::description_of<Sample>();
   const auto schema = json::parse(api::describe_message("sample", type, type).reply_schema);
@@ -127,7 +139,7 @@ TEST(protobuf_json, equals_that_of_protobuf_and_matches_its_schema) {
     std::string expected;
     ASSERT_TRUE(google::protobuf::util::MessageToJsonString(sample, &expected, with_defaults).ok());
     SCOPED_TRACE(expected);
-    EXPECT_EQ(json::parse(json_of(sample)), json::parse(expected));
+    EXPECT_EQ(without_packed_defaults(json_of(sample)), without_packed_defaults(expected));
     EXPECT_EQ(serialize_protobuf(*from_request<Sample>(expected)), serialize_protobuf(sample));
     EXPECT_EQ(serialize_protobuf(*through_job(sample)), serialize_protobuf(sample));
     EXPECT_THAT(app::violations_of(schema, json::parse(expected)), ::testing::IsEmpty());

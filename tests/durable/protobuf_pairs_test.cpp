@@ -99,9 +99,11 @@ public:
   /// Compares what the accessors return.
   bool has_values(const pb::Message& message, const model_message& truth) const {
     return std::all_of(file.fields.begin(), file.fields.end(), [&](const model_field& field) {
+      const auto* declared = type_->FindFieldByNumber(field.number);
+      if (field.type == declared_type::TYPE_ENUM) // An open enum may lack the enumerator.
+        return message.GetReflection()->GetEnumValue(message, declared) == value_in(truth, field);
       std::string seen;
-      pb::TextFormat::PrintFieldValueToString(message, type_->FindFieldByNumber(field.number), -1,
-                                              &seen);
+      pb::TextFormat::PrintFieldValueToString(message, declared, -1, &seen);
       return seen == text_of(field, value_in(truth, field));
     });
   }

@@ -158,11 +158,11 @@ TEST_F(rows_api, deletes_more_rows_than_one_transaction_may) {
 TEST_F(rows_api, keeps_a_field_that_only_a_newer_release_knows) {
   static constexpr table<int, entry_with_stars> newer{"entries"};
   fill(2);
-  ASSERT_TRUE(replace_host(behavior{}.use(newer)));
+  ASSERT_TRUE(replace_host(behavior{}.use(by_word, newer)));
   ASSERT_EQ("", run([](entity& self) { self[newer].put(1, {"newer", 5}); }));
-  ASSERT_TRUE(replace_host(behavior{}.use(entries)));
+  ASSERT_TRUE(replace_host(behavior{}.use(by_word, entries)));
   ASSERT_EQ("", run([](entity& self) { self[entries].put(1, {"older"}); }));
-  ASSERT_TRUE(replace_host(behavior{}.use(newer)));
+  ASSERT_TRUE(replace_host(behavior{}.use(by_word, newer)));
   EXPECT_EQ("", run([](entity& self) {
               EXPECT_EQ(self[newer].get(0).value().stars, 3);
               EXPECT_EQ(self[newer].get(1).value().stars, 5);
@@ -173,13 +173,16 @@ TEST_F(rows_api, keeps_a_field_that_only_a_newer_release_knows) {
 TEST_F(rows_api, needs_a_conversion_for_another_version) {
   static constexpr table<int, entry_v2> converted{"entries"};
   fill(1);
-  EXPECT_FALSE(replace_host(behavior{}.use(table<int, entry_with_other_type>{"entries"})));
-  EXPECT_THAT(replace_host(behavior{}.use(table<std::string, entry>{"entries"})).error().message,
-              HasSubstr("The keys of the table 'entries'"));
-  ASSERT_TRUE(replace_host(behavior{}.use(converted)));
+  EXPECT_FALSE(replace_host(behavior{}.use(by_word, table<int, entry_with_other_type>{"entries"})));
+  EXPECT_THAT(
+    replace_host(behavior{}.use(by_word, table<std::string, entry>{"entries"})).error().message,
+    HasSubstr("The keys of the table 'entries'"));
+  ASSERT_TRUE(replace_host(behavior{}.use(by_word, converted)));
   EXPECT_THAT(run([](entity& self) { self[converted].get(0); }), HasSubstr("malformed"));
-  ASSERT_TRUE(replace_host(behavior{}.use(converted).upgrade_from<entry>(
-    converted, [](const entry& x) { return entry_v2{x.text.size()}; })));
+  ASSERT_TRUE(replace_host(
+    behavior{}.use(by_word, converted).upgrade_from<entry>(converted, [](const entry& x) {
+      return entry_v2{x.text.size()};
+    })));
   EXPECT_EQ("", run([](entity& self) { EXPECT_EQ(self[converted].get(0).value().length, 4U); }));
 }
 

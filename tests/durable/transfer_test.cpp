@@ -230,6 +230,16 @@ TEST_F(entity_transfer, escapes_what_json_would_change) {
               HasSubstr("'state.label' has an invalid escape"));
 }
 
+TEST_F(entity_transfer, escapes_a_state_whose_json_is_too_long_for_a_line) {
+  const auto host = join("s");
+  const auto copy = join("copy");
+  host.request("k", stock_up{{1, std::string(900'000, '\n')}}).value();
+  const auto lines = lines_of("s");
+  EXPECT_NE(lines.find(R"("state":{"@stored":")"), lines.npos);
+  EXPECT_EQ(import("copy", lines), "1 0 0");
+  EXPECT_TRUE(lines_of("copy") == lines);
+}
+
 TEST_F(entity_transfer, includes_evicted_states_and_notices_their_changes) {
   const quorate::testing::memory_database database;
   options.database = database.handle();
