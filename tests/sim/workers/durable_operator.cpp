@@ -7,12 +7,10 @@
 
 namespace quorate::sim {
 
+/// Every workload needs the final work, because kills alone can get a message held.
 void durable_operator::start() {
   constexpr std::uint64_t final_pause_ms_max = 1'000;
   const bool edits = !is_quiescing_ && workload_.edit_pause_ms_max > 0;
-  if (!edits
-      && workload_.edit_pause_ms_max + workload_.padding_bytes_max + workload_.poison_max == 0)
-    return;
   host_.post_after(rng_.between(1, edits ? workload_.edit_pause_ms_max : final_pause_ms_max),
                    [this, edits] {
                      if (is_quiescing_ ? has_final_work() : edits)
