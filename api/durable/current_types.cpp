@@ -11,18 +11,23 @@ void current_types::use_store(const client& store, const std::string& set) {
   set_ = set;
 }
 
+result<std::string> current_types::convert(const durable::stored_type& type,
+                                           const conversion& attempt) const {
+  const auto known = last_read(type);
+  auto converted = attempt(*known);
+  if (converted)
+    return converted;
+  const auto current = read_again(type);
+  if (!current)
+    return current.error();
+  return *current == known ? converted : attempt(**current);
+}
+
 result<std::string> current_types::write(const durable::stored_type& type, std::string local,
                                          std::string_view previous) const {
   if (previous.empty())
     return type.write(std::move(local));
-  const auto known = last_read(type);
-  auto written = known->write(local, previous);
-  if (written || written.error().code != errc::malformed)
-    return written;
-  const auto current = read_again(type);
-  if (!current)
-    return current.error();
-  return *current == known ? written : (*current)->write(std::move(local), previous);
+  return convert(type, [&](const durable::stored_type& x) { return x.write(local, previous); });
 }
 
 result<durable::protobuf::findings> current_types::inspect(const durable::stored_type& type,

@@ -7,6 +7,7 @@
 #include "quorate/client.hpp"
 #include "runtime/schema/stored_type.hpp"
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -21,6 +22,9 @@ class current_types {
 public:
   void use_store(const client& store, const std::string& set);
 
+  /// Converts a value with `type`. After a failure, tries again if the record has changed.
+  using conversion = std::function<result<std::string>(const durable::stored_type&)>;
+  result<std::string> convert(const durable::stored_type& type, const conversion& attempt) const;
   /// Calls `type.write`.
   result<std::string> write(const durable::stored_type& type, std::string local,
                             std::string_view previous) const;

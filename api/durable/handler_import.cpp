@@ -15,6 +15,7 @@
 
 #include <algorithm>
 #include <exception>
+#include <map>
 
 namespace quorate::api {
 
@@ -105,7 +106,7 @@ result<durable::delivery> handler_table::import_timer(const durable::imported_ti
   const auto index = find_reminder_type(program_.messages, timer.message);
   if (!index)
     return within_field(field + ".type", index.error());
-  auto message = import_message(messages_.message(*index), timer.message.json);
+  auto message = import_message(current_types_, messages_.message(*index), timer.message.json);
   if (!message)
     return within_field(field + ".message", message.error());
   return durable::to_timer(normalized, std::move(*message));
@@ -155,6 +156,36 @@ durable::checked_parts handler_table::check_import(
   return out;
 }
 
+/// Replaces each value that only differs in its bytes with the entity's own value. So an unedited
+/// line is equal to its entity, also if another release has written that entity.
+void handler_table::keep_equal_values(const durable::invocation& input,
+                                      durable::entity_content& added) const {
+  const auto keep = [](const durable::stored_type& type, shared_bytes& value,
+                       const shared_bytes& stored) {
+    if (value != stored && have_same_export(type, value.view(), stored.view()))
+      value = stored;
+  };
+  keep(states_.types().front(), added.state, input.state);
+  for (auto& [key, row] : added.rows)
+    for (const auto& table : tables_)
+      if (input.rows != nullptr && key.rfind(table.prefix, 0) == 0)
+        if (const auto stored = input.rows->rows().find(key); stored != input.rows->rows().end())
+          keep(table.rows.types().front(), row, stored->second);
+  std::map<std::string_view, const durable::delivery*> timers;
+  for (const auto& stored : *input.reminders)
+    timers.emplace(stored.reminder, &stored);
+  for (auto& timer : added.timers) {
+    const auto stored = timers.find(timer.reminder);
+    auto content = timer.open();
+    const auto index = messages_.find(content.content.view());
+    if (stored == timers.end() || !index)
+      continue;
+    keep(messages_.message(*index), content.content, stored->second->open().content);
+    timer.message = durable::is_repeating(timer) ? kv::write_envelope(std::move(content))
+                                                 : std::move(content.content);
+  }
+}
+
 void handler_table::run_import(durable_context::call& current) const {
   static const durable::row_map no_rows;
   const auto& input = current.input;
@@ -169,6 +200,8 @@ void handler_table::run_import(durable_context::call& current) const {
       return;
   if (!current.accept_as(durable::failure_kind::attempt, import_timers(request->part, added)))
     return;
+  if (!request->total) // The digest of several parts doesn't depend on the entity.
+    keep_equal_values(input, added);
   const auto& rows = input.rows != nullptr ? input.rows->rows() : no_rows;
   auto [reply, timer_changes] = durable::plan_import(
     *request,

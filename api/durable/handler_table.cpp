@@ -564,8 +564,10 @@ void handler_table::take_output(durable_context::call& current, const local_valu
   if (!returned.reply)
     return fail_handler_call(
       output,
-      make_error(errc::malformed, "The entity's state, or " + subject_of(current.input)
-                                    + ", doesn't have the fields of its type."),
+      make_error(
+        errc::malformed,
+        "The entity's state, or " + subject_of(current.input)
+          + ", doesn't have the fields of its type. A newer release may have stored a value that this process lacks, such as a wider integer or another alternative."),
       failure_kind::unknown_type);
   if (!current.accept_as(failure_kind::attempt, *returned.reply)
       && output.failure.code == errc::none)

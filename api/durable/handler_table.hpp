@@ -99,6 +99,7 @@ private:
   result<durable::delivery> import_timer(const durable::imported_timer& timer,
                                          const std::string& field) const;
   result<void> import_timers(const durable::import_part& part, durable::entity_content& out) const;
+  void keep_equal_values(const durable::invocation& input, durable::entity_content& added) const;
   void run_import(durable_context::call& current) const;
   result<shared_bytes> from_sender(const durable::stored_type& type, const shared_bytes& value,
                                    const std::string& layout) const;

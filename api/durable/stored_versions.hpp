@@ -54,6 +54,9 @@ public:
   const std::vector<durable::stored_type>& types() const noexcept {
     return types_;
   }
+  const current_types& current() const noexcept {
+    return *current_;
+  }
 
   /// Empty bytes stay empty. Errors: `malformed`.
   result<local_value> read(const shared_bytes& stored) const;

@@ -40,7 +40,13 @@ result<std::string> read_exported(const durable::stored_type& type, std::string_
     return std::move(*stored);
   }
   const auto fields = from_exported_json(type.description(), type.recorded_layout(), *text);
-  return fields ? type.framed_tag() + *fields : fields;
+  if (fields)
+    return type.framed_tag() + *fields;
+  auto failure = fields.error();
+  if (is_field_error(failure))
+    failure.message +=
+      " If another release has exported this value, let a host of that release join the set, and import while it runs.";
+  return failure;
 }
 
 /// Returns a value of the first version as a handler would write it, with its unknown fields.
@@ -53,18 +59,29 @@ result<std::string> normalize(const durable::stored_type& type, const detail::js
 
 result<std::string> import_version(const stored_versions& versions,
                                    const detail::json_type& written, std::size_t index,
-                                   std::string_view json) {
-  const auto exported = read_exported(versions.types()[index], json);
-  const auto value = exported ? to_local(versions.types()[index], index, *exported)
-                              : exported.error();
+                                   const durable::stored_type& type, std::string_view json) {
+  const auto exported = read_exported(type, json);
+  const auto value = exported ? to_local(type, index, *exported) : exported.error();
   if (!value)
     return value.error();
   if (index == 0)
-    return normalize(versions.types().front(), written, *value, *exported);
+    return normalize(type, written, *value, *exported);
   if (value->had_unknown_fields)
     return make_error(errc::malformed, "The JSON value has a field that the upgrade would lose.");
   auto upgraded = versions.upgrade(*value);
   return upgraded ? versions.types().front().write(std::move(*upgraded)) : upgraded;
+}
+
+result<std::string> convert_message(const durable::stored_type& type, std::string_view json) {
+  const auto exported = read_exported(type, json);
+  const auto value = exported ? to_local(type, 0, *exported) : exported.error();
+  if (!value)
+    return value.error();
+  // Only a release with all fields that have values can deliver the message.
+  const auto stored = value->had_unknown_fields
+                        ? type.from_sender(*exported, {false, type.recorded_layout()})
+                        : type.from_local(value->bytes);
+  return stored ? result<std::string>{std::string{stored->view()}} : stored.error();
 }
 
 } // namespace
@@ -88,20 +105,27 @@ result<std::string> import_value(const stored_versions& versions, const detail::
   const auto index = find_imported_version(versions, value);
   if (!index)
     return index.error();
-  auto stored = import_version(versions, written, *index, value.json);
+  auto stored = versions.current().convert(
+    versions.types()[*index], [&](const durable::stored_type& type) {
+      return import_version(versions, written, *index, type, value.json);
+    });
   return stored ? stored : within_field(field, stored.error());
 }
 
-result<std::string> import_message(const durable::stored_type& type, std::string_view json) {
-  const auto exported = read_exported(type, json);
-  const auto value = exported ? to_local(type, 0, *exported) : exported.error();
-  if (!value)
-    return value.error();
-  // Only a release with all fields that have values can deliver the message.
-  const auto stored = value->had_unknown_fields
-                        ? type.from_sender(*exported, {false, type.recorded_layout()})
-                        : type.from_local(value->bytes);
-  return stored ? result<std::string>{std::string{stored->view()}} : stored.error();
+result<std::string> import_message(const current_types& current, const durable::stored_type& type,
+                                   std::string_view json) {
+  return current.convert(type, [json](const auto& x) { return convert_message(x, json); });
+}
+
+bool have_same_export(const durable::stored_type& type, std::string_view a, std::string_view b) {
+  const auto export_of = [&type](std::string_view stored) {
+    const auto framed = type.matches(stored) ? type.as_framed(stored) : make_error(errc::malformed);
+    return framed
+             ? durable::to_exported_json(type.recorded_layout(), durable::split_tag(*framed).fields)
+             : std::nullopt;
+  };
+  const auto first = export_of(a);
+  return first && first == export_of(b);
 }
 
 } // namespace quorate::api

@@ -300,6 +300,10 @@ result<std::string> to_job_json(const layout& type, std::string_view tagged) {
   return json ? result<std::string>{std::move(*json)} : printer.failure();
 }
 
+std::optional<std::string> to_exported_json(const layout& type, std::string_view framed) {
+  return json_printer{framed, json_form::exported}.print_all(type);
+}
+
 std::optional<std::string> to_api_json(const layout& type, std::string_view tagged) {
   const auto framed = to_framed(type, split_tag(tagged).fields);
   return framed ? json_printer{*framed, json_form::api}.print_all(type) : std::nullopt;

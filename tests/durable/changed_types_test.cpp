@@ -10,6 +10,7 @@
 
 #include <map>
 #include <mutex>
+#include <sstream>
 #include <unordered_map>
 
 namespace quorate {
@@ -320,6 +321,18 @@ TEST_F(durable_types, keeps_the_first_default_for_the_values_that_lack_a_field) 
   ASSERT_TRUE(join(durable_behavior<next::item>{}));
   ASSERT_TRUE(run<counted_item>("idle", [](auto& self) { EXPECT_EQ(self->color, "none"); }));
   ASSERT_TRUE(run<counted_item>("new", [](auto& self) { EXPECT_EQ(self->color, "red"); }));
+}
+
+TEST_F(durable_types, imports_an_export_with_the_names_of_a_release_that_has_joined_later) {
+  ASSERT_TRUE(run<item>("k", [](auto& self) { self->count = 1; }));
+  const auto older = join(durable_behavior<item>{}).value();
+  ASSERT_TRUE(join(durable_behavior<counted_item>{}));
+  std::stringstream lines;
+  ASSERT_TRUE(export_durable_entities(cluster.client(), "set", lines));
+  ASSERT_THAT(lines.str(), HasSubstr(R"({"amount":1,"color":"red"})"));
+  const auto imported = import_durable_entities(cluster.client(), "set", lines).value();
+  EXPECT_EQ(imported.bad_lines.count, 0U);
+  EXPECT_EQ(imported.unchanged, 1U);
 }
 
 TEST_F(durable_types, holds_a_message_for_the_release_that_has_its_field) {

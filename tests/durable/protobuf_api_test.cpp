@@ -163,6 +163,20 @@ TEST_F(protobuf_entities, show_export_and_import_an_invalid_time_of_an_earlier_r
   EXPECT_EQ(import_durable_entities(store, "accounts", lines)->unchanged, 1U);
 }
 
+TEST_F(protobuf_entities, equal_their_export_although_a_reminder_has_other_bytes) {
+  durable_behavior<Account> behavior;
+  behavior.on<Sample>([](auto& self, const Sample& x) {
+    self.set_reminder("once", std::chrono::hours{1}, x);
+    self.set_periodic_reminder("often", std::chrono::hours{1}, x);
+    return x;
+  });
+  const auto host = join(behavior).value();
+  ASSERT_TRUE(host.request("k", *from_request<Sample>(R"({"sint32s":[1,2],"delay":"1s"})")));
+  std::stringstream lines;
+  ASSERT_TRUE(export_durable_entities(cluster.client(), "accounts", lines));
+  EXPECT_EQ(import_durable_entities(cluster.client(), "accounts", lines)->unchanged, 1U);
+}
+
 TEST_F(protobuf_entities, upgrade_from_a_struct) {
   ASSERT_TRUE(merge_with<Account>(R"({"balance":3})"));
   const auto host = join(
