@@ -88,6 +88,8 @@ inbox_changes::inbox_changes(const kv::store& store,
         ++added_messages_;
         notices_ += put->key.substr(put->key.rfind('/') + 1) == kv::erasure_notice_id ? 1 : 0;
         added_bytes_ += message_memory_bytes(put->key, put->value.size());
+      } else if (entity_set_of(put->key, dead_letter_folder)) {
+        ++dead_letters_;
       }
     }
   }

@@ -39,17 +39,18 @@ public:
   inbox_changes(const kv::store& store, const std::vector<const kv::txn_step*>& steps);
 
   /// Returns true if the steps delete or overwrite exactly one existing message, or else add the
-  /// notice of an erasure, which a full store must not prevent.
+  /// notice of an erasure or the dead letter of a reminder, which a full store must not prevent.
   bool is_delivery() const noexcept {
-    return handled_messages_ == 1 || (handled_messages_ == 0 && notices_ == 1);
+    return handled_messages_ == 1 || (handled_messages_ == 0 && notices_ + dead_letters_ == 1);
   }
   /// Returns true if the steps create more messages than they delete messages and dead letters.
   bool adds_messages() const noexcept {
     return added_messages_ > 0;
   }
-  /// Returns true if the new messages use more memory than the deleted messages.
+  /// Returns true if the new messages use more memory than the deleted messages. A reminder's dead
+  /// letter counts as such, so that it leaves the other reserve to the messages.
   bool adds_bytes() const noexcept {
-    return added_bytes_ > 0;
+    return added_bytes_ > 0 || (handled_messages_ == 0 && dead_letters_ > 0);
   }
 
   /// Returns the backlog of a receiving set, if it uses at least `bytes_min` of memory. Misses a
@@ -61,6 +62,7 @@ public:
 private:
   std::uint64_t handled_messages_ = 0;
   std::uint64_t notices_ = 0;
+  std::uint64_t dead_letters_ = 0;
   std::int64_t added_messages_ = 0;
   std::int64_t added_bytes_ = 0;
   std::set<std::string_view> receiving_sets_; ///< Escaped names.

@@ -116,6 +116,15 @@ TEST_F(a_leader_with_little_memory, records_failed_attempts_and_dead_letters_whe
            make_put_step(durable::set_keys{"a"}.key(durable::folder::dead, "e", "0"), 500)}));
 }
 
+TEST_F(a_leader_with_little_memory, accepts_the_dead_letter_of_one_reminder_when_full) {
+  fill_to(limit);
+  const auto letter = [](const char* id) {
+    return make_put_step(durable::set_keys{"a"}.key(durable::folder::dead, "e", id), 500);
+  };
+  EXPECT_FALSE(write({letter("0"), letter("1")}));
+  EXPECT_TRUE(write({letter("0")}));
+}
+
 TEST_F(a_leader_with_little_memory, requires_exactly_one_existing_message_of_a_delivery) {
   add_backlog("a", 2);
   fill_to(limit);

@@ -301,11 +301,9 @@ std::string durable_handler::create(durable_command delivery) {
   delivery.is_poison = draws_poison() && delivery.reminder != durable::expiry_reminder;
   if (workload_.buggy_percent != 0 && rng_.chance(workload_.buggy_percent))
     delivery.failing_runs = static_cast<std::uint32_t>(rng_.between(11, 40));
-  // A full store refuses a reminder's dead letter, so a poison reminder must not keep it full.
-  const bool is_padded = !delivery.is_poison || delivery.reminder.empty();
   commands.push_back(std::move(delivery));
   return std::to_string(commands.size() - 1)
-         + std::string(is_padded ? rng_.below(workload_.padding_bytes_max + 1) : 0, ' ');
+         + std::string(rng_.below(workload_.padding_bytes_max + 1), ' ');
 }
 
 bool durable_handler::draws_new_type() {
