@@ -8,13 +8,9 @@
 namespace quorate::api {
 
 const durable::stored_type& local_type_of(const detail::type_description& type) {
-  auto known = std::atomic_load(&type.parsed);
-  if (known == nullptr) {
-    const std::shared_ptr<const void> made = std::make_shared<const durable::stored_type>(type);
-    if (std::atomic_compare_exchange_strong(&type.parsed, &known, made))
-      known = made;
-  }
-  return *static_cast<const durable::stored_type*>(known.get());
+  if (type.parsed.get() == nullptr)
+    type.parsed.set(std::make_shared<const durable::stored_type>(type));
+  return *static_cast<const durable::stored_type*>(type.parsed.get());
 }
 
 void schema_registry::set_feature_level(std::uint16_t level) noexcept {

@@ -9,6 +9,7 @@
 #include <quorate/durable/type_checks.hpp>
 
 #include <algorithm>
+#include <atomic>
 #include <climits>
 #include <cstddef>
 #include <cstdint>
@@ -27,6 +28,34 @@ namespace quorate::detail {
 
 /// Returns the layout of the protobuf message with a full name, or nothing if the program lacks it.
 using layout_finder = std::string (*)(const std::string& name);
+
+/// The library's own form of a description, which is set once. It takes no lock, because the
+/// processes of a simulation share static objects. A copy is empty.
+class parsed_description {
+public:
+  parsed_description() = default;
+  parsed_description(const parsed_description&) noexcept {
+    // nop
+  }
+  parsed_description& operator=(const parsed_description&) = delete;
+  ~parsed_description() {
+    delete owner_.load();
+  }
+
+  const void* get() const noexcept {
+    const auto* owner = owner_.load();
+    return owner != nullptr ? owner->get() : nullptr;
+  }
+  /// Keeps the earlier value, if another thread has set one.
+  void set(std::shared_ptr<const void> value) {
+    const auto* added = new std::shared_ptr<const void>{std::move(value)};
+    if (decltype(added) none = nullptr; !owner_.compare_exchange_strong(none, added))
+      delete added;
+  }
+
+private:
+  std::atomic<const std::shared_ptr<const void>*> owner_{nullptr};
+};
 
 /// A state, message or reply without its C++ type.
 struct type_description {
@@ -47,8 +76,8 @@ struct type_description {
 
   /// The containers that have more data than their elements: each name, and what isn't stored.
   std::map<std::string, std::string> incomplete_containers{};
-  layout_finder find_layout = nullptr;          ///< For the content of a `google.protobuf.Any`.
-  mutable std::shared_ptr<const void> parsed{}; ///< The library's cache; accessed atomically.
+  layout_finder find_layout = nullptr; ///< For the content of a `google.protobuf.Any`.
+  mutable parsed_description parsed{};
 };
 
 // -- names, from the compiler's signature of a function -------------------------------------------
