@@ -145,6 +145,13 @@ node_options dev_presets() {
   return out;
 }
 
+process_options process_presets(const node_options& node, bool is_dev) {
+  auto out = presets_beside(node);
+  out.dashboard_data = is_dev;
+  out.call_history_bytes = is_dev ? dev_history_bytes : 0;
+  return out;
+}
+
 /// Gives the node its default directory, and makes it bootstrap a cluster of its own.
 result<node_options> finish_dev_options(option_list<node_options> list) {
   if (!list.values().in_memory && list.values().data_dir.empty())
@@ -223,12 +230,9 @@ result<application_settings> read_application_options(
   auto node = is_dev ? finish_dev_options(*node_list) : node_list->finish();
   if (!node)
     return node.error();
-  auto process_presets = presets_beside(*node);
-  process_presets.dashboard_data = is_dev;
-  process_presets.call_history_bytes = is_dev ? dev_history_bytes : 0;
   out.is_dev = is_dev;
   const auto process_list = resolve_option_values<process_options>(
-    given, text, *file, std::move(process_presets), lookup, custom_options);
+    given, text, *file, process_presets(*node, is_dev), lookup, custom_options);
   auto process = process_list ? process_list->finish() : process_list.error();
   if (!process)
     return process.error();

@@ -20,7 +20,12 @@ namespace quorate::api {
 /// The methods block to read a record again, if the last record doesn't explain a value.
 class current_types {
 public:
+  using shared_type = std::shared_ptr<const durable::stored_type>;
+
   void use_store(const client& store, const std::string& set);
+
+  /// Returns `type` with the last record that was read. It never blocks.
+  shared_type last_read(const durable::stored_type& type) const;
 
   /// Converts a value with `type`. After a failure, tries again if the record has changed.
   using conversion = std::function<result<std::string>(const durable::stored_type&)>;
@@ -33,14 +38,11 @@ public:
                                               std::string_view stored) const;
 
 private:
-  using shared_type = std::shared_ptr<const durable::stored_type>;
-
   struct reread_type {
     std::string record;
     shared_type type;
   };
 
-  shared_type last_read(const durable::stored_type& type) const;
   result<shared_type> read_again(const durable::stored_type& type) const;
 
   std::optional<client> store_;

@@ -45,7 +45,7 @@ bool read_entity_line(std::streambuf& in, std::string& line) {
 /// The members that an object may have. The unused names are empty.
 struct line_object_kind {
   std::array<std::string_view, 14> names;
-  const char* unknown_field_problem;
+  const char* unknown_field_problem = nullptr;
 };
 
 constexpr line_object_kind whole_line_kind{

@@ -160,9 +160,10 @@ durable::checked_parts handler_table::check_import(
 /// line is equal to its entity, also if another release has written that entity.
 void handler_table::keep_equal_values(const durable::invocation& input,
                                       durable::entity_content& added) const {
-  const auto keep = [](const durable::stored_type& type, shared_bytes& value,
-                       const shared_bytes& stored) {
-    if (value != stored && have_same_export(type, value.view(), stored.view()))
+  const auto keep = [this](const durable::stored_type& type, shared_bytes& value,
+                           const shared_bytes& stored) {
+    if (value != stored
+        && have_same_export(*current_types_.last_read(type), value.view(), stored.view()))
       value = stored;
   };
   keep(states_.types().front(), added.state, input.state);

@@ -34,7 +34,7 @@ result<void> json_messages::expose(const detail::json_type& message,
   if (contains(added.local->local_layout(), is_unknown)
       || (!reply.description().tag.empty() && contains(reply.local_layout(), is_unknown)))
     return invalid(", but a struct in that message or its reply needs a QUORATE_SCHEMA for JSON.");
-  if (!by_name_.emplace(durable::split_tag(type.tag).type, std::move(added)).second)
+  if (!by_name_.emplace(durable::split_tag(type.tag).type, added).second)
     return invalid(", and another message of that name.");
   return {};
 }

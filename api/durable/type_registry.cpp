@@ -7,6 +7,19 @@
 
 namespace quorate::api {
 
+namespace {
+
+error unused_table(const std::string& name) {
+  return make_error(
+    errc::invalid_argument,
+    "The set has the table '" + name
+      + "', which this behavior doesn't use, so no handler would see its rows. A "
+        "table's name can't change. Use the table, or declare behavior.drop_table(\""
+      + name + "\").");
+}
+
+} // namespace
+
 result<type_registry> type_registry::read(client store, const std::string& set) {
   type_registry out{std::move(store), set};
   for (const auto& folder : {out.keys_.prefix(durable::folder::layout), out.keys_.types_prefix()}) {
@@ -122,11 +135,7 @@ result<void> type_registry::check_tables(const std::set<std::string>& used,
     if (std::count(dropped.begin(), dropped.end(), name) != 0)
       set_value(keys_.dropped_table(name), "1");
     else if (used.count(name) == 0 && !is_rollback)
-      return make_error(
-        errc::invalid_argument,
-        "The set has the table '" + name
-          + "', which this behavior doesn't use, so no handler would see its rows. A table's name can't change. Use the table, or declare behavior.drop_table(\""
-          + name + "\").");
+      return unused_table(name);
   for (const auto& name : used)
     set_value(keys_.dropped_table(name), {});
   const auto is_added = [&](const std::string& name) { return recorded.count(name) == 0; };

@@ -120,9 +120,9 @@ result<std::string> import_message(const current_types& current, const durable::
 bool have_same_export(const durable::stored_type& type, std::string_view a, std::string_view b) {
   const auto export_of = [&type](std::string_view stored) {
     const auto framed = type.matches(stored) ? type.as_framed(stored) : make_error(errc::malformed);
-    return framed
-             ? durable::to_exported_json(type.recorded_layout(), durable::split_tag(*framed).fields)
-             : std::nullopt;
+    return framed ? durable::to_comparable_json(type.recorded_layout(),
+                                                durable::split_tag(*framed).fields)
+                  : std::nullopt;
   };
   const auto first = export_of(a);
   return first && first == export_of(b);

@@ -24,6 +24,12 @@ void add_consensus_counters(const raft::core& core, ops::node_status& out) {
   append_counter(out.counters, metric::snapshots_installed_total, counts.snapshots_installed);
 }
 
+void add_store_counters(const machine::machine& state, ops::node_status& out) {
+  append_counter(out.counters, base::metric::kv_bytes, state.store().key_value_bytes());
+  append_counter(out.counters, base::metric::kv_puts_total, state.store().put_count());
+  append_counter(out.counters, base::metric::kv_erasures_total, state.store().deletion_count());
+}
+
 void add_condition_counters(const local_node& node, ops::node_status& out) {
   const auto& local = *node.replica;
   append_counter(out.counters, base::metric::storage_slow, local.disk_speed.is_slow() ? 1U : 0U);
@@ -160,9 +166,7 @@ ops::node_status driver::status() const {
   append_counter(out.counters, metric::storage_damage_total, storage_damage_count());
   append_counter(out.counters, metric::rights_enabled, state.auth_registry().enabled() ? 1U : 0U);
   append_counter(out.counters, metric::memory_bytes, memory_.used_bytes());
-  append_counter(out.counters, metric::kv_bytes, state.store().key_value_bytes());
-  append_counter(out.counters, metric::kv_puts_total, state.store().put_count());
-  append_counter(out.counters, metric::kv_erasures_total, state.store().deletion_count());
+  add_store_counters(state, out);
   if (state.store().has_history()) {
     append_counter(out.counters, metric::kv_history_bytes, state.store().history_bytes());
     append_counter(out.counters, metric::kv_history_disk_bytes, archive_.disk_bytes());

@@ -44,6 +44,12 @@ public:
                                                           : std::nullopt;
   }
 
+  /// Like `print_all`, but also prints the default of a field that the latest host lacks.
+  std::optional<std::string> print_with_all_defaults(const layout& type) {
+    prints_all_defaults_ = true;
+    return print_all(type);
+  }
+
   error failure() const {
     return make_error(errc::invalid_argument,
                       (path_.empty() ? "The value " : "The field '" + path_ + "' ")
@@ -155,8 +161,8 @@ private:
       const auto& field = type->members[i];
       const bool is_missing = position_in_value() >= end;
       if (is_missing
-          && (!is_for_api_ || field.is_absent || field.default_value.empty()
-              || mutated(mutant::types_query_omits_defaults)))
+          && (!is_for_api_ || (field.is_absent && !prints_all_defaults_)
+              || field.default_value.empty() || mutated(mutant::types_query_omits_defaults)))
         continue;
       const auto start = out_.size();
       append(out_.back() == '{' ? "" : ",");
@@ -255,6 +261,7 @@ private:
   const bool is_for_api_;
   const bool names_enumerators_;
   const bool is_exact_;
+  bool prints_all_defaults_ = false;
   std::string out_;
   std::string problem_; ///< Empty after a failure: the layout doesn't describe the value.
   std::string path_;    ///< The field that has failed.
@@ -300,8 +307,8 @@ result<std::string> to_job_json(const layout& type, std::string_view tagged) {
   return json ? result<std::string>{std::move(*json)} : printer.failure();
 }
 
-std::optional<std::string> to_exported_json(const layout& type, std::string_view framed) {
-  return json_printer{framed, json_form::exported}.print_all(type);
+std::optional<std::string> to_comparable_json(const layout& type, std::string_view framed) {
+  return json_printer{framed, json_form::exported}.print_with_all_defaults(type);
 }
 
 std::optional<std::string> to_api_json(const layout& type, std::string_view tagged) {

@@ -65,8 +65,8 @@ private:
 /// Converts a tagged plain value to `json_form::job`. Errors: `invalid_argument`, which names the
 /// field.
 result<std::string> to_job_json(const layout& type, std::string_view tagged);
-/// Converts framed fields to `json_form::exported`.
-std::optional<std::string> to_exported_json(const layout& type, std::string_view framed);
+/// Converts framed fields to `json_form::exported`, with the default of each missing field.
+std::optional<std::string> to_comparable_json(const layout& type, std::string_view framed);
 /// Converts a tagged plain value to `json_form::api`.
 std::optional<std::string> to_api_json(const layout& type, std::string_view tagged);
 /// Returns the name of a field, an alternative or an enumerator in that form.
