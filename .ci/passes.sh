@@ -10,7 +10,7 @@ hash_inputs() {
   {
     git ls-files -z --cached --others --exclude-standard -- "${paths[@]}" | LC_ALL=C sort -zu \
       | while IFS= read -r -d '' file; do [[ ! -f $file ]] || printf '%s\0' "$file"; done | xargs -0 sha256sum --
-    g++ --version && clang++ --version
+    g++ --version && clang++-22 --version
     env | grep -E '^(QUORATE_|GTEST_|CXX|[A-Z]*SAN_OPTIONS)' | grep -Ev '^QUORATE_(CAF_DIR|RELEASED_PROGRAMS)=' | LC_ALL=C sort
   } | sha256sum | cut -d ' ' -f 1
 }

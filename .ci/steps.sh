@@ -15,7 +15,7 @@ demo               first       .           build       scripts/demo
 process-tests      tests       .           build       the other tests; those of HTTP, streams and shutdown with ASan
 simulator          tests       .           build       1,500 seeds
 lint               background  .           .           clang-tidy, for the changed files
-gcc-syntax         background  .           .           GCC accepts the library, the command and the etcd server
+gcc-syntax         background  .           .           GCC accepts the product, and the public headers as C++17
 scripts            background  .           .           lint of shell, Python and JavaScript
 api-reference      background  .           build       Doxygen finds no error
 more-seeds         long        simulator   build       30,000 seeds of the simulator
@@ -109,7 +109,12 @@ check_gcc_syntax() {
   jq -r '.[] | select(.file | endswith(".pb.cc") | not) | "ccache \(.command) -fsyntax-only"' "$directory/compile_commands.json" \
     | env --chdir="$directory" "CCACHE_BASEDIR=$PWD" CCACHE_NOHASHDIR=1 xargs -d '\n' -n 1 -P "$(compile_jobs)" sh -c
 }
-step_gcc_syntax() { check_gcc_syntax package; }
+step_gcc_syntax() {
+  check_gcc_syntax package
+  # A service may be C++17. The saga instantiates most templates of the public headers.
+  { find include -name '*.hpp' ! -name coroutine.hpp -printf '#include <%P>\n' | sort && echo '#include "examples/saga/main.cpp"'; } \
+    | g++ -std=c++17 -Wall -Wextra -Werror -fsyntax-only -I include -I . -x c++ -
+}
 
 # -- the long steps -----------------------------------------------------------------------------------------------------
 
@@ -148,13 +153,13 @@ long_tests_of() { unity_tests --label-regex '^long$' --tests-regex "${long_tests
 
 step_etcd_clients() {
   scripts/install-packages patroni
-  install_npm
+  require_node
   long_tests_of etcd-clients
 }
 step_saga() {
-  install_npm
-  quietly npm install --prefix build/openapi --no-audit --no-fund swagger-typescript-api@13.2.7 @apidevtools/swagger-cli@4.0.4 \
-    event-source-polyfill@1.0.31 standardwebhooks@1.0.0
+  require_node
+  quietly npm install --prefix build/openapi --no-audit --no-fund swagger-typescript-api@13.15.0 @apidevtools/swagger-cli@4.0.4 \
+    event-source-polyfill@1.0.31 standardwebhooks@1.4.2
   QUORATE_NPM_TOOLS=$PWD/build/openapi/node_modules long_tests_of saga
 }
 step_postgres() {

@@ -386,8 +386,11 @@ result<plan> plan_with(const std::vector<std::string>& directories, const replay
     return make_error(errc::invalid_argument,
                       "an index refers to the log of one directory. Name only the directory that "
                       "`recover inspect` calls the newest.");
-  const auto found = options.to_index ? report{{survivor{plain(directories.front())}}, 0, {}}
-                                      : inspect_without_replay(directories);
+  const auto found = [&]() -> result<report> {
+    if (options.to_index)
+      return report{{survivor{plain(directories.front())}}, 0, {}};
+    return inspect_without_replay(directories);
+  }();
   if (!found)
     return found.error();
   if (!found->objections.empty())

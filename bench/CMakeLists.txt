@@ -141,6 +141,7 @@ if(gRPC_FOUND)
     quorate_compile_settings(${program})
     target_include_directories(${program} PRIVATE "${PROJECT_SOURCE_DIR}")
     target_link_libraries(${program} PRIVATE quorate_etcd absl::synchronization gRPC::grpc++ protobuf::libprotobuf)
+    target_compile_options(${program} PRIVATE -Wno-cpp) # Debian's Abseil includes <ciso646>.
   endforeach()
   target_link_libraries(etcd_load PRIVATE Boost::program_options nlohmann_json::nlohmann_json Threads::Threads)
 endif()

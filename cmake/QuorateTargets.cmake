@@ -23,8 +23,7 @@ if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   endif()
 endif()
 
-# Known to GCC and Clang alike. No -Wpedantic: in C++17 it forbids QUORATE_CHECK(condition) without
-# further arguments.
+# Known to GCC and Clang alike.
 set(quorate_warnings
     -Wall -Wextra -Wshadow -Wnon-virtual-dtor -Wold-style-cast -Wcast-qual
     -Woverloaded-virtual -Wextra-semi -Wimplicit-fallthrough)
@@ -45,7 +44,8 @@ endfunction()
 # time in this target, so it is optimized even with QUORATE_OPTIMIZED=runtime.
 function(quorate_compile_settings target)
   cmake_parse_arguments(PARSE_ARGV 1 arg "WITH_CAF;OPTIMIZED" "" "")
-  target_compile_features(${target} PUBLIC cxx_std_17)
+  # A service may include the public headers as C++17, which release 0.7.0 has promised.
+  target_compile_features(${target} PUBLIC cxx_std_17 PRIVATE cxx_std_23)
   set_target_properties(
     ${target} PROPERTIES CXX_EXTENSIONS OFF POSITION_INDEPENDENT_CODE ON
                          CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON)
@@ -82,7 +82,7 @@ function(quorate_compile_settings target)
       target_compile_options(${target} PRIVATE -Wno-subobject-linkage)
     endif()
   endif()
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     # Instead of a check of clang-tidy, which takes it a tenth of its time.
     target_compile_options(${target} PRIVATE -Wreserved-identifier -Wreserved-macro-identifier)
   endif()
@@ -91,7 +91,7 @@ function(quorate_compile_settings target)
     target_compile_options(${target} PRIVATE -Wno-overloaded-virtual)
   endif()
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    # GCC 12 warns at random of members of std::variant and std::optional that aren't engaged.
+    # GCC warns at random of members of std::variant and std::optional that aren't engaged.
     target_compile_options(${target} PRIVATE -Wno-maybe-uninitialized)
   endif()
   if(QUORATE_SANITIZE)

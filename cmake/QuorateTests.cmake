@@ -72,6 +72,7 @@ function(quorate_precompile_test_headers kind)
     return()
   endif()
   set(file "${PROJECT_BINARY_DIR}/${kind}_tests.pch")
+  separate_arguments(compiler_arguments UNIX_COMMAND "${CMAKE_CXX_COMPILER_ARG1}")
   set(includes chrono deque filesystem fstream future list random)
   list(TRANSFORM includes PREPEND "-include;")
   get_target_property(directories GTest::gmock INTERFACE_INCLUDE_DIRECTORIES)
@@ -80,7 +81,7 @@ function(quorate_precompile_test_headers kind)
   file(GLOB package_database /var/lib/dpkg/status)
   add_custom_command(
     OUTPUT "${file}" DEPFILE "${file}.d" DEPENDS ${package_database} VERBATIM
-    COMMAND ${CMAKE_CXX_COMPILER_LAUNCHER} "${CMAKE_CXX_COMPILER}" -std=c++17 -O0 -fPIE -fvisibility=hidden
+    COMMAND ${CMAKE_CXX_COMPILER_LAUNCHER} "${CMAKE_CXX_COMPILER}" ${compiler_arguments} -std=c++23 -O0 -fPIE -fvisibility=hidden
             -fvisibility-inlines-hidden -w -fpch-instantiate-templates -DGTEST_HAS_PTHREAD=1 ${ARGN} ${includes}
             "-I${directory}" -MD -MF "${file}.d" -x c++-header -c "${directory}/gmock/gmock.h" -o "${file}")
   add_custom_target(${kind}_test_headers DEPENDS "${file}")

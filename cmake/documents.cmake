@@ -3,7 +3,7 @@
 # become plain text.
 #
 #   cmake -DFROM=<the project> -DTO=<a folder that this script makes anew> -P documents.cmake
-cmake_minimum_required(VERSION 3.24)
+cmake_minimum_required(VERSION 4.4)
 
 file(GLOB elsewhere RELATIVE "${FROM}" "${FROM}/*")
 list(REMOVE_ITEM elsewhere docs README.md CHANGELOG.md LICENSE)

@@ -4,6 +4,7 @@
 #include "etcd/rpc/rpc_service.hpp"
 #include "etcd/rpc/texts.hpp"
 
+#include <atomic>
 #include <cstddef>
 #include <memory>
 #include <mutex>
@@ -46,7 +47,7 @@ public:
                     else
                       out->refuse(decision);
                   });
-    const auto known = std::atomic_load(&out->inner_);
+    const auto known = out->inner_.load();
     return known != nullptr ? known : out;
   }
 
@@ -54,8 +55,8 @@ public:
     // Enough for thousands of watch requests.
     constexpr std::size_t waiting_bytes_max = std::size_t{4} << 20;
     const std::lock_guard guard{mutex_};
-    if (inner_ != nullptr)
-      return inner_->on_request(request);
+    if (const auto inner = inner_.load())
+      return inner->on_request(request);
     buffered_bytes_ += sizeof request + request.ByteSizeLong();
     if (buffered_bytes_ <= waiting_bytes_max)
       buffered_requests_.push_back(request);
@@ -66,32 +67,32 @@ public:
   void on_half_close() override {
     const std::lock_guard guard{mutex_};
     is_half_closed_ = true;
-    if (inner_ != nullptr)
-      inner_->on_half_close();
+    if (const auto inner = inner_.load())
+      inner->on_half_close();
   }
 
   std::optional<Response> take() override {
-    const auto inner = std::atomic_load(&inner_);
+    const auto inner = inner_.load();
     return inner != nullptr ? inner->take() : std::nullopt;
   }
 
   std::optional<outcome> final_outcome() const override {
-    if (const auto refused = std::atomic_load(&refusal_))
+    if (const auto refused = refusal_.load())
       return *refused;
-    const auto inner = std::atomic_load(&inner_);
+    const auto inner = inner_.load();
     return inner != nullptr ? inner->final_outcome() : std::nullopt;
   }
 
   void on_disconnect() override {
     const std::lock_guard guard{mutex_};
     on_ready_ = nullptr;
-    if (inner_ != nullptr)
-      inner_->on_disconnect();
+    if (const auto inner = inner_.load())
+      inner->on_disconnect();
   }
 
 private:
   void attach_inner_stream(const stream_ptr<Request, Response>& inner) {
-    std::atomic_store(&inner_, inner);
+    inner_.store(inner);
     for (const auto& each : std::exchange(buffered_requests_, {}))
       inner->on_request(each);
     if (is_half_closed_)
@@ -101,13 +102,13 @@ private:
 
   void refuse(const outcome& reason) {
     if (const auto notify = std::exchange(on_ready_, nullptr)) {
-      std::atomic_store(&refusal_, std::make_shared<const outcome>(reason));
+      refusal_.store(std::make_shared<const outcome>(reason));
       notify();
     }
   }
 
-  stream_ptr<Request, Response> inner_;
-  std::shared_ptr<const outcome> refusal_;
+  std::atomic<stream_ptr<Request, Response>> inner_;
+  std::atomic<std::shared_ptr<const outcome>> refusal_;
   std::mutex mutex_;        ///< Guards the members below, and writes to `inner_` and `refusal_`.
   ready_callback on_ready_; ///< Empty once the client has disconnected or been refused.
   std::vector<Request> buffered_requests_;

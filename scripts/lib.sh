@@ -102,12 +102,14 @@ two_at_a_time() {
   return "$failed"
 }
 
-# configure_unity [CMAKE-OPTION...]: CMake reads CXX only when it creates the build directory. With Clang 14, the
+# configure_unity [CMAKE-OPTION...]: CMake chooses the compiler only when it creates the build directory. With Clang 22, the
 # compiler of .ci/run, warnings are always errors, so that all scripts compile with the same options and share ccache.
 configure_unity() {
-  local compiler=${CXX:-$(command -v clang++ || echo c++)} werror=${QUORATE_WERROR:-}
-  [[ $($compiler --version) != *"clang version 14."* ]] || werror=${werror:-ON}
-  CXX=$compiler QUORATE_WERROR=$werror cmake --preset unity "$@"
+  if [[ -z ${CXX:-} ]] && command -v clang++-22 >/dev/null; then
+    QUORATE_WERROR=${QUORATE_WERROR:-ON} cmake --preset unity --toolchain cmake/ClangToolchain.cmake "$@"
+  else
+    cmake --preset unity "$@"
+  fi
 }
 
 # The benchmarks would need more packages than those of scripts/test.
@@ -130,8 +132,9 @@ build() {
   step "building $preset${*:+: $*}" cmake --build --preset "$preset" ${1:+--target "$@"}
 }
 
-# Keeps an npm that isn't from a Debian package.
-install_npm() { command -v npm >/dev/null || scripts/install-packages nodejs npm; }
+require_node() {
+  node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' || fail "this needs Node.js 26 or later on the PATH, with npm."
+}
 
 # shellcheck disable=SC1091
 debian_suite() (. /etc/os-release && echo "$VERSION_CODENAME")

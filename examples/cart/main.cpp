@@ -93,7 +93,7 @@ private:
     if (items_)
       return next(reply), caf::delegated<items>{};
     auto on_loaded =
-      [=](const quorate::result<std::optional<quorate::versioned_value>>& found) mutable {
+      [=, this](const quorate::result<std::optional<quorate::versioned_value>>& found) mutable {
         if (!found)
           return reply.deliver(quorate::to_caf_error(found.error()));
         items_.emplace();
@@ -110,7 +110,7 @@ private:
     quorate::txn write;
     write.when = {me_.owned_shard().still_held}; // Another process may have the cart by now.
     write.then = {quorate::put_request{"cart/" + me_.key(), nlohmann::json(items_->count).dump()}};
-    auto on_saved = [=](const quorate::result<quorate::txn_result>& written) mutable {
+    auto on_saved = [=, this](const quorate::result<quorate::txn_result>& written) mutable {
       if (written && written->succeeded)
         return reply.deliver(*items_);
       items_.reset(); // The next message loads what the store has.

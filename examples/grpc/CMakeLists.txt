@@ -1,5 +1,5 @@
 # Copy this directory. On Debian it needs an installed quorate, libgrpc++-dev, protobuf-compiler-grpc and libspdlog-dev.
-cmake_minimum_required(VERSION 3.24)
+cmake_minimum_required(VERSION 4.4)
 project(grpc_bank LANGUAGES CXX)
 
 find_package(Boost REQUIRED)
@@ -16,7 +16,7 @@ add_custom_command(
           "--plugin=protoc-gen-grpc=$<TARGET_FILE:gRPC::grpc_cpp_plugin>" bank.proto
   DEPENDS bank.proto VERBATIM)
 add_library(bank_protocol STATIC ${generated})
-target_compile_features(bank_protocol PUBLIC cxx_std_17)
+target_compile_features(bank_protocol PUBLIC cxx_std_23)
 target_include_directories(bank_protocol SYSTEM PUBLIC "${PROJECT_BINARY_DIR}")
 target_link_libraries(bank_protocol PUBLIC gRPC::grpc++ protobuf::libprotobuf)
 

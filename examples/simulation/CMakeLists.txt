@@ -1,5 +1,5 @@
 # The example of docs/simulation.md, as a separate project that uses an installed quorate.
-cmake_minimum_required(VERSION 3.24)
+cmake_minimum_required(VERSION 4.4)
 project(counter LANGUAGES CXX)
 
 find_package(quorate 0.7 REQUIRED COMPONENTS simulation)

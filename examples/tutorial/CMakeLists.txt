@@ -1,5 +1,5 @@
 # The tutorial's service as a project of its own, which compiles quorate too (docs/tutorial.md).
-cmake_minimum_required(VERSION 3.24)
+cmake_minimum_required(VERSION 4.4)
 project(tickets LANGUAGES CXX)
 include(FetchContent)
 set(QUORATE_BUILD_SERVICE ON)

@@ -2,9 +2,6 @@
 //
 //   auto start = [&](auto done) { store.put("greeting", "hello", quorate::any, std::move(done)); };
 //   auto put = co_await quorate::async_operation<revision>(executor, start, use_awaitable);
-//
-// **Name lambdas and aggregates before a `co_await` expression.** GCC 12 copies such temporaries
-// bitwise, so a string in them frees an invalid pointer.
 #pragma once
 
 #include <boost/asio/associated_executor.hpp>

@@ -3,9 +3,6 @@
 //
 //   auto start = [&](auto done) { store.put("greeting", "hello", quorate::any, std::move(done)); };
 //   auto put = co_await quorate::awaitable<quorate::revision>(on_my_loop, start);
-//
-// **Name lambdas before a `co_await` expression.** GCC 12 copies a temporary lambda bitwise, so a
-// captured string frees an invalid pointer.
 #pragma once
 
 #include <quorate/client.hpp>

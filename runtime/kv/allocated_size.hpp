@@ -4,6 +4,7 @@
 #include "runtime/kv/history.hpp"
 
 #include <array>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 
@@ -15,7 +16,7 @@ constexpr std::uint64_t size_class_of(std::uint64_t bytes) noexcept {
   constexpr std::uint64_t quantum = 16;
   if (bytes <= 8 * quantum)
     return (bytes + quantum - 1) & ~(quantum - 1);
-  const auto step = std::uint64_t{1} << (61 - __builtin_clzll(bytes - 1));
+  const auto step = std::uint64_t{1} << (std::bit_width(bytes - 1) - 3);
   return (bytes + step - 1) & ~(step - 1);
 }
 
@@ -82,7 +83,7 @@ public:
 private:
   /// The position and the value of its three highest bits identify a size class.
   static constexpr std::size_t class_index_of(std::uint64_t size) noexcept {
-    const auto shift = static_cast<std::size_t>(61 - __builtin_clzll(size));
+    const auto shift = static_cast<std::size_t>(std::bit_width(size) - 3);
     return 4 * (shift - 2) + (size >> shift & 3);
   }
 

@@ -30,7 +30,7 @@ if(TARGET protobuf::protoc)
   file(MAKE_DIRECTORY "${CMAKE_CURRENT_BINARY_DIR}/generated")
   add_library(quorate_test_messages STATIC ${test_messages})
   set_target_properties(quorate_test_messages PROPERTIES UNITY_BUILD OFF)
-  target_compile_features(quorate_test_messages PRIVATE cxx_std_17)
+  target_compile_features(quorate_test_messages PRIVATE cxx_std_23)
   target_compile_options(quorate_test_messages PRIVATE -w -O0)
   target_include_directories(quorate_test_messages SYSTEM PUBLIC "${CMAKE_CURRENT_BINARY_DIR}/generated"
                              $<TARGET_PROPERTY:protobuf::libprotobuf,INTERFACE_INCLUDE_DIRECTORIES>)

@@ -1,6 +1,20 @@
 #include "tests/support/json_schema.hpp"
 
 #define VALIJSON_USE_EXCEPTIONS 1
+#include <nlohmann/json.hpp>
+
+namespace valijson::adapters {
+class NlohmannJsonArray;
+class NlohmannJsonObject;
+} // namespace valijson::adapters
+
+// These classes don't convert to JSON. Otherwise nlohmann::json would look for their iterators
+// while those are incomplete, which GCC 16's `std::begin` doesn't allow.
+template <>
+struct nlohmann::adl_serializer<valijson::adapters::NlohmannJsonArray> {};
+template <>
+struct nlohmann::adl_serializer<valijson::adapters::NlohmannJsonObject> {};
+
 #include <valijson/adapters/nlohmann_json_adapter.hpp>
 #include <valijson/schema.hpp>
 #include <valijson/schema_parser.hpp>

@@ -93,7 +93,7 @@ public:
       if (!visit(f, value))
         return false;
       if constexpr (!Self::is_loading)
-        return true;
+        return static_cast<void>(set), true; // Clang would report the unused capture.
       else if constexpr (std::is_same_v<decltype(set(std::move(value))), bool>)
         return set(std::move(value)) || f.refuse("A setter has refused its value.");
       else

@@ -345,10 +345,6 @@ static_assert(is_metric_table_sorted());
 static_assert(std::size(metric_definitions)
               == static_cast<std::size_t>(metric::views_sent_total) + 1);
 
-bool ends_with(std::string_view text, std::string_view suffix) noexcept {
-  return text.size() >= suffix.size() && text.substr(text.size() - suffix.size()) == suffix;
-}
-
 } // namespace
 
 std::string_view name_of(metric id) noexcept {
@@ -380,9 +376,9 @@ counter_info info_of_counter(std::string_view name) noexcept {
     });
   if (found != end && found->info.name == name)
     return found->info;
-  const auto type = base::ends_with(name, "_bucket")  ? counter_type::histogram
-                    : base::ends_with(name, "_total") ? counter_type::total
-                                                      : counter_type::gauge;
+  const auto type = name.ends_with("_bucket")  ? counter_type::histogram
+                    : name.ends_with("_total") ? counter_type::total
+                                               : counter_type::gauge;
   return {name, type, "label", "A counter of the node."};
 }
 

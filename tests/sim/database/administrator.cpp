@@ -92,7 +92,7 @@ void simulated_administrator::restore_table_by_table() {
   stores_.refuses_exports = true;
   for (std::uint64_t index = 0; index < table_count; ++index)
     stores_.time.after(ms(rng_.below(task_ms_max)),
-                       [=] { copy_table(static_cast<table>(index), dump); });
+                       [=, this] { copy_table(static_cast<table>(index), dump); });
   finish_after(task_ms_max, "dump restored", [] {});
 }
 

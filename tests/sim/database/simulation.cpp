@@ -27,7 +27,7 @@ public:
 
 private:
   void repeat(std::uint64_t pause_ms_max, void (database_run::*action)()) {
-    stores_.time.after(ms(rng_.between(1, pause_ms_max)), [=] {
+    stores_.time.after(ms(rng_.between(1, pause_ms_max)), [=, this] {
       (this->*action)();
       repeat(pause_ms_max, action);
     });

@@ -201,7 +201,7 @@ void stream_host::perform(const etcd::query_newest_revision& action) {
   const bool is_request = action.purpose == etcd::revision_query_purpose::client_progress_request;
   pending_operation_count_ += is_request ? 1 : 0;
   (is_request ? progress_request_reader_ : progress_notify_reader_)
-    .query(attempts, [=](revision newest) {
+    .query(attempts, [=, this](revision newest) {
       pending_operation_count_ -= is_request ? 1 : 0;
       if (is_request && !newest)
         on_progress_failed_();
@@ -217,7 +217,7 @@ void stream_host::perform(const etcd::start_timer& action) {
   const std::size_t counts = std::holds_alternative<etcd::progress_notify_timer>(action.timer) ? 0
                                                                                                : 1;
   pending_operation_count_ += counts;
-  world_.time().after(ms(static_cast<std::uint64_t>(action.delay.count())), [=] {
+  world_.time().after(ms(static_cast<std::uint64_t>(action.delay.count())), [=, this] {
     pending_operation_count_ -= counts;
     process_event([&] { multiplexer_.on_timer(action.timer); });
   });

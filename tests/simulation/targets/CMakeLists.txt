@@ -1,5 +1,5 @@
 # A separate project, which scripts/simulation-targets builds against an installed quorate.
-cmake_minimum_required(VERSION 3.24)
+cmake_minimum_required(VERSION 4.4)
 project(simulation_targets LANGUAGES CXX)
 
 find_package(quorate 0.7 REQUIRED COMPONENTS simulation)
