@@ -69,8 +69,9 @@ function(quorate_compile_settings target)
   endif()
   if(arg_WITH_CAF)
     # CAF 0.17 dereferences an empty shared_ptr<tuple<>> when it spawns a function. Services and
-    # distributions define this for all that they compile, some by -Wp, which comes last.
-    target_compile_options(${target} PRIVATE -Wp,-U_GLIBCXX_ASSERTIONS)
+    # distributions define this for all that they compile, some by -Wp, which comes last. Without
+    # optimization, libstdc++ defines it by itself.
+    target_compile_options(${target} PRIVATE -Wp,-U_GLIBCXX_ASSERTIONS -D_GLIBCXX_NO_ASSERTIONS)
   else()
     target_compile_definitions(${target} PRIVATE $<$<CONFIG:Debug>:_GLIBCXX_ASSERTIONS>)
   endif()
