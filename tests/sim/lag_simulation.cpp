@@ -28,6 +28,21 @@ std::size_t raft_message_type() {
   return type_of({{}, {}, example});
 }
 
+/// Lets appends through again, once the leader has compacted the follower's next entry.
+void pass_appends_after_compaction(world& nodes, std::size_t follower) {
+  nodes.time().after(seconds(4), [&nodes, follower] {
+    const auto log_of = [&nodes](std::size_t i) {
+      return nodes.at(i).node->raft_core()->current_status();
+    };
+    const auto leader = nodes.leader();
+    const bool is_replica = nodes.at(follower).node->raft_core() != nullptr;
+    if (leader && is_replica
+        && log_of(*leader).first_index.value <= log_of(follower).last_log_position.index.value + 1)
+      return pass_appends_after_compaction(nodes, follower);
+    nodes.net().lose(follower, raft_message_type<raft::append>(), false);
+  });
+}
+
 void start_lag(small_cluster& cluster, std::size_t follower, lag_cause cause) {
   auto& nodes = cluster.nodes();
   switch (cause) {
@@ -41,9 +56,7 @@ void start_lag(small_cluster& cluster, std::size_t follower, lag_cause cause) {
     return;
   case lag_cause::lost_snapshot:
     nodes.net().lose(follower, raft_message_type<raft::install_snapshot>(), true);
-    nodes.time().after(seconds(4), [&nodes, follower] { // The leader has compacted its log by then.
-      nodes.net().lose(follower, raft_message_type<raft::append>(), false);
-    });
+    pass_appends_after_compaction(nodes, follower);
     [[fallthrough]];
   default:
     nodes.net().lose(follower, raft_message_type<raft::append>(), true);
