@@ -238,8 +238,8 @@ result<void> handler_table::add_types(type_registry& registry) {
   std::set<std::string> used_tables;
   for (const auto& table : tables_)
     used_tables.insert(table.name);
-  if (auto kept = registry.check_tables(used_tables, program_.dropped_tables); !kept)
-    return kept;
+  // This needs the records before the additions, but a conflict of types is reported first.
+  auto kept = registry.check_tables(used_tables, program_.dropped_tables);
   for (auto* each : versioned_types()) {
     std::vector<durable::stored_type> types;
     for (const auto* version : each->versions()) {
@@ -261,7 +261,7 @@ result<void> handler_table::add_types(type_registry& registry) {
       return reply.error();
     messages_.add(std::move(*message), std::move(*reply));
   }
-  return {};
+  return kept;
 }
 
 std::string handler_table::layout_of(std::string_view stored) const {
