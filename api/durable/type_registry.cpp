@@ -59,6 +59,22 @@ std::string type_registry::resolve(std::string_view reference) const {
   return known->second;
 }
 
+result<void> type_registry::add_former_defaults(const durable::tagged_value& tag,
+                                                std::string& recorded) {
+  auto type = durable::parse_layout(recorded);
+  if (recorded.empty()
+      || contains(type, [](const durable::layout& x) { return !x.default_value.empty(); }))
+    return {};
+  const auto found = store_.get(keys_.former_defaults(tag.type, tag.version));
+  if (!found)
+    return found.error().code == errc::permission_denied ? result<void>{} : found.error();
+  if (durable::field_defaults defaults; *found && fields::read((*found)->value, defaults)) {
+    durable::set_field_defaults(type, defaults);
+    recorded = to_text(type);
+  }
+  return {};
+}
+
 result<durable::stored_type> type_registry::add(const detail::type_description& type,
                                                 const detail::type_description* message) {
   if (type.tag.empty())
@@ -71,6 +87,9 @@ result<durable::stored_type> type_registry::add(const detail::type_description& 
   auto recorded = has_schema ? layout_of(type.tag) : value_of(key);
   if (recorded == type.short_layout && value_of(key).empty()) // It can't tell a blob from a string.
     recorded.clear();
+  if (has_schema)
+    if (const auto migrated = add_former_defaults(tag, recorded); !migrated)
+      return migrated.error();
   auto merged = durable::record_of(type, recorded);
   if (!merged && is_protobuf(durable::parse_layout(type)))
     return make_error(

@@ -53,6 +53,8 @@ private:
   }
 
   std::string value_of(const std::string& key) const;
+  /// Migrates a record without defaults, which a release before 0.8.0 has written. Blocks.
+  result<void> add_former_defaults(const durable::tagged_value& tag, std::string& recorded);
   void set_value(const std::string& key, const std::string& value);
 
   client store_;

@@ -84,6 +84,8 @@ public:
   }
   /// Returns the key that records that a release has used exactly these tables.
   std::string used_tables(const std::set<std::string>& names) const;
+  /// Returns the key in which the releases before 0.8.0 record a type's `field_defaults`.
+  std::string former_defaults(std::string_view name, std::uint64_t version) const;
   /// Returns the key of the layout for which a reference stands.
   std::string schema(std::string_view reference) const;
   /// Returns the key of the set's `control_record`.

@@ -13,6 +13,16 @@ void add_struct_paths(const layout& type, const std::string& path,
     add_struct_paths(type.members[i], path + '/' + std::to_string(i), out);
 }
 
+// NOLINTNEXTLINE(misc-no-recursion): up to `layout_depth_max`.
+void set_defaults_at(layout& type, const std::string& path, const field_defaults& defaults) {
+  const auto found = type.kind == layout_kind::structure ? defaults.find(path) : defaults.end();
+  for (std::size_t i = 0; i < type.members.size(); ++i) {
+    if (found != defaults.end() && i < found->second.size())
+      type.members[i].default_value = found->second[i];
+    set_defaults_at(type.members[i], path + '/' + std::to_string(i), defaults);
+  }
+}
+
 } // namespace
 
 std::map<const layout*, std::string> nested_struct_paths(const layout& type) {
@@ -29,6 +39,10 @@ field_defaults field_defaults_of(const layout& recorded) {
     for (const auto& member : type->members)
       out[path].push_back(member.default_value);
   return out;
+}
+
+void set_field_defaults(layout& recorded, const field_defaults& defaults) {
+  set_defaults_at(recorded, "", defaults);
 }
 
 bool are_defaults(const field_defaults& defaults, const std::string& path, std::size_t first,

@@ -24,6 +24,9 @@ std::map<const layout*, std::string> nested_struct_paths(const layout& type);
 /// Returns the defaults in a set's record.
 field_defaults field_defaults_of(const layout& recorded);
 
+/// Gives a record the defaults that a release before 0.8.0 has stored beside it.
+void set_field_defaults(layout& recorded, const field_defaults& defaults);
+
 /// Returns whether `bytes` are the defaults of zero or more fields, from the field `first` on.
 bool are_defaults(const field_defaults& defaults, const std::string& path, std::size_t first,
                   std::string_view bytes);

@@ -185,6 +185,21 @@ TEST_F(durable_types, refuses_a_change_that_may_move_unknown_fields) {
   EXPECT_EQ(items().at(0).json, R"({"total":1,"items":[]})");
 }
 
+TEST_F(durable_types, knows_the_defaults_that_release_0_7_has_recorded) {
+  ASSERT_TRUE(run<next::cart>("default", [](auto& self) { self->items = {{1}}; }));
+  ASSERT_TRUE(run<next::cart>("special", [](auto& self) { self->items = {{1, "red"}}; }));
+  const std::map<string, std::vector<string>> defaults{{"/1/0", {string{'\0'}, "\4none"}}};
+  string encoded;
+  ASSERT_TRUE(fields::write(defaults, encoded, fields::durable_bytes_max));
+  auto store = cluster.client();
+  ASSERT_TRUE(store.put("_quorate/1/commits/set/type/cart/1",
+                        "S1(total:i32,items:L(S1(count:i32,color:s)),currency:s)"));
+  ASSERT_TRUE(store.put("_quorate/1/commits/set/defaults/cart/1", encoded));
+  const auto change = [](auto& self) { ++self->items.at(0).count; };
+  EXPECT_TRUE(run<cart>("default", change));
+  EXPECT_EQ(run<cart>("special", change).error().code, errc::malformed);
+}
+
 TEST_F(durable_types, learns_the_defaults_of_a_release_that_joins_later) {
   const auto rotate = [](auto& self, const touch&) {
     self->items.push_back({self->items.back().count + 1});
