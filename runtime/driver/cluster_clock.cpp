@@ -14,6 +14,10 @@ cluster_clock::cluster_clock(std::uint64_t tick_ms, std::uint64_t election_timeo
 }
 
 void cluster_clock::tick(std::uint64_t steady_ms) {
+  if (!has_ticked()) { // A probe may precede the first tick, but not by the machine's uptime.
+    ticked_steady_ms_ = steady_ms;
+    ticked_own_ms_ = own_ms_;
+  }
   const auto steady_step_ms = steady_ms - std::exchange(ticked_steady_ms_, steady_ms);
   const auto previous_ms = std::exchange(ticked_own_ms_, own_ms_);
   const auto own_step_ms = own_ms_ - std::min(own_ms_, previous_ms);
@@ -56,7 +60,7 @@ void cluster_clock::on_probe(node_id leader, const raft::clock_reading& probe) {
 }
 
 raft::clock_reading cluster_clock::take_reply(node_id peer) {
-  if (unanswered_probe_ == 0 || peer != prober_)
+  if (unanswered_probe_ == 0 || peer != prober_ || !has_ticked())
     return {};
   return {std::exchange(unanswered_probe_, 0), own_ms_, cluster_ms_.value_or(0)};
 }

@@ -57,6 +57,10 @@ private:
     bool is_probed = false; ///< In this tick.
   };
 
+  /// Before the first tick, the node hasn't read its clocks.
+  bool has_ticked() const noexcept {
+    return ticked_steady_ms_ != 0 || ticked_own_ms_ != 0;
+  }
   std::optional<std::uint64_t> choose(const std::vector<std::uint64_t>& sorted, std::size_t quorum);
 
   const std::uint64_t tick_gap_ms_max_;

@@ -65,6 +65,17 @@ protected:
   std::uint64_t steady_ms = 0;
 };
 
+TEST_F(the_clusters_time, survives_a_probe_before_a_restarted_nodes_first_tick) {
+  steady_ms = 3 * day_ms; // The machine's uptime.
+  cluster_clock restarted{tick_ms, 200};
+  restarted.on_probe(id_of(0), {1, wall_ms_of(0), wall_ms_of(0)});
+  EXPECT_EQ(restarted.take_reply(id_of(0)).probe, 0U);
+  restarted.set_own_ms(wall_ms_of(0) + 2 * day_ms);
+  restarted.tick(steady_ms);
+  EXPECT_EQ(restarted.now_ms(), wall_ms_of(0));
+  EXPECT_EQ(restarted.take_reply(id_of(0)).probe, 1U);
+}
+
 TEST_F(the_clusters_time, is_the_leaders_clock_if_that_is_about_right) {
   epochs_ms[0] += 3'000;
   pass(5'000);
