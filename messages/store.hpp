@@ -174,6 +174,9 @@ struct lease_state {
 
 struct lease_reply {
   std::vector<lease_state> leases;
+  /// After a keep-alive: the addresses of the other members and learners, at which the client can
+  /// renew its leases when a deployment has replaced the nodes that it knows.
+  std::vector<std::string> replica_addresses{};
 };
 
 /// The status of one node's store.
@@ -352,6 +355,12 @@ inspected<Inspector, store_state> inspect(Inspector& f, store_state& x) {
 template <class Visitor>
 void late_fields(Visitor& f, store_state& x) {
   f(2, x.memory_percent);
+}
+
+/// See runtime/wire/late_fields.hpp.
+template <class Visitor>
+void late_fields(Visitor& f, lease_reply& x) {
+  f(8, x.replica_addresses);
 }
 
 } // namespace quorate::kv

@@ -220,6 +220,9 @@ private:
   std::uint64_t direct_probe_attempt_ = 0; ///< The attempt that tests a direct connection, or 0.
   std::string direct_probe_address_;       ///< The node being probed directly.
   std::size_t next_node_index_ = 0;
+  /// The replicas that the last keep-alive's reply has named. They are the last resort, because a
+  /// client behind a proxy can't reach them.
+  std::vector<std::string> named_replicas_;
   /// Until this time, local reads go to the leader, because the local node has no replica.
   std::uint64_t skip_local_node_until_ms_ = 0;
   kv::session_id session_{};

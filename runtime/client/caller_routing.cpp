@@ -5,6 +5,7 @@
 #include "runtime/client/requests.hpp"
 #include "runtime/kv/internal_keys.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
@@ -32,6 +33,12 @@ std::string caller::leader_or_next_node(std::uint64_t now_ms) {
     return leader_address_;
   if (options_.nodes.empty())
     return {};
+  const auto is_unreachable = [this](const std::string& x) { return routes_.is_unreachable(x); };
+  if (!named_replicas_.empty() && std::ranges::all_of(options_.nodes, is_unreachable)) {
+    const auto index = next_node_index_++ % (named_replicas_.size() + options_.nodes.size());
+    return index < named_replicas_.size() ? named_replicas_[index]
+                                          : options_.nodes[index - named_replicas_.size()];
+  }
   for (std::size_t i = 1; i < options_.nodes.size(); ++i)
     if (const auto& next = options_.nodes[next_node_index_++ % options_.nodes.size()];
         routes_.should_try_directly(next, now_ms))
@@ -75,7 +82,7 @@ void caller::on_direct_probe_reply(const reply_content& reply) {
     routes_.on_direct_reply(direct_probe_address_);
 }
 
-/// Updates the forwarding routes from a reply. Nodes wrap their errors in typed replies, so a bare
+/// Updates the routes from a reply. Nodes wrap their errors in typed replies, so a bare
 /// `error` means that the client's or the forwarder's connection failed.
 void caller::update_routes(pending_call& pending, const reply_content& reply,
                            std::uint64_t now_ms) {
@@ -83,6 +90,9 @@ void caller::update_routes(pending_call& pending, const reply_content& reply,
   if (failed == nullptr) {
     if (pending.forwarder.empty() && pending.target != options_.local_node)
       routes_.on_direct_reply(pending.target);
+    if (const auto* renewed = std::get_if<kv::lease_reply>(std::get_if<kv::store_reply>(&reply));
+        renewed != nullptr && !renewed->replica_addresses.empty())
+      named_replicas_ = renewed->replica_addresses;
     return;
   }
   if (pending.forwarder.empty() && failed->code == errc::unreachable)

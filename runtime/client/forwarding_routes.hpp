@@ -35,6 +35,10 @@ public:
   /// Stops using the node as a forwarder, because it disconnected or can't forward.
   void drop_forwarder(const std::string& address);
 
+  /// Returns whether connecting to the node has failed since its last reply.
+  bool is_unreachable(const std::string& address) const {
+    return unreachable_nodes_.contains(address);
+  }
   /// Returns the node that forwards requests to `to`, or "" if they should be sent directly.
   const std::string& forwarder_for(const std::string& to) const;
   /// Returns whether a forwarder is available in case connecting to `to` fails.

@@ -6,6 +6,7 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
 #include <string>
 #include <utility>
 #include <variant>
@@ -393,6 +394,22 @@ TEST_F(caller_of_three_nodes, skips_a_local_node_without_a_replica_for_a_second)
   EXPECT_EQ(only_request().address, "b");
   subject_.submit(call_id{3}, local_read, 1'000);
   EXPECT_EQ(only_request().address, "a");
+}
+
+TEST_F(caller_of_three_nodes, renews_a_lease_at_a_named_replica_once_its_own_nodes_are_gone) {
+  const kv::store_request renewal{kv::keep_alive_request{{lease_id{1}}}};
+  subject_.submit(call_id{1}, renewal, now_ms_);
+  reply(only_request(), kv::store_reply{kv::lease_reply{{}, {"new"}}});
+  only_answer();
+  subject_.submit(call_id{2}, renewal, now_ms_);
+  std::set<std::string> failed;
+  for (auto request = only_request(); request.address != "new"; request = only_request()) {
+    ASSERT_LT(now_ms_, 2'000U);
+    failed.insert(request.address);
+    reply(request, make_error(errc::unreachable));
+    wait();
+  }
+  EXPECT_EQ(failed, (std::set<std::string>{"a", "b", "c"}));
 }
 
 } // namespace

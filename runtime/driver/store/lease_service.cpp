@@ -64,6 +64,7 @@ void lease_service::renew(const pending_keep_alive& request) {
       clock.extend(id, ttl_ms, node_.awake_ms());
     out.leases.push_back({id, ttl_ms, ttl_ms, {}});
   }
+  out.replica_addresses.append_range(node_.replica_addresses());
   node_.respond(request.token, kv::store_reply{std::move(out)});
 }
 

@@ -14,6 +14,7 @@
 #include "runtime/machine/memory.hpp"
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -67,6 +68,9 @@ public:
   }
   std::string address_of(node_id id) const {
     return node_.address_of(id);
+  }
+  std::set<std::string> replica_addresses() const {
+    return node_.replica_addresses();
   }
   error not_leader() const {
     return node_.not_leader();
