@@ -1,7 +1,6 @@
 #include "service/health_monitor.hpp"
 
 #include <quorate/internal/health_facts.hpp>
-#include <quorate/internal/node_health.hpp>
 
 #include <ctime>
 #include <future>
@@ -15,18 +14,13 @@ constexpr std::chrono::seconds application_facts_timeout{5};
 constexpr std::chrono::milliseconds recent_health_wait{200};
 /// How much older than `age_max` a sample of `recent` may be.
 constexpr std::chrono::seconds recent_health_extra_age{10};
-constexpr std::size_t queried_replicas_max = 32;
 
-bool is_working_replica(const node_record& node, const result<node_status>& reply) {
-  return reply && reply->id == node.id && reply->halted.code == errc::none && !disk_hangs(*reply)
-         && condition_of(*reply) == replica_condition::ready;
-}
-
-health_sample make_health_sample(health_facts facts, node_certificates local) {
-  facts.certificates.insert(facts.certificates.begin(), std::move(local));
+health_sample make_health_sample(health_facts facts, const node_status& local,
+                                 replica_reports replicas = {}) {
+  facts.certificates.insert(facts.certificates.begin(), {local.name, {certificates_of(local), {}}});
   facts.now_s = static_cast<std::int64_t>(std::time(nullptr));
   auto findings = assess_health(facts);
-  return {std::move(findings), std::move(facts.certificates)};
+  return {std::move(findings), std::move(facts.certificates), std::move(replicas.statuses)};
 }
 
 } // namespace
@@ -50,16 +44,15 @@ health_monitor::sample health_monitor::recent(const node_status& local) {
 
 health_monitor::sample health_monitor::get(const node_status& local, std::chrono::milliseconds wait,
                                            std::chrono::milliseconds fallback_age_max) {
-  const node_certificates certificates{local.name, {certificates_of(local), {}}};
   const auto unknown = [&](errc code, const char* cause) {
     return std::make_shared<const health_sample>(
-      make_health_sample(unknown_health_facts(make_error(code, cause)), certificates));
+      make_health_sample(unknown_health_facts(make_error(code, cause)), local));
   };
   if (!local.leader)
     return unknown(errc::no_leader, "There is no leader.");
   {
     const std::lock_guard guard{mutex_};
-    local_ = {local.id, certificates};
+    local_ = local;
   }
   auto found = sampler_.get(age_max_, wait);
   if (!*found)
@@ -69,35 +62,44 @@ health_monitor::sample health_monitor::get(const node_status& local, std::chrono
 }
 
 health_sample health_monitor::collect() {
-  auto local = [this] {
+  const auto local = [this] {
     const std::lock_guard guard{mutex_};
     return local_;
   }();
-  auto facts = read_cluster_facts(local.id);
-  previous_ = facts.application;
-  return make_health_sample(std::move(facts), std::move(local.certificates));
+  auto page = sources_.members->find_nodes({});
+  if (!page) {
+    previous_ = {};
+    return make_health_sample(unknown_health_facts(page.error()), local);
+  }
+  std::vector<std::pair<node_id, std::future<result<node_status>>>> pending;
+  for (const auto& row : page->nodes.rows)
+    if (sources_.status_of && row.record.id != local.id && !row.record.lost
+        && pending.size() < queried_replicas_max)
+      pending.emplace_back(row.record.id,
+                           std::async(std::launch::async, sources_.status_of, row.record));
+  previous_ = read_application_facts(*sources_.store, application_facts_timeout, previous_);
+  replica_reports replicas;
+  for (auto& [node, reply] : pending)
+    replicas.statuses.emplace(node, reply.get());
+  auto certificates = certificates_of_replicas(page->nodes, replicas);
+  replicas.statuses.emplace(local.id, local);
+  auto members_down = assess_replicas(page->nodes, replicas).members_down;
+  return make_health_sample(
+    {previous_, std::move(page->nodes), std::move(members_down), std::move(certificates)}, local,
+    std::move(replicas));
 }
 
-health_facts health_monitor::read_cluster_facts(node_id self) {
-  auto page = sources_.members->find_nodes({});
-  if (!page)
-    return unknown_health_facts(page.error());
-  std::vector<std::pair<node_record, std::future<result<node_status>>>> replies;
-  for (const auto& row : page->nodes.rows)
-    if (sources_.status_of && row.record.id != self && !row.record.lost
-        && replies.size() < queried_replicas_max)
-      replies.emplace_back(row.record,
-                           std::async(std::launch::async, sources_.status_of, row.record));
-  health_facts facts;
-  facts.application = read_application_facts(*sources_.store, application_facts_timeout, previous_);
-  for (auto& [node, pending] : replies) {
-    const auto reply = pending.get();
-    facts.certificates.push_back(certificates_of(node, reply));
-    if (!is_working_replica(node, reply))
-      facts.voters_down.push_back(node.id);
-  }
-  facts.nodes = std::move(page->nodes);
-  return facts;
+replica_reports health_sample::reports_with(const node_status& local,
+                                            std::optional<health_report> probe) const {
+  replica_reports out{statuses, std::move(probe)};
+  // A member that has stored the probe has returned since this sample.
+  if (out.probe)
+    for (const auto& member : out.probe->nodes)
+      if (const auto found = out.statuses.find(member.node);
+          member.written && found != out.statuses.end() && !found->second)
+        out.statuses.erase(found);
+  out.statuses.insert_or_assign(local.id, local);
+  return out;
 }
 
 } // namespace quorate::service

@@ -5,11 +5,14 @@
 #include "service/sampler.hpp"
 
 #include <quorate/health.hpp>
+#include <quorate/internal/replica_health.hpp>
 #include <quorate/service/sources.hpp>
 
 #include <chrono>
+#include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <vector>
 
 namespace quorate::service {
@@ -17,6 +20,10 @@ namespace quorate::service {
 struct health_sample {
   health_findings findings;
   std::vector<node_certificates> certificates; ///< Of this node, the members and the learners.
+  std::map<node_id, result<node_status>> statuses{}; ///< Of the members and the learners.
+
+  /// Combines `statuses`, which may be seconds old, with a newer local status and probe.
+  replica_reports reports_with(const node_status& local, std::optional<health_report> probe) const;
 };
 
 /// Thread safety: all methods may be called from any thread, except the destructor.
@@ -36,21 +43,15 @@ public:
   sample recent(const node_status& local);
 
 private:
-  struct local_facts {
-    node_id id;
-    node_certificates certificates;
-  };
-
   sample get(const node_status& local, std::chrono::milliseconds wait,
              std::chrono::milliseconds fallback_age_max);
   health_sample collect();
-  health_facts read_cluster_facts(node_id self);
 
   const service_sources& sources_;
   const std::chrono::milliseconds age_max_;
   const std::chrono::milliseconds timeout_;
   std::mutex mutex_; ///< Guards `local_`.
-  local_facts local_;
+  node_status local_;
   application_facts previous_;     ///< Used only by the sampler's thread.
   sampler<health_sample> sampler_; ///< Declared last, because its thread uses all other members.
 };

@@ -323,8 +323,10 @@ void add_table(families& out, const nodes_view& table, const service_numbers& nu
   gauge(out, "learners", "Nodes that receive the log and have no vote.", learners);
   gauge(out, "lost_members", "Members that have lost their disk and aren't replaced yet.", lost);
   gauge(out, "target_members", "The target number of members.", table.policy.target_members);
+  const auto health = assess_replicas(table, numbers.replicas);
+  gauge(out, "degraded", "1 while quorate status --check fails.", !health.reasons.empty());
   gauge(out, "failure_tolerance", "How many more members can fail without a loss of quorum.",
-        failure_tolerance(table, numbers.health ? &*numbers.health : nullptr));
+        std::max<std::int64_t>(health.tolerates, 0));
   gauge(out, "transition_in_progress", "1 while a joint change is in progress.", table.joint);
   gauge(out, "controller_paused", "1 while automation is paused.",
         table.pause.until_ms > table.log_time_ms);
@@ -357,23 +359,6 @@ void add_requests(families& out, const std::vector<request_series>& requests) {
 }
 
 } // namespace
-
-std::uint64_t failure_tolerance(const nodes_view& table, const health_report* health) {
-  const auto writes = [health](node_id voter) {
-    return health == nullptr
-           || std::any_of(health->nodes.begin(), health->nodes.end(),
-                          [voter](const auto& each) { return each.node == voter && each.written; });
-  };
-  std::uint64_t voters = 0;
-  std::uint64_t live = 0;
-  for (const auto& row : table.rows)
-    if (row.role == node_role::voter) {
-      ++voters;
-      live += !row.record.lost && writes(row.record.id) ? 1 : 0;
-    }
-  const auto majority = voters / 2 + 1;
-  return live > majority ? live - majority : 0;
-}
 
 std::string halt_metrics_text() {
   families out;

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <quorate/health.hpp>
+#include <quorate/internal/replica_health.hpp>
 #include <quorate/status.hpp>
 
 #include <array>
@@ -37,8 +38,7 @@ struct service_numbers {
   std::uint64_t leader_changes = 0; ///< Seen by looking at the status once a second.
   std::optional<double> certificate_expires_seconds; ///< From now; negative if it has.
   bool certificate_renewal_fails = false;
-  /// Which members have just written what their leader sent them; none: nobody was asked.
-  std::optional<health_report> health;
+  replica_reports replicas;
   std::optional<health_findings> findings; ///< Unset if the node runs no health checks.
   std::optional<spare_counts> spares;      ///< The leader's counts.
   std::vector<request_series> requests{};
@@ -54,10 +54,5 @@ std::string metrics_text(const node_status* status, const nodes_view* nodes,
 /// Returns the metrics that a halted node serves if it can't authorize the request. They reveal no
 /// more than `/livez`.
 std::string halt_metrics_text();
-
-/// How many more voters may fail while the others can still commit. One whose disk is lost has
-/// failed, and so has one that doesn't write what its leader sends it. Without `health`, nobody
-/// knows who is silent. While a joint change is in progress, that of its incoming half.
-std::uint64_t failure_tolerance(const nodes_view& table, const health_report* health);
 
 } // namespace quorate::service

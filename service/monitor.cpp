@@ -235,13 +235,16 @@ public:
     if (nodes_ && *status && (*status)->leads)
       table = nodes_->get(options_.table_age_max);
     service_numbers numbers;
-    if (table && *table)
-      numbers.health = health();
     if (table && *table && first_page_)
       if (const auto page = first_page_->get(options_.table_age_max); *page)
         numbers.spares = (*page)->spares;
-    if (health_checks_ && *status && !sources_.is_worker)
-      numbers.findings = health_checks_->current(**status)->findings;
+    auto checks = std::make_shared<const health_sample>();
+    if (health_checks_ && *status && !sources_.is_worker) {
+      checks = health_checks_->current(**status);
+      numbers.findings = checks->findings;
+    }
+    if (table && *table)
+      numbers.replicas = checks->reports_with(**status, health());
     numbers.leader_changes = leaders_.changes();
     if (options_.serving) {
       numbers.requests = options_.serving->requests.snapshot();

@@ -1,7 +1,7 @@
 #include "service/readiness.hpp"
 
 #include <quorate/errc.hpp>
-#include <quorate/internal/node_health.hpp>
+#include <quorate/internal/replica_health.hpp>
 
 #include <algorithm>
 #include <string_view>
@@ -10,7 +10,7 @@ namespace quorate::service {
 
 namespace {
 
-health health_of(std::vector<check> checks) {
+health combine_checks(std::vector<check> checks) {
   health out;
   out.ok = std::all_of(checks.begin(), checks.end(), [](const check& each) { return each.ok; });
   out.checks = std::move(checks);
@@ -39,18 +39,10 @@ check knows_leader(const node_status& status, const error& waits_for) {
   return {"knows_leader", ok, ok ? to_string(status.leader) : with_reason("none", waits_for)};
 }
 
-std::string describe_lag(const node_status& status) {
-  return status.room == disk_room::none ? "the disk is full, so the node takes no entries"
-                                        : "the node doesn't keep up with the leader";
-}
-
 check applied_is_current(const node_status& status, std::uint64_t lag_max) {
-  if (condition_of(status) == replica_condition::diverged)
-    return {"applied_is_current", false, "the data differs from the data of a majority"};
-  if (condition_of(status) == replica_condition::loading)
-    return {"applied_is_current", false, with_reason("loading", status.waits_for)};
-  if (condition_of(status) == replica_condition::lagging)
-    return {"applied_is_current", false, describe_lag(status)};
+  using enum node_health;
+  if (const auto own = health_of(status); own == diverged || own == loading || own == lagging)
+    return {"applied_is_current", false, describe_health(status)};
   if (!status.has_log)
     return {"applied_is_current", true, "the node has no log"};
   const auto lag = status.commit > status.applied ? status.commit.value - status.applied.value : 0;
@@ -59,10 +51,9 @@ check applied_is_current(const node_status& status, std::uint64_t lag_max) {
 }
 
 check disk_answers(const node_status& status) {
-  if (disk_hangs(status))
-    return {"disk_answers", false, "the disk is stuck"};
-  const bool ok = condition_of(status) != replica_condition::slow_disk;
-  return {"disk_answers", ok, ok ? "the disk responds" : "the disk is much slower than a quorum"};
+  const auto own = health_of(status);
+  const bool ok = own != node_health::disk_hangs && own != node_health::disk_slow;
+  return {"disk_answers", ok, ok ? "the disk responds" : describe_health(status)};
 }
 
 check not_parked(const node_status& status, bool started_parked) {
@@ -77,9 +68,9 @@ check not_parked(const node_status& status, bool started_parked) {
 
 health liveness_of(const result<node_status>& status) {
   if (!status)
-    return health_of(
+    return combine_checks(
       {{"process", true, "the node doesn't report its status: " + to_string(status.error())}});
-  return health_of({{"process", true, "the process responds"}, not_halted(*status)});
+  return combine_checks({{"process", true, "the process responds"}, not_halted(*status)});
 }
 
 health readiness_of(const result<node_status>& status, const readiness_options& options,
@@ -90,15 +81,15 @@ health readiness_of(const result<node_status>& status, const readiness_options& 
     for (auto name : {"not_halted", "joined", "knows_leader", "applied_is_current", "disk_answers",
                       "not_parked"})
       checks.push_back({name, false, "unknown"});
-    return health_of(std::move(checks));
+    return combine_checks(std::move(checks));
   }
-  return health_of({{"answers", true, "the node responds"},
-                    not_halted(*status),
-                    joined(*status, waits_for),
-                    knows_leader(*status, waits_for),
-                    applied_is_current(*status, options.applied_lag_max),
-                    disk_answers(*status),
-                    not_parked(*status, options.parked)});
+  return combine_checks({{"answers", true, "the node responds"},
+                         not_halted(*status),
+                         joined(*status, waits_for),
+                         knows_leader(*status, waits_for),
+                         applied_is_current(*status, options.applied_lag_max),
+                         disk_answers(*status),
+                         not_parked(*status, options.parked)});
 }
 
 void readiness_tracker::observe(const node_status& status, std::uint64_t now_ms) {
@@ -118,7 +109,7 @@ health readiness_tracker::evaluate(const result<node_status>& status, const erro
     auto blocker = answer ? *answer : with_reason("the leader hasn't confirmed it", answer.error());
     if (!blocker.empty()) {
       out.checks.push_back({"next_may_stop", false, std::move(blocker)});
-      return health_of(std::move(out.checks));
+      return combine_checks(std::move(out.checks));
     }
     was_ready_ = true;
   }
@@ -127,7 +118,7 @@ health readiness_tracker::evaluate(const result<node_status>& status, const erro
       if (each.name == "knows_leader" && !each.ok)
         each = {each.name, true, "an election is in progress"};
   out.checks.push_back({"next_may_stop", true, "confirmed since this process started"});
-  return health_of(std::move(out.checks));
+  return combine_checks(std::move(out.checks));
 }
 
 } // namespace quorate::service

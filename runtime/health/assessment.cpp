@@ -1,5 +1,6 @@
 #include "quorate/health.hpp"
 #include "quorate/internal/health_facts.hpp"
+#include "runtime/health/counted_noun.hpp"
 #include "runtime/health/readings.hpp"
 
 #include <algorithm>
@@ -12,11 +13,8 @@ namespace quorate {
 
 namespace {
 
+using health::counted_noun;
 using health_problems = std::vector<health_problem>;
-
-std::string counted_noun(std::uint64_t count, const char* noun) {
-  return std::to_string(count) + ' ' + noun + (count == 1 ? "" : "s");
-}
 
 std::string in_quotes(const std::string& name) {
   return '\'' + name + '\'';

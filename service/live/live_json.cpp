@@ -1,9 +1,8 @@
 #include "service/live/live_json.hpp"
 
-#include "service/metrics.hpp"
-
 #include <quorate/errc.hpp>
 #include <quorate/internal/node_health.hpp>
+#include <quorate/internal/replica_health.hpp>
 
 #include <algorithm>
 #include <cstddef>
@@ -44,7 +43,7 @@ json next_transitions_json(const explanation& explained) {
   return out;
 }
 
-const member_health* health_of(const cluster_overview& cluster, node_id node) {
+const member_health* probe_result_of(const cluster_overview& cluster, node_id node) {
   const auto found = std::find_if(cluster.health.nodes.begin(), cluster.health.nodes.end(),
                                   [&](const member_health& each) { return each.node == node; });
   return found != cluster.health.nodes.end() ? &*found : nullptr;
@@ -79,7 +78,7 @@ json node_json(const dashboard_inputs& inputs, const node_row& row) {
     out["why"] = explained->second.summary;
     out["next"] = next_transitions_json(explained->second);
   }
-  if (const auto* health = health_of(*inputs.cluster, row.record.id)) {
+  if (const auto* health = probe_result_of(*inputs.cluster, row.record.id)) {
     // The health check doesn't wait for learners, so a recent heartbeat counts as a reply.
     constexpr std::uint64_t learner_silence_ms_max = 500;
     out["answers"] = health->written
@@ -177,7 +176,7 @@ json membership_history_json(const cluster_overview& cluster, std::chrono::milli
   return out;
 }
 
-json cluster_json(const dashboard_inputs& inputs) {
+json cluster_json(const dashboard_inputs& inputs, const std::optional<cluster_health>& replicas) {
   const auto& nodes = inputs.cluster->node_list.nodes;
   std::size_t voters = 0;
   for (const auto& row : nodes.rows)
@@ -187,8 +186,7 @@ json cluster_json(const dashboard_inputs& inputs) {
           {"leads_ms", inputs.time_since_leader_change.count()},
           {"target", nodes.policy.target_members},
           {"members", voters},
-          {"tolerance",
-           is_overview_stale(inputs) ? 0 : failure_tolerance(nodes, &inputs.cluster->health)}};
+          {"tolerance", replicas ? std::max<std::int64_t>(replicas->tolerates, 0) : 0}};
 }
 
 json shards_json(const std::vector<shard_summary>& all) {
@@ -266,19 +264,6 @@ json counter_or_null(const node_status& status, const char* name) {
   return nullptr;
 }
 
-std::string local_node_problem_message(const dashboard_inputs& inputs) {
-  if (inputs.node->halted.code != errc::none)
-    return "This node has halted: " + inputs.node->halted.message;
-  if (disk_hangs(*inputs.node))
-    return "This node's disk is stuck.";
-  if (condition_of(*inputs.node) == replica_condition::slow_disk)
-    return "This node's disk is much slower than the other disks.";
-  if (condition_of(*inputs.node) == replica_condition::lagging
-      && inputs.wait_reason.code == errc::none)
-    return "This node serves no requests, because it doesn't keep up with the leader.";
-  return inputs.wait_reason.code != errc::none ? inputs.wait_reason.message : std::string{};
-}
-
 json local_node_json(const dashboard_inputs& inputs) {
   const auto taken = memory_taken(*inputs.node);
   return {{"name", inputs.node->name},
@@ -288,7 +273,7 @@ json local_node_json(const dashboard_inputs& inputs) {
           {"free_memory", taken > 0 ? json(std::max(0.0, 1 - taken)) : json(nullptr)},
           {"certificate_s",
            inputs.certificate_remaining_s ? json(*inputs.certificate_remaining_s) : json(nullptr)},
-          {"trouble", local_node_problem_message(inputs)},
+          {"trouble", describe_local_problem(*inputs.node, inputs.wait_reason)},
           {"cluster", inputs.node->cluster_name},
           {"has_leader", static_cast<bool>(inputs.node->leader)},
           {"version", inputs.version},
@@ -322,10 +307,19 @@ json dashboard_state_json(const dashboard_inputs& inputs) {
   const health_sample no_checks;
   const auto& health = inputs.health != nullptr ? *inputs.health : no_checks;
   out.update(health_object(health.findings, health.certificates, inputs.now_s));
+  std::optional<cluster_health> replicas;
+  if (!is_overview_stale(inputs))
+    replicas = assess_replicas(inputs.cluster->node_list.nodes,
+                               health.reports_with(*inputs.node, inputs.cluster->health),
+                               inputs.cluster->plan.summary);
+  const auto verdict = verdict_at(*inputs.node, inputs.wait_reason, replicas, health.findings);
+  out["verdict"] = {{"level", text_of(to_string(verdict.level))}, {"message", verdict.message}};
+  out["reasons"] = replicas ? json(replicas->reasons) : json::array();
+  out["warnings"] = replicas ? json(replicas->warnings) : json::array();
   if (inputs.cluster != nullptr) {
     out["age_ms"] = inputs.overview_age.count();
     out["omissions"] = inputs.cluster->fetch_errors;
-    out["cluster"] = cluster_json(inputs);
+    out["cluster"] = cluster_json(inputs, replicas);
     out["plan"] = is_overview_stale(inputs) ? "" : inputs.cluster->plan.summary;
     add_nodes(out, inputs);
     out["history"] = membership_history_json(*inputs.cluster, inputs.overview_age);

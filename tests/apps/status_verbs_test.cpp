@@ -1,6 +1,6 @@
+#include "quorate/internal/replica_health.hpp"
 #include "quorate/queue.hpp"
 #include "quorate/shards.hpp"
-#include "apps/quorate/verbs/health.hpp"
 #include "tests/apps/command_cluster.hpp"
 #include "tests/support/wait_until.hpp"
 
@@ -127,7 +127,7 @@ TEST(node_ls, hides_those_that_wait_unless_all_are_asked_for) {
     EXPECT_EQ(node["health"], node["role"] == "outsider" ? "-" : "ok") << some;
   const auto all = quorate.run({"node", "ls", "--all"});
   EXPECT_THAT(all.out, HasSubstr("epsilon  auto_join  outsider"));
-  EXPECT_THAT(quorate.run({"node", "ls"}).out, HasSubstr("1 more nodes are waiting to join"));
+  EXPECT_THAT(quorate.run({"node", "ls"}).out, HasSubstr("1 more node is waiting to join"));
 }
 
 TEST(node_explain, says_what_a_node_waits_for) {
@@ -157,27 +157,27 @@ node_row member(std::uint32_t id) {
 
 struct three_members {
   nodes_page page;
-  membership_plan plan;
-  answers heard;
+  replica_reports heard;
 
   three_members() {
-    plan.target_members = 3;
+    page.nodes.policy.target_members = 3;
     page.nodes.leader = node_id{1};
     for (const std::uint32_t id : {1U, 2U, 3U}) {
       page.nodes.rows.push_back(member(id));
       node_status status;
       status.id = node_id{id};
+      status.name = page.nodes.rows.back().record.name;
       status.has_log = true;
       status.commit = log_index{100};
       status.applied = log_index{100 - 10 * id};
-      heard.said.emplace(node_id{id}, status);
+      heard.statuses.emplace(node_id{id}, status);
     }
   }
   cluster_health health() const {
-    return health_of_cluster(page, plan, heard);
+    return assess_replicas(page.nodes, heard);
   }
   node_status& of(std::uint32_t id) {
-    return *heard.said.at(node_id{id});
+    return *heard.statuses.at(node_id{id});
   }
 };
 
@@ -191,38 +191,38 @@ TEST(health, of_three_that_answer_tolerates_one_failure) {
 TEST(health, counts_who_is_halted_lost_silent_or_somebody_else_as_dead) {
   three_members seen;
   seen.of(1).halted = make_error(errc::storage_corrupt);
-  EXPECT_EQ(health_of(seen.page.nodes.rows[0], seen.heard), "halted");
+  EXPECT_EQ(health_of(seen.page.nodes.rows[0], seen.heard), node_health::halted);
   EXPECT_EQ(seen.health().tolerates, 0);
   seen.page.nodes.rows[1].record.lost = true;
-  EXPECT_EQ(health_of(seen.page.nodes.rows[1], seen.heard), "lost");
+  EXPECT_EQ(health_of(seen.page.nodes.rows[1], seen.heard), node_health::lost);
   EXPECT_EQ(seen.health().tolerates, -1);
   EXPECT_THAT(seen.health().reasons, Contains("There is no quorum of live members."));
   seen.of(3).id = node_id{7};
-  EXPECT_EQ(health_of(seen.page.nodes.rows[2], seen.heard), "mistaken");
+  EXPECT_EQ(health_of(seen.page.nodes.rows[2], seen.heard), node_health::mistaken);
   seen.of(3).id = node_id{}; // It has nothing on its disk, as after a re-imaging.
-  EXPECT_EQ(health_of(seen.page.nodes.rows[2], seen.heard), "mistaken");
-  seen.heard.said.at(node_id{3}) = make_error(errc::unreachable);
-  EXPECT_EQ(health_of(seen.page.nodes.rows[2], seen.heard), "silent");
-  seen.heard.said.erase(node_id{3});
-  EXPECT_EQ(health_of(seen.page.nodes.rows[2], seen.heard), "-");
+  EXPECT_EQ(health_of(seen.page.nodes.rows[2], seen.heard), node_health::mistaken);
+  seen.heard.statuses.at(node_id{3}) = make_error(errc::unreachable);
+  EXPECT_EQ(health_of(seen.page.nodes.rows[2], seen.heard), node_health::silent);
+  seen.heard.statuses.erase(node_id{3});
+  EXPECT_EQ(health_of(seen.page.nodes.rows[2], seen.heard), node_health::unknown);
 }
 
 TEST(health, of_a_full_disk_is_degraded_though_its_node_votes) {
   three_members seen;
   seen.of(2).room = disk_room::low;
-  EXPECT_EQ(health_of(seen.page.nodes.rows[1], seen.heard), "disk_low");
+  EXPECT_EQ(health_of(seen.page.nodes.rows[1], seen.heard), node_health::disk_low);
   EXPECT_EQ(seen.health().members_live, 3U);
   EXPECT_THAT(seen.health().reasons, ElementsAre("The disk of m2 is almost full."));
   seen.of(2).room = disk_room::none;
-  EXPECT_EQ(health_of(seen.page.nodes.rows[1], seen.heard), "disk_none");
+  EXPECT_EQ(health_of(seen.page.nodes.rows[1], seen.heard), node_health::disk_none);
 }
 
 TEST(health, of_data_that_has_almost_filled_its_memory_is_degraded_before_writes_are_refused) {
   three_members seen;
   seen.of(2).counters = {{"memory_bytes", "", 799}, {"memory_limit_bytes", "", 1'000}};
-  EXPECT_EQ(health_of(seen.page.nodes.rows[1], seen.heard), "ok");
+  EXPECT_EQ(health_of(seen.page.nodes.rows[1], seen.heard), node_health::ok);
   seen.of(2).counters.front().value = 851;
-  EXPECT_EQ(health_of(seen.page.nodes.rows[1], seen.heard), "memory_low");
+  EXPECT_EQ(health_of(seen.page.nodes.rows[1], seen.heard), node_health::memory_low);
   EXPECT_EQ(seen.health().members_live, 3U);
   EXPECT_THAT(seen.health().reasons, ElementsAre("The data of m2 uses 85 % of its memory limit."));
 }
@@ -264,23 +264,38 @@ TEST(health, warns_of_a_member_in_memory_among_others_on_disk) {
 
 TEST(health, counts_on_members_that_have_written_what_the_leader_sent_since_the_question) {
   three_members seen;
-  seen.heard.proof.emplace();
+  seen.heard.probe.emplace();
   for (const std::uint32_t id : {1U, 2U, 3U})
-    seen.heard.proof->nodes.push_back({node_id{id}, true, true, 0, 0});
+    seen.heard.probe->nodes.push_back({node_id{id}, true, true, 0, 0});
   EXPECT_THAT(seen.health().reasons, IsEmpty());
-  seen.heard.proof->nodes[1] = {node_id{2}, true, false, 7, 0};
-  EXPECT_EQ(health_of(seen.page.nodes.rows[1], seen.heard), "silent");
+  seen.heard.probe->nodes[1] = {node_id{2}, true, false, 7, 0};
+  EXPECT_EQ(health_of(seen.page.nodes.rows[1], seen.heard), node_health::silent);
   EXPECT_EQ(seen.health().members_live, 2U);
   EXPECT_THAT(seen.health().reasons, Contains(HasSubstr("it lags by 7 entries")));
   // Its leader doesn't know it as one that takes part any more.
-  seen.heard.proof->nodes.pop_back();
+  seen.heard.probe->nodes.pop_back();
   EXPECT_EQ(seen.health().members_live, 1U);
   // A learner is fed, and may take its time.
   auto& learner = seen.page.nodes.rows[2];
   learner.record.state = node_state::auto_join;
   learner.record.learner = true;
   learner.role = node_role::learner;
-  EXPECT_EQ(health_of(learner, seen.heard), "ok");
+  EXPECT_EQ(health_of(learner, seen.heard), node_health::ok);
+}
+
+TEST(health, is_good_although_a_retired_spare_does_not_answer) {
+  three_members seen;
+  auto& spare = seen.page.nodes.rows.emplace_back(member(4));
+  spare.record.state = node_state::auto_join;
+  spare.role = node_role::learner;
+  seen.heard.statuses.emplace(node_id{4}, make_error(errc::unreachable));
+  health_facts facts;
+  facts.certificates = certificates_of_replicas(seen.page.nodes, seen.heard);
+  EXPECT_EQ(verdict_of(seen.health(), assess_health(facts)).level, health_level::good);
+  EXPECT_THAT(seen.health().warnings, ElementsAre("The spare m4 doesn't answer."));
+  seen.heard.statuses.at(node_id{4}) = make_error(errc::permission_denied);
+  facts.certificates = certificates_of_replicas(seen.page.nodes, seen.heard);
+  EXPECT_EQ(verdict_of(seen.health(), assess_health(facts)).level, health_level::warn);
 }
 
 TEST(lag, is_what_the_leader_has_committed_and_the_node_not_applied) {
@@ -288,7 +303,7 @@ TEST(lag, is_what_the_leader_has_committed_and_the_node_not_applied) {
   EXPECT_EQ(lag_of(node_id{3}, seen.page.nodes, seen.heard), 30U);
   seen.of(3).applied = log_index{200};
   EXPECT_EQ(lag_of(node_id{3}, seen.page.nodes, seen.heard), 0U);
-  seen.heard.said.at(node_id{1}) = make_error(errc::unreachable);
+  seen.heard.statuses.at(node_id{1}) = make_error(errc::unreachable);
   EXPECT_FALSE(lag_of(node_id{3}, seen.page.nodes, seen.heard));
 }
 

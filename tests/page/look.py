@@ -80,7 +80,7 @@ def main(url: str, node: str, process: int, folder: str) -> None:
         if not node:
             return
         os.kill(process, signal.SIGKILL)
-        took = within(60, f"{node} is missed", lambda: text("#verdict").startswith(f"{node} doesn't respond"))
+        took = within(60, f"{node} is missed", lambda: text("#verdict").startswith(f"{node} doesn't answer"))
         print(f"{took:.2f} s until the page said so")
         within(60, f"{node} is shown as silent", lambda: "unresponsive" in text(".members .node.silent"))
         if folder:

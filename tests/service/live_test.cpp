@@ -84,6 +84,29 @@ TEST(the_live_page, counts_failures_as_the_metrics_do) {
   EXPECT_EQ(validate_against_schema(dashboard_state_json(facts))["cluster"]["tolerance"], 0);
 }
 
+TEST(the_live_page, is_not_green_while_another_member_is_degraded) {
+  const auto status = good_status();
+  auto overview = make_healthy_overview();
+  for (auto& row : overview.node_list.nodes.rows)
+    row.record.lost = false;
+  health_sample health;
+  dashboard_inputs facts;
+  facts.node = &status;
+  facts.cluster = &overview;
+  facts.health = &health;
+  const auto verdict = [&] {
+    return validate_against_schema(dashboard_state_json(facts))["verdict"];
+  };
+  health.statuses.emplace(node_id{2}, make_error(errc::unreachable));
+  EXPECT_EQ(verdict()["level"], "good") << "The probe is newer than the failed query.";
+  auto follower = good_status();
+  follower.id = node_id{2};
+  follower.room = disk_room::low;
+  health.statuses.at(node_id{2}) = follower;
+  EXPECT_EQ(verdict()["level"], "warn");
+  EXPECT_EQ(verdict()["message"], "The disk of n2 is almost full.");
+}
+
 TEST(the_live_page, does_not_call_a_lagging_learner_unresponsive) {
   const auto status = good_status();
   auto overview = make_healthy_overview();

@@ -248,19 +248,20 @@ TEST(failure_tolerance, counts_voters_that_may_still_fail) {
     for (std::size_t i = 0; i < voters; ++i) {
       node_row row;
       row.role = node_role::voter;
+      row.record.state = node_state::member;
       row.record.lost = i < lost;
       x.rows.push_back(row);
     }
-    return failure_tolerance(x, nullptr);
+    return std::max<std::int64_t>(assess_replicas(x, {}).tolerates, 0);
   };
-  EXPECT_EQ(of(0, 0), 0u);
-  EXPECT_EQ(of(1, 0), 0u);
-  EXPECT_EQ(of(2, 0), 0u);
-  EXPECT_EQ(of(3, 0), 1u);
-  EXPECT_EQ(of(4, 0), 1u);
-  EXPECT_EQ(of(5, 0), 2u);
-  EXPECT_EQ(of(5, 1), 1u);
-  EXPECT_EQ(of(3, 2), 0u);
+  EXPECT_EQ(of(0, 0), 0);
+  EXPECT_EQ(of(1, 0), 0);
+  EXPECT_EQ(of(2, 0), 0);
+  EXPECT_EQ(of(3, 0), 1);
+  EXPECT_EQ(of(4, 0), 1);
+  EXPECT_EQ(of(5, 0), 2);
+  EXPECT_EQ(of(5, 1), 1);
+  EXPECT_EQ(of(3, 2), 0);
 }
 
 TEST(failure_tolerance, counts_a_silent_voter_as_one_that_has_failed) {
@@ -268,16 +269,17 @@ TEST(failure_tolerance, counts_a_silent_voter_as_one_that_has_failed) {
   for (auto& row : table.rows)
     row.record.lost = false;
   service_numbers numbers;
-  numbers.health.emplace();
+  numbers.replicas.probe.emplace();
   for (const auto& row : table.rows)
-    numbers.health->nodes.push_back({row.record.id, row.role == node_role::voter, true, 0, 0});
+    numbers.replicas.probe->nodes.push_back(
+      {row.record.id, row.role == node_role::voter, true, 0, 0});
   EXPECT_THAT(lines_of(page(good_status(), &table, numbers)),
               Contains("quorate_failure_tolerance 1"));
-  numbers.health->nodes.back().written = false;
+  numbers.replicas.probe->nodes.back().written = false;
   EXPECT_THAT(lines_of(page(good_status(), &table, numbers)),
               Contains("quorate_failure_tolerance 1"))
     << "who has no vote isn't needed";
-  numbers.health->nodes.front().written = false;
+  numbers.replicas.probe->nodes.front().written = false;
   EXPECT_THAT(lines_of(page(good_status(), &table, numbers)),
               Contains("quorate_failure_tolerance 0"));
 }

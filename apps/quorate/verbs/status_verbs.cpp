@@ -4,11 +4,11 @@
 #include "quorate/error_kind.hpp"
 #include "quorate/internal/addresses.hpp"
 #include "quorate/internal/node_health.hpp"
+#include "quorate/internal/replica_health.hpp"
 #include "apps/quorate/command/call.hpp"
 #include "apps/quorate/command/options.hpp"
 #include "apps/quorate/command/text.hpp"
 #include "apps/quorate/command/words.hpp"
-#include "apps/quorate/verbs/health.hpp"
 #include "apps/quorate/verbs/nodes.hpp"
 #include "apps/quorate/verbs/objects.hpp"
 #include "apps/quorate/verbs/verbs.hpp"
@@ -66,9 +66,32 @@ result<nodes_page> query_nodes(call& context, cluster_access& cluster,
   return retries ? all_pages(membership, filter) : page;
 }
 
-std::optional<std::uint64_t> find_short_retention(const answers& replies) {
+/// Queries the members and learners, and lets the leader probe them, all at the same time.
+result<replica_reports> ask_nodes(cluster_access& cluster, const nodes_view& view) {
+  auto probe = std::async(std::launch::async, [leader = cluster.membership()]() mutable {
+    return leader.check_health();
+  });
+  std::vector<std::pair<node_id, std::future<result<node_status>>>> pending;
+  for (const auto& row : view.rows)
+    if (row.role != node_role::outsider && !row.record.address.empty()
+        && pending.size() < queried_replicas_max)
+      pending.emplace_back(row.record.id,
+                           std::async(std::launch::async, [&cluster, address = row.record.address] {
+                             return cluster.status(address);
+                           }));
+  replica_reports replies;
+  for (auto& [node, reply] : pending)
+    replies.statuses.emplace(node, reply.get());
+  auto probed = probe.get();
+  if (!probed)
+    return probed.error();
+  replies.probe = std::move(*probed);
+  return replies;
+}
+
+std::optional<std::uint64_t> find_short_retention(const replica_reports& replies) {
   constexpr std::uint64_t day_s = 86'400;
-  for (const auto& [id, reply] : replies.said)
+  for (const auto& [id, reply] : replies.statuses)
     if (reply)
       for (const auto& each : reply->counters)
         if (each.name == "idempotency_retention_seconds" && each.value < day_s)
@@ -98,7 +121,7 @@ result<cluster_report> fetch_cluster_report(call& command, cluster_access& clust
     return replies.error();
   cluster_report report{std::move(*page), std::move(*plan), {}, spares, {}, {}};
   const auto& nodes = report.node_list.nodes;
-  report.health = health_of_cluster(report.node_list, report.plan, *replies);
+  report.health = assess_replicas(nodes, *replies, report.plan.summary);
   report.facts = {application.get(), nodes, report.health.members_down,
                   certificates_of_replicas(nodes, *replies),
                   static_cast<std::int64_t>(std::time(nullptr))};
@@ -241,7 +264,7 @@ json_object cluster_report_to_json(const cluster_report& report) {
   body["reasons"] = health.reasons;
   if (health.critical_zones)
     body["critical_zones"] = *health.critical_zones;
-  body["all_healthy"] = health.reasons.empty() && report.findings.is_healthy();
+  body["all_healthy"] = verdict_of(health, report.findings).level == health_level::good;
   body.update(
     service::health_object(report.findings, report.facts.certificates, report.facts.now_s));
   for (std::size_t i = 0; i < report.findings.problems.size(); ++i)
@@ -290,9 +313,10 @@ int show_cluster_status(call& context) {
   for (const auto& warning : report->health.warnings)
     context.around().err << "quorate status: warning: " << printable(warning) << '\n';
   const bool checks_all = context.given().has("check-all");
-  const bool checks_members = checks_all || context.given().has("check");
-  const bool degraded = (checks_members && !report->health.reasons.empty())
-                        || (checks_all && !report->findings.is_healthy());
+  const auto verdict = verdict_of(report->health,
+                                  checks_all ? report->findings : health_findings{});
+  const bool degraded = (checks_all || context.given().has("check"))
+                        && verdict.level != health_level::good;
   return context.answer(degraded ? exit_degraded : exit_ok, "cli-status",
                         cluster_report_to_json(*report), format_cluster_report(*report));
 }
@@ -337,7 +361,9 @@ int show_node_status(call& context) {
 std::string format_hidden_nodes(const spare_counts& hidden) {
   std::string text;
   if (hidden.waiting != 0)
-    text += std::to_string(hidden.waiting) + " more nodes are waiting to join; --all lists them.\n";
+    text += std::to_string(hidden.waiting)
+            + (hidden.waiting == 1 ? " more node is waiting to join; --all lists it.\n"
+                                   : " more nodes are waiting to join; --all lists them.\n");
   if (hidden.workers != 0)
     text += "The cluster has " + std::to_string(hidden.workers)
             + (hidden.workers == 1 ? " worker; --all lists it.\n"
@@ -374,6 +400,7 @@ int list_nodes(call& context) {
   for (const auto& row : view.rows) {
     const auto& record = row.record;
     const bool leads = record.id == view.leader;
+    const std::string health{to_string(health_of(row, *replies))};
     const auto lag = lag_of(record.id, view, *replies);
     // The node's build may support a higher feature level than the cluster has enabled.
     const auto level = std::max(record.versions.format, record.versions.feature_level);
@@ -383,14 +410,14 @@ int list_nodes(call& context) {
                      ? to_string(record.versions.kind)
                      : to_string(row.role)}
          + (leads ? ", leader" : ""),
-       health_of(row, *replies), lag ? std::to_string(*lag) : "-", std::to_string(level),
+       health, lag ? std::to_string(*lag) : "-", std::to_string(level),
        'v' + std::to_string(record.since.value),
        std::string{to_string(record.why)} + " by " + std::string{to_string(record.by)},
        record.address});
     auto object = service::row_object(row);
     object["feature_level"] = level;
     object["leader"] = leads;
-    object["health"] = health_of(row, *replies);
+    object["health"] = health;
     object["lag"] = lag ? json_object(*lag) : json_object{};
     const auto zone = labels_of(view, record.id).zone;
     if (has_zones)

@@ -1,42 +1,10 @@
-// The summary at the top of the dashboard: the verdict and the key figures.
+// The summary at the top of the dashboard: the key figures.
 // @ts-check
 
 /** @typedef {import("./live").Live} Live */
 
 import { at, make, say } from "./dom.js";
-import { count, many, size, span } from "./words.js";
-
-/** The same threshold as in the log and in `quorate status`. */
-const FREE_MEMORY_MIN = 0.2;
-const DISK = { enough: "has free space", low: "is almost full", none: "is full" };
-
-/** Returns the level and the message of the most severe problem. @param {Live} state @returns {[string, string]} */
-export function verdict(state) {
-  const { cluster, self } = state;
-  if (!self.cluster) return ["warn", self.trouble || "This node belongs to no cluster yet."];
-  if (!self.has_leader) return ["bad", self.trouble || "There is no leader: writes wait until a quorum of members responds."];
-  if (state.stale || !cluster) return ["warn", self.trouble || "Waiting for a response from the leader."];
-  const [problem] = state.problems;
-  const others = state.problems.length + state.unlisted_problems - 1;
-  const problems = problem ? `${problem.message}${others > 0 ? ` ${many(others, "more problem")} below.` : ""}` : "";
-  const silent = state.nodes.filter((node) => node.answers === false || node.lost).map((node) => node.name);
-  if (silent.length > 0) {
-    const names = silent.length > 3 ? many(silent.length, "node") : silent.join(" and ");
-    const silence = `${names} ${silent.length === 1 ? "doesn't" : "don't"} respond.`;
-    if (2 * liveVoters(state) <= cluster.members) return ["bad", `${silence} There is no quorum.`];
-    const tolerance = cluster.tolerance > 0 ? many(cluster.tolerance, "more member") : "No further member";
-    if (!problem?.outage) return ["warn", `${silence} ${tolerance} may fail.`];
-  }
-  if (problem?.outage) return ["bad", problems];
-  if (self.trouble) return ["warn", self.trouble];
-  if (self.room !== "enough") return ["warn", `This node's disk ${DISK[self.room]}.`];
-  if ((self.free_memory ?? 1) <= FREE_MEMORY_MIN) return ["warn", "The data is close to the memory limit."];
-  if (cluster.members < cluster.target)
-    return ["warn", `The cluster has ${many(cluster.members, "member")} and should have ${cluster.target}.`];
-  if (problem) return ["warn", problems];
-  if (state.unknown[0]) return ["warn", state.unknown[0].message];
-  return ["good", `All ${many(cluster.members, "member")} respond; ${many(cluster.tolerance, "member")} may fail.`];
-}
+import { count, size, span } from "./words.js";
 
 /** @param {Live} state */
 function liveVoters(state) {

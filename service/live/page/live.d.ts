@@ -144,6 +144,10 @@ export interface Live {
   stale: boolean;
   age_ms: number | null;
   omissions: string[];
+  verdict: { level: "good" | "warn" | "bad"; message: string };
+  /** Why `quorate status --check` fails. */
+  reasons: string[];
+  warnings: string[];
   /** Outages first. */
   problems: Problem[];
   unlisted_problems: number;

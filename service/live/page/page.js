@@ -4,7 +4,7 @@
 /** @typedef {import("./live").Live} Live */
 
 import { at, make, say } from "./dom.js";
-import { showFacts, verdict } from "./facts.js";
+import { showFacts } from "./facts.js";
 import { follow } from "./feed.js";
 import { Nodes } from "./nodes.js";
 import { Plots } from "./plots.js";
@@ -80,9 +80,11 @@ function showProblems(state) {
   const shown = state.problems.slice(0, PROBLEMS_MAX);
   const hidden = state.problems.length - shown.length + state.unlisted_problems;
   const items = [
+    ...state.reasons.map((reason) => make("li", "warn", reason)),
     ...shown.map((problem) => make("li", problem.outage ? "bad" : "warn", describeProblem(problem))),
     ...(hidden > 0 ? [make("li", "warn", `${many(hidden, "more problem")}; see quorate status.`)] : []),
     ...state.paused_sets.map((name) => make("li", "warn", describeProblem({ check: "paused", name, message: `The durable entities '${name}' are paused.` }))),
+    ...state.warnings.map((warning) => make("li", "", warning)),
     ...state.unknown.map((gap) => make("li", "", gap.message)),
   ];
   at("problems").hidden = items.length === 0;
@@ -178,10 +180,10 @@ function withUnknownHealth(state) {
 
 /** @param {Live} x */
 function show(x) {
-  const [level, text] = connectionError ? ["bad", `${connectionError} The data below is stale.`] : verdict(x);
+  const { level, message } = connectionError ? { level: "bad", message: `${connectionError} The data below is stale.` } : x.verdict;
   const where = at("verdict");
   where.dataset.level = level;
-  say(where, text);
+  say(where, message);
   const name = x.self.cluster || "quorate";
   say(at("cluster"), name);
   document.title = `${level === "good" ? "" : "⚠ "}${name}`;
