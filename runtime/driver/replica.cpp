@@ -58,6 +58,9 @@ void replica::tick(std::uint64_t now_ms, disk_room space) {
   const auto log = core.current_status();
   recent_tick_times.add(log.now_tick, now_ms);
   lag.tick(state.applied().index, !log.leader || is_loading() || !state.applied().index);
+  const auto load_position = loader ? loader->remaining_bytes() : state.applied().index.value;
+  const bool awaits_disk = loader ? !loader->has_work() : is_loading();
+  load_stall.record_position(load_position, awaits_disk ? UINT64_MAX : 0, log.now_tick);
   snapshots.download().tick(now_ms);
   replay.tick();
   if (!is_loading())
@@ -160,6 +163,11 @@ std::uint64_t replica::snapshot_bytes_max() const noexcept {
 // -- conditions -----------------------------------------------------------------------------------
 
 replica_condition replica::condition() const noexcept {
+  // A load may take any time, but one that has stopped must not keep a vote.
+  if (is_loading()
+      && load_stall.time_without_progress(core.current_status().now_tick)
+           >= raft::disk_stuck_election_timeouts * settings.consensus.election_ticks)
+    return replica_condition::lagging;
   if (is_loading() || awaits_level_raise(state.nodes()))
     return replica_condition::loading;
   if (is_diverged)

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "runtime/base/random.hpp"
+#include "runtime/base/stall_timer.hpp"
 #include "runtime/base/work_budget.hpp"
 #include "runtime/driver/auth_replay.hpp"
 #include "runtime/driver/effects.hpp"
@@ -139,6 +140,7 @@ struct replica {
   bool is_diverged = false; ///< See `hash_comparer`.
   slow_disk_detector disk_speed{settings.tick_ms, settings.consensus.election_ticks};
   lag_detector lag{settings.consensus.election_ticks};
+  base::stall_timer load_stall; ///< Counts the ticks in which a load waits for the disk.
 
   // -- pending requests ---------------------------------------------------------------------------
 

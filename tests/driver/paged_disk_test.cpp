@@ -107,16 +107,35 @@ TEST_F(paged_disks, a_loading_member_redirects_clients_and_is_not_replaced) {
   put_keys(80);
   const auto slow = c.follower();
   restart_and_stall(slow);
-  c.world.run_for(sim::seconds(10));
+  for (int piece = 0; piece < 12; ++piece) {
+    c.world.run_for(sim::ms(500));
+    const auto remaining_bytes = counter_of(slow, "load_remaining_bytes");
+    c.world.hang(slow, false);
+    ASSERT_TRUE(c.world.run_until(
+      [&] { return counter_of(slow, "load_remaining_bytes") < remaining_bytes; }, sim::seconds(1)));
+    c.world.hang(slow, true);
+  }
   EXPECT_TRUE(node(slow).is_loading_snapshot());
   EXPECT_EQ(c.nodes().members().count(c.id(slow)), 1U);
   EXPECT_EQ(local_read_error(slow), errc::not_leader);
-  EXPECT_GT(counter_of(slow, "load_remaining_bytes"), 10'000U);
+  EXPECT_GT(counter_of(slow, "load_remaining_bytes"), 1'000U);
   EXPECT_THAT(node(slow).describe_snapshot_wait().message, testing::HasSubstr("% done"));
   c.world.hang(slow, false);
   ASSERT_TRUE(c.settles());
   EXPECT_EQ(local_read_error(slow), errc::none);
   EXPECT_EQ(node(slow).describe_snapshot_wait().code, errc::none);
+}
+
+TEST_F(paged_disks, a_member_whose_disk_hangs_during_its_load_is_replaced) {
+  c.defaults.snapshot_entries = 100;
+  c.policy.replace_after_ms = 1'000;
+  c.found(4);
+  put_keys(80);
+  const auto hung = c.follower();
+  restart_and_stall(hung);
+  c.world.run_for(sim::seconds(10));
+  EXPECT_EQ(c.nodes().members().count(c.id(hung)), 0U);
+  EXPECT_EQ(c.nodes().members().size(), 3U);
 }
 
 TEST_F(paged_disks, a_transfer_that_outlasts_a_snapshot_interval_completes) {

@@ -18,6 +18,10 @@ enum class lag_cause : std::uint8_t {
   slow_disk,
   lost_entries,  ///< The link passes heartbeats, but no appends.
   lost_snapshot, ///< The follower needs a snapshot, which never arrives.
+  hung_load,     ///< The disk hangs while the follower loads a snapshot.
+  failed_disk,   ///< A sync fails, so the follower halts.
+  partition,
+  diverged_data, ///< The follower keeps its vote, because an operator must examine its data.
   count,
 };
 
@@ -43,6 +47,22 @@ void pass_appends_after_compaction(world& nodes, std::size_t follower) {
   });
 }
 
+/// Changes the process's store outside of the log, as faulty memory would.
+void corrupt_store(world& nodes, std::size_t process) {
+  nodes.at(process).has_corrupt_store = true;
+  const_cast<kv::store&>(nodes.at(process).node->state_machine()->store())
+    .execute(kv::change{kv::history_limit{1'000'001}});
+}
+
+void hang_while_loading(world& nodes, std::size_t follower) {
+  nodes.net().lose(follower, raft_message_type<raft::append>(), true);
+  pass_appends_after_compaction(nodes, follower);
+  require_in_time(
+    nodes.run_until([&] { return nodes.at(follower).node->is_loading_snapshot(); }, seconds(60)),
+    "a follower loads the snapshot that it needs");
+  nodes.hang(follower, true);
+}
+
 void start_lag(small_cluster& cluster, std::size_t follower, lag_cause cause) {
   auto& nodes = cluster.nodes();
   switch (cause) {
@@ -54,6 +74,15 @@ void start_lag(small_cluster& cluster, std::size_t follower, lag_cause cause) {
     nodes.at(follower).slow_until = nodes.now() + seconds(3'600);
     nodes.at(follower).slower = ms(600);
     return;
+  case lag_cause::hung_load:
+    return hang_while_loading(nodes, follower);
+  case lag_cause::failed_disk:
+    nodes.at(follower).sync_fails = true;
+    return;
+  case lag_cause::partition:
+    return nodes.net().split({follower}, nodes.size());
+  case lag_cause::diverged_data:
+    return corrupt_store(nodes, follower);
   case lag_cause::lost_snapshot:
     nodes.net().lose(follower, raft_message_type<raft::install_snapshot>(), true);
     pass_appends_after_compaction(nodes, follower);
@@ -64,7 +93,7 @@ void start_lag(small_cluster& cluster, std::size_t follower, lag_cause cause) {
 }
 
 bool is_ready_to_serve(const process& p) {
-  return service::readiness_of(p.node->status(), {}, {}).ok;
+  return p.running() && service::readiness_of(p.node->status(), {}, {}).ok;
 }
 
 /// Opens a watch at the process. The flag is set when the node ends that watch.
@@ -75,7 +104,7 @@ std::shared_ptr<bool> open_watch(world& nodes, std::size_t process) {
     [has_ended](const kv::watch_notification& update) {
       *has_ended = *has_ended || std::holds_alternative<kv::watch_ended>(update);
     },
-    [] {});
+    [has_ended] { *has_ended = true; });
   nodes.watch(watcher, {kv::watch_begin{kv::watch_id{1}, {"unused/", "unused0"}}});
   return has_ended;
 }
@@ -85,11 +114,15 @@ std::shared_ptr<bool> open_watch(world& nodes, std::size_t process) {
 void simulate_lagging_follower(std::uint64_t seed, trace& lines, coverage& situations) {
   auto plan = draw_small_cluster(seed);
   plan.policy.target_members = 3;
-  plan.policy.replace_after_ms = 5'000;
   auto draw = base::random{seed}.fork(7'320);
   const auto cause = static_cast<lag_cause>(
     draw.below(static_cast<std::uint64_t>(lag_cause::count)));
-  plan.options.snapshot_entries = cause == lag_cause::lost_snapshot ? 3 : 10'000;
+  const bool loads = cause == lag_cause::hung_load;
+  plan.policy.replace_after_ms = loads ? 30'000 : 5'000;
+  plan.options.snapshot_entries = loads || cause == lag_cause::lost_snapshot ? 3 : 10'000;
+  plan.options.consensus.has_paged_disk = plan.options.consensus.has_paged_disk || loads;
+  plan.options.loaded_keys_per_step = 1;
+  plan.options.hash_report_interval_ms = 500;
   plan.options.snapshot_log_ratio = 0;
   plan.options.log_memory_bytes_min = 0;
   plan.options.consensus.retained_entries = 2;
@@ -112,7 +145,7 @@ void simulate_lagging_follower(std::uint64_t seed, trace& lines, coverage& situa
     for (const auto i : all)
       require(i == follower || is_ready_to_serve(nodes.at(i)),
               "the members that keep up stay ready", nodes.at(i).options.name);
-    return !cluster.has_vote(follower);
+    return cause == lag_cause::diverged_data || !cluster.has_vote(follower);
   });
   cluster.await_write();
 }

@@ -17,6 +17,7 @@
 #include "tests/sim/models/ledger.hpp"
 #include "tests/sim/runner/coverage.hpp"
 
+#include <algorithm>
 #include <cstdint>
 
 namespace quorate::sim {
@@ -61,8 +62,12 @@ public:
   }
   /// Checks the cost of an event and of the effects that followed it.
   void stepped(const process& p, const base::measured_work& work, const driver::effects& effects) {
-    if (watch_)
-      costs_.check_step(p, work, effects);
+    if (!watch_)
+      return;
+    costs_.check_step(p, work, effects);
+    const auto has_corrupt_store = [](const auto& x) { return x->has_corrupt_store; };
+    require(p.node->divergence().code == errc::none || std::ranges::any_of(all_, has_corrupt_store),
+            "equal replicas raise no alarm", p.node->divergence().message);
   }
   /// Called after the effects of a tick were performed.
   void tick_completed(const process& p) const {

@@ -235,7 +235,8 @@ void consensus_checks::observe_applied(process& p, const raft::core& core) {
   if (applied == p.seen.applied)
     return;
   require(applied > p.seen.applied, "an applied index never falls", p.options.name);
-  require(p.node->state_machine()->state_hash() == log_.at(applied).state_hash,
+  require(p.has_corrupt_store
+            || p.node->state_machine()->state_hash() == log_.at(applied).state_hash,
           "equal entries make equal states", p.options.name, "applied", applied.value);
   const auto& disk = p.disk.durable_state();
   require(disk.last().index >= applied, "the machine never runs ahead of its disk", p.options.name,

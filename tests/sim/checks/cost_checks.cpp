@@ -32,8 +32,6 @@ void cost_checks::check_step(const process& node, const base::measured_work& wor
   require(work.schedule_steps <= queues::work_per_step_max + steps_of_one_schedule_max,
           "a step computes no more occurrences than its budget allows", options.name, "steps",
           work.schedule_steps);
-  require(node.node->divergence().code == errc::none, "equal replicas raise no alarm",
-          node.node->divergence().message);
   if (largest_.write_memory_bytes != 0 && node.node->state_machine() != nullptr)
     check_memory(node);
 }

@@ -126,7 +126,8 @@ struct process {
   bool was_wiped() const noexcept {
     return lost_disk.identity().has_value();
   }
-  bool rotten = false; ///< Something that was durable on its disk is unreadable.
+  bool rotten = false;            ///< Something that was durable on its disk is unreadable.
+  bool has_corrupt_store = false; ///< Its store was changed outside of the log.
   bool was_lost() const noexcept {
     return rotten || was_wiped();
   }
