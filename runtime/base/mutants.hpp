@@ -207,6 +207,9 @@ enum class mutant : std::uint16_t {
   durable_denied_request_runs,
   durable_lost_caller_waits,
   durable_wrong_clock_trusted,
+  durable_leader_trusts_own_clock,
+  durable_message_passes_failure,
+  durable_refused_message_dropped,
   durable_stale_inbox_delivered,
   database_older_export_wins,
   database_changed_state_evicted,
@@ -288,6 +291,9 @@ enum class mutant : std::uint16_t {
   types_bytes_become_text,
   types_removed_field_printed,
   types_query_omits_defaults,
+  types_sent_alternative_unchecked,
+  types_name_changes_number,
+  types_default_holds_message,
   types_import_lacks_recorded_fields,
   count, ///< The number of enumerators.
 };

@@ -1,5 +1,6 @@
 #include "runtime/driver/cluster_clock.hpp"
 
+#include "runtime/base/mutants.hpp"
 #include "runtime/base/wall_clocks.hpp"
 
 #include <algorithm>
@@ -96,6 +97,7 @@ void cluster_clock::update(const raft::configuration& config, node_id self) {
   if (!chosen_ms)
     return;
   cluster_ms_ = chosen_ms;
+  undecided_since_ms_.reset();
   for (auto& [id, peer] : peers_)
     if (!peer.wall_ms || base::clocks_agree(*peer.wall_ms, *chosen_ms))
       peer.wrong_since_ms.reset();
@@ -119,10 +121,13 @@ std::optional<std::uint64_t> cluster_clock::choose(const std::vector<std::uint64
     return closest_ms;
   }
   undecided_since_ms_ = undecided_since_ms_.value_or(elapsed_ms_);
+  // The later clock would fire timers early, and the earlier clock would set them too early.
+  if (sorted[last] - sorted[first] > arbitrary_choice_ms_max)
+    return std::nullopt;
   if (!base::clocks_agree(sorted[first], sorted[last])
       && elapsed_ms_ - *undecided_since_ms_ < patience_ms)
     return std::nullopt;
-  return sorted[(sorted.size() - 1) / 2]; // Of two clocks, the earlier one fires nothing early.
+  return sorted[(sorted.size() - 1) / 2];
 }
 
 void cluster_clock::on_deposed() {
@@ -132,6 +137,8 @@ void cluster_clock::on_deposed() {
 }
 
 std::uint64_t cluster_clock::now_ms() const noexcept {
+  if (mutated(mutant::durable_leader_trusts_own_clock))
+    return own_ms_;
   return cluster_ms_ && !base::clocks_agree(own_ms_, *cluster_ms_) ? *cluster_ms_ : own_ms_;
 }
 
@@ -140,6 +147,12 @@ std::map<node_id, std::uint64_t> cluster_clock::wrong_clocks() const {
   for (const auto& [id, peer] : peers_)
     if (is_confirmed_ && peer.wrong_since_ms && elapsed_ms_ - *peer.wrong_since_ms >= patience_ms)
       out.emplace(id, base::clock_distance_ms(*peer.wall_ms, *cluster_ms_));
+  if (!is_disputed())
+    return out;
+  for (const auto& [id, peer] : peers_)
+    for (const auto& [other_id, other] : peers_)
+      if (peer.wall_ms && other.wall_ms && !base::clocks_agree(*peer.wall_ms, *other.wall_ms))
+        out[id] = std::max(out[id], base::clock_distance_ms(*peer.wall_ms, *other.wall_ms));
   return out;
 }
 

@@ -22,6 +22,8 @@ public:
   static constexpr std::uint64_t round_trip_ms_max = 2'000;
   /// How long clocks must disagree before that is reported, or decided without a majority.
   static constexpr std::uint64_t patience_ms = 3'000;
+  /// Without a majority, no clock is chosen among clocks that differ by more than this.
+  static constexpr std::uint64_t arbitrary_choice_ms_max = 300'000;
 
   cluster_clock(std::uint64_t tick_ms, std::uint64_t election_timeout_ms) noexcept;
 
@@ -44,9 +46,15 @@ public:
   bool is_confirmed() const noexcept {
     return is_confirmed_;
   }
+  /// Returns whether this node leads, but can't tell which of the voters' clocks is wrong.
+  bool is_disputed() const noexcept {
+    return !is_confirmed_ && undecided_since_ms_
+           && elapsed_ms_ - *undecided_since_ms_ >= patience_ms;
+  }
   /// Returns the node's own wall clock, unless it is known to be wrong.
   std::uint64_t now_ms() const noexcept;
-  /// On a leader, returns by how many milliseconds each wrong clock of a replica is off.
+  /// On a leader, returns by how many milliseconds each wrong clock of a replica is off. While the
+  /// time is disputed, each clock counts as wrong by its distance from the farthest clock.
   std::map<node_id, std::uint64_t> wrong_clocks() const;
 
 private:

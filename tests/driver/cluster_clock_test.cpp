@@ -122,8 +122,21 @@ TEST_F(the_clusters_time, survives_the_leader_although_one_of_two_clocks_is_behi
   EXPECT_EQ(leading().now_ms(), wall_ms_of(2));
 }
 
-TEST_F(the_clusters_time, is_the_earlier_of_two_clocks_after_a_cold_start) {
-  epochs_ms[0] += 2 * day_ms;
+TEST_F(the_clusters_time, is_unknown_after_a_cold_start_until_a_third_clock_decides) {
+  epochs_ms[0] -= 2 * day_ms;
+  down = {2};
+  pass(10 * cluster_clock::patience_ms);
+  EXPECT_FALSE(leading().is_confirmed());
+  EXPECT_TRUE(leading().is_disputed());
+  EXPECT_EQ(leading().wrong_clocks().size(), 2U);
+  down = {};
+  pass(2 * tick_ms);
+  EXPECT_FALSE(leading().is_disputed());
+  EXPECT_EQ(leading().now_ms(), wall_ms_of(1));
+}
+
+TEST_F(the_clusters_time, is_the_earlier_of_two_close_clocks_after_a_cold_start) {
+  epochs_ms[0] += 60'000;
   down = {2};
   pass(cluster_clock::patience_ms);
   EXPECT_FALSE(leading().is_confirmed());

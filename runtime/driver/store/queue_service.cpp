@@ -71,7 +71,12 @@ queues::leader_state queue_service::dispatcher_view() const {
 void queue_service::submit(request_token token, kv::store_request&& request,
                            const principal& caller) {
   if (!ensure_dispatcher())
-    return node_.refuse(token, node_.not_leader());
+    return node_.refuse(
+      token,
+      node_.is_wall_time_disputed() ? make_error(
+        errc::no_leader,
+        "The cluster's time is unknown, because the wall clocks of the running voters disagree. Set the clocks, or start the other voters.")
+                                    : node_.not_leader());
   const auto authorizer = node_.state().authorizer_for(caller);
   if (auto* poll = std::get_if<kv::poll_request>(&request)) {
     const auto allowed = is_trusted(caller) ? result<void>{}

@@ -48,6 +48,9 @@ public:
   bool is_wall_time_confirmed() const noexcept {
     return node_.wall_clock.is_confirmed();
   }
+  bool is_wall_time_disputed() const noexcept {
+    return node_.wall_clock.is_disputed();
+  }
   std::uint64_t election_timeout_ms() const noexcept {
     return node_.election_timeout_ms();
   }

@@ -210,6 +210,9 @@ constexpr planted_bug mutant_table[] = {
   PLANTED(durable_denied_request_runs, "A wait ends, but the other attempts with its key go on."),
   PLANTED(durable_lost_caller_waits, "A request goes on waiting after its caller has left."),
   PLANTED(durable_wrong_clock_trusted, "A host uses its wall clock, although the cluster's time differs."),
+  PLANTED(durable_leader_trusts_own_clock, "A leader takes its wall clock for the cluster's time."),
+  PLANTED(durable_message_passes_failure, "A failing message doesn't hold up the later messages."),
+  PLANTED(durable_refused_message_dropped, "A refused one-way message leaves no dead letter."),
   PLANTED(durable_stale_inbox_delivered, "An inbox is read from a replica that lags."),
   PLANTED(database_older_export_wins, "A late export replaces a newer row."),
   PLANTED(database_changed_state_evicted, "An eviction deletes a state that has changed since its export."),
@@ -291,6 +294,9 @@ constexpr planted_bug mutant_table[] = {
   PLANTED(types_bytes_become_text, "An export of bytes is imported as text."),
   PLANTED(types_removed_field_printed, "JSON shows the value of a removed field."),
   PLANTED(types_query_omits_defaults, "JSON for queries lacks the fields that have their defaults."),
+  PLANTED(types_sent_alternative_unchecked, "A host takes a message with a field of a oneof that the host lacks."),
+  PLANTED(types_name_changes_number, "A protobuf field's name moves to another number and type."),
+  PLANTED(types_default_holds_message, "A message waits for a field that has its default."),
   PLANTED(types_import_lacks_recorded_fields, "An import refuses the fields that its host lacks."),
 };
 // clang-format on

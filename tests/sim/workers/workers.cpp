@@ -25,6 +25,19 @@ constexpr micros balance_timeout = seconds(75);
 /// shorter than a step of a wall clock.
 constexpr micros durable_timeout = seconds(600);
 
+/// A leader that can't tell which clock is wrong reports two clocks, which an operator then sets.
+void set_disputed_clocks_later(world& nodes) {
+  nodes.time().after(seconds(2), [&nodes] {
+    const auto leader = nodes.leader();
+    if (leader
+        && std::ranges::count(nodes.at(*leader).node->status().counters, "clock_error_seconds",
+                              &counter::name)
+             > 1)
+      return nodes.set_one_clock_ahead(0, 0);
+    set_disputed_clocks_later(nodes);
+  });
+}
+
 call_profile random_call_profile(base::random& rng, std::uint64_t ttl_ms) {
   call_profile out;
   out.call_interval_ms_max = rng.between(20, 400);
@@ -292,6 +305,8 @@ void workers::inject_lease_loss(worker_slot& slot) {
 
 void workers::quiesce() {
   faults_stopped_ = true;
+  if (options_.durable && options_.durable->reads_cluster_time)
+    set_disputed_clocks_later(world_);
   for (auto& x : incarnations_)
     x->stop_injecting_faults();
   const auto returns = rng_.below(worker_slots_.size());
