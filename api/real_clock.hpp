@@ -1,8 +1,9 @@
-// The clock of blocking retries outside the runtime's simulators.
+// The process's clocks, outside the runtime's simulators.
 #pragma once
 
 #include "actors/lease_signals.hpp"
 #include "runtime/client/blocking_retry.hpp"
+#include "runtime/client/corrected_clock.hpp"
 
 #include <chrono>
 #include <thread>
@@ -13,6 +14,10 @@ inline client_side::blocking_clock real_clock() {
   return {actors::boottime_ms, [](std::uint64_t delay_ms) {
             std::this_thread::sleep_for(std::chrono::milliseconds{delay_ms});
           }};
+}
+
+inline client_side::own_clocks read_own_clocks() {
+  return {actors::boottime_ms(), actors::unix_time_ms()};
 }
 
 } // namespace quorate::api

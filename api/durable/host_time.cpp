@@ -10,14 +10,6 @@
 
 namespace quorate::api {
 
-namespace {
-
-client_side::own_clocks read_own_clocks() {
-  return {actors::boottime_ms(), actors::unix_time_ms()};
-}
-
-} // namespace
-
 void durable_host::set_engine_time() {
   const auto own = read_own_clocks();
   engine_.set_time({own.steady_ms, clock_.now_ms(own)});

@@ -4,10 +4,15 @@
 #include "api/callbacks/completion.hpp"
 #include "api/procedures.hpp"
 #include "api/queues/queue_requests.hpp"
+#include "api/real_clock.hpp"
+#include "api/replies.hpp"
 #include "runtime/base/trace_context.hpp"
+#include "runtime/client/queues/delay_clock.hpp"
 #include "runtime/client/queues/job_batch.hpp"
+#include "runtime/client/store_request.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <mutex>
 #include <utility>
 #include <variant>
@@ -25,6 +30,16 @@ std::uint64_t job_due_time_ms(const job_options& options) {
     return delay_ms != 0 ? actors::unix_time_ms() + delay_ms : 0;
   const auto at = std::chrono::ceil<std::chrono::milliseconds>(options.run_at->time_since_epoch());
   return at.count() > 0 ? static_cast<std::uint64_t>(at.count()) + delay_ms : 0;
+}
+
+bool needs_cluster_time(const job_options& options) {
+  return !options.run_at && options.delay.count() > 0;
+}
+
+job_options counted_from(std::uint64_t now_ms, job_options options) {
+  if (needs_cluster_time(options))
+    options.run_at = std::chrono::system_clock::time_point{std::chrono::milliseconds{now_ms}};
+  return options;
 }
 
 queues::job_record to_record(const std::string& value, const job_options& options) {
@@ -98,6 +113,22 @@ public:
       });
   }
 
+  /// Calls `done` with the cluster's time, on this thread or on the client's actor.
+  void read_time(std::function<void(result<std::uint64_t>)> done) {
+    const auto sent = api::read_own_clocks();
+    std::unique_lock lock{mutex_};
+    const auto known_ms = clock_.now_ms(sent);
+    lock.unlock();
+    if (known_ms)
+      return done(*known_ms);
+    handle().submit(
+      kv::store_request{sharding::feature_level_request()},
+      [self = shared_from_this(), sent, then = std::move(done)](client_side::client_reply reply) {
+        const auto told = api::extract_reply<kv::queue_list_reply>(std::move(reply));
+        then(told ? result<std::uint64_t>{self->on_time(told->cluster_ms, sent)} : told.error());
+      });
+  }
+
 private:
   struct request {
     queues::job_batch jobs;
@@ -106,6 +137,11 @@ private:
 
   api::client_handle& handle() const noexcept {
     return client::state::handle_of(client_);
+  }
+
+  std::uint64_t on_time(std::uint64_t cluster_ms, client_side::own_clocks sent) {
+    const std::lock_guard guard{mutex_};
+    return clock_.on_reply(cluster_ms, sent, api::read_own_clocks());
   }
 
   /// The caller holds the lock, which keeps the jobs in order.
@@ -135,6 +171,7 @@ private:
   std::mutex mutex_; ///< Guards the following members.
   request unsent_;
   std::size_t unfinished_count_ = 0;
+  client_side::delay_clock clock_;
 };
 
 queue::queue(client store, std::string name)
@@ -150,7 +187,14 @@ void queue::add(const std::string& name, std::string value, job_options options,
     const api::request_scope scope{client::state::handle_of(client_)};
     return api::run_completion<bool>(std::move(done), valid.error());
   }
-  producer_->add(name, std::exchange(value, {}), options, std::move(done));
+  if (!needs_cluster_time(options))
+    return producer_->add(name, std::exchange(value, {}), options, std::move(done));
+  producer_->read_time([sender = producer_, name, text = std::move(value), options,
+                        then = std::move(done)](const result<std::uint64_t>& now_ms) {
+    if (!now_ms)
+      return api::run_completion<bool>(then, now_ms.error());
+    sender->add(name, text, counted_from(*now_ms, options), then);
+  });
 }
 
 std::future<result<bool>> queue::async_add(std::string name, std::string value,
@@ -172,12 +216,19 @@ result<std::vector<bool>> queue::add_batch(const std::vector<new_job>& jobs) {
     if (const auto valid = api::check_new_job(name_, jobs[i].name, jobs[i].value); !valid)
       return make_error(valid.error().code,
                         "The job at index " + std::to_string(i) + ": " + valid.error().message);
+  result<std::uint64_t> now_ms = 0;
+  if (std::ranges::any_of(jobs, needs_cluster_time, &new_job::options))
+    now_ms = api::call_and_wait<std::uint64_t>(
+      [this](auto done) { producer_->read_time(std::move(done)); });
+  if (!now_ms)
+    return now_ms.error();
   std::vector<bool> added;
   const queues::queue_keys keys{name_};
   while (added.size() < jobs.size()) {
     queues::job_batch batch;
     for (auto i = added.size(); i < jobs.size() && batch.has_room(); ++i)
-      add_to_batch(batch, keys, jobs[i].name, jobs[i].value, jobs[i].options);
+      add_to_batch(batch, keys, jobs[i].name, jobs[i].value,
+                   counted_from(*now_ms, jobs[i].options));
     const auto written = api::write_and_wait(client_, batch.take_transaction());
     if (!written)
       return written.error();

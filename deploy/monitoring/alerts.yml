@@ -314,7 +314,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: A queue's workers keep postponing jobs
+          summary: A queue's jobs keep failing, or being postponed
           description: "Read the causes with 'quorate queue ls' (docs/troubleshooting.md#jobs-are-postponed)."
       - alert: QuorateDeadLettersUnresolved
         expr: max by (job, shards) (quorate_health_dead_letters) > 0

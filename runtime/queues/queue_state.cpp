@@ -26,6 +26,13 @@ bool is_postponed_without_delay(std::string_view details) {
   return has_mark(cause, postponement_mark) && !requested_delay_ms(cause);
 }
 
+/// One or two failures are usual.
+bool keeps_failing(const kv::key_version& job) {
+  constexpr std::uint32_t failed_attempts_min = 3;
+  const auto record = job ? parse_job_record(job.value.view()) : std::nullopt;
+  return record && record->failed_attempts >= failed_attempts_min;
+}
+
 } // namespace
 
 queue_state::queue_state(const std::string& name, time_zone_lookup zones)
@@ -41,6 +48,7 @@ void queue_state::on_key_changed(const parsed_key& key, const kv::key_version& n
   case key_kind::waiting:
     index_.on_job_changed(name, now, leader.wall_ms);
     replies_.on_job_changed(name);
+    postponed_.update(name, postponed_jobs::cause::failure, keeps_failing(now), leader.now_ms);
     break;
   case key_kind::asked:
     return replies_.on_asked_key_changed(key, now);
@@ -65,7 +73,8 @@ void queue_state::on_key_changed(const parsed_key& key, const kv::key_version& n
     schedule_check_times_.erase(name);
     return schedule_firing_.remove(name);
   case key_kind::details:
-    postponed_.update(name, is_postponed_without_delay(now.value.view()), leader.now_ms);
+    postponed_.update(name, postponed_jobs::cause::worker,
+                      is_postponed_without_delay(now.value.view()), leader.now_ms);
     if (now)
       details_check_times_.set_due_time(name, 0);
     else

@@ -171,6 +171,20 @@ TEST_F(asked_job, is_listed_after_a_minute_of_postponements_without_a_requested_
   EXPECT_FALSE(requested_delay_ms(postponement_text("(for 5 ms) a cause", std::nullopt)));
 }
 
+TEST_F(asked_job, is_listed_a_minute_after_its_third_failure_until_it_is_done) {
+  worker.policy = {500, 5, 1, 1, 0};
+  finish(kv::attempt_outcome::failed, "first");
+  finish(kv::attempt_outcome::failed, "second");
+  run_for(62'000);
+  EXPECT_TRUE(list_queues()->postponed_counts.empty());
+  finish(kv::attempt_outcome::failed, "third");
+  EXPECT_TRUE(list_queues()->postponed_counts.empty());
+  run_for(62'000);
+  EXPECT_EQ(list_queues()->postponed_counts, std::vector<std::uint64_t>{1});
+  finish(kv::attempt_outcome::done, "result");
+  EXPECT_TRUE(list_queues()->postponed_counts.empty());
+}
+
 TEST(job_outcome, does_not_depend_on_a_text_that_looks_like_a_mark) {
   const std::string refusal{refusal_mark};
   EXPECT_FALSE(completes_job(to_attempt_result({}, refusal)));

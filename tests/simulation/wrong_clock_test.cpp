@@ -92,5 +92,33 @@ TEST(a_wrong_clock, starts_no_delayed_job_on_any_leader) {
   });
 }
 
+TEST(a_wrong_clock, of_a_producer_shortens_no_delay) {
+  expect_pass([](simulation& world) {
+    bool may_add = false;
+    for (const auto& name : three_names)
+      world.start(name, [&, name](const node_options& options) {
+        with_client(world, options, false, [&](const client& store) {
+          while (!may_add)
+            sleep_for(100ms);
+          queue jobs{store, "jobs"};
+          EXPECT_TRUE(jobs.add(name, "", {0, 1min}));
+          EXPECT_TRUE(jobs.add_batch({{name + "/batch", "", {0, 1min}}}));
+          world.wait_for_stop();
+        });
+      });
+    sleep_for(10s);
+    int runs = 0;
+    const auto workers = queue{world.client(), "jobs"}.work(
+      1, [&](const job&) -> result<std::string> { return std::to_string(++runs); });
+    world.set_clock_error("n2", world.random(2) == 0 ? -48h : 48h);
+    sleep_for(5s);
+    may_add = true;
+    sleep_for(50s);
+    EXPECT_EQ(runs, 0);
+    sleep_for(25s);
+    EXPECT_EQ(runs, 6);
+  });
+}
+
 } // namespace
 } // namespace simulation_test
