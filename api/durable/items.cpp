@@ -162,7 +162,8 @@ std::vector<durable_item> items_in(const std::vector<kv::record>& records,
       else if (listed == durable::folder::inbox && durable::is_parked(record.key))
         out.back().note += ", waits for a change";
       else if (each.is_held())
-        out.back().note += ", held until an operator retries or removes it";
+        out.back().note += std::string{out.back().note.empty() ? "" : ", "}
+                           + "held until an operator retries or removes it";
       if (listed == durable::folder::rows)
         locate_row(out.back(), std::string_view{record.key}.substr(
                                  std::min(record.key.size(), keys.rows(*entity_key).size())));

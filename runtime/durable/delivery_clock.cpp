@@ -37,6 +37,8 @@ std::uint64_t delivery_clock::last_set_ms(const reminder_list& reminders) const 
 std::uint64_t delivery_clock::due_ms(const delivery& next) const {
   if (next.due_ms == 0)
     return now_.wall_ms;
+  if (next.is_held())
+    return now_.wall_ms + delivery::held_check_ms;
   if (next.due_ms <= now_.wall_ms + step_ms_min)
     return next.due_ms;
   const auto ahead_ms = next.due_ms - now_.wall_ms - step_ms_min;

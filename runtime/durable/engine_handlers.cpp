@@ -173,15 +173,14 @@ bool engine::prepare_delivery(activation& entity) {
   if (refusal) {
     stage_failed_attempt(entity, *refusal);
   } else if (is_poison) {
-    const bool keeps_order = entity.mailbox.front().origin == task::source::inbox
-                             && options_.attempts_max == 0;
+    const bool is_held = options_.attempts_max == 0 && !entity.mailbox.front().content.is_timeout();
     stage_failed_attempt(
       entity,
       make_error(errc::handler_failed,
                  "Its process has crashed too often while the handler was running; crashes_max is "
                    + std::to_string(options_.crashes_max)
                    + ". After a fix, run 'quorate entity retry'."),
-      keeps_order ? failure_outcome::hold : failure_outcome::dead_letter);
+      is_held ? failure_outcome::hold : failure_outcome::dead_letter);
   }
   return !refusal && !is_poison && !waiters_.settle_delivery(entity);
 }
@@ -280,7 +279,8 @@ void engine::finish_delivery(activation& entity, const handler_result& outcome,
   const auto code = changes ? errc::none : changes.error().code;
   const bool is_refused = code == errc::refused || code == errc::not_found;
   auto& handled = entity.mailbox.front();
-  if (is_refused && !may_be_refused(handled.content))
+  if (is_refused && !may_be_refused(handled.content)
+      && !mutated(mutant::durable_refused_message_dropped))
     return stage_failed_attempt(entity, changes.error(), failure_outcome::dead_letter);
   if (handler_result nothing; is_refused)
     changes = apply(entity, nothing);

@@ -50,8 +50,7 @@ delivery with_cause(delivery failed, const error& reason, const reminder_list& r
   const bool has_space = !is_reminder
                          || write_record(reminders).size() < limits::durable_reminder_bytes_max / 4;
   failed.cause = queues::truncate_utf8(to_string(reason), has_space ? cause_bytes_max : 0);
-  if (const auto content = failed.open();
-      is_reminder && (content.period_ms != 0 || content.kind == kv::envelope_kind::cron_reminder))
+  if (is_reminder)
     failed.phase_ms = failed.phase_ms.value_or(failed.due_ms);
   return failed;
 }
@@ -240,7 +239,8 @@ void engine::stage_failed_attempt(activation& entity, error reason, failure_outc
     changes.writes.push_back(
       {keys_.key(folder::inbox, entity.location.second, {}).append(unparked_id(failed.inbox_key)),
        write_record(retry)});
-    wakeups_.block_inbox(entity, delay_ms);
+    if (!mutated(mutant::durable_message_passes_failure))
+      wakeups_.block_inbox(entity, delay_ms);
   }
   failed.failure = std::move(reason);
   stage(entity, std::move(changes));

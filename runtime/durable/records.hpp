@@ -30,9 +30,12 @@ inline constexpr std::string_view timeout_reminder_prefix = "_quorate/question/"
 
 /// A reminder, a message in an inbox, or a dead letter.
 struct delivery {
-  /// The `due_ms` of a message that has crashed its hosts. It blocks its inbox until an operator
-  /// retries or removes it.
+  /// The `due_ms` of a delivery that has crashed its hosts. Until an operator retries or removes
+  /// it, a message blocks its inbox, and a reminder the expiry.
   static constexpr std::uint64_t held_due_ms = UINT64_MAX;
+  /// The interval of the wake-ups of an entity with a held delivery. An operator's edit wakes it
+  /// too.
+  static constexpr std::uint64_t held_check_ms = 600'000;
 
   std::string reminder;       ///< The reminder's name; empty for a message from an entity.
   std::uint64_t due_ms = 0;   ///< The earliest next attempt; for a dead letter, the last attempt.
@@ -42,7 +45,7 @@ struct delivery {
   // These members are stored in one field, because release 0.4.0 reads no further field.
   std::string cause{};                     ///< The error of the last attempt.
   std::optional<std::uint64_t> delay_ms{}; ///< The delay with which a reminder was set.
-  std::optional<std::uint64_t> phase_ms{}; ///< The first due time of a failing periodic reminder.
+  std::optional<std::uint64_t> phase_ms{}; ///< The first due time of a failing reminder.
   std::string header{};                    ///< A message's envelope, without its content.
 
   bool is_expiry() const noexcept {
@@ -140,6 +143,10 @@ template <class List>
 auto find_reminder(List& reminders, std::string_view name) {
   return std::find_if(reminders.begin(), reminders.end(),
                       [name](const delivery& x) { return x.reminder == name; });
+}
+
+inline bool has_held_reminder(const reminder_list& reminders) {
+  return !reminders.empty() && reminders.back().is_held();
 }
 
 inline bool has_failing_reminder(const reminder_list& reminders) {

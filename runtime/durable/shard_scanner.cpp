@@ -164,9 +164,11 @@ void shard_scanner::add_to_agenda(const scan& source, const kv::record& record) 
     return;
   // An unreadable record wakes its entity, whose load reports the problem, as it purges rows.
   const auto stored = read_entity_record(record.value.view());
-  agenda_.hint_reminder({source.shard, std::move(*key)}, stored && stored->rows.dropped.empty()
-                                                           ? clock_.due_ms(stored->reminders)
-                                                           : now.wall_ms);
+  agenda_.hint_reminder({source.shard, std::move(*key)},
+                        stored && stored->rows.dropped.empty()
+                            && !has_held_reminder(stored->reminders)
+                          ? clock_.due_ms(stored->reminders)
+                          : now.wall_ms);
 }
 
 /// Returns when an entity repeats its parked questions. Few of them have missed a change, so their

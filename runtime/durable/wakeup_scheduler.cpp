@@ -12,8 +12,6 @@ namespace {
 
 /// Enough to fill a commit, and few enough that a backlog of reminders doesn't starve requests.
 constexpr std::size_t wakeups_max = 256;
-/// An operator's edit wakes the entity earlier.
-constexpr std::uint64_t held_message_check_ms = 600'000;
 
 using task_position = std::list<task>::iterator;
 
@@ -184,6 +182,8 @@ std::uint64_t wakeup_scheduler::due_ms(const wakeup_state& wakeup, const deliver
 /// Returns whether the reminder may have been due for the shard's previous owner. That is unknown
 /// if its due time comes from a clock that was ahead.
 bool wakeup_scheduler::is_inherited(const activation& entity, const delivery& reminder) const {
+  if (reminder.is_held())
+    return false;
   const auto owned_ms = now().steady_ms - entity.acquired_ms;
   return reminder.due_ms + owned_ms <= now().wall_ms + delivery_clock::step_ms_min
          || clock_.due_ms(reminder) != reminder.due_ms;
@@ -384,8 +384,7 @@ bool wakeup_scheduler::may_run_message(activation& entity, const task& next) {
   if (entity.wakeup->holds_parked && !entity.wakeup->is_inbox_blocked
       && !is_withdrawal(next.inbox_key))
     block_inbox(entity, 0);
-  if (const auto due = next.content.is_held() ? now().wall_ms + held_message_check_ms
-                                              : clock_.due_ms(next.content);
+  if (const auto due = clock_.due_ms(next.content);
       due > now().wall_ms && !entity.wakeup->is_inbox_blocked) {
     const auto hinted_ms = entity.wakeup->partial_page ? never : entity.wakeup->next_inbox_ms;
     postpone(entity, next, due - now().wall_ms);

@@ -1,4 +1,4 @@
-// Finds out how a transaction changes the inboxes of durable entities, from its keys alone.
+// Finds out how a transaction changes the inboxes of durable entities, without decoding it.
 // runtime/durable/keys.hpp defines those keys.
 #pragma once
 
@@ -39,7 +39,7 @@ public:
   inbox_changes(const kv::store& store, const std::vector<const kv::txn_step*>& steps);
 
   /// Returns true if the steps delete or overwrite exactly one existing message, or else add the
-  /// notice of an erasure or the dead letter of a reminder, which a full store must not prevent.
+  /// notice of an erasure, or hold or dead-letter a reminder, which a full store must not prevent.
   bool is_delivery() const noexcept {
     return handled_messages_ == 1 || (handled_messages_ == 0 && notices_ + dead_letters_ == 1);
   }
@@ -62,7 +62,7 @@ public:
 private:
   std::uint64_t handled_messages_ = 0;
   std::uint64_t notices_ = 0;
-  std::uint64_t dead_letters_ = 0;
+  std::uint64_t dead_letters_ = 0; ///< Includes the reminders that become held.
   std::int64_t added_messages_ = 0;
   std::int64_t added_bytes_ = 0;
   std::set<std::string_view> receiving_sets_; ///< Escaped names.

@@ -122,6 +122,15 @@ bool any_put_matches(const kv::txn& transaction, Predicate is) {
   });
 }
 
+std::vector<const kv::txn_step*> steps_of_all_branches(const kv::txn& transaction) {
+  std::vector<const kv::txn_step*> out;
+  kv::any_step_matches(transaction, [&out](const kv::txn_step& x) {
+    out.push_back(&x);
+    return false;
+  });
+  return out;
+}
+
 /// The kinds of data that puts add, by descending priority. Several puts have their lowest
 /// priority. `erasures` are the tombstones and the erasure notices of entities.
 enum class added_data : std::uint8_t { nothing, internal_keys, erasures, user_data };
@@ -307,8 +316,12 @@ result<memory_reserve> write_admission::check_growth(const machine& state,
       && is_available(memory_reserve::internal_keys, rank, state, space))
     return memory_reserve::internal_keys;
   const auto inboxes = steps ? inbox_changes{store, *steps} : inbox_changes{};
-  const auto reserve = inboxes.adds_bytes() ? memory_reserve::fan_out : memory_reserve::deliveries;
-  if (is_full && inboxes.is_delivery() && is_available(reserve, reserve, state, space))
+  // An operator's edit compares the owners of all shards, which may exceed the budget.
+  const auto unplanned = steps ? inbox_changes{}
+                               : inbox_changes{store, steps_of_all_branches(*writes)};
+  const auto& expected = steps ? inboxes : unplanned;
+  const auto reserve = expected.adds_bytes() ? memory_reserve::fan_out : memory_reserve::deliveries;
+  if (is_full && expected.is_delivery() && is_available(reserve, reserve, state, space))
     return reserve;
   if (steps && used_bytes < limit + limits::memory_overshoot_bytes_max
       && !has_net_growth(store, *steps, space.is_disk_low))

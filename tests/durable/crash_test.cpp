@@ -56,7 +56,35 @@ TEST_F(durable_delivery, counts_a_reminders_crashes_between_other_deliveries_of_
   pass(10'000);
   EXPECT_EQ(count, 6);
   EXPECT_EQ(state_of("k"), "smmmmmm");
-  EXPECT_EQ(keys_in(folder::reminders), 0U);
+}
+
+TEST_F(durable_delivery, holds_the_expiry_behind_a_reminder_that_crashes_its_process) {
+  int count = 0;
+  actions["!"] = crashes(count);
+  const auto expiry = kv::write_envelope({kv::envelope_kind::expiry});
+  put(keys.key(folder::reminders, "k"),
+      write_record(
+        reminder_list{reminder_after("renew", now.wall_ms, 1'000, "!"),
+                      reminder_after(std::string{expiry_reminder}, now.wall_ms, 5'000, expiry)}));
+  restart();
+  request("k", "s");
+  settle();
+  for (int round = 0; round < 10; ++round)
+    pass(1'000);
+  restart();
+  pass(24 * hour_ms);
+  EXPECT_LE(count, 4);
+  EXPECT_EQ(state_of("k"), "s");
+  EXPECT_EQ(keys_in(folder::dead), 0U);
+  EXPECT_EQ(subject->troubled_entities().at(0).check, health_check::overdue_deliveries);
+  actions["!"] = [](handler_result& out) {
+    out.reminders.push_back(reminder_cancellation(std::string{expiry_reminder}));
+  };
+  const auto stored = records_in(kv::prefix_range(keys.prefix()));
+  operate(editor().retry_failing_reminders("k", reminders_among(stored, keys, "k"), now.wall_ms));
+  deliver();
+  pass(hour_ms);
+  EXPECT_EQ(state_of("k"), "s!");
 }
 
 TEST_F(durable_delivery, keeps_a_suspect_whose_inbox_is_blocked) {
@@ -86,7 +114,7 @@ TEST_F(durable_delivery, counts_the_crashes_of_a_reminder_from_a_clock_that_was_
   for (int round = 0; round < 10; ++round)
     pass(200);
   EXPECT_LE(count, 4);
-  EXPECT_EQ(keys_in(folder::dead), 1U);
+  EXPECT_THAT(problems, HasSubstr("waits for an operator"));
 }
 
 TEST_F(durable_delivery, does_not_blame_a_reminder_for_the_one_that_it_has_replaced) {

@@ -126,7 +126,8 @@ void exporter::on_states(const store_response& reply) {
     send_export(std::move(request));
 }
 
-/// Updates the entity from its keys in the store, and returns the bytes of its row.
+/// Updates the entity from its keys in the store, and returns the bytes of its row. A held reminder
+/// stays in the store, where an operator finds it.
 shared_bytes exporter::read_resident(resident& entity, const kv::record& state,
                                      const kv::record* reminders, revision reminders_since) {
   entity.stored = state.mod_revision;
@@ -137,7 +138,7 @@ shared_bytes exporter::read_resident(resident& entity, const kv::record& state,
   auto out = state_in(state.value);
   if (!entity.is_tombstone && state.mod_revision > reminders_since)
     if (const auto record = read_entity_record(reminders != nullptr ? reminders->value.view() : "");
-        record && fits_into_row(record->reminders)) {
+        record && fits_into_row(record->reminders) && !has_held_reminder(record->reminders)) {
       out = write_row_value(out.view(), *record);
       if (reminders != nullptr && !record->rows.has_rows) {
         entity.reminder_ms = read_row_header(out.view())->due_ms;

@@ -44,7 +44,7 @@ inline bool is_repeating(const delivery& timer) {
   return kind == kv::envelope_kind::periodic_reminder || kind == kv::envelope_kind::cron_reminder;
 }
 
-/// For a repeating reminder that fails, returns the time of the occurrence, not of the next retry.
+/// For a reminder that fails, returns the time of the occurrence, not of the next retry.
 inline std::uint64_t occurrence_ms(const delivery& timer) noexcept {
   return timer.phase_ms.value_or(timer.due_ms);
 }

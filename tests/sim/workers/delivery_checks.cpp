@@ -185,7 +185,8 @@ void delivery_checks::on_dead_letter(std::size_t command) {
   auto& stored = stored_[command];
   const auto& failed = history_.commands[command];
   require(has_attempt_limit_ || failed.was_rejected
-            || (stored.is_blamed_for_crashes && !failed.reminder.empty()),
+            || (stored.is_blamed_for_crashes
+                && failed.reminder.starts_with(durable::timeout_reminder_prefix)),
           "only an operator or the service's limit ends a failing delivery", command);
   dead_.insert(command);
   stored.was_dead_lettered = true;
@@ -264,7 +265,7 @@ bool delivery_checks::has_waiting_messages() const {
                      [this](std::size_t x) { return history_.commands[x].reminder.empty(); });
 }
 
-bool delivery_checks::has_held_messages() const {
+bool delivery_checks::has_held_deliveries() const {
   return std::any_of(waiting_.begin(), waiting_.end(),
                      [this](std::size_t x) { return stored_.at(x).is_held; });
 }

@@ -54,7 +54,7 @@ public:
   std::vector<std::size_t> messages_stored_before(const std::string& entity,
                                                   std::uint64_t time_ms) const;
   bool has_waiting_messages() const;
-  bool has_held_messages() const;
+  bool has_held_deliveries() const;
   bool has_dead_letters() const noexcept {
     return !dead_.empty();
   }

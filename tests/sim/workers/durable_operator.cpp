@@ -21,7 +21,7 @@ void durable_operator::start() {
 
 bool durable_operator::has_final_work() const {
   const auto& deliveries = checks_.deliveries;
-  return checks_.is_paused() || deliveries.has_held_messages()
+  return checks_.is_paused() || deliveries.has_held_deliveries()
          || (workload_.padding_bytes_max > 0 && deliveries.has_dead_letters()
              && !deliveries.has_waiting_messages());
 }
@@ -71,8 +71,18 @@ durable::edit durable_operator::choose_edit(const record_list& records) {
     const auto entity = keys_.entity_of(folder::inbox, message.key).value();
     return settle_before(editor.erase(entity, {kv::single_key(message.key)}), editor, records);
   }
+  for (const auto& list : select(records, folder::reminders, {})) {
+    const auto reminders = durable::read_entity_record(list.value.view()).value().reminders;
+    if (!durable::has_held_reminder(reminders))
+      continue;
+    const auto entity = keys_.entity_of(folder::reminders, list.key).value();
+    if (!is_quiescing_ && rng_.chance(50))
+      return editor.retry_failing_reminders(entity,
+                                            durable::reminders_among(records, keys_, entity), 1);
+    return remove_reminder(editor, records, entity, reminders.back().reminder);
+  }
   if (is_quiescing_)
-    return has_final_work() && !checks_.deliveries.has_held_messages()
+    return has_final_work() && !checks_.deliveries.has_held_deliveries()
              ? editor.erase({}, {durable::range_of(keys_, folder::dead, {})})
              : durable::edit{};
   const auto entity = workload_.draw_entity(rng_);
@@ -90,7 +100,7 @@ durable::edit durable_operator::choose_edit(const record_list& records) {
   if (roll < 55)
     return retry(editor, records, rng_.chance(50) ? entity : "");
   if (roll < 70)
-    return remove_reminder(editor, records, entity);
+    return remove_reminder(editor, records, entity, "r" + std::to_string(rng_.below(3)));
   if (roll < 85) {
     auto inbox = select(records, folder::inbox, entity);
     if (!inbox.empty() && durable::is_erasure_notice(inbox.back().key))
@@ -154,8 +164,8 @@ durable::edit durable_operator::retry(const durable::set_editor& editor, const r
 
 durable::edit durable_operator::remove_reminder(const durable::set_editor& editor,
                                                 const record_list& records,
-                                                const std::string& entity) {
-  const auto name = "r" + std::to_string(rng_.below(3));
+                                                const std::string& entity,
+                                                const std::string& name) {
   std::vector<std::string> letter_keys;
   for (const auto& letter : select(records, durable::folder::dead, entity))
     if (durable::reminder_of(letter) == name)
