@@ -15,5 +15,5 @@ int main(int argc, char** argv) {
   quorate::durable_behavior<counter> behavior;
   behavior.on<add>([](auto& self, const add& x) { return self->value += x.amount; }).expose<add>();
   quorate::service::durable_service service;
-  return service.host(counters, behavior).serve_sets(counters).run(argc, argv);
+  return service.host(counters, behavior).run(argc, argv);
 }

@@ -40,7 +40,6 @@ int main(int argc, char** argv) {
   };
   return quorate::service::durable_service{}
     .host(chat::rooms, chat::room_behavior(settings))
-    .serve_sets(chat::rooms)
     .configure({"history", "10000", "The number of lines that a room keeps.", false}, set_history)
     .configure({"logins", "off", "A file with lines NAME TOKEN, or off.", false}, add_logins)
     .page("/", page_html)

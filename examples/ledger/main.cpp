@@ -8,7 +8,6 @@
 int main(int argc, char** argv) {
   return quorate::service::durable_service{}
     .host(ledger::accounts, ledger::account_behavior())
-    .serve_sets(ledger::accounts)
     .database("postgres", quorate::postgres::open)
     .run(argc, argv);
 }

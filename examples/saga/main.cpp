@@ -31,7 +31,6 @@ int main(int argc, char** argv) {
   return quorate::service::durable_service{}
     .host(saga::orders, saga::order_behavior(), options)
     .host(saga::stocks, saga::stock_behavior(), options)
-    .serve_sets(saga::orders, saga::stocks)
     .database("postgres", quorate::postgres::open)
     .run(argc, argv);
 }

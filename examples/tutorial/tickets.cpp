@@ -4,8 +4,5 @@
 #include <quorate/application.hpp>
 
 int main(int argc, char** argv) {
-  return quorate::service::durable_service{}
-    .host(concerts, concert_behavior())
-    .serve_sets(concerts)
-    .run(argc, argv);
+  return quorate::service::durable_service{}.host(concerts, concert_behavior()).run(argc, argv);
 }
