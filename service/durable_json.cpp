@@ -56,6 +56,7 @@ json oldest_work_json(const oldest_work& work) {
           {"running_jobs", work_list_json(work.running_jobs)},
           {"deliveries", work_list_json(work.deliveries)},
           {"paused_sets", work.paused_sets},
+          {"paused_queues", work.paused_queues},
           {"omissions", work.omissions}};
 }
 

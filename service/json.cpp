@@ -111,11 +111,10 @@ json health_object(const health_findings& findings, const std::vector<node_certi
       checks.push_back(text_of(to_string(check)));
     unknown.push_back({{"checks", std::move(checks)}, {"message", gap.message}});
   }
-  return {{"problems", std::move(problems)},
-          {"unlisted_problems", findings.unlisted_problems},
-          {"unknown", std::move(unknown)},
-          {"paused_sets", findings.paused_sets},
-          {"certificates", certificates_json(nodes, now_s)}};
+  return {
+    {"problems", std::move(problems)},         {"unlisted_problems", findings.unlisted_problems},
+    {"unknown", std::move(unknown)},           {"paused_sets", findings.paused_sets},
+    {"paused_queues", findings.paused_queues}, {"certificates", certificates_json(nodes, now_s)}};
 }
 
 json id_json(node_id id) {

@@ -270,7 +270,7 @@ constexpr problem_metric problem_metrics[] = {
    "Ready jobs of a queue that has no worker and isn't paused."},
   {health_check::failed_jobs, "queue", "Jobs in the queue's dead-letter list."},
   {health_check::postponed_jobs, "queue",
-   "Jobs that workers have kept postponing for over a minute."},
+   "Jobs that have kept failing, or being postponed, for over a minute."},
   {health_check::dead_letters, "shards", "Stored dead letters of durable entities."},
   {health_check::critical_zones, "voter_zone", "1 if the failure of the zone would stop writes."}};
 

@@ -63,8 +63,11 @@ result<void> find_running_jobs(const client& store, std::size_t limit, oldest_wo
     auto page = api::request_and_wait<kv::queue_list_reply>(store, kv::store_request{request});
     if (!page)
       return page.error();
-    for (const auto& each : page->queues)
+    for (const auto& each : page->queues) {
       count += each.running_jobs;
+      if (each.is_paused && each.ready_jobs != 0)
+        out.paused_queues.push_back(each.name);
+    }
     for (auto& claim : page->oldest_claims)
       durable::add_work(out.running_jobs,
                         {std::move(claim.queue), std::move(claim.job), {}, claim.age_ms}, limit);

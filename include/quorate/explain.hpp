@@ -38,8 +38,8 @@ struct transition_report {
   initiator by = initiator::policy; ///< Who causes it, if it comes to pass.
   std::vector<node_id> nodes{};     ///< The nodes that it would move; with a replacement the member
                                     ///< first, then the learner that takes its place.
-  std::string from{};               ///< The first node's `state/role` before, and
-  std::string to{};                 ///< after it.
+  std::string from{};               ///< The explained or else the first node's `state/role` before,
+  std::string to{};                 ///< and after it.
   bool possible = false;            ///< All guards hold: the controller does it now.
   errc refusal = errc::none;        ///< The code of the first guard that fails and has one.
   std::vector<guard_report> guards{}; ///< In the order in which they are checked.

@@ -41,7 +41,7 @@ enum class health_check : std::uint8_t {
   hung_handlers,       ///< Hosts with a durable handler that has exceeded the set's `patience`.
   overdue_deliveries,  ///< Hosts with a message or reminder that is a minute overdue.
   crash_loops,         ///< Processes that keep dying while they own shards.
-  postponed_jobs,      ///< Jobs that their workers have kept postponing for over a minute.
+  postponed_jobs,      ///< Jobs that have kept failing, or being postponed, for over a minute.
   lagging_exports,     ///< Hosts whose changes haven't reached the set's database for a minute.
   early_evictions,     ///< Hosts that evict states before `evict_after`, because memory is scarce.
   paused_by_restore,   ///< Queues and sets of durable entities that wait for `backup::resume`.
@@ -210,6 +210,7 @@ struct health_findings {
   std::vector<health_gap> unknown{};
   /// The sets of durable entities whose deliveries are paused. A pause is no problem.
   std::vector<std::string> paused_sets{};
+  std::vector<std::string> paused_queues{}; ///< The paused queues that have ready jobs.
 
   /// Returns whether all checks were completed, and found nothing.
   bool is_healthy() const noexcept {

@@ -142,8 +142,9 @@ health_problems find_postponed_jobs(const std::vector<queue_facts>& queues) {
   for (const auto& queue : queues)
     if (queue.postponed != 0 && !queue.paused)
       out.push_back({health_check::postponed_jobs, queue.name, queue.postponed, false,
-                     "The workers of the queue " + in_quotes(queue.name) + " keep postponing "
-                       + counted_noun(queue.postponed, "job") + '.'});
+                     "The workers of the queue " + in_quotes(queue.name)
+                       + " keep failing or postponing " + counted_noun(queue.postponed, "job")
+                       + '.'});
   return out;
 }
 
@@ -350,6 +351,9 @@ health_findings assess_health(const health_facts& facts) {
   for (const auto& set : durable_sets.items)
     if (set.paused)
       out.paused_sets.push_back(set.name);
+  for (const auto& queue : queues.items)
+    if (queue.paused && queue.ready != 0)
+      out.paused_queues.push_back(queue.name);
   const auto zones = find_critical_zones(facts);
   if (zones)
     add_problems(out, *zones);

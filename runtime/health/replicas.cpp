@@ -120,7 +120,8 @@ void add_problem(cluster_health& summary, const node_row& row, node_health healt
   if (health == lost) {
     summary.reasons.push_back("The disk of " + label_of(row.record) + " is lost.");
   } else if (health == silent && is_spare) {
-    summary.warnings.push_back("The spare " + describe_silence(row.record, reports));
+    summary.silent_spare = "The spare " + describe_silence(row.record, reports);
+    summary.warnings.push_back(summary.silent_spare);
   } else if (health == silent) {
     summary.reasons.push_back(describe_silence(row.record, reports));
   } else if (health != ok && health != unknown) {

@@ -43,6 +43,8 @@ health_verdict verdict_of(const cluster_health& replicas, const health_findings&
     return {warn, describe_degradation(replicas)};
   if (!findings.problems.empty())
     return {warn, describe_problems(findings)};
+  if (!replicas.silent_spare.empty())
+    return {warn, replicas.silent_spare};
   if (!findings.unknown.empty())
     return {warn, findings.unknown.front().message};
   return {good, "All " + counted_noun(replicas.members, "member") + " respond; "

@@ -1,8 +1,10 @@
 #include "service/live/cluster_overview.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <future>
+#include <ranges>
 #include <utility>
 
 namespace quorate::service {
@@ -26,13 +28,19 @@ result<std::uint64_t> measure_read_latency(client& store) {
     std::chrono::duration_cast<std::chrono::microseconds>(took).count());
 }
 
-/// Asks the leader why each node is in its current membership state. The requests run concurrently.
+/// Asks the leader why each listed node is in its current membership state, and for the names of
+/// the removed nodes in the history. The requests run concurrently.
 std::map<node_id, explanation> fetch_node_explanations(membership_client& members,
-                                                       const std::vector<node_row>& rows) {
+                                                       const cluster_overview& cluster) {
+  std::vector<node_id> nodes;
+  for (const auto& row : cluster.node_list.nodes.rows)
+    nodes.push_back(row.record.id);
+  for (const auto& change : cluster.history)
+    if (change.node && !std::ranges::contains(nodes, change.node))
+      nodes.push_back(change.node);
   std::vector<std::future<result<explanation>>> replies;
-  for (const auto& row : rows)
-    if (replies.size() < explained_nodes_max)
-      replies.push_back(members.async_explain(row.record.id));
+  for (const auto node : nodes | std::views::take(explained_nodes_max))
+    replies.push_back(members.async_explain(node));
   std::map<node_id, explanation> out;
   for (auto& reply : replies)
     if (auto explained = reply.get())
@@ -63,7 +71,7 @@ result<cluster_overview> fetch_overview(membership_client& members, client& stor
   if (!plan)
     return plan.error();
   out.plan = std::move(*plan);
-  out.node_state_explanations = fetch_node_explanations(members, out.node_list.nodes.rows);
+  out.node_state_explanations = fetch_node_explanations(members, out);
   if (const auto took = measure_read_latency(store))
     out.read_latency_us = *took;
   const auto take = [&out](auto& target, const auto& listed, const std::string& subject) {

@@ -3,12 +3,14 @@
 #include "platform/base64.hpp"
 #include "service/durable_json.hpp"
 #include "service/json_api/field_reader.hpp"
+#include "service/json_api/responses.hpp"
 #include "service/live/data_viewer.hpp"
 
 #include <quorate/durable/database.hpp>
 #include <quorate/durable/inspection.hpp>
 #include <quorate/queue.hpp>
 
+#include <algorithm>
 #include <charconv>
 #include <chrono>
 #include <map>
@@ -19,8 +21,9 @@ namespace quorate::service {
 
 namespace {
 
-/// Each route has one thread, so that a slow listing delays no change.
-constexpr platform::task_pool::limits data_thread_limits{3, 1, 96, 32};
+/// Each route has two threads, so that a slow listing delays no change, and a history that waits
+/// for a host delays no listing.
+constexpr platform::task_pool::limits data_thread_limits{6, 2, 96, 32};
 constexpr std::size_t data_page_rows_max = 50;
 /// A listing shortens each value to this size, unless it is of a single entity or job.
 constexpr std::size_t listed_value_bytes_max = 4'096;
@@ -52,9 +55,12 @@ std::optional<job_state> job_state_named(std::string_view name) {
 std::string shown_value(std::string_view bytes, bool is_complete) {
   const auto text = fits_json_string(bytes) ? text_of(bytes)
                                             : "base64:" + platform::to_base64(bytes);
-  return is_complete || text.size() <= listed_value_bytes_max
-           ? text
-           : text.substr(0, listed_value_bytes_max) + "…";
+  if (is_complete || text.size() <= listed_value_bytes_max)
+    return text;
+  auto size = listed_value_bytes_max;
+  while ((text[size] & 0xC0) == 0x80) // A continuation byte.
+    --size;
+  return text.substr(0, size) + "…";
 }
 
 json row_of(const durable_item& item, bool is_complete) {
@@ -101,8 +107,6 @@ json row_of(const job_info& job, bool is_complete) {
   out["stamp"] = text_of(job_state_name(job.state)) + ':' + std::to_string(job.modified.value);
   out["is_answered"] = job.is_answered;
   out["trace_id"] = job.trace_id;
-  if (!job.answered_set.empty())
-    set_asker(out, {job.answered_set, job.answered_key});
   return out;
 }
 
@@ -124,7 +128,10 @@ struct data_query {
 
 /// Adds the job that each question awaits. The viewer may lack the permission for its queue.
 void add_awaited_jobs(const client& store, const std::vector<durable_item>& questions, json& rows) {
+  if (std::ranges::none_of(questions, &durable_item::awaits_job))
+    return;
   const data_budget budget;
+  const auto queues = list_queues(store).value_or(std::vector<queue_info>{});
   for (std::size_t i = 0; i < questions.size(); ++i) {
     if (!questions[i].awaits_job)
       continue;
@@ -132,6 +139,8 @@ void add_awaited_jobs(const client& store, const std::vector<durable_item>& ques
       rows[i]["job_error"] = "The job wasn't read, because the store responds slowly.";
       continue;
     }
+    const auto info = std::ranges::find(queues, questions[i].receiver_set, &queue_info::name);
+    rows[i]["is_queue_paused"] = info != queues.end() && info->paused;
     const auto job = queue{store, questions[i].receiver_set}.find(questions[i].receiver);
     if (!job)
       rows[i]["job_error"] = "The job can't be read: " + to_string(job.error());
@@ -161,12 +170,17 @@ result<durable_page> search_data_items(const client& store, durable_item_kind ki
   return out;
 }
 
-result<json> list_data_items(const client& store, durable_item_kind kind, const data_query& query) {
+result<json> list_data_items(const data_viewer& viewer, durable_item_kind kind,
+                             const data_query& query) {
+  const auto& store = viewer.store();
   const auto page = query.prefix ? search_data_items(store, kind, query)
                                  : list_durable_items(store, query.name, kind, query.key,
                                                       query.cursor, data_page_rows_max);
   if (!page)
     return page.error();
+  if (const auto known = page->items.empty() ? viewer.check_set(query.name) : result<void>{};
+      !known)
+    return known.error();
   auto out = page_of(page->items, page->next, !query.key.empty());
   out["omits_evicted"] = (kind == durable_item_kind::state || kind == durable_item_kind::reminder)
                          && has_durable_database(store, query.name).value_or(false);
@@ -191,6 +205,15 @@ result<json> list_data_jobs(const data_viewer& viewer, std::string_view kind,
   if (!page)
     return page.error();
   auto out = page_of(page->jobs, page->next, !query.key.empty());
+  if (const auto queues = list_queues(viewer.store())) {
+    const auto info = std::ranges::find(*queues, query.name, &queue_info::name);
+    out["is_queue_unknown"] = info == queues->end() && page->jobs.empty();
+    out["is_queue_paused"] = info != queues->end() && info->paused;
+  }
+  for (std::size_t i = 0; i < page->jobs.size(); ++i)
+    if (const auto& job = page->jobs[i];
+        !job.answered_set.empty() && viewer.check_read(job.answered_set))
+      set_asker(out["rows"][i], {job.answered_set, job.answered_key});
   std::vector<std::string> names;
   for (std::size_t i = 0; query.with_asker && i < page->jobs.size(); ++i)
     names.push_back(page->jobs[i].name);
@@ -203,11 +226,17 @@ result<json> list_data_jobs(const data_viewer& viewer, std::string_view kind,
 
 /// An empty `set` stands for all sets and queues that the viewer may read.
 result<json> list_oldest_work(const data_viewer& viewer, const std::string& set) {
-  const auto sets = set.empty() ? viewer.readable_sets() : std::vector{set};
+  if (const auto known = set.empty() ? result<void>{} : viewer.check_set(set); !known)
+    return known.error();
+  const auto sets = set.empty() ? viewer.list_sets() : data_viewer::set_names{{set}};
+  const auto hides_queues = !sets         ? sets.error()
+                            : set.empty() ? viewer.hides_queues()
+                                          : result<bool>{false};
   oldest_work_options options;
   options.includes_jobs = set.empty();
   options.scan_time = data_request_time_budget / 2;
-  auto work = sets ? find_oldest_work(viewer.store(), *sets, options) : sets.error();
+  auto work = hides_queues ? find_oldest_work(viewer.store(), sets->readable, options)
+                           : hides_queues.error();
   if (!work)
     return work.error();
   for (auto& job : work->running_jobs.oldest)
@@ -216,7 +245,10 @@ result<json> list_oldest_work(const data_viewer& viewer, const std::string& set)
         job.peer_name = std::move(asker->set);
         job.peer_key = std::move(asker->key);
       }
-  return oldest_work_json(*work);
+  auto out = oldest_work_json(*work);
+  out["hides_sets"] = sets->hides_sets;
+  out["hides_queues"] = *hides_queues;
+  return out;
 }
 
 result<json> list_data(const data_viewer& viewer, field_reader& fields) {
@@ -235,7 +267,7 @@ result<json> list_data(const data_viewer& viewer, field_reader& fields) {
   if (const auto valid = fields.finish(); !valid)
     return valid.error();
   if (const auto found = item_kinds.find(kind); found != item_kinds.end())
-    return list_data_items(viewer.store(), found->second, query);
+    return list_data_items(viewer, found->second, query);
   if (kind == "oldest")
     return list_oldest_work(viewer, query.name);
   if (kind != "history")
@@ -442,13 +474,18 @@ data_browser::data_browser(const client& store, serving_state* serving, service_
   for (const std::string_view path : paths) {
     auto route = json_route::at(std::string{path});
     route.runs = json_route::execution::blocking;
-    route.handle = [store, log, path](const json_call_ptr& call) {
+    route.handle = [store, serving, log, path](const json_call_ptr& call) {
+      if (serving != nullptr && serving->lacks_quorum()) // Each request would wait for its timeout.
+        return call->respond(unavailable_response(make_error(
+          errc::no_leader, "There is no leader, because a quorum of members doesn't respond.")));
       const data_viewer viewer{store, call->user};
       field_reader fields{call->request().body};
       const auto body = path == "/data/names" ? result<json>{list_data_names(viewer)}
                         : path == "/data/list"
                           ? list_data(viewer, fields)
                           : change_data(viewer.store(), call->user.user, fields, log);
+      if (!body && body.error().code == errc::key_absent)
+        return call->respond(protocol_error_response(404, body.error().message));
       call->respond_with(body ? result<std::string>{written(*body)} : body.error());
     };
     router_.add(std::move(route));

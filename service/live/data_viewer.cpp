@@ -2,6 +2,7 @@
 
 #include <quorate/internal/durable.hpp>
 
+#include <algorithm>
 #include <map>
 
 namespace quorate::service {
@@ -11,25 +12,53 @@ result<void> data_viewer::check_read(const std::string& set) const {
   return page ? result<void>{} : page.error();
 }
 
-result<std::vector<std::string>> data_viewer::readable_sets() const {
+result<data_viewer::set_names> data_viewer::list_sets() const {
   const auto names = list_stored_durable_sets(node_);
   if (!names)
     return names.error();
-  std::vector<std::string> out;
+  set_names out;
   for (const auto& set : *names)
     if (const auto allowed = check_read(set))
-      out.push_back(set);
-    else if (allowed.error().code != errc::permission_denied)
+      out.readable.push_back(set);
+    else if (allowed.error().code == errc::permission_denied)
+      out.hides_sets = true;
+    else
       return allowed.error();
   return out;
 }
 
+result<void> data_viewer::check_set(const std::string& set) const {
+  const auto allowed = check_read(set);
+  const auto names = allowed ? list_stored_durable_sets(node_) : allowed.error();
+  if (!names)
+    return names.error();
+  if (!std::ranges::contains(*names, set))
+    return make_error(errc::key_absent, "No set has this name.");
+  return {};
+}
+
+result<bool> data_viewer::hides_queues() const {
+  const auto all = list_queues(node_);
+  if (!all)
+    return all.error();
+  const auto readable = list_queues(store_);
+  if (!readable)
+    return readable.error();
+  // A queue may have been emptied between the two listings.
+  return std::ranges::any_of(*all, [&](const queue_info& each) {
+    if (std::ranges::binary_search(*readable, each.name, {}, &queue_info::name))
+      return false;
+    const auto page = queue{store_, each.name}.list(job_state::failed, {}, 1);
+    return !page && page.error().code == errc::permission_denied;
+  });
+}
+
 result<std::vector<durable_set_info>> data_viewer::describe_sets() const {
-  const auto names = readable_sets();
+  const auto names = list_sets();
   if (!names)
     return names.error();
   std::vector<durable_set_info> out;
-  for (const auto& set : *names) {
+  for (const auto& set : names->readable) {
     auto described = describe_durable_set(store_, set);
     if (!described)
       return described.error();
@@ -40,7 +69,7 @@ result<std::vector<durable_set_info>> data_viewer::describe_sets() const {
 
 result<entity_history> data_viewer::read_history(const std::string& set,
                                                  const std::string& key) const {
-  const auto allowed = check_read(set);
+  const auto allowed = check_set(set);
   return allowed ? read_entity_history(node_, set, key) : allowed.error();
 }
 

@@ -31,17 +31,25 @@ public:
     return store_;
   }
 
-  result<std::vector<std::string>> readable_sets() const;
+  struct set_names {
+    std::vector<std::string> readable;
+    bool hides_sets = false; ///< The viewer may not read a further set.
+  };
+
+  result<set_names> list_sets() const;
+  /// Errors: also `key_absent`, if the set doesn't exist.
+  result<void> check_set(const std::string& set) const;
+  /// Returns whether there is a queue that the viewer may not read.
+  result<bool> hides_queues() const;
   result<std::vector<durable_set_info>> describe_sets() const;
   /// Unlike the viewer, the node may always call the entity's owner.
   result<entity_history> read_history(const std::string& set, const std::string& key) const;
   /// Returns one element for each job, which is also empty after an error.
   std::vector<std::optional<asking_entity>> find_askers(const std::string& queue_name,
                                                         const std::vector<std::string>& jobs) const;
-
-private:
   result<void> check_read(const std::string& set) const;
 
+private:
   const client node_;
   const client store_;
 };

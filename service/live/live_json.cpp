@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <map>
+#include <ranges>
 #include <string>
 #include <utility>
 
@@ -26,21 +27,36 @@ constexpr std::size_t queues_shown_max = 64;
 /// The age at which the leader's report is stale. It is normally refreshed twice a second.
 constexpr std::chrono::seconds overview_stale_age{3};
 
-json transition_guards_json(const std::vector<guard_report>& guards) {
+/// A removed node has only its explanation.
+std::string find_node_name(const cluster_overview& cluster, node_id node) {
+  for (const auto& row : cluster.node_list.nodes.rows)
+    if (row.record.id == node)
+      return row.record.name;
+  const auto explained = cluster.node_state_explanations.find(node);
+  if (explained != cluster.node_state_explanations.end() && !explained->second.name.empty())
+    return explained->second.name;
+  return node ? to_string(node) : std::string{};
+}
+
+json next_transitions_json(const cluster_overview& cluster, const explanation& explained) {
   auto out = json::array();
-  for (const auto& report : guards)
-    out.push_back({{"guard", report.guard}, {"holds", report.holds}, {"value", report.value}});
+  for (const auto& step : explained.next | std::views::take(next_transitions_shown_max)) {
+    auto guards = json::array();
+    for (const auto& report : step.guards)
+      guards.push_back(
+        {{"guard", report.guard},
+         {"holds", report.holds},
+         {"value", report.value},
+         {"node", report.node == explained.node ? "" : find_node_name(cluster, report.node)}});
+    out.push_back(
+      {{"event", text_of(to_string(step.event))}, {"to", step.to}, {"guards", std::move(guards)}});
+  }
   return out;
 }
 
-json next_transitions_json(const explanation& explained) {
-  auto out = json::array();
-  for (const auto& step : explained.next)
-    if (out.size() < next_transitions_shown_max)
-      out.push_back({{"event", text_of(to_string(step.event))},
-                     {"to", step.to},
-                     {"guards", transition_guards_json(step.guards)}});
-  return out;
+/// The controller considers removing an outsider only while that node is unresponsive.
+bool is_unresponsive_outsider(const explanation& explained) {
+  return std::ranges::contains(explained.next, lifecycle_event::remove, &transition_report::event);
 }
 
 const member_health* probe_result_of(const cluster_overview& cluster, node_id node) {
@@ -76,7 +92,9 @@ json node_json(const dashboard_inputs& inputs, const node_row& row) {
   const auto& explanations = inputs.cluster->node_state_explanations;
   if (const auto explained = explanations.find(row.record.id); explained != explanations.end()) {
     out["why"] = explained->second.summary;
-    out["next"] = next_transitions_json(explained->second);
+    out["next"] = next_transitions_json(*inputs.cluster, explained->second);
+    if (is_unresponsive_outsider(explained->second))
+      out["answers"] = false;
   }
   if (const auto* health = probe_result_of(*inputs.cluster, row.record.id)) {
     // The health check doesn't wait for learners, so a recent heartbeat counts as a reply.
@@ -152,13 +170,6 @@ void add_nodes(json& state, const dashboard_inputs& inputs) {
   state["parked"] = parked.hidden;
   state["waiting"] = waiting.hidden;
   state["workers"] = workers.hidden;
-}
-
-std::string find_node_name(const cluster_overview& cluster, node_id node) {
-  for (const auto& row : cluster.node_list.nodes.rows)
-    if (row.record.id == node)
-      return row.record.name;
-  return node ? to_string(node) : std::string{};
 }
 
 json membership_history_json(const cluster_overview& cluster, std::chrono::milliseconds age) {

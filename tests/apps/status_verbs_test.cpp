@@ -283,7 +283,7 @@ TEST(health, counts_on_members_that_have_written_what_the_leader_sent_since_the_
   EXPECT_EQ(health_of(learner, seen.heard), node_health::ok);
 }
 
-TEST(health, is_good_although_a_retired_spare_does_not_answer) {
+TEST(health, names_a_silent_spare_instead_of_its_certificates) {
   three_members seen;
   auto& spare = seen.page.nodes.rows.emplace_back(member(4));
   spare.record.state = node_state::auto_join;
@@ -291,11 +291,14 @@ TEST(health, is_good_although_a_retired_spare_does_not_answer) {
   seen.heard.statuses.emplace(node_id{4}, make_error(errc::unreachable));
   health_facts facts;
   facts.certificates = certificates_of_replicas(seen.page.nodes, seen.heard);
-  EXPECT_EQ(verdict_of(seen.health(), assess_health(facts)).level, health_level::good);
+  EXPECT_TRUE(assess_health(facts).is_healthy());
+  EXPECT_TRUE(seen.health().reasons.empty());
+  EXPECT_EQ(verdict_of(seen.health(), assess_health(facts)).message,
+            "The spare m4 doesn't answer.");
   EXPECT_THAT(seen.health().warnings, ElementsAre("The spare m4 doesn't answer."));
   seen.heard.statuses.at(node_id{4}) = make_error(errc::permission_denied);
   facts.certificates = certificates_of_replicas(seen.page.nodes, seen.heard);
-  EXPECT_EQ(verdict_of(seen.health(), assess_health(facts)).level, health_level::warn);
+  EXPECT_FALSE(assess_health(facts).is_healthy());
 }
 
 TEST(lag, is_what_the_leader_has_committed_and_the_node_not_applied) {

@@ -95,7 +95,7 @@ void expect_policy_as_explained(const nodes_config& config, const sight& seen) {
                         && names(driver.change().op.named, x.node);
       EXPECT_EQ(report.possible, done)
         << to_string(x.node) << ": " << x.summary << " plan: " << plan.summary;
-      EXPECT_TRUE(report.possible || !describe_failed_guards(report).empty()) << x.summary;
+      EXPECT_TRUE(report.possible || !describe_failed_guards(before, report).empty()) << x.summary;
     }
 }
 
@@ -212,7 +212,8 @@ TEST(explain, has_the_verdict_of_the_table_in_every_situation) {
   const situation_set all{written()};
   all.for_each([](const situation& x, const guard_context& context) {
     const auto report = make_transition_report(context);
-    EXPECT_EQ(report.refusal, x.expected) << name_of(x) << ": " << describe_failed_guards(report);
+    EXPECT_EQ(report.refusal, x.expected)
+      << name_of(x) << ": " << describe_failed_guards(*context.config, report);
     EXPECT_EQ(report.possible, x.expected == errc::none) << name_of(x);
     for (const auto& g : report.guards) {
       EXPECT_FALSE(g.value.empty()) << name_of(x) << ": " << g.guard;

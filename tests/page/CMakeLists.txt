@@ -9,7 +9,9 @@ foreach(name IN ITEMS says_within_a_second_who_died comes_back_after_any_answer 
   set_tests_properties(page.${name} PROPERTIES TIMEOUT 300)
 endforeach()
 if(TARGET quorate_saga)
-  quorate_add_test(NAME page.finds_and_fixes_data COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/finds_and_fixes_data_case"
-                                                          $<TARGET_FILE:quorate_app> $<TARGET_FILE:quorate_saga>)
-  set_tests_properties(page.finds_and_fixes_data PROPERTIES TIMEOUT 600)
+  foreach(name IN ITEMS finds_and_fixes_data tells_the_truth)
+    quorate_add_test(NAME page.${name} COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/${name}_case" $<TARGET_FILE:quorate_app>
+                                               $<TARGET_FILE:quorate_saga>)
+    set_tests_properties(page.${name} PROPERTIES TIMEOUT 600)
+  endforeach()
 endif()

@@ -18,8 +18,9 @@ class Console:
         self.quorate = quorate
         self.folder = folder
 
-    def run(self, *arguments: str) -> str:
-        return subprocess.run([self.quorate, *arguments], check=True, capture_output=True, text=True).stdout
+    def run(self, *arguments: str, text: str = "") -> str:
+        command = [self.quorate, *arguments]
+        return subprocess.run(command, input=text, check=True, stdout=subprocess.PIPE, text=True).stdout
 
     def texts(self, selector: str) -> list[str]:
         script = "return [...document.querySelectorAll(arguments[0])].map((x) => x.textContent)"

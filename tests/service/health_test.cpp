@@ -75,7 +75,7 @@ TEST(health_checks, report_postponed_jobs_unless_their_queue_is_paused) {
   facts.application.queues.items = {{"mails", 0, 0, false, true, 3},
                                     {"paused", 0, 0, true, true, 1}};
   EXPECT_THAT(finding_messages(facts),
-              ElementsAre("The workers of the queue 'mails' keep postponing 3 jobs."));
+              ElementsAre("The workers of the queue 'mails' keep failing or postponing 3 jobs."));
 }
 
 TEST(health_checks, list_only_the_largest_problems_and_count_all) {

@@ -53,7 +53,7 @@ protected:
   const std::vector<named_route> routes{
     {entities->address(), "/names/k/named", R"("kind": "states")"},
     {queues.address(), "/v1/cancel", R"("queue": "q")"},
-    {console_server.address(), "/data/list", R"("kind": "states")"}};
+    {console_server.address(), "/data/list", R"("kind": "failed")"}};
 };
 
 TEST_F(json_apis, read_the_same_json) {

@@ -61,6 +61,8 @@ int list_oldest_work(call& context) {
                      {"AGE", "SET", "KEY", "MESSAGE", "FROM", "TRACE", "NOTE"});
   for (const auto& set : work->paused_sets)
     text += "The set " + quote_token(set) + " is paused.\n";
+  for (const auto& queue : work->paused_queues)
+    text += "The queue " + quote_token(queue) + " is paused.\n";
   for (const auto& omission : work->omissions)
     text += printable(omission) + '\n';
   return context.answer("cli-entity-oldest", service::oldest_work_json(*work), text);

@@ -226,6 +226,8 @@ std::string format_cluster_report(const cluster_report& report) {
     rows.push_back({"TLS", std::move(expiry)});
   for (const auto& set : report.findings.paused_sets)
     rows.push_back({"PAUSED", "the deliveries to the durable entities '" + set + '\''});
+  for (const auto& queue : report.findings.paused_queues)
+    rows.push_back({"PAUSED", "the ready jobs of the queue '" + queue + '\''});
   if (report.short_retention_s)
     rows.push_back({"RETENTION", "for lack of memory, idempotency keys last only "
                                    + rough_time(*report.short_retention_s * 1'000)});
@@ -312,11 +314,9 @@ int show_cluster_status(call& context) {
     return fail_with_diagnosis(context, **cluster, report.error());
   for (const auto& warning : report->health.warnings)
     context.around().err << "quorate status: warning: " << printable(warning) << '\n';
-  const bool checks_all = context.given().has("check-all");
-  const auto verdict = verdict_of(report->health,
-                                  checks_all ? report->findings : health_findings{});
-  const bool degraded = (checks_all || context.given().has("check"))
-                        && verdict.level != health_level::good;
+  const bool degraded = context.given().has("check-all")
+                          ? verdict_of(report->health, report->findings).level != health_level::good
+                          : context.given().has("check") && !report->health.reasons.empty();
   return context.answer(degraded ? exit_degraded : exit_ok, "cli-status",
                         cluster_report_to_json(*report), format_cluster_report(*report));
 }

@@ -43,7 +43,8 @@ struct oldest_work {
   /// The first message and the first reminder of each entity, if they are over a second late.
   work_list deliveries{};
   std::vector<std::string> paused_sets{};
-  std::vector<std::string> omissions{}; ///< A sentence for each part that wasn't checked.
+  std::vector<std::string> omissions{};     ///< A sentence for each part that wasn't checked.
+  std::vector<std::string> paused_queues{}; ///< The paused queues that have ready jobs.
 };
 
 /// Options of `find_oldest_work`.

@@ -77,6 +77,7 @@ struct cluster_health {
   std::uint64_t term = 0;            ///< The highest reported term, or 0.
   std::vector<std::string> reasons;  ///< Why the cluster is degraded; empty if it isn't.
   std::vector<std::string> warnings; ///< Conditions that are harmless now, but probably unintended.
+  std::string silent_spare; ///< The warning about a spare that doesn't respond, if there is one.
   /// The zones whose failure would now lose the quorum. Unset unless every voter has a zone.
   std::optional<std::vector<std::string>> critical_zones;
 };

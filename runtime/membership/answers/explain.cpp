@@ -140,7 +140,7 @@ std::vector<proposal> possible_proposals(const nodes_config& config, const obser
   return options;
 }
 
-std::string summarize_explanation(const explanation& about) {
+std::string summarize_explanation(const nodes_config& config, const explanation& about) {
   if (about.settled)
     return "member, nothing to do.";
   const auto beginning = about.position + ": ";
@@ -152,7 +152,7 @@ std::string summarize_explanation(const explanation& about) {
     return beginning + event + " is what the controller does next.";
   if (first.by == initiator::operator_)
     return beginning + first.guards.front().value + '.';
-  return beginning + "waits for " + event + ". " + describe_failed_guards(first) + '.';
+  return beginning + "waits for " + event + ". " + describe_failed_guards(config, first) + '.';
 }
 
 explanation explain_removed_node(const nodes_config& config, node_id id) {
@@ -253,7 +253,7 @@ void describe_next_transition(membership_plan& out, const nodes_config& config,
   }
   out.nearest = make_proposal_report(config, observed, first, first);
   out.summary = transition_text(config, *out.nearest) + " is next, and is refused. "
-                + describe_failed_guards(*out.nearest) + '.';
+                + describe_failed_guards(config, *out.nearest) + '.';
 }
 
 void describe_blocked_transition(membership_plan& out, const nodes_config& config,
@@ -264,7 +264,7 @@ void describe_blocked_transition(membership_plan& out, const nodes_config& confi
   });
   if (nearest != all.end()) {
     out.summary = cluster_size_text(config) + "; waits for " + transition_text(config, *nearest)
-                  + ". " + describe_failed_guards(*nearest) + '.';
+                  + ". " + describe_failed_guards(config, *nearest) + '.';
     out.nearest = std::move(*nearest);
   } else if (config.members().size() < config.policy().target_members) {
     out.summary = cluster_size_text(config) + "; no other node is waiting to become a member.";
@@ -292,6 +292,11 @@ result<explanation> explain(const nodes_config& config, const observations& obse
   for (const auto& proposed : possible_proposals(config, observed, node)) {
     out.next.push_back(make_proposal_report(config, observed, proposed, first));
     auto& last = out.next.back();
+    for (const auto& each : moves_of(config, proposed).value_or(std::vector<move>{}))
+      if (each.id == node) {
+        last.from = to_string(each.from);
+        last.to = to_string(each.to);
+      }
     if (!busy.empty() && !config.is_joint()) {
       last.guards.insert(last.guards.begin(),
                          {"nothing_in_flight", false, errc::transition_in_flight, {}, busy});
@@ -300,7 +305,7 @@ result<explanation> explain(const nodes_config& config, const observations& obse
     }
   }
   out.settled = current == position::member_voter && out.next.empty();
-  out.summary = summarize_explanation(out);
+  out.summary = summarize_explanation(config, out);
   return out;
 }
 

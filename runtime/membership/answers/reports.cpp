@@ -419,11 +419,13 @@ transition_report make_proposal_report(const nodes_config& config, const observa
   return out;
 }
 
-std::string describe_failed_guards(const transition_report& x) {
+std::string describe_failed_guards(const nodes_config& config, const transition_report& x) {
   std::string text;
   for (const auto& g : x.guards)
     if (!g.holds)
-      text += (text.empty() ? "" : "; ") + g.guard + ": " + g.value;
+      text += (text.empty() ? "" : "; ") + g.guard
+              + (g.node && x.nodes.size() > 1 ? " (" + config.name_or_id(g.node) + ')' : "") + ": "
+              + g.value;
   return text;
 }
 

@@ -26,7 +26,7 @@ transition_report make_proposal_report(const nodes_config& config, const observa
                                        const std::optional<proposal>& first);
 
 /// Lists all guards that fail: `caught_up: log 12 entries behind; ...`.
-std::string describe_failed_guards(const transition_report& x);
+std::string describe_failed_guards(const nodes_config& config, const transition_report& x);
 
 /// Describes a guard's current value, such as `healthy for 4 s of 10 s`. Observed guards need the
 /// context's observations. O(members).

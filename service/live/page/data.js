@@ -4,7 +4,7 @@
 import { TIMEOUT_MS, counted, fieldsOf, link, linkTo, messageOf, nameIn, post, shown, urlOf } from "./data_links.js";
 import { historyReport, oldestWorkReport } from "./data_reports.js";
 import { at, make, say } from "./dom.js";
-import { count, span } from "./words.js";
+import { span } from "./words.js";
 
 /**
  * @typedef {import("./data_links.js").Name} Name
@@ -31,7 +31,8 @@ import { count, span } from "./words.js";
  * @property {boolean} [awaits_job]
  * @property {Row | null} [job]
  * @property {string} [job_error]
- * @typedef {{rows: Row[], next: string, omits_evicted?: boolean}} Page
+ * @property {boolean} [is_queue_paused]
+ * @typedef {{rows: Row[], next: string, omits_evicted?: boolean, is_queue_unknown?: boolean, is_queue_paused?: boolean}} Page
  * @typedef {{label: string, past: string, action: string, item?: "reminder" | "id"}} Action
  * @typedef {{changed: number, stale: number, answered: number, running: number}} Tally
  */
@@ -39,8 +40,9 @@ import { count, span } from "./words.js";
 const SET_LISTS = ["states", "reminders", "messages", "dead", "questions", "rows"];
 const QUEUE_LISTS = ["waiting", "running", "done", "failed"];
 const REFRESH_MS = 5_000;
-/** The node's limit for one request. */
+/** The node's limits for one request. */
 const ROWS_PER_CHANGE = 50;
+const CHANGE_BYTES_MAX = 60_000;
 const FORMATTED_LENGTH_MAX = 256 * 1_024;
 const INDENT_LEVELS_MAX = 16;
 
@@ -214,6 +216,7 @@ function relatedElements(row) {
   const header = make("header", "", make("span", "", row.asker ? "Asked by " : row.awaits_job ? "Job " : "Sent to ", target));
   if (row.job) header.append(factsElement(row.job, "job"), actionsElement(name, row.job, "job"));
   else if (row.awaits_job) header.append(make("small", "", row.job_error ?? "The job no longer exists."));
+  if (row.is_queue_paused) header.append(make("small", "", "Its queue is paused."));
   return [make("div", "related", header, ...(row.job ? contentElements(row.job) : []))];
 }
 
@@ -259,6 +262,13 @@ function describeTally(tally, chosen, noun) {
   return `${chosen.past} ${counted(tally.changed, noun)}, skipped ${skipped}${skipped ? ` (${reasons.join(", ")})` : ""}.`;
 }
 
+/** @param {object[]} targets */
+function nextBatch(targets) {
+  const batch = targets.slice(0, ROWS_PER_CHANGE);
+  while (batch.length > 1 && new Blob([JSON.stringify(batch)]).size > CHANGE_BYTES_MAX) batch.pop();
+  return batch;
+}
+
 /** Changes the rows of `pages`, until they end, a change fails, or the operator stops it.
  * @param {View} view @param {Action} chosen @param {Iterable<Row[]> | AsyncIterable<Row[]>} pages @param {boolean} sparesRunning */
 async function changeRows(view, chosen, pages, sparesRunning) {
@@ -275,7 +285,7 @@ async function changeRows(view, chosen, pages, sparesRunning) {
         else targets.push(targetOf(row, chosen));
       }
       while (targets.length > 0 && !isStopRequested) {
-        const done = await post("change", { action: chosen.action, ...fieldsOf("name", view.name), rows: targets.slice(0, ROWS_PER_CHANGE) });
+        const done = await post("change", { action: chosen.action, ...fieldsOf("name", view.name), rows: nextBatch(targets) });
         tally.changed += done.count;
         tally.stale += done.skipped;
         if (done.error) throw new Error(done.error.message);
@@ -374,13 +384,15 @@ class List {
       const old = previous.get(id);
       const json = JSON.stringify(row);
       const entry = old?.json === json ? old : { row, json, ...this.#makeRow(row) };
+      if (row.since_ms) say(/** @type {HTMLElement} */ (entry.element.querySelector("small")), factsElement(row, this.view.kind).textContent ?? "");
       entry.box.checked = old?.box.checked ?? false;
       this.#entries.set(id, entry);
     }
     updateChildren(this.#rows, [...this.#entries.values()].map(({ element }) => element));
     const more = !page.next ? "" : page.rows.length > 0 ? ", and more on the next page" : " so far; the next page continues the search";
     const evicted = page.omits_evicted ? " Evicted entities aren't shown; query the view quorate_entities in the set's database." : "";
-    this.#pageSummary = `${counted(page.rows.length, this.noun)}${more}.${evicted}`;
+    const queue = page.is_queue_unknown ? " No queue of this name has jobs or workers; check the name." : page.is_queue_paused ? " The queue is paused." : "";
+    this.#pageSummary = `${counted(page.rows.length, this.noun)}${more}.${evicted}${queue}`;
     this.#summary.classList.remove("failed");
     this.tools.hidden = this.actions.length === 0 || (page.rows.length === 0 && !page.next);
     this.#showSelection();
@@ -440,7 +452,7 @@ function summaryElement(summary, owner) {
   const name = nameIn(summary, "name");
   const cells = summary.counts.map((number, i) => {
     const kind = (owner === "set" ? SET_LISTS : QUEUE_LISTS)[i] ?? "";
-    return make("td", "", link(number === null ? "show" : count(number), { kind, name }));
+    return make("td", "", link(number === null ? "show" : number.toLocaleString("en"), { kind, name }));
   });
   if (owner === "set") cells.push(make("td", "", link("show", { kind: "oldest", name })));
   const verb = summary.paused ? "resume" : "pause";

@@ -10,7 +10,7 @@ import { span } from "./words.js";
  * @typedef {import("./data_links.js").Name} Name
  * @typedef {{message: string, age_ms: number | null, peer_name: string, is_peer_job: boolean, note: string, trace_id: string}} Work
  * @typedef {{count: number, oldest: Work[]}} WorkList
- * @typedef {{questions: WorkList, running_jobs: WorkList, deliveries: WorkList, paused_sets: string[], omissions: string[]}} OldestWork
+ * @typedef {{questions: WorkList, running_jobs: WorkList, deliveries: WorkList, paused_sets: string[], paused_queues: string[], omissions: string[], hides_sets: boolean, hides_queues: boolean}} OldestWork
  * @typedef {{code: string, message: string}} Failure
  * @typedef {{kind: string, message: string, name: string}} Output
  * @typedef {object} Call
@@ -72,8 +72,8 @@ const factsOf = (facts) => make("small", "", facts.filter(Boolean).join(" · "))
 
 // -- the oldest work --------------------------------------------------------------------------------
 
-/** @param {WorkList} list @param {string} id @param {[string, string]} nouns @param {string} relation */
-function workSection(list, id, [noun, plural], relation) {
+/** @param {WorkList} list @param {string} id @param {[string, string]} nouns @param {string} relation @param {string} scope */
+function workSection(list, id, [noun, plural], relation, scope) {
   const rows = list.oldest.map((work) => {
     const subject = make("b", "", linkTo(nameIn(work, "name"), nameIn(work, "key"), id === "running_jobs"));
     const peer = work.peer_name ? [` ${relation} `, linkTo(nameIn(work, "peer_name"), nameIn(work, "peer_key"), work.is_peer_job)] : [];
@@ -81,20 +81,27 @@ function workSection(list, id, [noun, plural], relation) {
     return make("li", "", make("time", "", work.age_ms === null ? "unknown age" : span(work.age_ms)), make("div", "", make("p", "", subject, ...peer), facts));
   });
   const shownCount = list.count > rows.length && rows.length > 0 ? `; the oldest ${rows.length}` : "";
-  const out = make("section", "", make("h3", "", `${list.count} ${list.count === 1 ? noun : plural}${shownCount}`), make("ol", "", ...rows));
+  const out = make("section", "", make("h3", "", `${list.count} ${list.count === 1 ? noun : plural}${scope}${shownCount}`), make("ol", "", ...rows));
   out.id = id;
   return out;
 }
 
 /** Without a set, reports on all sets and queues. @param {Name} [set] */
 export function oldestWorkReport(set) {
-  return report("oldest", set ? fieldsOf("name", set) : {}, (/** @type {OldestWork} */ work) => [
-    ...work.paused_sets.map((name) => make("p", "note failed", `The set ${name} is paused, so it gets no messages and no reminders.`)),
-    ...work.omissions.map((text) => make("p", "note", text)),
-    workSection(work.questions, "questions", ["open question", "open questions"], "awaits"),
-    ...(set ? [] : [workSection(work.running_jobs, "running_jobs", ["running job", "running jobs"], "for")]),
-    workSection(work.deliveries, "deliveries", ["overdue delivery", "overdue deliveries"], "from"),
-  ]);
+  return report("oldest", set ? fieldsOf("name", set) : {}, (/** @type {OldestWork} */ work) => {
+    const inSets = work.hides_sets ? " in the sets that you may read" : "";
+    const inQueues = work.hides_queues ? " in the queues that you may read" : "";
+    const hidden = [work.hides_sets && "sets", work.hides_queues && "queues"].filter(Boolean).join(" and ");
+    return [
+      ...(hidden ? [make("p", "note failed", `You have no access to some ${hidden}, so their work isn't shown.`)] : []),
+      ...work.paused_sets.map((name) => make("p", "note failed", `The set ${name} is paused, so it gets no messages and no reminders.`)),
+      ...work.paused_queues.map((name) => make("p", "note failed", `The queue ${name} is paused, so its ready jobs don't start.`)),
+      ...work.omissions.map((text) => make("p", "note", text)),
+      workSection(work.questions, "questions", ["open question", "open questions"], "awaits", inSets),
+      ...(set ? [] : [workSection(work.running_jobs, "running_jobs", ["running job", "running jobs"], "for", inQueues)]),
+      workSection(work.deliveries, "deliveries", ["overdue delivery", "overdue deliveries"], "from", inSets),
+    ];
+  });
 }
 
 // -- an entity's history ----------------------------------------------------------------------------

@@ -69,6 +69,7 @@ async function ask(to) {
       to.now(x);
       return "";
     }
+    if (answer.status === 401 || answer.status === 403) return "Access is denied: the dashboard needs a user with the role root.";
     if (x?.schema === "http-error/1") return "This dashboard's node doesn't report its status.";
     return `This dashboard's node can't be reached: another server responds with status ${answer.status}.`;
   } catch {

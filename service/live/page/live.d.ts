@@ -3,6 +3,8 @@
 export interface Guard {
   guard: string;
   holds: boolean;
+  /** The name of the node that the guard concerns, if that is another node. */
+  node: string;
   value: string;
 }
 
@@ -152,6 +154,7 @@ export interface Live {
   problems: Problem[];
   unlisted_problems: number;
   paused_sets: string[];
+  paused_queues: string[];
   unknown: { checks: string[]; message: string }[];
   /** Sorted by expiry. */
   certificates: Certificate[];

@@ -92,7 +92,8 @@ export class Nodes {
     for (const lane of this.lanes) {
       const here = lanes.get(lane.id) ?? [];
       const more = lane.id === "parked" || lane.id === "waiting" || lane.id === "workers" ? hidden[lane.id] : 0;
-      say(lane.number, String(here.length + more));
+      const dead = here.filter((x) => x.role === "outsider" && x.answers === false).length;
+      say(lane.number, String(here.length - dead + more));
       lane.box.classList.toggle("empty", here.length + more === 0);
       const wanted = here.map((x) => this.card(x));
       if (wanted.some((item, i) => lane.list.children[i] !== item)) lane.list.append(...wanted);

@@ -21,6 +21,7 @@ const PROBLEM_LISTS = {
   dead_letters: "dead",
   overdue_deliveries: "oldest",
   paused: "oldest",
+  paused_queue: "waiting",
 };
 
 /** @type {Live | null} */
@@ -49,7 +50,7 @@ function showWhy(x) {
       "div",
       "",
       make("h3", "", `${step.event}: to ${step.to}`),
-      make("ul", "", ...step.guards.map((g) => make("li", g.holds ? "" : "fails", g.value || g.guard.replaceAll("_", " ")))),
+      make("ul", "", ...step.guards.map((g) => make("li", g.holds ? "" : "fails", `${g.node && `${g.node}: `}${g.value || g.guard.replaceAll("_", " ")}`))),
     ),
   );
   const made = [title, make("p", "", node.why || `${node.state}, ${node.role}`), ...next];
@@ -84,6 +85,7 @@ function showProblems(state) {
     ...shown.map((problem) => make("li", problem.outage ? "bad" : "warn", describeProblem(problem))),
     ...(hidden > 0 ? [make("li", "warn", `${many(hidden, "more problem")}; see quorate status.`)] : []),
     ...state.paused_sets.map((name) => make("li", "warn", describeProblem({ check: "paused", name, message: `The durable entities '${name}' are paused.` }))),
+    ...state.paused_queues.map((name) => make("li", "warn", describeProblem({ check: "paused_queue", name, message: `The queue '${name}' is paused, and has ready jobs.` }))),
     ...state.warnings.map((warning) => make("li", "", warning)),
     ...state.unknown.map((gap) => make("li", "", gap.message)),
   ];
@@ -194,7 +196,7 @@ function show(x) {
   showProblems(x);
   showFacts(x);
   // The plan counts configured members, which must not read as a count of live members.
-  const isDegraded = x.nodes.some((node) => node.answers === false || node.lost);
+  const isDegraded = x.nodes.some((node) => node.role !== "outsider" && (node.answers === false || node.lost));
   say(at("plan"), isDegraded && x.plan ? `Configured, including unresponsive nodes: ${x.plan}` : x.plan);
   nodes.show(x.nodes, x, chosen);
   showWhy(x);
