@@ -174,6 +174,8 @@ std::optional<double> json_number_in(std::string_view value) {
     value = value.substr(1, value.size() - 2);
   if (value.find_first_of("-0123456789") != value.find_first_not_of(' '))
     return std::nullopt;
+  if (value == "-0") // The parser would take it for the integer 0.
+    return -0.0;
   const auto number = json::parse(value, nullptr, false);
   return number.is_number() ? std::optional{number.get<double>()} : std::nullopt;
 }

@@ -36,7 +36,7 @@ result<durable::protobuf::findings> current_types::inspect(const durable::stored
     return durable::protobuf::findings{};
   const auto known = last_read(type);
   auto out = known->inspect(stored);
-  if (out.has_unrecorded_field) {
+  if (out.may_hide_alternative) {
     const auto current = read_again(type);
     if (!current)
       return current.error();
@@ -45,10 +45,7 @@ result<durable::protobuf::findings> current_types::inspect(const durable::stored
   }
   if (out.hidden_alternative.empty())
     return out;
-  return make_error(errc::malformed,
-                    "A value of " + durable::describe_tag(stored) + " has the field "
-                      + out.hidden_alternative
-                      + " of a oneof, which this process lacks. Run a release that has the field.");
+  return durable::hidden_alternative_error(stored, out);
 }
 
 current_types::shared_type current_types::last_read(const durable::stored_type& type) const {

@@ -152,7 +152,8 @@ void start_request(const durable_entities::state& target, std::string key,
     return api::run_completion<std::string>(std::move(done), valid.error());
   if (const auto valid = durable::check_caller(options.caller); !valid)
     return api::run_completion<std::string>(std::move(done), valid.error());
-  api::report_request_in_handler(target.name);
+  if (const auto allowed = api::check_outside_handler(target.name); !allowed)
+    return api::run_completion<std::string>(std::move(done), allowed.error());
   const auto& process = target.process->sharding();
   if (options.timeout.count() <= 0)
     options.timeout = process.options().request_timeout;
@@ -161,14 +162,6 @@ void start_request(const durable_entities::state& target, std::string key,
                                       target.host == nullptr ? target.shared : nullptr},
     std::move(*message), metadata, options, std::move(done))
     ->start(options.on_start);
-}
-
-result<void> check_may_wait_for(const std::string& set, const std::string& key) {
-  if (!api::is_in_handler_of(set, key))
-    return {};
-  api::report_request_in_handler(set);
-  return make_error(errc::invalid_argument,
-                    "A handler can't wait for a request to its own entity.");
 }
 
 result<std::shared_ptr<durable_entities::state>> join_as_caller(const client& store,
@@ -336,7 +329,7 @@ void durable_entities::send(std::string key, const request_type& type, result<st
 result<std::string> durable_entities::send_and_wait(std::string key, const request_type& type,
                                                     result<std::string> message,
                                                     const request_options& options) const {
-  if (const auto allowed = check_may_wait_for(name(), key); !allowed)
+  if (const auto allowed = api::check_outside_handler(name()); !allowed)
     return allowed.error();
   return api::call_and_wait<std::string>(
     [&](auto done) { send(std::move(key), type, std::move(message), options, std::move(done)); });
@@ -365,7 +358,7 @@ void durable_entities::request_json(const std::string& key, const std::string& m
 result<json_reply> durable_entities::request_json(const std::string& key,
                                                   const std::string& message, std::string_view json,
                                                   const request_options& options) const {
-  if (const auto allowed = check_may_wait_for(name(), key); !allowed)
+  if (const auto allowed = api::check_outside_handler(name()); !allowed)
     return allowed.error();
   return api::call_and_wait<json_reply>(
     [&](auto done) { request_json(key, message, json, options, std::move(done)); });

@@ -332,6 +332,7 @@ void durable_host::on_call(incoming_call call) {
   if (request) {
     request->caller = from->name();
     request->allows_stale = from->allows_stale;
+    form.hides_exception = !from->client.empty();
     return start_request(std::move(call), std::move(*request), form);
   }
   // Neither invalid JSON nor a caller's retry as a read is the service's problem.

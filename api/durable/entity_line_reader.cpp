@@ -191,7 +191,8 @@ result<std::vector<durable::imported_timer>> read_line_timers(const line_members
                                                               std::uint64_t line) {
   const auto list = members["reminders"];
   if (list.empty() || list.front() != '[')
-    return bad_line_field("reminders", "must be an array, which may be empty");
+    return bad_line_field("reminders",
+                          "must be an array, which may be empty, and must accompany 'expires'");
   const bool expires = !members["expires"].empty() && members["expires"] != "null";
   platform::json_parts parts{list};
   if (parts.count() + (expires ? 1 : 0) > limits::durable_reminders_max)

@@ -104,21 +104,15 @@ handler_table::used_table make_used_table(const detail::table_type& table,
 
 } // namespace
 
-void report_request_in_handler(const std::string& set) {
+result<void> check_outside_handler(const std::string& set) {
   if (current_call == nullptr)
-    return;
-  auto problem = make_error(
+    return {};
+  const result<void> refusal = make_error(
     errc::invalid_argument,
     "A handler made a request to an entity of '" + set
-      + "'. That request isn't part of the handler's transaction, and is repeated if the handler runs again. Use self.send instead.");
-  auto& problems = current_call->output.problems;
-  if (problems.empty() || problems.back().message != problem.message)
-    problems.push_back(std::move(problem));
-}
-
-bool is_in_handler_of(const std::string& set, const std::string& key) {
-  return current_call != nullptr && set == current_call->handlers.set()
-         && key == current_call->input.key;
+      + "', which wouldn't be part of the handler's transaction. Use self.send or self.ask.");
+  current_call->accept(refusal);
+  return refusal;
 }
 
 // -- types ----------------------------------------------------------------------------------------
@@ -226,10 +220,18 @@ result<void> handler_table::finish_types() {
   for (const auto& each : program_.exposed)
     if (const auto exposed = json_.expose(each, messages_, program_); !exposed)
       return exposed.error();
-  for (const auto& each : program_.answers)
-    answers_.emplace_back(*each.description);
-  for (const auto* type : program_.questions)
-    questions_.emplace_back(*type);
+  for (std::size_t index = 0; index < program_.questions.size(); ++index) {
+    const auto tag = durable::split_tag(program_.questions[index]->tag);
+    const auto key = durable::set_keys{set_}.question_defaults(tag.type, tag.version);
+    auto question = schemas_.with_first_defaults(key, *program_.questions[index]);
+    auto answer = question ? schemas_.with_first_defaults(key + "/reply",
+                                                          *program_.answers[index].description)
+                           : question.error();
+    if (!answer)
+      return answer.error();
+    questions_.push_back(std::move(*question));
+    answers_.push_back(std::move(*answer));
+  }
   return {};
 }
 
@@ -437,9 +439,6 @@ void handler_table::run_message_handler(durable_context::call& current) const {
     return fail_handler_call(output, index.error(), failure_kind::unknown_type);
   const auto& type = messages_.message(*index);
   const auto stored = from_sender(type, input.message, input.envelope.layout);
-  // No host with the sender's fields could join the set, so waiting wouldn't help.
-  if (!stored && stored.error().code != errc::unreachable)
-    return fail_handler_call(output, stored.error(), failure_kind::permanent);
   const auto message = stored ? to_local_message(type, *index, *stored) : stored.error();
   if (input.has_payloads && message)
     output.received = {&type.local_layout(), message->bytes};
@@ -520,13 +519,14 @@ std::optional<result<std::string>> handler_table::read_answer(durable_context::c
   }
   if (type.description().tag.empty())
     return std::string{};
-  const auto stored = type.matches(reply.content.view())
-                        ? from_sender(type, reply.content, reply.layout)
+  const auto sender = type.matches(reply.content.view())
+                        ? schemas_.check_peer(set_, type, reply.layout)
                         : make_error(errc::malformed, "The asker expects another type for "
                                                         + subject_of(current.input) + '.');
-  if (!stored && stored.error().code != errc::unreachable)
+  if (!sender && sender.error().code != errc::unreachable)
     return lose("The entity '" + reply.sender + "' has handled the message, but its reply",
-                stored.error());
+                sender.error());
+  const auto stored = sender ? type.from_sender(reply.content, **sender) : sender.error();
   const auto local = stored ? to_local(type, index, *stored) : stored.error();
   if (!local)
     return wait_for_release(local.error());

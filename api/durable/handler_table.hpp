@@ -24,10 +24,9 @@ namespace quorate::api {
 
 class type_registry;
 
-/// Reports a problem if this thread is in a handler, and now makes a request to an entity of `set`.
-void report_request_in_handler(const std::string& set);
-/// Returns whether this thread is in a handler of that entity.
-bool is_in_handler_of(const std::string& set, const std::string& key);
+/// Precedes a request to an entity of `set`. If this thread is in a handler, fails that handler's
+/// call, and returns `invalid_argument`.
+result<void> check_outside_handler(const std::string& set);
 
 /// Thread safety: all methods may be called from any thread after `register_types`.
 class handler_table {

@@ -3,6 +3,7 @@
 #include "api/durable/json_input.hpp"
 #include "api/durable/schema_registry.hpp"
 #include "platform/json_text.hpp"
+#include "runtime/queues/records.hpp"
 #include "runtime/schema/job_types.hpp"
 #include "runtime/schema/layout_json.hpp"
 #include "runtime/schema/stored_type.hpp"
@@ -82,6 +83,8 @@ result<std::string> api::write_job_result(const durable::layout& form,
                                           const result<std::string>& reply) {
   if (!reply)
     return reply;
+  if (reply->empty() && form.kind != durable::layout_kind::unknown) // The result is too large.
+    return queues::dropped_form_of({});
   auto text = write_job_text(form, reply);
   if (!text) // Another attempt would repeat the job's effects, and fail again.
     return make_error(errc::job_rejected,

@@ -348,7 +348,8 @@ private:
   bool write_default(const layout_cursor& type, std::size_t index) {
     if (type_ == nullptr)
       return true;
-    if (const auto& field = type->members[index]; writes_frames_ && field.is_absent) {
+    const auto& field = type->members[index];
+    if (writes_frames_ && field.is_absent) {
       out_ += field.default_value;
       return !field.default_value.empty() || fail("is missing");
     }
@@ -357,7 +358,14 @@ private:
       known->second = durable::default_fields(type, type_->defaults, form_);
     if (index >= known->second.size() || (!is_job_ && is_required_field(*type_, type, index)))
       return fail("is missing");
-    out_ += known->second[index];
+    // An export or a job may be older than the field, so the field has its first default.
+    if (writes_frames_ && !field.default_value.empty())
+      out_ += field.default_value;
+    else if (const auto first = is_job_ ? durable::plain_default_of(type, index, type_->defaults)
+                                        : std::nullopt)
+      out_ += *first;
+    else
+      out_ += known->second[index];
     return out_.size() <= bytes_max_;
   }
 

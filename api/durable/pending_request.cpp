@@ -86,11 +86,15 @@ void pending_request::on_reply(const result<std::string>& reply) {
   // A host of this process has joined or left before the attempt was sent.
   if (!reply && reply.error().code == errc::shutting_down && to_.lock() != attempt_set_.lock())
     return attempt();
-  if (is_compact_ && !reply && reply.error().code == errc::malformed) {
-    metadata_.use->on_refusal();
+  const bool is_malformed = !reply && reply.error().code == errc::malformed;
+  if (is_compact_ && is_malformed) {
     is_compact_ = false;
+    was_compact_refused_ = true;
     return attempt();
   }
+  // If the whole layouts are refused too, the references weren't the cause.
+  if (std::exchange(was_compact_refused_, false) && !is_malformed)
+    metadata_.use->on_refusal();
   if (metadata_.use != nullptr && !is_compact_ && reply)
     metadata_.use->on_full_layouts_accepted();
   const auto delay_ms = reply ? std::nullopt

@@ -64,6 +64,7 @@ private:
   const request_metadata metadata_;
   const call_attributes attributes_;
   bool is_compact_ = false; ///< The attempts send the compact metadata.
+  bool was_compact_refused_ = false;
   const std::uint64_t started_ms_;
   const std::uint64_t deadline_ms_;
   const bool expects_wait_;

@@ -1,5 +1,6 @@
 #include "api/durable/schema_registry.hpp"
 
+#include "actors/lease_signals.hpp"
 #include "runtime/durable/keys.hpp"
 #include "runtime/queues/keys.hpp"
 
@@ -41,6 +42,17 @@ result<std::shared_ptr<const Value>> schema_registry::cached(cache<Value>& value
   return out;
 }
 
+/// An operator may delete a record together with its set, and a full store may recover.
+void schema_registry::expire_stored_records() {
+  constexpr std::uint64_t stored_age_ms_max = 60'000;
+  const auto now_ms = actors::boottime_ms();
+  const std::lock_guard guard{mutex_};
+  if (now_ms < stored_expiry_ms_)
+    return;
+  stored_expiry_ms_ = now_ms + stored_age_ms_max;
+  stored_.clear();
+}
+
 result<void> schema_registry::write_record(const std::string& key, const std::string& record) {
   if (!store_)
     return {};
@@ -56,11 +68,31 @@ result<std::optional<std::string>> schema_registry::read_record(const std::strin
   return *found ? std::optional{std::move((*found)->value)} : std::nullopt;
 }
 
+/// Only a later change of a default needs the record, so a refused write is no error.
+result<durable::stored_type> schema_registry::with_first_defaults(
+  const std::string& key, const detail::type_description& type) {
+  const auto& local = local_type_of(type);
+  const auto has_default = [](const durable::layout& x) { return !x.default_value.empty(); };
+  if (!store_ || !contains(local.local_layout(), has_default))
+    return local;
+  const auto found = store_->get(key);
+  if (!found)
+    return found.error().code == errc::permission_denied ? result<durable::stored_type>{local}
+                                                         : found.error();
+  const auto stored = found->value_or(versioned_value{});
+  auto out = durable::with_first_defaults(type, stored.value);
+  if (out.record != stored.value)
+    static_cast<void>(
+      store_->run(txn{{is_unchanged(key, stored.revision)}, {put_request{key, out.record}}, {}}));
+  return std::move(out.type);
+}
+
 // -- jobs -----------------------------------------------------------------------------------------
 
 result<std::string> schema_registry::add_job(std::string_view queue,
                                              const detail::type_description& message,
                                              const detail::type_description& reply) {
+  expire_stored_records();
   std::string signature;
   const auto stored = cached(
     stored_, {std::string{queue}, &message, &reply}, [&]() -> result<std::string> {
@@ -101,16 +133,24 @@ result<std::shared_ptr<const durable::job_types>> schema_registry::find_job(
   std::string_view queue, std::string_view job_name, const detail::type_description& message,
   const detail::type_description& reply) {
   const auto signature = durable::job_signature_in(job_name);
-  return cached(
-    jobs_, {std::string{signature}, &message, &reply}, [&]() -> result<durable::job_types> {
-      const auto record = signature.empty()
-                            ? std::string{}
-                            : read_job_record(queues::queue_keys{queue}.types_key(signature),
-                                              signature, message, reply);
-      if (!record)
-        return record.error();
-      return durable::job_types{local_type_of(message), local_type_of(reply), *record};
-    });
+  return cached(jobs_, {std::string{signature}.append(queue), &message, &reply},
+                [&]() -> result<durable::job_types> {
+                  if (signature.empty())
+                    return durable::job_types{local_type_of(message), local_type_of(reply), {}};
+                  const queues::queue_keys keys{queue};
+                  const auto record = read_job_record(keys.types_key(signature), signature, message,
+                                                      reply);
+                  if (!record)
+                    return record.error();
+                  const auto defaults_key = keys.types_key(
+                    "defaults." + durable::job_signature_of(message, message.tag));
+                  const auto sent = with_first_defaults(defaults_key, message);
+                  const auto replied = sent ? with_first_defaults(defaults_key + ".reply", reply)
+                                            : sent.error();
+                  if (!replied)
+                    return replied.error();
+                  return durable::job_types{*sent, *replied, *record};
+                });
 }
 
 // -- messages, replies and requests ---------------------------------------------------------------
@@ -125,9 +165,10 @@ described_value schema_registry::describe(const std::string& set,
   auto framed = own.as_framed(local);
   const auto store = [&]() -> result<std::string> {
     const auto written = write_record(durable::set_keys{set}.schema(reference), own.layout_text());
-    return written ? result<std::string>{reference} : written.error();
+    return written ? reference : std::string{};
   };
-  if (!framed || !cached(stored_, {set, &type, nullptr}, store))
+  expire_stored_records();
+  if (!framed || (*cached(stored_, {set, &type, nullptr}, store))->empty())
     return {own.layout_text(), std::move(local)};
   return {reference, std::move(*framed)};
 }
@@ -140,7 +181,7 @@ result<std::shared_ptr<const durable::peer_type>> schema_registry::check_peer(
   const bool is_long = layout.size() > durable::inline_layout_bytes_max;
   const auto name = is_long ? durable::reference_to(layout) : layout;
   return cached(peers_, {name, &type, nullptr}, [&]() -> result<durable::peer_type> {
-    if (name == type.compact_layout() || !durable::is_layout_reference(name))
+    if (!is_long && (name == type.compact_layout() || !durable::is_layout_reference(name)))
       return type.check_peer(name);
     const auto key = durable::set_keys{set}.schema(name);
     if (is_long) {

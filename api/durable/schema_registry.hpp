@@ -26,8 +26,8 @@ struct described_value {
   shared_bytes bytes;
 };
 
-/// A record never changes, so each method blocks only until it has succeeded for that record. The
-/// types must outlive this object.
+/// A record never changes, so a method blocks only to read a record once, or to store it once a
+/// minute. The types must outlive this object.
 ///
 /// Thread safety: all methods may be called from any thread after `use_store`.
 class schema_registry {
@@ -43,11 +43,15 @@ public:
   /// `unreachable`.
   result<std::string> add_job(std::string_view queue, const detail::type_description& message,
                               const detail::type_description& reply);
-  /// Needs no store if the job has the given types, or no signature. Errors: `key_absent`, and
-  /// those of a read.
+  /// Needs no store if the job has no signature. Errors: `key_absent`, and those of a read.
   result<std::shared_ptr<const durable::job_types>> find_job(
     std::string_view queue, std::string_view job_name, const detail::type_description& message,
     const detail::type_description& reply);
+
+  /// Returns `type` with the defaults that its fields had when they were first recorded at `key`,
+  /// and records its other fields. Errors: those of a read.
+  result<durable::stored_type> with_first_defaults(const std::string& key,
+                                                   const detail::type_description& type);
 
   /// Adds its layout to a local value. Stores a long layout in `set`, and uses its reference.
   described_value describe(const std::string& set, const detail::type_description& type,
@@ -67,6 +71,7 @@ private:
 
   template <class Value, class Make>
   result<std::shared_ptr<const Value>> cached(cache<Value>& values, cache_key key, Make make);
+  void expire_stored_records();
   result<void> write_record(const std::string& key, const std::string& record);
   result<std::optional<std::string>> read_record(const std::string& key);
   result<std::string> read_job_record(const std::string& key, std::string_view signature,
@@ -76,7 +81,9 @@ private:
   std::optional<client> store_;
   std::atomic<bool> uses_references_{false};
   std::mutex mutex_;
-  cache<std::string> stored_; ///< The signatures and references whose records the store has.
+  /// The signatures and references whose records the store has. Empty after a failed write.
+  cache<std::string> stored_;
+  std::uint64_t stored_expiry_ms_ = 0;
   cache<durable::job_types> jobs_;
   cache<durable::peer_type> peers_;
 };

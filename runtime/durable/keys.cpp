@@ -61,6 +61,10 @@ std::string set_keys::used_tables(const std::set<std::string>& names) const {
   return types_prefix() + "%tables/" + kv::fixed_hex(hash.value(), 16);
 }
 
+std::string set_keys::question_defaults(std::string_view name, std::uint64_t version) const {
+  return types_prefix() + "%asked/" + type_path(name, version);
+}
+
 std::string set_keys::former_defaults(std::string_view name, std::uint64_t version) const {
   return markers_ + "defaults/" + type_path(name, version);
 }

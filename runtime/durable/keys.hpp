@@ -86,6 +86,8 @@ public:
   std::string used_tables(const std::set<std::string>& names) const;
   /// Returns the key in which the releases before 0.8.0 record a type's `field_defaults`.
   std::string former_defaults(std::string_view name, std::uint64_t version) const;
+  /// Returns the key of the first defaults of a question that the set's entities ask.
+  std::string question_defaults(std::string_view name, std::uint64_t version) const;
   /// Returns the key of the layout for which a reference stands.
   std::string schema(std::string_view reference) const;
   /// Returns the key of the set's `control_record`.

@@ -109,6 +109,10 @@ result<incoming_request> message_types::accept(request_record request, std::stri
 }
 
 result<std::string> message_types::reply_in(const reply_form& form, std::string_view record) const {
+  if (form.hides_exception && error_in_reply(record) == errc::handler_failed)
+    return write_record(reply_record{
+      0, std::to_underlying(errc::handler_failed),
+      std::string{"The entity's handler has failed. The service's log has the cause."}});
   if (form.wanted == reply_form::kind::stored)
     return std::string{record};
   const auto& type = reply(form.message_index);

@@ -38,6 +38,7 @@ struct reply_form {
 
   kind wanted = kind::stored;
   std::size_t message_index = 0;
+  bool hides_exception = false; ///< The caller is a user, and an exception's text may be secret.
 };
 
 class message_types {

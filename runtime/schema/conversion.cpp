@@ -167,7 +167,7 @@ struct converter {
       if (!copy(type.member(index), reads_frames ? frame : in, out))
         return false;
       if (const auto& field = type->members[index];
-          !omits_defaults || !field.is_added
+          !omits_defaults || !(field.is_added || field.is_absent)
           || std::string_view{out}.substr(field_start) != field.default_value)
         needed_end = out.size();
     }
@@ -410,7 +410,6 @@ private:
 /// `position` is the cursor at `type`.
 void add_field_defaults(layout& type, const layout_cursor& position,
                         const default_values& defaults) {
-  constexpr std::size_t default_bytes_max = 1'024;
   if (type.kind == layout_kind::structure) {
     const auto values = default_fields(position, defaults, value_form::framed);
     // The repetition reveals a default such as a random id.
@@ -418,6 +417,8 @@ void add_field_defaults(layout& type, const layout_cursor& position,
     for (std::size_t i = 0; i < std::min(values.size(), repeated.size()); ++i)
       if (values[i] == repeated[i] && values[i].size() <= default_bytes_max)
         type.members[i].default_value = values[i];
+      else if (values[i] == repeated[i])
+        type.members[i].has_oversized_default = true;
   }
   for (std::size_t i = 0; i < type.members.size() && !is_protobuf(type); ++i)
     add_field_defaults(type.members[i], position.member(i), defaults);
@@ -443,6 +444,16 @@ std::vector<std::string> default_fields(const layout_cursor& type, const default
 }
 
 // NOLINTEND(misc-no-recursion)
+
+std::optional<std::string> plain_default_of(const layout_cursor& type, std::size_t index,
+                                            const default_values& defaults) {
+  std::string_view framed = type->members[index].default_value;
+  std::string out;
+  if (framed.empty()
+      || !converter{true, false, false, &defaults}.copy(type.member(index), framed, out))
+    return std::nullopt;
+  return out;
+}
 
 std::optional<std::string> to_framed(const layout& type, std::string_view plain) {
   return converter{false, true}.copy_all(type, plain);

@@ -26,8 +26,8 @@ using default_values = std::vector<std::function<std::string()>>;
 
 std::optional<std::string> to_framed(const layout& type, std::string_view plain);
 
-/// Like `to_framed`, for a plain or framed message. Omits the added fields at the end of a struct
-/// that have their defaults. So a release can tell whether it lacks a field that matters.
+/// Like `to_framed`, for a plain or framed message. Omits the added or absent fields at the end of
+/// a struct that have their defaults. So a release can tell whether it lacks a field that matters.
 std::optional<std::string> to_shortest_framed(const layout& type, std::string_view value,
                                               bool is_framed);
 
@@ -68,6 +68,10 @@ enum class value_form : std::uint8_t { plain, framed };
 /// form also takes a set's record, and ends before the first absent field.
 std::vector<std::string> default_fields(const layout_cursor& type, const default_values& defaults,
                                         value_form form = value_form::plain);
+
+/// Returns the `layout::default_value` of a struct's field in the plain form, or nothing.
+std::optional<std::string> plain_default_of(const layout_cursor& type, std::size_t index,
+                                            const default_values& defaults);
 
 /// Returns the same plain bytes for equal values: unordered containers are sorted, and negative
 /// zero is zero.

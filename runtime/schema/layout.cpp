@@ -213,7 +213,7 @@ private:
       (position < known_count ? matches[position] : added.emplace_back()) = &member;
     }
     for (const auto* member : added)
-      if (!check_position(known, matches, *member))
+      if (!check_position(known, matches, *member) || !check_default(*member))
         return false;
     for (std::size_t i = 0; i < known_count; ++i) {
       known[i].is_absent = matches[i] == nullptr;
@@ -249,6 +249,13 @@ private:
           && (matches[i] == nullptr || matches[i]->names != member.names))
         return fail("has moved to another position", member.names);
     return true;
+  }
+
+  /// Stored values lack an added field, so their meaning depends on the record of its default.
+  bool check_default(const layout& added) {
+    return !added.has_oversized_default
+           || fail("is new, and its default exceeds 16 KiB. Make the field a std::optional",
+                   added.names);
   }
 
   /// Records the conflict, and prepends the name of a member to its path.

@@ -19,6 +19,9 @@ namespace quorate::durable {
 /// Bounds the recursion over a layout, and over a value of a recursive type.
 inline constexpr std::size_t layout_depth_max = 256;
 
+/// Bounds the default of a field that a layout records.
+inline constexpr std::size_t default_bytes_max = std::size_t{16} << 10;
+
 /// The values are the letters in a layout's text. A parsed layout may have any other letter, too.
 enum class layout_kind : char {
   unknown = '?',
@@ -62,6 +65,7 @@ struct layout { // NOLINT(misc-no-recursion)
   /// too large. A set's record keeps the first default, which all values without the field then
   /// have.
   std::string default_value{};
+  bool has_oversized_default = false; ///< Is set only in a layout of this process.
 
   /// Is set for a protobuf message of this process, and isn't part of the text.
   quorate::detail::layout_finder find_layout = nullptr;

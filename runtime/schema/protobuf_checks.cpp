@@ -18,6 +18,11 @@ bool is_hidden_alternative(const layout& type, const layout& field) {
             });
 }
 
+bool has_oneof(const layout& type) {
+  return std::ranges::any_of(
+    type.members, [](const layout& x) { return !x.is_absent && !type_of(x).oneof.empty(); });
+}
+
 std::string full_name_of(const layout& type, const layout& field) {
   return name_of(type) + '.' + (field.names.empty() ? "" : field.names.front());
 }
@@ -28,7 +33,8 @@ void inspect_fields(const layout& schema, const layout& type, std::string_view b
   for (wire_field next; depth <= depth_max && !bytes.empty() && take_field(bytes, next);) {
     const auto& field = member_numbered(type, next.number);
     if (!exists(field)) {
-      out.has_unrecorded_field = out.has_unrecorded_field || !is_extension(type, next.number);
+      out.may_hide_alternative = out.may_hide_alternative
+                                 || (!is_extension(type, next.number) && has_oneof(type));
     } else if (field.is_absent) {
       if (is_hidden_alternative(type, field))
         out.hidden_alternative = full_name_of(type, field);

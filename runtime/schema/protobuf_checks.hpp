@@ -1,4 +1,4 @@
-// Finds what a host must not read or write in the protobuf messages of a state or a row.
+// Finds what a host must not read or write in the protobuf messages of a value.
 //
 // Thread safety: a function without shared state. It accepts any input. Complexity: O(bytes).
 #pragma once
@@ -11,8 +11,9 @@
 namespace quorate::durable::protobuf {
 
 struct findings {
-  /// The record lacks a field, so a newer release may have joined since the record was read.
-  bool has_unrecorded_field = false;
+  /// The record lacks a field of a type that has a oneof. A newer release may have added that field
+  /// to the oneof since the record was read.
+  bool may_hide_alternative = false;
   /// A field that the host lacks, in a oneof that the host knows. protobuf keeps such a field as
   /// unknown, where it would override the host's own assignment.
   std::string hidden_alternative{};

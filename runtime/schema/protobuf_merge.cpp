@@ -39,11 +39,13 @@ bool had_name_of(const layout& recorded, const layout& member) {
          && std::count(recorded.names.begin(), recorded.names.end(), member.names.front()) != 0;
 }
 
-/// Returns the recorded member whose name `member` has newly taken, or null.
+/// Returns the recorded member whose name `member` has newly taken, or null. JSON has only the
+/// name, so an earlier export would move its value into `member`.
 const layout* former_namesake(const layout& recorded, const layout& member) {
   if (!had_name_of(member_numbered(recorded, member.number), member))
     for (const auto& other : recorded.members)
-      if (had_name_of(other, member) && are_compatible(other, member))
+      if (had_name_of(other, member)
+          && (are_compatible(other, member) || !mutated(mutant::types_name_changes_number)))
         return &other;
   return nullptr;
 }

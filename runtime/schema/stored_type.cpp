@@ -44,6 +44,21 @@ void adopt_local_details(layout& recorded, const layout& local) {
     adopt_local_details(recorded.members[i], i < local.members.size() ? local.members[i] : unknown);
 }
 
+// NOLINTNEXTLINE(misc-no-recursion): up to `layout_depth_max`.
+void treat_as_original(layout& type) {
+  type.is_added = false;
+  for (auto& member : type.members)
+    treat_as_original(member);
+}
+
+protobuf::findings inspect_framed(const layout& recorded, std::string_view fields) {
+  protobuf::findings out;
+  for_each_protobuf(recorded, fields, [&out](const layout& schema, std::string_view bytes) {
+    protobuf::inspect_message(schema, bytes, out);
+  });
+  return out;
+}
+
 } // namespace
 
 tagged_value split_tag(std::string_view bytes) {
@@ -61,6 +76,13 @@ std::string describe_tag(std::string_view bytes) {
   const auto value = split_tag(bytes);
   return value.type.empty() ? "a value without a schema"
                             : '\'' + value.type + "' version " + std::to_string(value.version);
+}
+
+error hidden_alternative_error(std::string_view value, const protobuf::findings& found) {
+  return make_error(errc::malformed,
+                    "A value of " + describe_tag(value) + " has the field "
+                      + found.hidden_alternative
+                      + " of a oneof, which this process lacks. Run a release that has the field.");
 }
 
 result<void> check_complete(const detail::type_description& type) {
@@ -161,22 +183,23 @@ result<plain_value> stored_type::read(std::string_view stored) const {
 
 result<plain_value> stored_type::read_message(std::string_view stored) const {
   auto out = read(stored);
-  if (out && out->had_unknown_fields && !mutated(mutant::types_unknown_field_ignored))
-    return make_error(
-      errc::malformed,
-      "The message " + describe_tag(stored)
-        + " has a value in a field that this process lacks. Run a release that has the field.");
-  return out;
+  if (!out || !out->had_unknown_fields || mutated(mutant::types_unknown_field_ignored))
+    return out;
+  const auto framed = as_framed(stored);
+  const auto shortest = framed ? to_shortest_framed(recorded_, split_tag(*framed).fields, true)
+                               : std::nullopt;
+  const auto known = shortest ? to_plain(local_, *shortest, description_->defaults) : std::nullopt;
+  if (known && !known->had_unknown_fields && !mutated(mutant::types_default_holds_message))
+    return out;
+  return make_error(
+    errc::malformed,
+    "The message " + describe_tag(stored)
+      + " has a value in a field that this process lacks. Run a release that has the field.");
 }
 
 protobuf::findings stored_type::inspect(std::string_view stored) const {
-  protobuf::findings out;
-  if (const auto framed = as_framed(stored))
-    for_each_protobuf(recorded_, split_tag(*framed).fields,
-                      [&out](const layout& schema, std::string_view bytes) {
-                        protobuf::inspect_message(schema, bytes, out);
-                      });
-  return out;
+  const auto framed = as_framed(stored);
+  return framed ? inspect_framed(recorded_, split_tag(*framed).fields) : protobuf::findings{};
 }
 
 result<std::string> stored_type::write(std::string local, std::string_view previous) const {
@@ -232,16 +255,26 @@ result<peer_type> stored_type::check_peer(std::string_view peer_layout) const {
                                          + describe_tag(description_->tag) + ", "
                                          + valid.error().message + '.');
   adopt_defaults(peer, merged);
-  const bool is_unchanged = have_same_fields(original_, peer);
-  return peer_type{is_unchanged, std::move(peer)};
+  peer_type out{have_same_fields(original_, peer), std::move(peer)};
+  if (has_protobuf_ && merge_layout(merged, local_, layout_user::caller)
+      && !mutated(mutant::types_sent_alternative_unchecked))
+    out.extended_record = std::move(merged);
+  return out;
 }
 
 result<shared_bytes> stored_type::from_sender(shared_bytes value, const peer_type& sender) const {
-  if (sender.is_stored_unchanged)
+  if (sender.is_stored_unchanged && !sender.extended_record)
     return value;
   const auto sent = split_tag(value.view());
-  auto converted = with_framed_tag(
-    to_shortest_framed(sender.fields ? *sender.fields : local_, sent.fields, sent.is_framed));
+  const auto framed = to_shortest_framed(sender.fields ? *sender.fields : local_, sent.fields,
+                                         sent.is_framed);
+  if (framed && sender.extended_record)
+    if (const auto found = inspect_framed(*sender.extended_record, *framed);
+        !found.hidden_alternative.empty())
+      return hidden_alternative_error(value.view(), found);
+  if (sender.is_stored_unchanged)
+    return value;
+  auto converted = with_framed_tag(framed);
   return converted ? result<shared_bytes>{std::move(*converted)} : converted.error();
 }
 
@@ -255,6 +288,16 @@ result<std::string> stored_type::as_original(std::string_view stored) const {
     return std::string{stored};
   const auto plain = to_plain(original_, split_tag(stored).fields, {});
   return plain ? result<std::string>{description_->tag + plain->bytes} : unreadable();
+}
+
+defaulted_type with_first_defaults(const detail::type_description& type, std::string record) {
+  const auto merged = record_of(type, record);
+  if (!merged)
+    return {stored_type{type}, std::move(record)};
+  auto local = described_layout(type);
+  adopt_defaults(local, *merged);
+  treat_as_original(local);
+  return {stored_type{type, std::move(local)}, to_text(*merged)};
 }
 
 } // namespace quorate::durable

@@ -32,6 +32,9 @@ tagged_value split_tag(std::string_view bytes);
 /// Returns a text such as `'account' version 2`.
 std::string describe_tag(std::string_view bytes);
 
+/// Returns the `malformed` error for a value whose `found.hidden_alternative` is set.
+error hidden_alternative_error(std::string_view value, const protobuf::findings& found);
+
 /// Errors: `invalid_argument`, if the type has data that is neither stored nor declared as such.
 result<void> check_complete(const detail::type_description& type);
 
@@ -44,6 +47,8 @@ struct peer_type {
   bool is_stored_unchanged = true;
   /// With the set's defaults. Empty if the peer has the layout of this process.
   std::optional<layout> fields{};
+  /// The record with the peer's fields, as this process sees it. Set only for protobuf messages.
+  std::optional<layout> extended_record{};
 };
 
 /// A *local* value is what `fields::write_tagged` produces for the type in this process. All errors
@@ -85,7 +90,7 @@ public:
 
   /// Converts a stored value to a local value. Returns empty bytes if the two are the same.
   result<plain_value> read(std::string_view stored) const;
-  /// Like `read`, but fails if the message has a field that this process lacks.
+  /// Like `read`, but fails if a field that this process lacks doesn't have its default.
   result<plain_value> read_message(std::string_view stored) const;
   /// Converts a local value to a stored value, and keeps the unknown fields of the stored value
   /// `previous` as `to_framed_preserving` does. Errors: also `value_too_large`.
@@ -99,7 +104,8 @@ public:
   /// Checks the layout of a caller or sender, which is a reference only if it is `compact_layout`.
   /// An empty layout stands for stored values.
   result<peer_type> check_peer(std::string_view peer_layout) const;
-  /// Converts a plain or framed message to the stored form. Errors: also `value_too_large`.
+  /// Converts a plain or framed message to the stored form. Fails for a field of a oneof that this
+  /// process lacks, which a handler could copy into its state. Errors: also `value_too_large`.
   result<shared_bytes> from_sender(shared_bytes value, const peer_type& sender) const;
   /// Likewise for a local message.
   result<shared_bytes> from_local(shared_bytes value) const {
@@ -133,5 +139,15 @@ private:
   bool is_original_ = true;
   bool is_always_canonical_ = true;
 };
+
+/// A type of which no set has a record, such as that of a job, and the record of its defaults.
+struct defaulted_type {
+  stored_type type;
+  std::string record;
+};
+
+/// Gives the fields their first defaults in `record`, and adds the other fields to the record.
+/// Ignores a record that conflicts with the type.
+defaulted_type with_first_defaults(const detail::type_description& type, std::string record);
 
 } // namespace quorate::durable

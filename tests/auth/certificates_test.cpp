@@ -90,6 +90,9 @@ struct exposed_visit {
   using reply = std::string; ///< The caller.
   QUORATE_SCHEMA("exposed_visit", 1)
 };
+struct failing_visit {
+  QUORATE_SCHEMA("failing_visit", 1)
+};
 struct hidden_visit {
   QUORATE_SCHEMA("hidden_visit", 1)
 };
@@ -107,6 +110,7 @@ protected:
       .on<exposed_visit>(
         [](auto& self, const exposed_visit&) { return std::string{self.caller()}; })
       .on<hidden_visit>([](auto& self, const hidden_visit&) { ++self->count; })
+      .on<failing_visit>([](auto&, const failing_visit&) { throw std::runtime_error{"secret"}; })
       .expose<exposed_visit>();
   }
 
@@ -125,6 +129,15 @@ TEST_F(entity_client_test, calls_only_under_the_name_in_its_certificate) {
   EXPECT_EQ(visits.request("k", exposed_visit{}, by("", "1")).error().code, errc::invalid_argument);
   EXPECT_EQ(visits.request("k", exposed_visit{}, by("ann", "1")).error().code,
             errc::permission_denied);
+}
+
+TEST_F(entity_client_test, does_not_get_the_text_of_an_exception) {
+  auto outside = connect("billing");
+  const auto visits = durable_entities::connect(outside.client(), "visits").value();
+  const auto failure = visits.request("k", failing_visit{}).error();
+  EXPECT_EQ(failure.code, errc::handler_failed);
+  EXPECT_FALSE(failure.message.contains("secret")) << failure.message;
+  EXPECT_TRUE(host.request("k", failing_visit{}).error().message.contains("secret"));
 }
 
 TEST_F(entity_client_test, sends_any_message_while_auth_is_disabled) {

@@ -292,12 +292,13 @@ TEST_F(durable_types, checks_callers_replies_and_senders) {
       self.send("set", "k", order<short>{2});
     });
     ASSERT_TRUE(join(sender, "senders")->request("k", touch{}));
-    for (int retries = 0; retries < 2; ++retries) {
-      ASSERT_TRUE(wait_until([&] { return items(durable_item_kind::message).empty(); }));
-      EXPECT_EQ(items(durable_item_kind::dead_letter).at(0).json, R"({"value":101})");
-      EXPECT_EQ(host.request("k", order<int, int>{}).value(), 2);
-      ASSERT_TRUE(retry_dead_letters(cluster.client(), "set", "k"));
-    }
+    const auto conflicting = items(durable_item_kind::message).at(0);
+    EXPECT_EQ(conflicting.json, R"({"value":101})");
+    EXPECT_EQ(host.request("k", order<int, int>{}).value(), 0);
+    ASSERT_TRUE(remove_durable_message(cluster.client(), "set", "k", conflicting.id));
+    ASSERT_TRUE(wait_until([&] { return items(durable_item_kind::message).empty(); }));
+    EXPECT_EQ(host.request("k", order<int, int>{}).value(), 2);
+    EXPECT_TRUE(items(durable_item_kind::dead_letter).empty());
   }
   durable_behavior<box<int>> other_reply;
   other_reply.on<order<int, unsigned>>([](auto&, const auto&) { return 1U; });
@@ -437,16 +438,29 @@ TEST_F(durable_types, treats_equal_messages_as_one_request) {
   EXPECT_EQ(host.request("k", second, {"id"}).value_or(0), 1);
 }
 
-TEST_F(durable_types, reports_a_request_inside_a_handler) {
+TEST_F(durable_types, fails_a_handler_that_makes_a_request) {
   std::optional<durable_entities> host;
   durable_behavior<box<int>> behavior;
   behavior.on<touch>([&host](auto& self, const touch&) {
-    return self.key() == "other" ? result<void>{} : host->request(self.idempotency_key(), touch{});
+    ++self->value;
+    if (self.key() == "k")
+      static_cast<void>(host->request("other", touch{}));
   });
   host = join(behavior).value();
-  EXPECT_TRUE(host->request("k", touch{}, {"other"}));
+  EXPECT_THAT(host->request("k", touch{}).error().message, HasSubstr("Use self.send"));
   EXPECT_TRUE(reports("A handler made a request"));
-  EXPECT_THAT(host->request("k", touch{}, {"k"}).error().message, HasSubstr("its own entity"));
+}
+
+struct with_large_default {
+  int value = 0;
+  string text = string(20'000, 'x');
+  QUORATE_SCHEMA("box", 1, value, text)
+};
+
+TEST_F(durable_types, refuses_an_added_field_whose_default_it_cannot_record) {
+  ASSERT_TRUE(join(durable_behavior<box<int>>{}));
+  EXPECT_THAT(join(durable_behavior<with_large_default>{}).error().message,
+              HasSubstr("'text' is new, and its default exceeds 16 KiB"));
 }
 
 } // namespace changed_types

@@ -173,7 +173,9 @@ TEST_F(durable_set, refuses_what_a_host_refuses) {
   EXPECT_EQ(subject.request(sellers["a"], inquire{}).error().code, errc::invalid_argument);
   EXPECT_EQ(subject.deliver("", inquire{}, "b").error().code, errc::invalid_argument);
   EXPECT_EQ(subject.request("a", conflicting_inquire{}).error().code, errc::malformed);
-  EXPECT_EQ(subject.deliver("a", conflicting_inquire{}, "b").error().code, errc::malformed);
+  // A conflicting message waits in its inbox.
+  EXPECT_EQ(subject.deliver("a", conflicting_inquire{}, "b").error().code, errc::deadline_exceeded);
+  EXPECT_EQ(subject.problems().back().code, errc::malformed);
 }
 
 TEST_F(durable_set, reports_options_that_a_host_refuses) {

@@ -7,6 +7,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <optional>
 #include <string>
 #include <vector>
@@ -63,7 +64,9 @@ protected:
   durable_entities join(const std::string& set, const durable_behavior<State>& behavior) {
     durable_options options;
     options.shards.count = 1;
-    options.on_problem = [](const std::string&, const error&) {};
+    options.on_problem = [this](const std::string&, const error& problem) {
+      conflict_count += problem.message.contains("conflicts") ? 1 : 0;
+    };
     return durable_entities::join(store, set, behavior, options).value();
   }
   template <class Order>
@@ -111,6 +114,7 @@ protected:
     return out;
   }
 
+  std::atomic<int> conflict_count{0};
   local_cluster cluster = start_single_node();
   client store = cluster.client();
 };
@@ -134,7 +138,9 @@ TEST_F(a_large_schema, of_another_release_is_found_in_the_store) {
   sender.on<start>(
     [](auto& self, const start&) { self.send("receivers", "k", conflicting_order{1}); });
   ASSERT_TRUE(join("senders", sender).request("k", start{}));
-  EXPECT_TRUE(wait_until([&] { return bytes_in("receivers", durable::folder::dead) != 0; }));
+  EXPECT_TRUE(wait_until([&] { return conflict_count != 0; }));
+  EXPECT_NE(bytes_in("receivers", durable::folder::inbox), 0U) << "The message waits.";
+  EXPECT_EQ(bytes_in("receivers", durable::folder::dead), 0U);
 }
 
 TEST_F(a_large_schema, of_a_caller_survives_its_hosts_and_the_loss_of_its_record) {

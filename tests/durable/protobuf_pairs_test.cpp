@@ -186,8 +186,10 @@ public:
       change(file = releases_.back().file);
     }
     for (auto& writer : releases_)
-      for (auto& other : releases_)
+      for (auto& other : releases_) {
         check_pair(writer, other);
+        check_copied_message(writer, other);
+      }
   }
 
 private:
@@ -200,7 +202,7 @@ private:
 
   void change(model_file& file) {
     const auto chosen = file.fields.begin() + static_cast<int>(rng_.below(file.fields.size()));
-    const auto choice = rng_.below(8);
+    const auto choice = rng_.below(10);
     if (choice == 0)
       file.fields.erase(chosen);
     else if (choice == 1)
@@ -213,6 +215,13 @@ private:
       chosen->type = declared_type::TYPE_STRING;
     else if (choice < 6 && chosen->type == declared_type::TYPE_INT32 && !file.is_proto3)
       ++chosen->default_number;
+    else if (choice == 6) // Another field takes the name.
+      *chosen = {chosen->id, ++last_id_,
+                 chosen->type == declared_type::TYPE_INT32 ? declared_type::TYPE_STRING
+                                                           : declared_type::TYPE_INT32,
+                 chosen->is_in_oneof, chosen->renames};
+    else if (choice == 7 && chosen->type == declared_type::TYPE_STRING)
+      chosen->type = declared_type::TYPE_BYTES;
     else
       add_field(file);
   }
@@ -246,6 +255,28 @@ private:
       expect(modified, "an acknowledged write lasts");
   }
 
+  /// The sender upgrades before any host, and the handler copies the message into its state.
+  void check_copied_message(protobuf_release& sender, protobuf_release& receiver) {
+    set_record record;
+    const auto before = record.join(receiver.description);
+    const auto& type = before->type();
+    model_message truth;
+    const auto sent = sender.parse(api::local_value{});
+    sender.modify(*sent, truth, rng_);
+    const auto peer = type.check_peer(stored_type{sender.description}.layout_text());
+    const auto stored = peer ? type.from_sender(sender.tagged(*sent), *peer) : peer.error();
+    const auto state = receiver.parse(stored ? api::to_local_message(type, 0, *stored)
+                                             : stored.error());
+    if (state == nullptr)
+      return require(&sender != &receiver, "a release reads its own message");
+    receiver.modify(*state, truth, rng_);
+    const auto written = before->write(receiver.tagged(*state)).value();
+    const auto after = record.join(sender.description);
+    const auto read = after != nullptr ? sender.parse(after->read(written)) : nullptr;
+    require(read == nullptr || sender.has_values(*read, truth),
+            "a write to a copied message lasts: " + record.text());
+  }
+
   base::random rng_;
   protobuf_pair_counts& counts_;
   int last_id_ = 0;
@@ -270,6 +301,7 @@ TEST(durable_evolution, catches_each_mutant_of_protobuf) {
   expect_to_catch({mutant::types_rename_undeclared, mutant::types_default_follows_release,
                    mutant::types_oneof_unchecked, mutant::types_bytes_become_text,
                    mutant::types_removed_field_printed, mutant::types_query_omits_defaults,
+                   mutant::types_sent_alternative_unchecked, mutant::types_name_changes_number,
                    mutant::types_import_lacks_recorded_fields},
                   600, [&](std::uint64_t seed) {
                     protobuf_pairs{seed, counts}.run();

@@ -70,10 +70,12 @@ private:
 
   void check_pair(const struct_release& writer, const struct_release& other) {
     const auto first = record_.join(writer.description);
-    const auto second = record_.join(other.description);
-    require(first != nullptr && second != nullptr, "a rollback is accepted: " + record_.text());
+    require(first != nullptr, "a rollback is accepted: " + record_.text());
     const auto value = draw_.make_value(writer.schema);
     const auto stored = first->write(writer.tagged(value)).value();
+    const auto earlier_export = record_.exported(stored);
+    const auto second = record_.join(other.description);
+    require(second != nullptr, "a rollback is accepted: " + record_.text());
     const auto seen = other.decoded(second->read(stored));
     if (!seen)
       return require(&writer != &other, "a release reads its own value");
@@ -85,6 +87,12 @@ private:
     };
     require(*seen == view_of(other.schema, value), "a read is right: " + record_.text());
     expect(second->import(record_.exported(stored)), value, "an import keeps the value");
+    expect(second->import(earlier_export), value, "an earlier export keeps its value");
+    set_record alone;
+    const auto stored_alone = alone.join(writer.description)->write(writer.tagged(value)).value();
+    const auto imported = second->import(alone.exported(stored_alone));
+    require(!imported || other.decoded(second->read(*imported)) == seen,
+            "an export from before a field keeps its meaning: " + record_.text());
     require(parse_with_quoted_integers(record_.queried(stored))
               == json_of(other.schema, *seen, other.names),
             "a query sees what the latest host sees: " + record_.text());
@@ -95,17 +103,20 @@ private:
     if (const auto written = second->write(other.tagged(modified), stored);
         written && writer.decoded(first->read(*written)))
       expect(written, modified, "a change keeps the other fields");
-    check_message(writer, value, other, *second);
+    is_delivered(writer, value, other, *second);
+    require(is_delivered(writer, view_of(writer.schema, *seen), other, *second),
+            "a message doesn't wait for fields that have their defaults: " + record_.text());
   }
 
-  void check_message(const struct_release& writer, const model_value& value,
-                     const struct_release& other, const host& receiver) {
+  bool is_delivered(const struct_release& writer, const model_value& value,
+                    const struct_release& other, const host& receiver) {
     const auto sender = receiver.type().check_peer(stored_type{writer.description}.layout_text());
     const auto stored = receiver.type().from_sender(writer.tagged(value), sender.value()).value();
     const auto seen = other.decoded(api::to_local_message(receiver.type(), 0, stored));
     counts_.held_messages += seen ? 0 : 1;
     require(!seen || view_of(writer.schema, *seen) == value,
             "a handler gets the whole message: " + record_.text());
+    return seen.has_value();
   }
 
   generator draw_;
@@ -130,7 +141,8 @@ TEST(durable_evolution, catches_each_mutant_of_structs) {
   struct_pair_counts counts;
   expect_to_catch({mutant::types_rename_undeclared, mutant::types_default_follows_release,
                    mutant::types_unknown_field_ignored, mutant::types_removed_field_printed,
-                   mutant::types_query_omits_defaults, mutant::types_import_lacks_recorded_fields},
+                   mutant::types_query_omits_defaults, mutant::types_default_holds_message,
+                   mutant::types_import_lacks_recorded_fields},
                   1'000, [&](std::uint64_t seed) {
                     struct_pairs{seed, counts}.run();
                   });

@@ -43,6 +43,16 @@ struct short_rental {
   Unit time{};
   QUORATE_SCHEMA("rental", Version, time)
 };
+template <int Hours>
+struct extended_rental {
+  using reply = rental;
+  std::chrono::seconds time{};
+  grade level{};
+  std::string note{};
+  double rate = 0;
+  std::chrono::seconds extension = Hours * 1h;
+  QUORATE_SCHEMA("rental", 1, time, level, note, rate, extension)
+};
 struct last_outcome {
   using reply = std::string;
   std::string text{};
@@ -157,6 +167,27 @@ TEST_F(typed_jobs, run_on_a_worker_that_lacks_only_fields_with_their_defaults) {
   const auto workers = work<older>([](const job&, const older& x) { return rental{x.time}; });
   ASSERT_TRUE(ask({1h}));
   EXPECT_EQ(outcome(), "3600 s, grade 0");
+}
+
+TEST_F(typed_jobs, keep_the_first_default_of_a_field_that_they_lack) {
+  const auto extension_of = [](const job&, const auto& x) { return rental{x.extension}; };
+  {
+    const auto workers = work<extended_rental<1>>(extension_of);
+    ASSERT_TRUE(ask());
+    EXPECT_EQ(outcome(), "3600 s, grade 0");
+  }
+  const auto workers = work<extended_rental<2>>(extension_of);
+  ASSERT_TRUE(ask());
+  EXPECT_EQ(outcome(), "3600 s, grade 0");
+}
+
+TEST_F(typed_jobs, are_done_although_their_result_is_too_large) {
+  const auto workers = work<rental>([](const job&, const rental&) {
+    return rental{1h, {}, std::string(2 << 20, 'x')};
+  });
+  const auto name = ask().value();
+  EXPECT_THAT(outcome(), HasSubstr("response_lost"));
+  EXPECT_TRUE(jobs.find(name).value().value().is_result_dropped);
 }
 
 TEST_F(typed_jobs, are_read_by_field_names_without_a_signature) {

@@ -115,7 +115,7 @@ std::optional<result<Message>> read_job(std::string_view name, std::string_view 
 struct job_handler {
   json_type message{};
   const type_description* reply = nullptr;
-  /// Takes and returns a tagged value. A `void` reply is empty.
+  /// Takes and returns a tagged value. A reply is empty if it is `void`, or too large.
   std::function<result<std::string>(const job&, std::string_view message)> run{};
 };
 
@@ -188,7 +188,12 @@ private:
                          std::is_void_v<reply>) {
       return outcome ? result<std::string>{std::string{}} : outcome.error();
     } else {
-      return outcome ? fields::write_tagged(*outcome) : outcome.error();
+      if (!outcome)
+        return outcome.error();
+      auto tagged = fields::write_tagged(*outcome);
+      if (!tagged && tagged.error().code == errc::value_too_large)
+        return std::string{};
+      return tagged;
     }
   }
 };
