@@ -125,6 +125,34 @@ TEST_F(a_leader_with_little_memory, accepts_the_dead_letter_of_one_reminder_when
   EXPECT_TRUE(write({letter("0")}));
 }
 
+TEST_F(a_leader_with_little_memory, accepts_that_a_reminder_is_held_when_full) {
+  const auto key = durable::set_keys{"a"}.key(durable::folder::reminders, "e");
+  const auto put_reminder = [&](std::uint64_t due_ms, std::size_t cause_bytes) {
+    auto reminder = durable::reminder_after("r", 0, 1, "message");
+    reminder.due_ms = due_ms;
+    reminder.cause.assign(cause_bytes, 'c');
+    return write({txns::put(key, durable::write_record(durable::reminder_list{reminder}))});
+  };
+  ASSERT_TRUE(put_reminder(1'000, 0));
+  fill_to(limit);
+  EXPECT_FALSE(put_reminder(2'000, 200));
+  EXPECT_TRUE(put_reminder(durable::delivery::held_due_ms, 200));
+  EXPECT_FALSE(put_reminder(durable::delivery::held_due_ms, 400));
+}
+
+TEST_F(a_leader_with_little_memory, accepts_a_delivery_whose_comparisons_exceed_the_budget) {
+  add_backlog("a", 50);
+  fill_to(limit);
+  const auto with_comparisons = [](std::vector<kv::txn_step> steps) {
+    const auto all = durable::has_no_new_key(kv::prefix_range("_"), revision{1'000'000});
+    return kv::txn{{{{all}, std::move(steps), {}}}};
+  };
+  const auto reply = make_put_step(inbox_key("b", 0), 10);
+  EXPECT_FALSE(submit(with_comparisons({reply}), base::work_budget{2}));
+  EXPECT_TRUE(
+    submit(with_comparisons({make_erase_step(inbox_key("a", 0)), reply}), base::work_budget{2}));
+}
+
 TEST_F(a_leader_with_little_memory, requires_exactly_one_existing_message_of_a_delivery) {
   add_backlog("a", 2);
   fill_to(limit);
