@@ -27,7 +27,10 @@ public:
       return;
     }
     const auto job = jobs_.find(name);
-    if (job == jobs_.end() || (job->second.causes &= ~unsigned{std::to_underlying(changed)}) != 0)
+    if (job == jobs_.end())
+      return;
+    job->second.causes &= ~unsigned{std::to_underlying(changed)};
+    if (job->second.causes != 0)
       return;
     if (--counts_by_second_.at(job->second.since_s) == 0)
       counts_by_second_.erase(job->second.since_s);

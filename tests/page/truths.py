@@ -3,6 +3,7 @@
 n1 serves the pages. n1 to n3 are members, and n4 is a warm spare.
 """
 
+import base64
 import os
 import signal
 import subprocess
@@ -67,7 +68,8 @@ def names_a_paused_queue(console: Console) -> None:
     within(120, "the question's age grows", lambda: console.texts("[data-kind=questions] li > header small") != age)
 
 
-def log_in(console: Console, credentials: str) -> None:
+def log_in(console: Console, user: str) -> None:
+    credentials = base64.b64encode(f"{user}:secret".encode()).decode()
     console.page.execute_cdp_cmd("Network.enable", {})
     console.page.execute_cdp_cmd("Network.setExtraHTTPHeaders", {"headers": {"Authorization": f"Basic {credentials}"}})
 
@@ -78,32 +80,32 @@ def reports_missing_access(console: Console) -> None:
     assert subprocess.run([console.quorate, *worker], check=False).returncode == 1, "no job has failed"
     for command in ("user add root", "user grant root root", "role add payer", "role grant payer --queue payments"):
         console.run(*command.split())
-    console.run("user", "add", "ann", "--password-stdin", text="secret\n")
-    console.run("user", "grant", "ann", "root")
+    for user in ("admin", "payer", "guest"):
+        console.run("user", "add", user, "--password-stdin", text="secret\n")
+    console.run("user", "grant", "admin", "root")
+    console.run("user", "grant", "payer", "payer")
     console.run("auth", "enable")
-    log_in(console, "YW5uOnNlY3JldA==")
+    log_in(console, "admin")
     open_console(console, "kind=failed&name=payments")
     await_part(console, ".related", "Asked by orders 17")
     console.page.get(console.url)
-    await_part(console, "#verdict", "failed job")
-    console.run("user", "grant", "ann", "payer")
-    console.run("user", "revoke", "ann", "root")
+    await_part(console, "#problems li", "failed job")
+    log_in(console, "payer")
+    console.page.execute_script("window.stop()")  # Ends the stream, as a revocation does.
     await_part(console, "#verdict", "Access is denied")
     open_console(console, "kind=failed&name=payments")
     await_part(console, ".summary", "1 failed job.")
     assert not console.texts(".related"), "the asker's key is shown without access to its set"
-    console.run("user", "revoke", "ann", "payer")
+    log_in(console, "guest")
     open_console(console)
     await_part(console, ".report .note", "You have no access to some sets and queues")
     await_part(console, "#deliveries h3", "in the sets that you may read")
-    console.run("auth", "disable")
-    console.page.execute_cdp_cmd("Network.setExtraHTTPHeaders", {"headers": {}})
 
 
 def reports_a_lost_quorum(console: Console, members: list[int]) -> None:
     console.page.get(console.url)
     for member in members:
-        os.kill(member, signal.SIGKILL)
+        os.kill(member, signal.SIGSTOP)
     await_part(console, "#verdict[data-level=bad]", "members")
     open_console(console, "kind=entity&name=orders&key=17")
 
@@ -112,6 +114,8 @@ def reports_a_lost_quorum(console: Console, members: list[int]) -> None:
         return all("There is no leader" in text for text in console.texts(".summary, .report .note"))
 
     within(120, "each section reports the lost quorum", is_reported_everywhere)
+    for member in members:
+        os.kill(member, signal.SIGCONT)
 
 
 def main(quorate: str, url: str, *pids: str) -> None:
@@ -121,8 +125,8 @@ def main(quorate: str, url: str, *pids: str) -> None:
         explains_a_spare_and_a_replaced_member(console, third)
         names_unknown_sets_and_queues(console)
         names_a_paused_queue(console)
-        reports_missing_access(console)
         reports_a_lost_quorum(console, [second, spare])
+        reports_missing_access(console)
     finally:
         console.page.quit()
 
