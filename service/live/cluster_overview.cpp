@@ -33,6 +33,7 @@ result<std::uint64_t> measure_read_latency(client& store) {
 std::map<node_id, explanation> fetch_node_explanations(membership_client& members,
                                                        const cluster_overview& cluster) {
   std::vector<node_id> nodes;
+  nodes.reserve(cluster.node_list.nodes.rows.size());
   for (const auto& row : cluster.node_list.nodes.rows)
     nodes.push_back(row.record.id);
   for (const auto& change : cluster.history)

@@ -53,8 +53,7 @@ std::optional<job_state> job_state_named(std::string_view name) {
 
 /// Returns UTF-8 as it is, and other bytes in base64.
 std::string shown_value(std::string_view bytes, bool is_complete) {
-  const auto text = fits_json_string(bytes) ? text_of(bytes)
-                                            : "base64:" + platform::to_base64(bytes);
+  auto text = fits_json_string(bytes) ? text_of(bytes) : "base64:" + platform::to_base64(bytes);
   if (is_complete || text.size() <= listed_value_bytes_max)
     return text;
   auto size = listed_value_bytes_max;
