@@ -66,8 +66,8 @@ tools='.ci CMakeLists.txt CMakePresets.json cmake'
 declare -A pathspecs=(
   [all]='. :!tests/sim/known_seeds.txt'
   [code]=". $unrelated :!examples/embedding/CMakeLists.txt :!examples/tutorial/CMakeLists.txt"
-  [simulator]="$tools include messages runtime etcd/rpc/watches/pure service/readiness.* tests/*.hpp tests/sim tests/history $unrelated"
-  [simulation]="$tools actors api include messages network platform runtime simulation tests/simulation scripts/simulation-targets $unrelated"
+  [simulator]="$tools include messages runtime service/etcd/rpc/watches/pure service/readiness.* tests/*.hpp tests/sim tests/history $unrelated"
+  [simulation]="$tools actors include messages platform runtime simulation tests/simulation scripts/simulation-targets $unrelated"
   [model]="docs/internals/model scripts/model $unrelated")
 
 # -- the gate -----------------------------------------------------------------------------------------------------------

@@ -135,7 +135,7 @@ function(quorate_pure_library target)
   endif()
 endfunction()
 
-# The objects of actors/, network/ and api/. One precompiled header, because reading CAF is most of a file's time.
+# The objects of actors/. One precompiled header, because reading CAF is most of a file's time.
 function(quorate_actor_library target)
   quorate_compile_settings(${target} WITH_CAF)
   target_include_directories(${target} PRIVATE "${PROJECT_SOURCE_DIR}/include"

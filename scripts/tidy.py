@@ -24,7 +24,7 @@ from pathlib import Path
 
 # Since version 22, clang-tidy doesn't search system headers, which took most of its time.
 CLANG_TIDY = "clang-tidy-22"
-ALWAYS_LINTED = ("include/quorate/", "messages/", "runtime/", "storage/")
+ALWAYS_LINTED = ("include/quorate/", "messages/", "runtime/", "platform/rocksdb/")
 # The headers of the service are linted by their age, as its sources are.
 LINTED_BY_AGE = "include/quorate/service/"
 SETTINGS = "^(CLANG_TIDY|ALWAYS_LINTED) ="

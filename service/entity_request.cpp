@@ -1,8 +1,8 @@
 #include "quorate/service/entity_request.hpp"
 
-#include "web/ascii.hpp"
-#include "web/exchange.hpp"
-#include "web/query.hpp"
+#include "service/http/ascii.hpp"
+#include "service/http/exchange.hpp"
+#include "service/http/query.hpp"
 
 namespace quorate::service {
 

@@ -1,8 +1,8 @@
 #include "quorate/service/http_server.hpp"
 
 #include "platform/task_thread.hpp"
+#include "service/http/server.hpp"
 #include "service/render.hpp"
-#include "web/server.hpp"
 
 #include <quorate/errc.hpp>
 

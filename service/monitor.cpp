@@ -4,6 +4,8 @@
 #include "platform/signal_blocker.hpp"
 #include "platform/sockets.hpp"
 #include "service/health_monitor.hpp"
+#include "service/http/host_check.hpp"
+#include "service/http/http_authorizer.hpp"
 #include "service/live/data_browser.hpp"
 #include "service/live/feed.hpp"
 #include "service/live/page_files.hpp"
@@ -12,8 +14,6 @@
 #include "service/render.hpp"
 #include "service/sampler.hpp"
 #include "service/serving_state.hpp"
-#include "web/host_check.hpp"
-#include "web/http_authorizer.hpp"
 
 #include <quorate/endpoint.hpp>
 #include <quorate/errc.hpp>

@@ -1,8 +1,8 @@
 #include "quorate/service/node_service.hpp"
 
 #include "quorate/internal/addresses.hpp"
+#include "service/http/http_authorizer.hpp"
 #include "service/serving_state.hpp"
-#include "web/http_authorizer.hpp"
 
 #include <quorate/endpoint.hpp>
 

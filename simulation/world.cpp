@@ -2,7 +2,7 @@
 
 #include "quorate/node.hpp"
 #include "quorate/remote_cluster.hpp"
-#include "api/simulation_hooks.hpp"
+#include "actors/process/simulation_hooks.hpp"
 #include "simulation/kernel/signals.hpp"
 #include "simulation/kernel/stream.hpp"
 #include "simulation/libc/interpose.hpp"

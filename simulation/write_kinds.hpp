@@ -4,7 +4,7 @@
 // Thread safety: not thread-safe.
 #pragma once
 
-#include "api/simulation_hooks.hpp"
+#include "actors/process/simulation_hooks.hpp"
 #include "simulation/kernel/time.hpp"
 
 #include <cstdint>

@@ -1,7 +1,7 @@
 // The base class of quorate's actors, which hides the differences between CAF versions.
 #pragma once
 
-#include "actors/lifetime/exit_listeners.hpp"
+#include "actors/framework/lifetime/exit_listeners.hpp"
 
 #include <caf/config.hpp>
 #include <caf/event_based_actor.hpp>

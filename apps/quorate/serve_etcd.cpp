@@ -1,5 +1,5 @@
 // The executable that `quorate serve --etcd` execs: a node with the etcd-compatible server.
-#include "etcd/rpc/rpc_service.hpp"
+#include "service/etcd/rpc/rpc_service.hpp"
 #include "service/serving_state.hpp"
 #include "apps/quorate/etcd_config/etcd_command.hpp"
 #include "apps/quorate/private_files.hpp"

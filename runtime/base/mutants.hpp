@@ -7,8 +7,9 @@
 // don't change it while other threads run that code.
 //
 // Include this only from source files of the runtime, the tests, and the pure part of
-// etcd/rpc/watches, which the simulator compiles separately. Never include it from a header: actors
-// are compiled once for both builds, and would see a different `mutated` than the checked runtime.
+// service/etcd/rpc/watches, which the simulator compiles separately. Never include it from a
+// header: actors are compiled once for both builds, and would see a different `mutated` than the
+// checked runtime.
 #pragma once
 
 #include <cstdint>

@@ -13,7 +13,7 @@
 namespace quorate::membership {
 
 /// The key that lists the members added through the etcd API. Written by
-/// etcd/rpc/announcements.hpp.
+/// service/etcd/rpc/announcements.hpp.
 inline constexpr std::string_view added_members_key = "_quorate/1/etcd/members";
 
 /// Returns the learners of `config` that were added as learners through the etcd API. `value` is

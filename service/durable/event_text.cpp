@@ -1,7 +1,7 @@
 #include "service/durable/event_text.hpp"
 
 #include "platform/json_text.hpp"
-#include "web/ascii.hpp"
+#include "service/http/ascii.hpp"
 
 #include <quorate/service/service_client.hpp>
 

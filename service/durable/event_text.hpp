@@ -3,7 +3,7 @@
 // Thread safety: functions without shared state.
 #pragma once
 
-#include "web/query.hpp"
+#include "service/http/query.hpp"
 
 #include <quorate/result.hpp>
 

@@ -4,7 +4,7 @@
 // Thread safety: all methods may be called from any thread, and none blocks.
 #pragma once
 
-#include "web/exchange.hpp"
+#include "service/http/exchange.hpp"
 
 #include <quorate/result.hpp>
 

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "platform/task_pool.hpp"
+#include "service/http/http_authorizer.hpp"
 #include "service/json_api/callback_gate.hpp"
-#include "web/http_authorizer.hpp"
 
 #include <quorate/access_control.hpp>
 #include <quorate/client.hpp>

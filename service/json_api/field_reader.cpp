@@ -2,8 +2,8 @@
 
 #include "platform/base64.hpp"
 #include "platform/json_text.hpp"
+#include "service/http/ascii.hpp"
 #include "service/json.hpp"
-#include "web/ascii.hpp"
 
 #include <cmath>
 #include <limits>

@@ -1,8 +1,8 @@
 #include "service/json_api/ingress.hpp"
 
+#include "service/http/ascii.hpp"
+#include "service/http/host_check.hpp"
 #include "service/json_api/responses.hpp"
-#include "web/ascii.hpp"
-#include "web/host_check.hpp"
 
 #include <algorithm>
 #include <string_view>

@@ -3,7 +3,7 @@
 // Thread safety: values, and functions without shared state.
 #pragma once
 
-#include "web/exchange.hpp"
+#include "service/http/exchange.hpp"
 
 #include <optional>
 #include <string>

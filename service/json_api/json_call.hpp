@@ -1,10 +1,10 @@
 // A request to a JSON API, from its routing to its response.
 #pragma once
 
+#include "service/http/exchange.hpp"
 #include "service/json_api/callback_gate.hpp"
 #include "service/json_api/responses.hpp"
 #include "service/serving_state.hpp"
-#include "web/exchange.hpp"
 
 #include <quorate/principal.hpp>
 #include <quorate/result.hpp>

@@ -4,8 +4,8 @@
 #pragma once
 
 #include "platform/task_thread.hpp"
+#include "service/http/server.hpp"
 #include "service/json_api/json_router.hpp"
-#include "web/server.hpp"
 
 #include <quorate/node_options.hpp>
 #include <quorate/result.hpp>

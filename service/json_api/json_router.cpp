@@ -1,7 +1,7 @@
 #include "service/json_api/json_router.hpp"
 
-#include "web/ascii.hpp"
-#include "web/host_check.hpp"
+#include "service/http/ascii.hpp"
+#include "service/http/host_check.hpp"
 
 #include <algorithm>
 #include <exception>

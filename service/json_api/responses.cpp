@@ -1,8 +1,8 @@
 #include "service/json_api/responses.hpp"
 
+#include "service/http/http_authorizer.hpp"
 #include "service/json.hpp"
 #include "service/render.hpp"
-#include "web/http_authorizer.hpp"
 
 #include <quorate/error_kind.hpp>
 

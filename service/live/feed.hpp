@@ -3,11 +3,11 @@
 #pragma once
 
 #include "service/health_monitor.hpp"
+#include "service/http/server.hpp"
 #include "service/live/cluster_overview.hpp"
 #include "service/live/dashboard_address_cache.hpp"
 #include "service/live/sample_history.hpp"
 #include "service/sampler.hpp"
-#include "web/server.hpp"
 
 #include <quorate/node_diagnostics.hpp>
 #include <quorate/result.hpp>

@@ -1,5 +1,5 @@
 // Work on the leader, through real actors.
-#include "api/leader_task.hpp"
+#include "actors/node/leader_task.hpp"
 
 #include "tests/actors/deterministic_cluster.hpp"
 

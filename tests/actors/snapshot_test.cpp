@@ -1,6 +1,6 @@
 // A requested snapshot makes progress without waiting for ticks.
 #include "messages/store.hpp"
-#include "api/client_handle.hpp"
+#include "actors/client/client_handle.hpp"
 #include "tests/actors/deterministic_cluster.hpp"
 
 #include <gtest/gtest.h>

@@ -1,6 +1,6 @@
 // Tests when the pool of callback threads grows and shrinks.
-#include "api/callbacks/pool_growth.hpp"
-#include "api/callbacks/user_threads.hpp"
+#include "actors/process/callbacks/pool_growth.hpp"
+#include "actors/process/callbacks/user_threads.hpp"
 #include "tests/support/wait_until.hpp"
 
 #include <gtest/gtest.h>

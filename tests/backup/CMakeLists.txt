@@ -8,7 +8,7 @@ quorate_test(
   NAME backup_tests
   SOURCES bolt_test.cpp etcd_snapshot_test.cpp file_format_test.cpp output_file_test.cpp restored_test.cpp sample_backup.cpp
           history_filter_test.cpp pauses_test.cpp
-          "${PROJECT_SOURCE_DIR}/api/backup/output_file.cpp"
+          "${PROJECT_SOURCE_DIR}/actors/client/backup/output_file.cpp"
           "${PROJECT_SOURCE_DIR}/tests/membership/situations.cpp" ${disk_sources}
   LIBRARIES quorate_platform)
 

@@ -1,6 +1,6 @@
 // Crashes a restore at every write to a simulated disk.
+#include "platform/rocksdb/store.hpp"
 #include "runtime/backup/restored.hpp"
-#include "storage/rocksdb/store.hpp"
 #include "tests/backup/sample_backup.hpp"
 #include "tests/storage/simulated_files.hpp"
 

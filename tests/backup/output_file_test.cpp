@@ -1,5 +1,5 @@
 // Tests that backup output follows links, and never replaces a complete file with a partial file.
-#include "api/backup/output_file.hpp"
+#include "actors/client/backup/output_file.hpp"
 
 #include "tests/support/temporary_directory.hpp"
 

@@ -1,6 +1,6 @@
 // An operator's functions on a cluster. The tests write the keys of entities and owners by hand.
 #include "quorate/quorate.hpp"
-#include "api/queues/queue_requests.hpp"
+#include "actors/queues/queue_requests.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/durable/edits.hpp"
 #include "runtime/kv/key_ranges.hpp"

@@ -1,8 +1,8 @@
 // The property of evolution_test.cpp for protobuf: changes a .proto file at random. Each release is
 // refused, or reads every state, job and result as it was meant, or refuses the value.
 #include "quorate/protobuf.hpp"
-#include "api/durable/job_text.hpp"
-#include "api/durable/schema_registry.hpp"
+#include "actors/durable/job_text.hpp"
+#include "actors/durable/schema_registry.hpp"
 #include "runtime/base/random.hpp"
 #include "runtime/schema/job_types.hpp"
 #include "runtime/schema/stored_type.hpp"

@@ -1,6 +1,6 @@
 // Compares the JSON of protobuf messages with that of protobuf's own converter.
-#include "api/durable/json_schema.hpp"
-#include "api/durable/query_input.hpp"
+#include "actors/durable/json_schema.hpp"
+#include "actors/durable/query_input.hpp"
 #include "runtime/base/random.hpp"
 #include "tests/durable/bank.hpp"
 #include "tests/durable/legacy.pb.h"

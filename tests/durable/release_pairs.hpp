@@ -2,7 +2,7 @@
 // search for a violation.
 #pragma once
 
-#include "api/durable/value_import.hpp"
+#include "actors/durable/value_import.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/durable/database/row_json.hpp"
 #include "runtime/schema/layout_json.hpp"

@@ -1,9 +1,9 @@
 // Sends random values between random releases, in every way that a value travels. Each value
 // arrives as it was meant, or is refused. evolution_test.cpp covers handlers that change a state,
 // and release_pairs_test.cpp exports and queries.
-#include "api/durable/job_text.hpp"
-#include "api/durable/json_messages.hpp"
-#include "api/durable/schema_registry.hpp"
+#include "actors/durable/job_text.hpp"
+#include "actors/durable/json_messages.hpp"
+#include "actors/durable/schema_registry.hpp"
 #include "runtime/schema/job_types.hpp"
 #include "tests/durable/schema_model_json.hpp"
 

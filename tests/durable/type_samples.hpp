@@ -2,7 +2,7 @@
 #pragma once
 
 #include "quorate/durable.hpp"
-#include "api/durable/json_input.hpp"
+#include "actors/durable/json_input.hpp"
 #include "runtime/schema/layout_json.hpp"
 
 #include <gmock/gmock.h>

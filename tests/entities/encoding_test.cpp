@@ -1,5 +1,5 @@
 // Tests the serialization of messages to entities, and of their replies.
-#include "api/sharding/entities/encoding.hpp"
+#include "actors/sharding/entities/encoding.hpp"
 
 #include "quorate/internal/errors.hpp"
 #include "runtime/base/random.hpp"

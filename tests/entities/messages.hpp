@@ -4,7 +4,7 @@
 #include "quorate/entities.hpp"
 #include "messages/inspect.hpp"
 #include "actors/framework/message_types.hpp"
-#include "api/sharding/participant_actor.hpp" // The CAF type ids below follow its ids.
+#include "actors/sharding/participant_actor.hpp" // The CAF type ids below follow its ids.
 
 #include <cstdint>
 #include <string>

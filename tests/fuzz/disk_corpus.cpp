@@ -1,10 +1,10 @@
 // What nodes write to a disk.
 #include "quorate/testing/storage_writer.hpp"
+#include "platform/rocksdb/durable_mark.hpp"
 #include "runtime/base/codec.hpp"
 #include "runtime/kv/commands.hpp"
 #include "runtime/machine/machine.hpp"
 #include "runtime/storage/records.hpp"
-#include "storage/rocksdb/durable_mark.hpp"
 #include "tests/driver/cluster.hpp"
 #include "tests/fuzz/corpora.hpp"
 #include "tests/fuzz/found_table.hpp"

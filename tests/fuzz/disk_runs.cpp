@@ -1,13 +1,13 @@
 // What is decoded from a disk.
 #include "quorate/storage_image.hpp"
 #include "messages/membership.hpp"
+#include "platform/rocksdb/durable_mark.hpp"
 #include "runtime/base/check.hpp"
 #include "runtime/base/codec.hpp"
 #include "runtime/kv/commands.hpp"
 #include "runtime/machine/machine.hpp"
 #include "runtime/storage/records.hpp"
 #include "runtime/storage/recovery.hpp"
-#include "storage/rocksdb/durable_mark.hpp"
 #include "tests/fuzz/found_table.hpp"
 #include "tests/fuzz/targets.hpp"
 

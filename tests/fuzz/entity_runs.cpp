@@ -1,7 +1,7 @@
 // Fuzz targets for the decoders of entity messages.
 #include "quorate/entities/fields.hpp"
-#include "api/durable/json_input.hpp"
-#include "api/durable/query_input.hpp"
+#include "actors/durable/json_input.hpp"
+#include "actors/durable/query_input.hpp"
 #include "platform/json_text.hpp"
 #include "runtime/base/check.hpp"
 #include "runtime/schema/conversion.hpp"

@@ -1,7 +1,7 @@
 // Fuzz target for the HTTP request parser.
 #include "runtime/base/check.hpp"
 #include "runtime/base/random.hpp"
-#include "web/http1.hpp"
+#include "service/http/http1.hpp"
 #include "tests/fuzz/targets.hpp"
 
 namespace quorate::fuzz {

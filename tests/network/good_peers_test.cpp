@@ -1,5 +1,5 @@
 // What good peers notice of bad ones: as good as nothing.
-#include "network/tls_files.hpp"
+#include "actors/network/tls_files.hpp"
 #include "runtime/base/random.hpp"
 #include "runtime/tls/session.hpp"
 #include "runtime/wire/messages.hpp"

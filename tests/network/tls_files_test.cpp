@@ -1,5 +1,5 @@
 // Renewed certificates.
-#include "network/tls_files.hpp"
+#include "actors/network/tls_files.hpp"
 
 #include "tests/network/files.hpp"
 

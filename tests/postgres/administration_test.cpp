@@ -1,11 +1,10 @@
 // `quorate::postgres` while an administrator works on its tables.
 #include "quorate/internal/postgres.hpp"
+#include "platform/postgres/statements.hpp"
 #include "tests/postgres/real_postgres.hpp"
 
 #include <iostream>
 #include <regex>
-
-#include "postgres/statements.hpp"
 
 namespace quorate::postgres {
 

@@ -1,4 +1,5 @@
 // The requests of `quorate::postgres`.
+#include "platform/postgres/statements.hpp"
 #include "runtime/base/random.hpp"
 #include "runtime/durable/database/memory_tables.hpp"
 #include "runtime/durable/database/row_value.hpp"
@@ -6,8 +7,6 @@
 
 #include <algorithm>
 #include <sstream>
-
-#include "postgres/statements.hpp"
 
 namespace quorate::postgres {
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "quorate/postgres.hpp"
+#include "platform/postgres/connection.hpp"
 #include "runtime/durable/database/entity_database.hpp"
 
 #include <gmock/gmock.h>
@@ -10,8 +11,6 @@
 #include <cstdlib>
 #include <string>
 #include <vector>
-
-#include "postgres/connection.hpp"
 
 namespace quorate::postgres {
 

@@ -1,8 +1,8 @@
 // A real directory whose log has an entry that aborts every process that applies it.
 #include "quorate/internal/recover.hpp"
 #include "quorate/quorate.hpp"
+#include "platform/rocksdb/store.hpp"
 #include "runtime/kv/commands.hpp"
-#include "storage/rocksdb/store.hpp"
 #include "tests/released/frozen_logs.hpp"
 #include "tests/support/temporary_directory.hpp"
 #include "tests/support/wait_until.hpp"

@@ -1,6 +1,6 @@
 // A crash in the middle of the one write, at each change of a simulated disk.
+#include "platform/rocksdb/store.hpp"
 #include "runtime/recover/forced.hpp"
-#include "storage/rocksdb/store.hpp"
 #include "tests/recover/left_disk.hpp"
 #include "tests/recover/snapshot_in_memory.hpp"
 #include "tests/storage/simulated_files.hpp"

@@ -16,7 +16,7 @@ namespace quorate::repository {
 
 namespace {
 
-constexpr std::string_view pure_etcd = "etcd/rpc/watches/pure/";
+constexpr std::string_view pure_etcd = "service/etcd/rpc/watches/pure/";
 
 bool ends_with(std::string_view text, std::string_view suffix) {
   return text.size() >= suffix.size() && text.substr(text.size() - suffix.size()) == suffix;
@@ -54,33 +54,38 @@ void for_each_line(std::string_view text, F f) {
 
 using names = std::set<std::string>;
 
-const names our_modules{"quorate", "messages", "runtime", "storage",    "platform", "actors",
-                        "network", "api",      "web",     "service",    "etcd",     "apps",
-                        "bench",   "examples", "tests",   "simulation", "postgres"};
+/// A product folder may include only itself and the folders before it.
+constexpr std::array product_folders{"include", "messages", "runtime", "platform",
+                                     "actors",  "service",  "apps",    "simulation"};
+const names other_folders{"bench", "examples", "tests"};
 
-/// Which of our modules a module's files may include.
-const std::map<std::string, names> modules_seen_by{
-  {"include", {"quorate"}},
-  {"messages", {"quorate", "messages"}},
-  {"runtime", {"quorate", "messages", "runtime"}},
-  {"platform", {"quorate", "platform"}},
-  {"storage", {"quorate", "messages", "runtime", "storage"}},
-  {"actors", {"quorate", "messages", "runtime", "platform", "actors"}},
-  {"network", {"quorate", "messages", "runtime", "platform", "actors", "network"}},
-  {"api", {"quorate", "messages", "runtime", "storage", "platform", "actors", "network", "api"}},
-  {"simulation", {"quorate", "platform", "simulation"}},
-  {"postgres", {"quorate", "runtime", "postgres"}},
-  {"web", {"quorate", "platform", "web"}},
-  {"service", {"quorate", "platform", "web", "service"}},
-  {"etcd", {"quorate", "platform", "web", "etcd"}},
-  {"apps", {"quorate", "platform", "web", "service", "etcd", "apps"}},
-  {"bench",
-   {"quorate", "messages", "runtime", "actors", "network", "api", "etcd", "examples", "bench"}},
-  {"examples", {"quorate", "examples"}},
-  {"tests",
-   {"quorate", "messages", "runtime", "storage", "platform", "actors", "network", "api", "web",
-    "service", "etcd", "tests"}},
-};
+/// Returns the position in `product_folders`, or their number for any other folder.
+std::size_t position_of(const std::string& folder) {
+  return static_cast<std::size_t>(std::ranges::find(product_folders, folder)
+                                  - product_folders.begin());
+}
+
+bool is_our_folder(const std::string& folder) {
+  return position_of(folder) < product_folders.size() || other_folders.contains(folder);
+}
+
+/// Returns the path of an included header, from the project's root.
+std::string path_of(const std::string& header) {
+  if (starts_with(header, "quorate/"))
+    return "include/" + header;
+  return starts_with(header, "etcd/proto/") ? "service/" + header : header; // Generated.
+}
+
+/// Returns whether a shared library hides what the header declares. The other archives have their
+/// own copy of the text helpers and of the top level of platform/.
+bool is_hidden_in_library(const std::string& header) {
+  const auto folder = first_folder(header);
+  if (folder == "platform")
+    return std::ranges::count(header, '/') > 1;
+  return (folder == "messages" || folder == "runtime" || folder == "actors")
+         && !starts_with(header, "runtime/base/text/")
+         && header != "actors/process/simulation_hooks.hpp";
+}
 
 /// The other modules of runtime/ that each module may include. No module of the node includes
 /// `client`.
@@ -110,7 +115,7 @@ const std::map<std::string, names> runtime_modules_seen_by{
 };
 
 /// The modules that may include the headers of the optional component `service` directly.
-const names service_users{"web", "service", "etcd", "apps", "tests"};
+const names service_users{"service", "apps", "tests"};
 
 bool is_service_header(const std::string& path) {
   return starts_with(path, "include/quorate/service/") || path == "include/quorate/service.hpp"
@@ -131,9 +136,9 @@ bool is_standard(std::string_view header) {
 bool may_include_caf(const std::string& path) {
   auto module = first_folder(path);
   // An example may show a service that has an actor system of its own.
-  return module == "actors" || module == "network" || module == "api" || module == "tests"
-         || module == "examples" || path == "include/quorate/caf.hpp"
-         || path == "include/quorate/entities.hpp" || path == "include/quorate/in_actor.hpp"
+  return module == "actors" || module == "tests" || module == "examples"
+         || path == "include/quorate/caf.hpp" || path == "include/quorate/entities.hpp"
+         || path == "include/quorate/in_actor.hpp"
          || path == "include/quorate/entities/messages.hpp"
          || starts_with(path, "bench/entity_crowd/") || starts_with(path, "bench/calls/")
          || starts_with(path, "bench/durable/");
@@ -154,21 +159,22 @@ bool may_include_library(const std::string& path, std::string_view header) {
            || (starts_with(header, "openssl/") && starts_with(path, "runtime/tls/"));
   if (is_pure(path))
     return false;
-  if (module == "storage") {
+  if (starts_with(path, "platform/rocksdb/")) {
     constexpr std::array behind_store{"engine", "host_files.", "log_", "rate_limiter.", "threads."};
     const auto knows_rocksdb = [&path](const char* name) {
-      return starts_with(path, std::string{"storage/rocksdb/"} + name);
+      return starts_with(path, std::string{"platform/rocksdb/"} + name);
     };
     // The engine doesn't always ask the system in the right way.
     return (starts_with(header, "rocksdb/")
             && std::any_of(behind_store.begin(), behind_store.end(), knows_rocksdb))
-           || (path == "storage/rocksdb/host_files.cpp"
+           || (path == "platform/rocksdb/host_files.cpp"
                && host_file_headers.count(std::string{header}) != 0);
   }
   if (starts_with(path, "include/quorate/testing/"))
     return starts_with(header, "gtest/");
   // The command and the tests include the others, and needn't have what is behind them.
-  if (module == "service" && is_header(path))
+  if (module == "service" && is_header(path)
+      && !names{"http", "etcd"}.contains(second_folder(path)))
     return path == "service/json.hpp";
   // Header only, for those who link Boost themselves.
   if (path == "include/quorate/node_options_description.hpp")
@@ -183,34 +189,45 @@ bool may_include_library(const std::string& path, std::string_view header) {
   return module != "include" && module != "messages";
 }
 
+/// Tests, benchmarks and examples are outside the order of the product folders.
+bool may_include_folder(const std::string& path, const std::string& to) {
+  const auto from = first_folder(path);
+  if (to == from || to == "include")
+    return true;
+  if (from == "examples" || from == "simulation")
+    return from == "simulation" && position_of(to) <= position_of("actors");
+  if (from != "tests" && from != "bench")
+    return position_of(to) < position_of(from);
+  // The pure parts of the command and of the load programs have tests of their own; nobody else
+  // knows them.
+  if (to == "apps" || to == "bench")
+    return starts_with(path, "tests/" + to + "/");
+  if (to == "examples")
+    return from == "bench"
+           || names{"simulation", "http", "apps", "released"}.contains(second_folder(path));
+  return position_of(to) <= position_of("service");
+}
+
+/// `header` is a path from the project's root.
 std::optional<std::string> wrong_module(const std::string& path, const std::string& header) {
   auto from = first_folder(path);
   auto to = first_folder(header);
-  // The pure parts of the command and of the load programs have tests of their own; nobody else
-  // knows them.
-  if ((to == "apps" || to == "bench") && starts_with(path, "tests/" + to + "/"))
-    return std::nullopt;
-  if ((to == "postgres" && starts_with(path, "tests/postgres/"))
-      || (to == "examples"
-          && (starts_with(path, "tests/simulation/") || starts_with(path, "tests/http/")
-              || starts_with(path, "tests/apps/") || starts_with(path, "tests/released/"))))
-    return std::nullopt;
-  if (starts_with(header, "quorate/internal/") && (from == "include" || from == "examples")
+  if (starts_with(header, "include/quorate/internal/") && (from == "include" || from == "examples")
       && !starts_with(path, "include/quorate/internal/"))
     return header + " isn't installed";
-  if (starts_with(header, "quorate/service/") && service_users.count(from) == 0
+  if (starts_with(header, "include/quorate/service/") && service_users.count(from) == 0
       && !is_service_header(path))
     return from + "/ may not include quorate/service/";
-  // A shared library exports nothing else of api/.
-  if (starts_with(path, "simulation/") && header == "api/simulation_hooks.hpp")
-    return std::nullopt;
-  if (starts_with(path, pure_etcd) && to != "quorate") {
+  if (starts_with(path, pure_etcd) && to != "include") {
     if (starts_with(header, pure_etcd) || header == "runtime/base/mutants.hpp")
       return std::nullopt;
     return "the simulator compiles " + std::string{pure_etcd} + " without " + header;
   }
-  if (modules_seen_by.at(from).count(to) == 0)
+  if (!may_include_folder(path, to))
     return from + "/ may not include " + to + "/";
+  if (position_of(from) > position_of("actors") && !other_folders.contains(from)
+      && is_hidden_in_library(header))
+    return "a shared library hides " + header + " from " + from + "/";
   if (from != "runtime" || to != "runtime")
     return std::nullopt;
   auto module = second_folder(path);
@@ -243,8 +260,8 @@ std::optional<std::string> wrong_include(const std::string& path, const std::str
                                          bool quoted) {
   if (header.find("../") != std::string::npos)
     return "includes start at the project's root, not at " + header;
-  if (our_modules.count(first_folder(header)) != 0)
-    return wrong_module(path, header);
+  if (const auto ours = path_of(header); is_our_folder(first_folder(ours)))
+    return wrong_module(path, ours);
   if (starts_with(path, "examples/tutorial/") && header == "tickets.hpp")
     return std::nullopt; // The tutorial is a project of its own.
   if (quoted)
@@ -340,7 +357,7 @@ std::string without_comments(std::string_view text) {
 }
 
 findings check_includes(const std::string& path, std::string_view text) {
-  if (modules_seen_by.count(first_folder(path)) == 0)
+  if (!is_our_folder(first_folder(path)))
     return {{path, 0, "C++ files live in the modules only"}};
   static const std::regex include{R"(^\s*#\s*include\s*([<"])([^>"]+)[>"].*)"};
   findings result;

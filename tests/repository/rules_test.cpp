@@ -34,7 +34,7 @@ TEST(wrong_includes, of_public_headers_are_found) {
                 {"include/quorate/node.hpp", "\"runtime/raft/core.hpp\""},
                 {"include/quorate/node.hpp", "<runtime/raft/core.hpp>"},
                 {"include/quorate/node.hpp", "<caf/all.hpp>"},
-                {"include/quorate/caf.hpp", "\"actors/node_actor.hpp\""},
+                {"include/quorate/caf.hpp", "\"actors/node/node_actor.hpp\""},
                 {"runtime/kv/store.hpp", "<xxhash.h>"},
                 {"bench/kv_load/run.cpp", "<caf/all.hpp>"},
                 {"include/quorate/node.hpp", "<nlohmann/json.hpp>"},
@@ -48,25 +48,25 @@ TEST(wrong_includes, of_messages_are_found) {
   expect_found({{"messages/raft.hpp", "\"runtime/base/bytes.hpp\""},
                 {"messages/raft.hpp", "<caf/type_id.hpp>"},
                 {"messages/raft.hpp", "\"../runtime/base/bytes.hpp\""},
-                {"messages/raft.hpp", "\"actors/node_actor.hpp\""}});
+                {"messages/raft.hpp", "\"actors/node/node_actor.hpp\""}});
 }
 
 TEST(wrong_includes, of_what_the_simulator_has_of_etcd_are_found) {
-  expect_found({{"etcd/rpc/watches/pure/watch_events.cpp", "\"etcd/proto/rpc.pb.h\""},
-                {"etcd/rpc/watches/pure/watch_events.cpp", "\"runtime/kv/store.hpp\""},
-                {"etcd/rpc/watches/pure/watch_events.cpp", "<google/protobuf/arena.h>"},
-                {"etcd/rpc/watches/pure/watch_events.cpp", "<mutex>"},
-                {"etcd/rpc/watches/watch_stream.cpp", "\"runtime/base/mutants.hpp\""}});
+  expect_found({{"service/etcd/rpc/watches/pure/watch_events.cpp", "\"etcd/proto/rpc.pb.h\""},
+                {"service/etcd/rpc/watches/pure/watch_events.cpp", "\"runtime/kv/store.hpp\""},
+                {"service/etcd/rpc/watches/pure/watch_events.cpp", "<google/protobuf/arena.h>"},
+                {"service/etcd/rpc/watches/pure/watch_events.cpp", "<mutex>"},
+                {"service/etcd/rpc/watches/watch_stream.cpp", "\"runtime/base/mutants.hpp\""}});
 }
 
 TEST(wrong_includes, of_the_runtime_are_found) {
-  expect_found({{"runtime/raft/core.cpp", "\"actors/node_actor.hpp\""},
+  expect_found({{"runtime/raft/core.cpp", "\"actors/node/node_actor.hpp\""},
                 {"runtime/raft/core.cpp", "\"tests/sim/cluster.hpp\""},
                 {"runtime/raft/core.cpp", "\"messages/../actors/node_actor.hpp\""},
                 {"runtime/raft/core.cpp", "<caf/all.hpp>"},
                 {"runtime/raft/core.cpp", "<rocksdb/db.h>"},
                 {"runtime/raft/core.cpp", "<unistd.h>"},
-                {"runtime/storage/recovery.cpp", "\"storage/rocksdb/store.hpp\""},
+                {"runtime/storage/recovery.cpp", "\"platform/rocksdb/store.hpp\""},
                 {"runtime/wire/link.cpp", "<openssl/ssl.h>"},
                 {"runtime/raft/core.cpp", "<unordered_map>"},
                 {"runtime/membership/policy.cpp", "<unordered_set>"},
@@ -78,11 +78,11 @@ TEST(wrong_includes, of_the_runtime_are_found) {
 }
 
 TEST(wrong_includes, of_the_storage_on_disk_are_found) {
-  expect_found({{"storage/rocksdb/engine.cpp", "<unistd.h>"},
-                {"storage/rocksdb/host_files.cpp", "<sys/socket.h>"},
-                {"storage/rocksdb/life.cpp", "<rocksdb/db.h>"},
-                {"storage/rocksdb/store.cpp", "\"actors/storage_actor.hpp\""},
-                {"actors/storage_actor.cpp", "\"storage/rocksdb/store.hpp\""}});
+  expect_found({{"platform/rocksdb/engine.cpp", "<unistd.h>"},
+                {"platform/rocksdb/host_files.cpp", "<sys/socket.h>"},
+                {"platform/rocksdb/life.cpp", "<rocksdb/db.h>"},
+                {"platform/rocksdb/store.cpp", "\"actors/node/storage_actor.hpp\""},
+                {"service/monitor.cpp", "\"platform/rocksdb/store.hpp\""}});
 }
 
 TEST(wrong_includes, between_rooms_of_the_runtime_are_found) {
@@ -108,13 +108,14 @@ TEST(wrong_includes, between_rooms_of_the_runtime_are_found) {
 }
 
 TEST(wrong_includes, of_actors_and_programs_are_found) {
-  expect_found({{"actors/node_actor.cpp", "\"network/hub_actor.hpp\""},
-                {"network/hub_actor.cpp", "\"api/system.hpp\""},
-                {"runtime/driver/driver.cpp", "\"network/hub_actor.hpp\""},
-                {"actors/node_actor.cpp", "\"apps/quorate/main.hpp\""},
-                {"actors/node_actor.cpp", "\"tests/sim/cluster.hpp\""},
+  expect_found({{"actors/node/node_actor.cpp", "\"service/http/server.hpp\""},
+                {"simulation/world.cpp", "\"actors/process/system.hpp\""},
+                {"simulation/world.cpp", "\"service/http/server.hpp\""},
+                {"runtime/driver/driver.cpp", "\"actors/network/hub_actor.hpp\""},
+                {"actors/node/node_actor.cpp", "\"apps/quorate/main.hpp\""},
+                {"actors/node/node_actor.cpp", "\"tests/sim/cluster.hpp\""},
                 {"examples/hello.cpp", "\"runtime/kv/store.hpp\""},
-                {"examples/hello.cpp", "\"actors/node_actor.hpp\""},
+                {"examples/hello.cpp", "\"actors/node/node_actor.hpp\""},
                 {"apps/quorate/main.cpp", "\"tests/sim/cluster.hpp\""},
                 {"apps/quorate/main.cpp", "<caf/all.hpp>"},
                 {"bench/kv_load.cpp", "\"apps/quorate/main.hpp\""},
@@ -136,14 +137,13 @@ TEST(wrong_includes, of_the_service_are_found) {
                 {"service/monitor.cpp", "<caf/all.hpp>"},
                 {"include/quorate/service/http_server.hpp", "<httplib.h>"},
                 {"service/log_writer.hpp", "<spdlog/spdlog.h>"},
-                {"actors/node_actor.cpp", "\"quorate/service/monitor.hpp\""},
+                {"actors/node/node_actor.cpp", "\"quorate/service/monitor.hpp\""},
                 {"include/quorate/node.hpp", "\"quorate/service/monitor.hpp\""}});
 }
 
 TEST(wrong_includes, of_the_platform_are_found) {
   expect_found({{"platform/sockets.cpp", "<caf/all.hpp>"},
-                {"platform/sockets.cpp", "\"runtime/base/endpoint.hpp\""},
-                {"platform/sockets.cpp", "\"actors/signals.hpp\""},
+                {"platform/sockets.cpp", "\"actors/framework/signals.hpp\""},
                 {"runtime/driver/driver.cpp", "\"platform/sockets.hpp\""},
                 {"examples/hello.cpp", "\"platform/sockets.hpp\""}});
 }
@@ -156,33 +156,35 @@ TEST(right_includes, are_left_alone) {
     {"runtime/options/table.hpp", "\"runtime/base/endpoint.hpp\""},
     {"include/quorate/caf.hpp", "<caf/all.hpp>"},
     {"messages/raft.hpp", "\"messages/log.hpp\""},
-    {"actors/message_types.hpp", "<caf/type_id.hpp>"},
+    {"actors/framework/message_types.hpp", "<caf/type_id.hpp>"},
     {"runtime/raft/core.cpp", "\"runtime/base/check.hpp\""},
     {"runtime/raft/core.cpp", "\"messages/raft.hpp\""},
     {"runtime/kv/store.hpp", "<unordered_map>"},
     {"runtime/machine/machine.cpp", "\"runtime/kv/store.hpp\""},
     {"runtime/driver/driver.cpp", "\"runtime/machine/machine.hpp\""},
     {"runtime/recover/survivor.cpp", "\"runtime/machine/machine.hpp\""},
-    {"storage/rocksdb/engine.cpp", "<rocksdb/db.h>"},
-    {"storage/rocksdb/host_files.cpp", "<sys/statvfs.h>"},
-    {"storage/rocksdb/store.cpp", "\"runtime/storage/recovery.hpp\""},
+    {"platform/rocksdb/engine.cpp", "<rocksdb/db.h>"},
+    {"platform/rocksdb/host_files.cpp", "<sys/statvfs.h>"},
+    {"platform/rocksdb/store.cpp", "\"runtime/storage/recovery.hpp\""},
     {"runtime/tls/session.cpp", "<openssl/ssl.h>"},
     {"runtime/base/large_pages.cpp", "<sys/mman.h>"},
     {"runtime/tls/identity.hpp", "\"messages/wire.hpp\""},
     {"runtime/wire/link.hpp", "\"runtime/tls/session.hpp\""},
-    {"actors/node_actor.cpp", "<caf/all.hpp>"},
-    {"actors/node_actor.cpp", "\"runtime/driver/driver.hpp\""},
+    {"actors/node/node_actor.cpp", "<caf/all.hpp>"},
+    {"actors/node/node_actor.cpp", "\"runtime/driver/driver.hpp\""},
     {"runtime/base/hash.hpp", "<xxhash.h>"},
     {"platform/sockets.cpp", "<sys/socket.h>"},
-    {"network/outbound_connection_actor.cpp", "\"platform/sockets.hpp\""},
-    {"web/server.cpp", "\"platform/sockets.hpp\""},
-    {"network/outbound_connection_actor.cpp", "<caf/all.hpp>"},
-    {"network/outbound_connection_actor.cpp", "\"actors/signals.hpp\""},
-    {"api/node/node.cpp", "\"network/hub_actor.hpp\""},
+    {"platform/sockets.cpp", "\"runtime/base/limits.hpp\""},
+    {"service/log_fields.cpp", "\"runtime/base/text/utf8.hpp\""},
+    {"actors/network/outbound_connection_actor.cpp", "\"platform/sockets.hpp\""},
+    {"service/http/server.cpp", "\"platform/sockets.hpp\""},
+    {"actors/network/outbound_connection_actor.cpp", "<caf/all.hpp>"},
+    {"actors/network/outbound_connection_actor.cpp", "\"actors/framework/signals.hpp\""},
+    {"actors/node/node.cpp", "\"actors/network/hub_actor.hpp\""},
     {"service/monitor.cpp", "\"quorate/status.hpp\""},
     {"service/json.cpp", "<nlohmann/json.hpp>"},
-    {"service/http_server.cpp", "\"web/server.hpp\""},
-    {"web/server.cpp", "<boost/asio/io_context.hpp>"},
+    {"service/http_server.cpp", "\"service/http/server.hpp\""},
+    {"service/http/server.cpp", "<boost/asio/io_context.hpp>"},
     {"service/json.hpp", "<nlohmann/json.hpp>"},
     {"apps/quorate/serve_command.cpp", "\"quorate/service/monitor.hpp\""},
     {"tests/service/monitor_test.cpp", "\"quorate/service/monitor.hpp\""},

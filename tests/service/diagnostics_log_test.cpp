@@ -1,7 +1,7 @@
 // Tests the log lines about unreachable members, the audit trail, and exceptions.
 #include "service/diagnostics_log.hpp"
 
-#include "api/user_callbacks.hpp"
+#include "actors/process/callbacks/user_callbacks.hpp"
 #include "service/log_fields.hpp"
 
 #include <gmock/gmock.h>

@@ -1,4 +1,4 @@
-// The guarantees of the public API under random faults, through api/, actors/ and network/. Each
+// The guarantees of the public API under random faults, through the code of actors/. Each
 // test has three members, a spare node and a remote client.
 #include "tests/simulation/stack_run.hpp"
 

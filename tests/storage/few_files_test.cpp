@@ -1,6 +1,6 @@
 // Tests the RocksDB storage while the process is temporarily out of file descriptors.
 #include "quorate/testing/storage_batches.hpp"
-#include "storage/rocksdb/store.hpp"
+#include "platform/rocksdb/store.hpp"
 #include "tests/storage/simulated_files.hpp"
 
 #include <gmock/gmock.h>

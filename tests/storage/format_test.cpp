@@ -1,7 +1,7 @@
 // Records of each format, which every later build has to read. A new format gets a file of its own.
 #include "quorate/testing/storage_batches.hpp"
+#include "platform/rocksdb/durable_mark.hpp"
 #include "runtime/storage/records.hpp"
-#include "storage/rocksdb/durable_mark.hpp"
 #include "tests/support/hexadecimal.hpp"
 
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // Tests free space, locking and file ownership on the real file system.
-#include "storage/rocksdb/host_files.hpp"
+#include "platform/rocksdb/host_files.hpp"
 
 #include "tests/storage/on_disk.hpp"
 

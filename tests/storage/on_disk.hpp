@@ -2,7 +2,7 @@
 #pragma once
 
 #include "quorate/testing/storage_conformance.hpp"
-#include "storage/rocksdb/store.hpp"
+#include "platform/rocksdb/store.hpp"
 #include "tests/storage/temporary_directory.hpp"
 
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // Tests concurrent requests to the rate limiter while its rate changes.
-#include "storage/rocksdb/rate_limiter.hpp"
+#include "platform/rocksdb/rate_limiter.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // Snapshots of the store on disk: written in pieces while the log goes on, received, and damaged.
+#include "platform/rocksdb/store.hpp"
 #include "runtime/storage/records.hpp"
-#include "storage/rocksdb/store.hpp"
 #include "tests/storage/on_disk.hpp"
 
 #include <filesystem>

@@ -1,6 +1,6 @@
+#include "platform/rocksdb/durable_mark.hpp"
+#include "platform/rocksdb/store.hpp"
 #include "runtime/storage/records.hpp"
-#include "storage/rocksdb/durable_mark.hpp"
-#include "storage/rocksdb/store.hpp"
 #include "tests/storage/on_disk.hpp"
 
 #include <filesystem>

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "platform/private_boost.hpp"
-#include "web/http2_handoff.hpp"
-#include "web/server_context.hpp"
+#include "service/http/http2_handoff.hpp"
+#include "service/http/server_context.hpp"
 
 #include <boost/asio/posix/stream_descriptor.hpp>
 

@@ -1,5 +1,5 @@
 // Tests the parsing of fragmented and malformed HTTP requests.
-#include "web/http1.hpp"
+#include "service/http/http1.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,7 +1,7 @@
 // Helpers that start HTTP servers for tests.
 #pragma once
 
-#include "web/server.hpp"
+#include "service/http/server.hpp"
 #include "tests/support/http_client.hpp"
 #include "tests/support/wait_until.hpp"
 

@@ -144,7 +144,7 @@ has_lines() { (($(wc -l <"$1") >= $2)); }
 project=$(realpath "$beside/../../..")
 stubs() {
   mkdir -p stubs
-  protoc --proto_path="$project" --python_out=stubs "$project"/etcd/proto/{kv,auth,rpc}.proto \
+  protoc --proto_path="$project/service" --python_out=stubs "$project"/service/etcd/proto/{kv,auth,rpc}.proto \
     || wrong "protoc can't read the protocol"
   touch stubs/etcd/__init__.py # Otherwise Debian's `etcd` package, a dependency of Patroni, takes precedence.
   export PYTHONPATH=$PWD/stubs:$beside/probe

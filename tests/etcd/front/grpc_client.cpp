@@ -1,6 +1,6 @@
 #include "tests/etcd/front/grpc_client.hpp"
 
-#include "etcd/grpc/messages.hpp"
+#include "service/etcd/grpc/messages.hpp"
 
 #include <nghttp2/nghttp2.h>
 

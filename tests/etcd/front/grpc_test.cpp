@@ -1,8 +1,8 @@
 // Tests the gRPC transport against an in-memory nghttp2 client.
-#include "etcd/grpc/connection.hpp"
-#include "etcd/grpc/messages.hpp"
-#include "etcd/grpc/session.hpp"
 #include "etcd/proto/rpc.pb.h"
+#include "service/etcd/grpc/connection.hpp"
+#include "service/etcd/grpc/messages.hpp"
+#include "service/etcd/grpc/session.hpp"
 #include "tests/web/served.hpp"
 
 #include <gmock/gmock.h>

@@ -1,5 +1,5 @@
 // Tests the JSON encoding of the gateway.
-#include "etcd/gateway/json.hpp"
+#include "service/etcd/gateway/json.hpp"
 
 #include "etcd/proto/rpc.pb.h"
 

@@ -1,5 +1,5 @@
 // Tests that `stream_sender` delivers responses one at a time.
-#include "etcd/stream_sender.hpp"
+#include "service/etcd/stream_sender.hpp"
 
 #include "tests/support/wait_until.hpp"
 

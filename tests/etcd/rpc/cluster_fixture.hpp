@@ -2,7 +2,7 @@
 #pragma once
 
 #include "quorate/local_cluster.hpp"
-#include "etcd/rpc/rpc_service.hpp"
+#include "service/etcd/rpc/rpc_service.hpp"
 
 #include <gtest/gtest.h>
 

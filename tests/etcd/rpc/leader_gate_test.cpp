@@ -1,7 +1,7 @@
 // Tests RPCs that require a leader, during an election and after the loss of the quorum.
-#include "etcd/rpc/leader_gate.hpp"
+#include "service/etcd/rpc/leader_gate.hpp"
 
-#include "etcd/dispatch.hpp"
+#include "service/etcd/dispatch.hpp"
 #include "tests/etcd/rpc/cluster_fixture.hpp"
 
 #include <gtest/gtest.h>

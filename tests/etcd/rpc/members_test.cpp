@@ -1,6 +1,6 @@
 // Tests the Cluster and Maintenance services, and RPCs during leader failure.
-#include "etcd/rpc/announcements.hpp"
-#include "etcd/rpc/headers.hpp"
+#include "service/etcd/rpc/announcements.hpp"
+#include "service/etcd/rpc/headers.hpp"
 #include "tests/etcd/rpc/cluster_fixture.hpp"
 #include "tests/etcd/rpc/stream_reader.hpp"
 #include "tests/network/network.hpp"

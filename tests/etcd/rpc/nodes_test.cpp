@@ -1,5 +1,5 @@
 // Tests etcd endpoints on nodes that communicate over real sockets.
-#include "etcd/rpc/rpc_service.hpp"
+#include "service/etcd/rpc/rpc_service.hpp"
 #include "tests/etcd/rpc/cluster_fixture.hpp"
 #include "tests/network/network.hpp"
 

@@ -1,10 +1,10 @@
 // Tests the roster logic of `member add`, `update_peer_urls`, `promote` and `remove`, without a
 // cluster.
-#include "etcd/rpc/roster.hpp"
+#include "service/etcd/rpc/roster.hpp"
 
-#include "etcd/rpc/headers.hpp"
-#include "etcd/rpc/members.hpp"
-#include "etcd/rpc/texts.hpp"
+#include "service/etcd/rpc/headers.hpp"
+#include "service/etcd/rpc/members.hpp"
+#include "service/etcd/rpc/texts.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

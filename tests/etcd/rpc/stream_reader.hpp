@@ -1,7 +1,7 @@
 // Sends requests to a stream, and waits for its responses.
 #pragma once
 
-#include "etcd/rpc/stream.hpp"
+#include "service/etcd/rpc/stream.hpp"
 
 #include <gtest/gtest.h>
 

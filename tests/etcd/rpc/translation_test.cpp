@@ -1,12 +1,12 @@
 // Tests the conversion between etcd messages and store types, without a store.
 #include "quorate/error_kind.hpp"
 #include "quorate/internal/errors.hpp"
-#include "etcd/rpc/headers.hpp"
-#include "etcd/rpc/members.hpp"
-#include "etcd/rpc/ranges.hpp"
-#include "etcd/rpc/texts.hpp"
-#include "etcd/rpc/txns.hpp"
-#include "etcd/rpc/watches/watch_responses.hpp"
+#include "service/etcd/rpc/headers.hpp"
+#include "service/etcd/rpc/members.hpp"
+#include "service/etcd/rpc/ranges.hpp"
+#include "service/etcd/rpc/texts.hpp"
+#include "service/etcd/rpc/txns.hpp"
+#include "service/etcd/rpc/watches/watch_responses.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,7 +1,7 @@
 // Tests `watch_multiplexer` without a store or threads.
-#include "etcd/rpc/watches/pure/watch_multiplexer.hpp"
+#include "service/etcd/rpc/watches/pure/watch_multiplexer.hpp"
 
-#include "etcd/rpc/watches/pure/event_budget.hpp"
+#include "service/etcd/rpc/watches/pure/event_budget.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

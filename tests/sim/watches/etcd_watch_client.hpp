@@ -4,8 +4,8 @@
 // Thread safety: not thread-safe.
 #pragma once
 
-#include "etcd/rpc/watches/pure/watch_multiplexer.hpp"
 #include "runtime/base/random.hpp"
+#include "service/etcd/rpc/watches/pure/watch_multiplexer.hpp"
 #include "tests/sim/clients/clients.hpp"
 #include "tests/sim/cluster/world.hpp"
 #include "tests/sim/watches/stream_checks.hpp"

@@ -3,7 +3,7 @@
 // Thread safety: not thread-safe.
 #pragma once
 
-#include "etcd/rpc/watches/pure/watch_multiplexer.hpp"
+#include "service/etcd/rpc/watches/pure/watch_multiplexer.hpp"
 #include "tests/sim/cluster/world.hpp"
 #include "tests/sim/watches/expected_events.hpp"
 

@@ -1,10 +1,11 @@
-// Connects a `watch_multiplexer` to the simulated cluster, as etcd/rpc/watches/watch_stream.cpp
-// does to a real one. Each action gets a random delay, to mimic threads.
+// Connects a `watch_multiplexer` to the simulated cluster, as
+// service/etcd/rpc/watches/watch_stream.cpp does to a real one. Each action gets a random delay, to
+// mimic threads.
 //
 // Thread safety: not thread-safe.
 #pragma once
 
-#include "etcd/rpc/watches/pure/watch_multiplexer.hpp"
+#include "service/etcd/rpc/watches/pure/watch_multiplexer.hpp"
 #include "tests/sim/clients/caller.hpp"
 #include "tests/sim/watches/watch_connections.hpp"
 

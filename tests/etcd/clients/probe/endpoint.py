@@ -1,4 +1,4 @@
-"""RPCs to an etcd endpoint, based on the definitions in etcd/proto."""
+"""RPCs to an etcd endpoint, based on the definitions in service/etcd/proto."""
 import queue
 import threading
 

@@ -1,0 +1,209 @@
+#include "actors/durable/set_operation.hpp"
+
+#include "actors/durable/database.hpp"
+#include "actors/process/real_clock.hpp"
+#include "actors/queues/queue_requests.hpp"
+#include "runtime/durable/listed_items.hpp"
+#include "runtime/kv/key_ranges.hpp"
+#include "runtime/kv/txn_builder.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorate::api {
+
+result<std::optional<std::uint64_t>> set_operation::apply(
+  const std::vector<kv::range_query>& queries, const planner& plan) {
+  const auto on_timeout = make_error(
+    errc::precondition_failed,
+    "Concurrent writes have kept changing the affected entities or shards. Pause the set, and try again.");
+  kv::txn_block announcement;
+  std::optional<std::uint64_t> erased;
+  int refusals = 0;
+  const auto done = client_side::retry_conflicts(real_clock(), on_timeout, [&]() -> result<bool> {
+    std::vector<kv::record> found;
+    const auto editor = read_editor(std::exchange(announcement, {}), queries, found);
+    auto edit = editor ? plan(*editor, found) : editor.error();
+    if (!edit || edit->transaction.blocks.empty())
+      return edit ? result<bool>{true} : edit.error();
+    announcement = std::move(edit->announcement);
+    const auto written = write_and_wait(store_, std::move(edit->transaction));
+    // Another operator may shrink the control record again after its announcement.
+    if (!written && (!base::has_trait(written.error().code, base::out_of_space) || ++refusals > 5))
+      return written.error();
+    if (written && written->blocks.at(0).succeeded)
+      erased = take_results(*written);
+    return erased.has_value();
+  });
+  return done ? result<std::optional<std::uint64_t>>{erased} : done.error();
+}
+
+result<bool> set_operation::apply_to_listed(
+  const std::string& key, std::uint64_t stamp,
+  const std::function<result<durable::edit>(const durable::set_editor&, const kv::record&)>& plan) {
+  const auto changed = apply(
+    {txns::key_value_query(kv::single_key(key))},
+    [&](const durable::set_editor& editor, const auto& found) -> result<durable::edit> {
+      if (found.empty() || durable::stamp_of(found[0]) != stamp)
+        return durable::edit{};
+      return plan(editor, found[0]);
+    });
+  return changed ? result<bool>{changed->has_value()} : changed.error();
+}
+
+result<bool> set_operation::apply_to_reminders(
+  const std::string& key,
+  const std::function<result<durable::edit>(const durable::set_editor&,
+                                            const durable::stored_reminders&)>& plan) {
+  const durable::set_keys keys{set_};
+  bool needs_host = false;
+  for (bool may_have_state = true;;) {
+    const auto changed = apply(durable::reminder_queries(keys, key),
+                               [&](const durable::set_editor& editor, const auto& found) {
+                                 const auto stored = durable::reminders_among(found, keys, key);
+                                 needs_host = may_have_state && editor.may_lack_reminders(stored);
+                                 return needs_host ? durable::edit{} : plan(editor, stored);
+                               });
+    if (!changed || !needs_host)
+      return changed ? result<bool>{changed->has_value()} : changed.error();
+    const auto has_state = bring_into_store(store_, set_, key);
+    if (!has_state)
+      return has_state.error();
+    may_have_state = *has_state;
+  }
+}
+
+result<kv::range_result> set_operation::read(kv::range_query query, std::uint64_t limit) const {
+  query.limit = limit;
+  auto reply = request_and_wait<kv::range_reply>(
+    store_, kv::store_request{kv::range_request{std::move(query)}});
+  return reply ? result<kv::range_result>{std::move(reply->range)} : reply.error();
+}
+
+result<std::uint64_t> set_operation::settle(durable::folder kind, kv::key_range keys) {
+  std::uint64_t erased = 0;
+  scanned_ = {};
+  const auto done = for_each_page(std::move(keys), [&](const kv::range_reply& page) {
+    const auto settled = settle_records(kind, page.range.records, false);
+    erased += settled.value_or(0);
+    scanned_ = scanned_ ? scanned_ : page.store_revision;
+    return settled ? result<void>{} : settled.error();
+  });
+  return done ? result<std::uint64_t>{erased} : done.error();
+}
+
+result<std::optional<std::uint64_t>> set_operation::erase_messages(
+  const kv::key_range& messages, const std::vector<kv::range_query>& queries, const planner& plan) {
+  constexpr int guarded_attempts_max = 3;
+  const auto backlog = settle(durable::folder::inbox, messages);
+  if (!backlog)
+    return backlog.error();
+  auto settled = *backlog;
+  int attempts = 0;
+  const auto erased = apply(
+    queries, [&](const durable::set_editor& editor, const auto& found) -> result<durable::edit> {
+      const bool is_guarded = ++attempts <= guarded_attempts_max;
+      const auto count = is_guarded && attempts > 1 ? settle(durable::folder::inbox, messages)
+                                                    : std::uint64_t{0};
+      auto edit = count ? plan(editor, found) : count.error();
+      settled += count.value_or(0);
+      if (!edit || edit->transaction.blocks.empty())
+        return edit;
+      auto& block = edit->transaction.blocks.front();
+      auto arrivals = txns::key_value_query(messages);
+      arrivals.min_create_revision = revision{scanned_.value + 1};
+      if (is_guarded)
+        block.conditions.push_back(durable::has_no_new_key(messages, scanned_));
+      else
+        block.then.insert(block.then.begin() + 1, std::move(arrivals));
+      return edit;
+    });
+  const auto rest = erased ? settle_records(durable::folder::inbox,
+                                            std::exchange(read_by_edit_, {}), true)
+                           : erased.error();
+  if (!rest)
+    return rest.error();
+  return settled == 0 ? *erased : std::optional{settled + erased->value_or(0)};
+}
+
+result<void> set_operation::for_each(kv::key_range keys,
+                                     const std::function<void(const kv::record&)>& visit) const {
+  return for_each_page(std::move(keys), [&](const kv::range_reply& page) {
+    std::for_each(page.range.records.begin(), page.range.records.end(), visit);
+    return result<void>{};
+  });
+}
+
+result<void> set_operation::for_each_page(kv::key_range keys,
+                                          const client_side::page_visitor& visit) const {
+  auto query = txns::key_value_query(std::move(keys));
+  query.limit = 1'000;
+  return read_pages(store_, std::move(query), visit);
+}
+
+std::uint64_t set_operation::take_results(const kv::txn_result& written) {
+  std::uint64_t out = 0;
+  for (const auto& step : written.blocks.front().steps)
+    if (const auto* erased = std::get_if<kv::erase_done>(&step))
+      out += erased->count;
+    else if (const auto* range = std::get_if<kv::range_result>(&step))
+      read_by_edit_ = range->records;
+  for (std::size_t index = 1; index < written.blocks.size(); ++index)
+    out += written.blocks[index].succeeded ? 1 : 0;
+  return out;
+}
+
+result<std::uint64_t> set_operation::settle_records(durable::folder kind,
+                                                    const std::vector<kv::record>& records,
+                                                    bool are_deleted) {
+  std::uint64_t erased = 0;
+  for (auto next = records.begin(); next != records.end();) {
+    std::vector<kv::record> batch;
+    for (; next != records.end() && batch.size() < durable::set_editor::letters_max; ++next)
+      if (durable::needs_settling(*next))
+        batch.push_back(*next);
+    if (batch.empty())
+      break;
+    const auto count = apply({}, [&](const durable::set_editor& editor, const auto&) {
+      return editor.settle(kind, batch, are_deleted);
+    });
+    if (!count)
+      return count.error();
+    erased += count->value_or(0);
+  }
+  return erased;
+}
+
+result<kv::txn_result> set_operation::run_reads(kv::txn_block announcement,
+                                                const std::vector<kv::txn_step>& reads) const {
+  if (!announcement.then.empty()) {
+    announcement.then.insert(announcement.then.end(), reads.begin(), reads.end());
+    announcement.otherwise = reads;
+    auto written = write_and_wait(store_, txns::single_block_txn(std::move(announcement)));
+    if (written || written.error().code != errc::response_lost)
+      return written;
+  }
+  auto reply = request_and_wait<kv::txn_read_reply>(
+    store_, kv::store_request{kv::txn_read_request{txns::single_block_txn({{}, reads, {}})}});
+  return reply ? result<kv::txn_result>{std::move(reply->results)} : reply.error();
+}
+
+result<durable::set_editor> set_operation::read_editor(kv::txn_block announcement,
+                                                       const std::vector<kv::range_query>& queries,
+                                                       std::vector<kv::record>& found) const {
+  auto reads = durable::set_editor::queries(set_);
+  reads.insert(reads.end(), queries.begin(), queries.end());
+  const auto results = run_reads(std::move(announcement), reads);
+  if (!results)
+    return results.error();
+  std::vector<kv::record> records;
+  const auto& steps = results->blocks.at(0).steps;
+  for (std::size_t step = 0; step < steps.size(); ++step)
+    if (const auto* range = std::get_if<kv::range_result>(&steps[step])) {
+      auto& out = step + queries.size() < steps.size() ? records : found;
+      out.insert(out.end(), range->records.begin(), range->records.end());
+    }
+  return durable::set_editor::from(set_, records);
+}
+
+} // namespace quorate::api
