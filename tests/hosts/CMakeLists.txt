@@ -15,7 +15,7 @@ target_link_libraries(load_child PRIVATE quorate_checked)
 quorate_test(
   NAME hosts_tests
   SOURCES cluster_of_hosts.cpp faults_test.cpp ground.cpp ../network/files.cpp
-          ../processes/child_process.cpp ../processes/lives.cpp
+          ../processes/lives.cpp ../support/child_process.cpp
   ACTORS SERIAL
   LABEL slow
   LIBRARIES quorate_history_parts

@@ -83,7 +83,7 @@ cluster_of_hosts::~cluster_of_hosts() {
 
 void cluster_of_hosts::start(std::size_t host) {
   const auto name = name_of(host);
-  nodes_[host] = std::make_unique<processes::child_process>(
+  nodes_[host] = std::make_unique<child_process>(
     ground_.on(host, {QUORATE_HOST_CHILD, name, address(host), addresses(), where_ / name,
                       files_.directory()}));
 }
@@ -93,14 +93,12 @@ void cluster_of_hosts::signal(std::size_t host, int number) {
 }
 
 void cluster_of_hosts::kill(std::size_t host) {
-  nodes_[host]->signal(SIGKILL);
-  EXPECT_EQ(nodes_[host]->wait(), -SIGKILL) << name_of(host) << " had ended before";
+  EXPECT_EQ(nodes_[host]->stop(SIGKILL), -SIGKILL) << name_of(host) << " had ended before";
   nodes_[host].reset();
 }
 
 void cluster_of_hosts::stop(std::size_t host) {
-  nodes_[host]->signal(SIGTERM);
-  EXPECT_EQ(nodes_[host]->wait(), 0) << name_of(host) << " didn't end in order";
+  EXPECT_EQ(nodes_[host]->stop(SIGTERM), 0) << name_of(host) << " didn't end in order";
   nodes_[host].reset();
 }
 
@@ -213,14 +211,14 @@ void cluster_of_hosts::begin_load() {
   load_ = load(1, 8);
 }
 
-std::unique_ptr<processes::child_process> cluster_of_hosts::load(int life, int clients) const {
-  return std::make_unique<processes::child_process>(
+std::unique_ptr<child_process> cluster_of_hosts::load(int life, int clients) const {
+  return std::make_unique<child_process>(
     std::vector<std::string>{QUORATE_LOAD_CHILD, addresses(), std::to_string(life),
                              std::to_string(seed_), std::to_string(clients), files_.directory()});
 }
 
 /// What it says until it has ended.
-void cluster_of_hosts::hear_to_its_end(processes::child_process& child) {
+void cluster_of_hosts::hear_to_its_end(child_process& child) {
   const auto until = clock::now() + patience;
   while (child.hear(until, [&](const std::string& line) { heard_->hear(line); }))
     if (clock::now() > until)

@@ -4,8 +4,8 @@
 #include "quorate/remote_cluster.hpp"
 #include "tests/hosts/ground.hpp"
 #include "tests/network/files.hpp"
-#include "tests/processes/child_process.hpp"
 #include "tests/processes/lives.hpp"
+#include "tests/support/child_process.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -96,16 +96,16 @@ public:
 
 private:
   bool eventually(const std::function<bool()>& holds);
-  std::unique_ptr<processes::child_process> load(int life, int clients) const;
-  void hear_to_its_end(processes::child_process& child);
+  std::unique_ptr<child_process> load(int life, int clients) const;
+  void hear_to_its_end(child_process& child);
   void look_at_replicas();
 
   ground ground_;
   network::certificate_files files_;
   std::filesystem::path where_;
-  std::vector<std::unique_ptr<processes::child_process>> nodes_; ///< By host; null: none runs.
+  std::vector<std::unique_ptr<child_process>> nodes_; ///< By host; null: none runs.
   std::optional<remote_cluster> remote_;
-  std::unique_ptr<processes::child_process> load_;
+  std::unique_ptr<child_process> load_;
   std::ofstream history_;
   std::optional<processes::lives> heard_;
   std::uint64_t seed_;

@@ -44,7 +44,7 @@ const std::string& ground::obstacle() {
 ground::ground(std::size_t hosts) {
   for (std::size_t i = 0; i < hosts; ++i) {
     // Says its number when it is in its namespace, and sleeps for as long as this process lives.
-    holders_.push_back(std::make_unique<processes::child_process>(std::vector<std::string>{
+    holders_.push_back(std::make_unique<child_process>(std::vector<std::string>{
       "/usr/bin/unshare", "--net", "/bin/sh", "-c", "echo $$; exec sleep infinity"}));
     int pid = 0;
     const auto until = std::chrono::steady_clock::now() + std::chrono::seconds{30};

@@ -1,7 +1,7 @@
 // Several "hosts" on this machine: network namespaces behind one bridge, whose links can be cut.
 #pragma once
 
-#include "tests/processes/child_process.hpp"
+#include "tests/support/child_process.hpp"
 
 #include <cstddef>
 #include <memory>
@@ -43,7 +43,7 @@ public:
 private:
   void run_on(std::size_t host, const std::string& command) const;
 
-  std::vector<std::unique_ptr<processes::child_process>> holders_; ///< Each keeps its namespace.
+  std::vector<std::unique_ptr<child_process>> holders_; ///< Each keeps its namespace.
   std::vector<int> pids_;
   std::vector<std::pair<std::size_t, std::size_t>> cuts_;
   std::vector<std::size_t> isolated_;

@@ -1,4 +1,4 @@
-#include "tests/processes/child_process.hpp"
+#include "tests/support/child_process.hpp"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -12,7 +12,7 @@
 #include <cstddef>
 #include <cstdlib>
 
-namespace quorate::processes {
+namespace quorate {
 
 child_process::child_process(std::vector<std::string> words) {
   int ends[2];
@@ -39,15 +39,14 @@ child_process::child_process(std::vector<std::string> words) {
 }
 
 child_process::~child_process() {
-  if (pid_ > 0) {
-    signal(SIGKILL);
-    wait();
-  }
+  if (pid_ > 0)
+    stop(SIGKILL);
   close(from_);
 }
 
 void child_process::signal(int number) const {
-  kill(pid_, number);
+  if (pid_ > 0) // With -1, kill() would signal all of the user's processes.
+    kill(pid_, number);
 }
 
 bool child_process::hear(time_point until, const std::function<void(const std::string&)>& take) {
@@ -84,4 +83,9 @@ int child_process::wait() {
   return WIFSIGNALED(status) ? -WTERMSIG(status) : WEXITSTATUS(status);
 }
 
-} // namespace quorate::processes
+int child_process::stop(int signal_number) {
+  signal(signal_number);
+  return wait();
+}
+
+} // namespace quorate
