@@ -102,7 +102,7 @@ endif()
 
 if(TARGET Boost::asio AND TARGET Boost::beast) # Boost's own CMake build has a directory per library.
   quorate_includes_of(quorate_boost_includes Boost::asio Boost::beast)
-elseif(QUORATE_BUILD_ACTORS OR QUORATE_BUILD_TESTS)
+else()
   if(TARGET Boost::headers)
     get_target_property(directories Boost::headers INTERFACE_INCLUDE_DIRECTORIES)
     list(TRANSFORM directories REPLACE "^\\$<BUILD_INTERFACE:(.*)>$" "\\1")
@@ -112,7 +112,7 @@ elseif(QUORATE_BUILD_ACTORS OR QUORATE_BUILD_TESTS)
   quorate_header_version(version "${QUORATE_BOOST_INCLUDE_DIR}/boost/version.hpp"
                          "define BOOST_LIB_VERSION +\"([0-9]+)_([0-9]+)")
   quorate_require("Boost (Asio and Beast)" "${version}" 1.74 libboost-dev)
-  # See platform/private_boost.hpp.
+  # See runtime/base/private_boost.hpp.
   file(MAKE_DIRECTORY "${PROJECT_BINARY_DIR}/private_boost")
   file(CREATE_LINK "${QUORATE_BOOST_INCLUDE_DIR}/boost" "${PROJECT_BINARY_DIR}/private_boost/quorate_boost" SYMBOLIC)
   set(quorate_boost_includes "${QUORATE_BOOST_INCLUDE_DIR}" "${PROJECT_BINARY_DIR}/private_boost")

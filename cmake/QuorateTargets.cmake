@@ -62,7 +62,7 @@ function(quorate_compile_settings target)
   if(QUORATE_CCACHE AND root_from_build)
     target_compile_options(${target} PRIVATE "-ffile-prefix-map=${root_from_build}=")
   endif()
-  # The linker must not merge these inline functions with those of a service's own copy. See also platform/private_boost.hpp.
+  # The linker must not merge these inline functions with those of a service's own copy. See also runtime/base/private_boost.hpp.
   target_compile_definitions(${target} PRIVATE nlohmann=quorate_nlohmann)
   if(QUORATE_SHARED)
     target_compile_definitions(${target} PUBLIC QUORATE_SHARED) # include/quorate/export.hpp
@@ -127,7 +127,8 @@ function(quorate_pure_library target)
   quorate_show_to_fuzzers(${target})
   target_include_directories(${target} PUBLIC "${PROJECT_SOURCE_DIR}/include"
                                               "${PROJECT_SOURCE_DIR}")
-  target_include_directories(${target} SYSTEM PUBLIC ${quorate_xxhash_includes})
+  target_include_directories(${target} SYSTEM PUBLIC ${quorate_xxhash_includes}
+                                              PRIVATE ${quorate_boost_includes} ${quorate_json_includes})
   set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
   target_link_libraries(${target} PUBLIC cctz::cctz OpenSSL::SSL OpenSSL::Crypto)
   if(QUORATE_BUILD_ROCKSDB)

@@ -1,6 +1,8 @@
 // RAII ownership of file descriptors.
 #pragma once
 
+#include <unistd.h>
+
 #include <utility>
 
 namespace quorate::platform {
@@ -15,7 +17,13 @@ public:
   descriptor(descriptor&& other) noexcept : fd_(other.release()) {
     // nop
   }
-  descriptor& operator=(descriptor&& other) noexcept;
+  descriptor& operator=(descriptor&& other) noexcept {
+    if (this != &other) {
+      close();
+      fd_ = other.release();
+    }
+    return *this;
+  }
   ~descriptor() {
     close();
   }
@@ -31,7 +39,10 @@ public:
   int release() noexcept {
     return std::exchange(fd_, -1);
   }
-  void close() noexcept;
+  void close() noexcept {
+    if (fd_ >= 0)
+      ::close(release());
+  }
 
 private:
   int fd_ = -1;

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "platform/descriptor.hpp"
-#include "platform/private_boost.hpp"
+#include "runtime/base/private_boost.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>

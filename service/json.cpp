@@ -1,6 +1,7 @@
 #include "service/json.hpp"
 
-#include "platform/base64.hpp"
+#include "runtime/base/text/base64.hpp"
+#include "runtime/base/text/utf8.hpp"
 
 #include <quorate/errc.hpp>
 #include <quorate/option_list.hpp>
@@ -35,17 +36,9 @@ json certificates_json(const std::vector<node_certificates>& nodes, std::int64_t
 
 } // namespace
 
-bool fits_json_string(std::string_view bytes) {
-  try {
-    return !json(bytes).dump().empty();
-  } catch (const json::type_error&) {
-    return false;
-  }
-}
-
 void set_bytes_field(json& into, const std::string& name, std::string_view bytes) {
-  const bool is_text = fits_json_string(bytes);
-  into[name] = is_text ? text_of(bytes) : platform::to_base64(bytes);
+  const bool is_text = base::is_utf8(bytes);
+  into[name] = is_text ? text_of(bytes) : base::to_base64(bytes);
   into[name + "_encoding"] = is_text ? "utf-8" : "base64";
 }
 

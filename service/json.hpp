@@ -26,9 +26,6 @@ inline std::string text_of(std::string_view x) {
   return std::string{x};
 }
 
-/// Returns whether a JSON string can hold `bytes`, which is whether they are valid UTF-8.
-bool fits_json_string(std::string_view bytes);
-
 /// Stores `bytes` in the JSON field `name`, and the encoding in `<name>_encoding`. Uses base64 if
 /// `bytes` isn't valid UTF-8.
 void set_bytes_field(json& into, const std::string& name, std::string_view bytes);

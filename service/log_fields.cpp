@@ -1,5 +1,8 @@
 #include "service/log_fields.hpp"
 
+#include "runtime/base/text/hex.hpp"
+#include "runtime/base/text/utf8.hpp"
+
 #include <algorithm>
 #include <array>
 
@@ -14,35 +17,17 @@ bool is_plain(char c) {
          || std::string_view{"_-./:,@+[]"}.find(c) != std::string_view::npos;
 }
 
-void append_hex(std::string& out, unsigned char c) {
-  static constexpr char digits[] = "0123456789abcdef";
-  out += "\\x";
-  out += digits[c >> 4];
-  out += digits[c & 0xF];
-}
-
 /// UTF-8 that shows something: neither broken, nor a control character (C1 has those of two bytes),
 /// nor one that separates lines or turns the direction of writing (U+2028 to U+202E, U+2066 to
 /// U+2069). Its length, or 0.
 std::size_t visible_length(std::string_view text) {
-  const auto byte = [&](std::size_t i) {
-    return i < text.size() ? static_cast<unsigned char>(text[i]) : 0U;
-  };
-  const auto goes_on = [&](std::size_t i) { return (byte(i) & 0xC0U) == 0x80U; };
-  const auto first = byte(0);
-  if (first >= 0xC2 && first <= 0xDF && goes_on(1))
-    return first == 0xC2 && byte(1) < 0xA0 ? 0 : 2;
-  if (first >= 0xE0 && first <= 0xEF && goes_on(1) && goes_on(2)) {
-    const auto point = ((first & 0xFU) << 12) | ((byte(1) & 0x3FU) << 6) | (byte(2) & 0x3FU);
-    const bool hidden = point < 0x800 || (point >= 0xD800 && point <= 0xDFFF)
-                        || (point >= 0x200B && point <= 0x200F)
-                        || (point >= 0x2028 && point <= 0x202E)
-                        || (point >= 0x2060 && point <= 0x206F) || point == 0xFEFF;
-    return hidden ? 0 : 3;
-  }
-  if (first >= 0xF0 && first <= 0xF3 && goes_on(1) && goes_on(2) && goes_on(3))
-    return first == 0xF0 && byte(1) < 0x90 ? 0 : 4;
-  return 0;
+  const auto next = base::first_utf8_character(text);
+  const auto point = next.code_point;
+  const bool hidden = next.is_control() || (point >= 0x200B && point <= 0x200F)
+                      || (point >= 0x2028 && point <= 0x202E)
+                      || (point >= 0x2060 && point <= 0x206F) || point == 0xFEFF
+                      || point >= 0x100000;
+  return hidden ? 0 : next.size;
 }
 
 void append_escaped(std::string& out, std::string_view& text) {
@@ -61,7 +46,7 @@ void append_escaped(std::string& out, std::string_view& text) {
   else if (const auto length = visible_length(text); length > 0)
     out += text.substr(0, taken = length);
   else
-    append_hex(out, static_cast<unsigned char>(c));
+    out += "\\x" + base::hex_digits(static_cast<unsigned char>(c));
   text.remove_prefix(taken);
 }
 

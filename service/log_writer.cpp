@@ -1,8 +1,8 @@
 #include "service/log_writer.hpp"
 
-#include <array>
+#include "runtime/base/text/utc.hpp"
+
 #include <cstdio>
-#include <ctime>
 #include <exception>
 #include <utility>
 
@@ -12,14 +12,8 @@ namespace {
 
 /// RFC 3339 in UTC, with milliseconds.
 std::string format_log_time(std::chrono::system_clock::time_point time) {
-  const auto second = std::chrono::floor<std::chrono::seconds>(time);
-  const auto unix_time = std::chrono::system_clock::to_time_t(second);
-  std::tm parts{};
-  gmtime_r(&unix_time, &parts);
-  std::array<char, 32> text{};
-  const auto length = std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%S.", &parts);
-  const auto ms = std::chrono::floor<std::chrono::milliseconds>(time - second).count();
-  return std::string{text.data(), length} + std::to_string(1'000 + ms).substr(1) + 'Z';
+  return base::format_utc(std::chrono::floor<std::chrono::microseconds>(time),
+                          "%Y-%m-%dT%H:%M:%E3SZ");
 }
 
 const char* name_of_level(log_level severity) {

@@ -1,6 +1,7 @@
 #include "service/metrics.hpp"
 
-#include "platform/hex_digits.hpp"
+#include "runtime/base/text/hex.hpp"
+#include "runtime/base/text/utf8.hpp"
 #include "service/json.hpp"
 #include "service/metric_names.hpp"
 
@@ -36,14 +37,14 @@ constexpr std::string_view total_suffix = "_total";
 /// different names never share a series.
 ClientMetric::Label label(std::string_view name, std::string_view value) {
   constexpr std::string_view replacement = "\xEF\xBF\xBD";
-  if (fits_json_string(value) && value.find(replacement) == std::string_view::npos)
+  if (base::is_utf8(value) && value.find(replacement) == std::string_view::npos)
     return {text_of(name), text_of(value)};
   std::string escaped;
   for (const char c : value)
     if (const auto byte = static_cast<unsigned char>(c); byte < 0x80)
       escaped += c;
     else
-      escaped.append(replacement).append(platform::hex_digits(byte));
+      escaped.append(replacement).append(base::hex_digits(byte));
   return {text_of(name), escaped};
 }
 

@@ -3,6 +3,7 @@
 
 #include "actors/process/callbacks/user_callbacks.hpp"
 #include "actors/process/facade.hpp"
+#include "runtime/base/backoff.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -268,13 +269,12 @@ result<nodes_page> membership_client::find_nodes(const nodes_filter& wanted) {
 result<health_report> membership_client::check_health(std::chrono::milliseconds timeout) {
   using std::chrono::steady_clock;
   const auto until = steady_clock::now() + clamp_timeout(timeout);
-  constexpr std::chrono::milliseconds backoff_max{50};
-  std::chrono::milliseconds backoff{2};
+  constexpr base::backoff backoff{2, 50};
+  auto pause = backoff.next_delay({});
   auto newest = query_and_wait(state_->handle(), ops::health_request{}, &ops::health_reply::health);
-  while (newest && !all_voters_wrote_health_entry(*newest)
-         && steady_clock::now() + backoff < until) {
-    std::this_thread::sleep_for(backoff);
-    backoff = std::min(2 * backoff, backoff_max);
+  while (newest && !all_voters_wrote_health_entry(*newest) && steady_clock::now() + pause < until) {
+    std::this_thread::sleep_for(pause);
+    pause = backoff.next_delay(pause);
     auto next = query_and_wait(state_->handle(),
                                ops::health_request{newest->leader_term, newest->entry},
                                &ops::health_reply::health);

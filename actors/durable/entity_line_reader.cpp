@@ -1,9 +1,9 @@
 #include "actors/durable/entity_lines.hpp"
 #include "actors/durable/json_values.hpp"
 #include "actors/durable/value_import.hpp"
-#include "platform/base64.hpp"
 #include "runtime/base/limits.hpp"
-#include "runtime/base/utf8.hpp"
+#include "runtime/base/text/base64.hpp"
+#include "runtime/base/text/utf8.hpp"
 #include "runtime/schema/text_forms.hpp"
 
 #include <algorithm>
@@ -19,8 +19,8 @@ namespace {
 
 error bad_line_field(std::string_view field, const std::string& problem) {
   return make_error(errc::invalid_argument,
-                    std::string{platform::field_error_start}
-                      .append(field.substr(0, platform::shown_field_name_bytes_max))
+                    std::string{base::field_error_start}
+                      .append(field.substr(0, base::shown_field_name_bytes_max))
                       .append("' " + problem + '.'));
 }
 
@@ -69,7 +69,7 @@ public:
   result<void> parse_line(std::string_view line) {
     if (line.size() > entity_line_bytes_max)
       return make_error(errc::invalid_argument, "A line is limited to 4,032 KiB.");
-    const auto object = platform::read_json_body(line);
+    const auto object = base::read_json_body(line);
     if (!object || object->front() != '{')
       return make_error(errc::invalid_argument,
                         "Each line must be a whole JSON object in UTF-8, as 'jq -c' writes it."
@@ -78,7 +78,7 @@ public:
   }
 
   result<void> parse_object(json_text object) {
-    platform::json_parts parts{object};
+    base::json_parts parts{object};
     for (auto key = parts.next(); !key.empty(); key = parts.next()) {
       const auto name = string_in(key);
       const auto index = index_of(name);
@@ -107,9 +107,9 @@ public:
     if (value.find_first_not_of("-0123456789") == value.npos)
       out = value;
     else if (is_json_string(value))
-      out = platform::decode_json_string(value);
+      out = base::decode_json_string(value);
     if (out && encoding == R"("base64")")
-      out = platform::from_lenient_base64(*out);
+      out = base::from_lenient_base64(*out);
     else if (out && !base::is_utf8(*out))
       out.reset();
     if (!out || out->empty() || out->size() > size_max)
@@ -194,7 +194,7 @@ result<std::vector<durable::imported_timer>> read_line_timers(const line_members
     return bad_line_field("reminders",
                           "must be an array, which may be empty, and must accompany 'expires'");
   const bool expires = !members["expires"].empty() && members["expires"] != "null";
-  platform::json_parts parts{list};
+  base::json_parts parts{list};
   if (parts.count() + (expires ? 1 : 0) > limits::durable_reminders_max)
     return bad_line_field("reminders", "exceeds 4,096 reminders, including the expiry");
   std::vector<durable::imported_timer> out;
@@ -229,7 +229,7 @@ public:
     for (std::string line; visited_ && read_entity_line(in, line);) {
       ++line_;
       std::string key;
-      if (line.size() <= entity_line_bytes_max && platform::is_empty_json_body(line))
+      if (line.size() <= entity_line_bytes_max && base::is_empty_json_body(line))
         continue;
       if (const auto added = add_line(line, key); !added) {
         bad_lines_.add({std::move(key), line_, added.error().message});

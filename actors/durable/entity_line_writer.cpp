@@ -1,7 +1,7 @@
 #include "actors/durable/entity_lines.hpp"
 #include "actors/durable/row_key_json.hpp"
-#include "platform/base64.hpp"
-#include "runtime/base/utf8.hpp"
+#include "runtime/base/text/base64.hpp"
+#include "runtime/base/text/utf8.hpp"
 #include "runtime/schema/json_output.hpp"
 #include "runtime/schema/stored_type.hpp"
 #include "runtime/schema/text_forms.hpp"
@@ -16,7 +16,7 @@ namespace {
 void append_name_member(std::string& out, const std::string& field, std::string_view bytes) {
   const bool is_text = base::is_utf8(bytes);
   out += '"' + field + "\":";
-  durable::append_json_string(out, is_text ? std::string{bytes} : platform::to_base64(bytes));
+  durable::append_json_string(out, is_text ? std::string{bytes} : base::to_base64(bytes));
   if (!is_text)
     out += ",\"" + field + R"(_encoding":"base64")";
 }

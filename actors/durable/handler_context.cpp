@@ -4,6 +4,8 @@
 #include "actors/durable/call_tracer.hpp"
 #include "actors/queues/queue_requests.hpp"
 #include "actors/queues/zones.hpp"
+#include "runtime/base/text/hex.hpp"
+#include "runtime/base/text/utf8.hpp"
 #include "runtime/durable/keys.hpp"
 #include "runtime/queues/schedule_rule.hpp"
 #include "runtime/queues/transitions.hpp"
@@ -65,7 +67,7 @@ void durable_context::log(std::string_view text) const {
     report = api::describe_call(call_.handlers.set(), call_.input);
   if (report->log.size() <= lines_max)
     report->log.emplace_back(report->log.size() < lines_max
-                               ? queues::truncate_utf8(text, line_bytes_max)
+                               ? base::truncate_utf8(text, line_bytes_max)
                                : "(further lines of this call are omitted)");
 }
 
@@ -200,7 +202,7 @@ std::string durable_context::add_job(std::string_view queue_name, bool expects_r
   if (!call_.accept_as(durable::failure_kind::unknown_type, signature))
     return {};
   const auto [host, call_number] = call_.input.unique_id;
-  auto name = durable::split_tag(type.tag).type + '/' + *signature + '.' + kv::fixed_hex(host, 16)
+  auto name = durable::split_tag(type.tag).type + '/' + *signature + '.' + base::fixed_hex(host, 16)
               + '-' + std::to_string(call_number) + '-' + std::to_string(output.jobs.size());
   enqueue(queue, name, *value, options);
   if (output.failure.code == errc::none) { // The name is unique.

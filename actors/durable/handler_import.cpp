@@ -5,8 +5,9 @@
 #include "actors/durable/row_key_json.hpp"
 #include "actors/durable/value_import.hpp"
 #include "actors/queues/zones.hpp"
-#include "platform/json_text.hpp"
 #include "runtime/base/limits.hpp"
+#include "runtime/base/text/json_text.hpp"
+#include "runtime/base/text/utf8.hpp"
 #include "runtime/durable/operator/import_plan.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/queues/schedule_rule.hpp"
@@ -59,7 +60,7 @@ result<void> handler_table::import_row(const durable::imported_value& value,
   if (table == tables_.end())
     return invalid("The field 'table' names no table that the set uses.");
   const auto& check = program_.row_checks[static_cast<std::size_t>(table - tables_.begin())];
-  const auto key_text = platform::read_json_body(value.row_key);
+  const auto key_text = base::read_json_body(value.row_key);
   const auto key = key_text ? import_row_key(table->key_layout, *key_text) : key_text.error();
   if (!key)
     return within_field("row_key", key.error());
@@ -142,7 +143,7 @@ durable::checked_parts handler_table::check_import(
     const auto check = [&checked](std::uint64_t line, const result<void>& added) {
       if (!added)
         checked.bad_lines.push_back(
-          {line, std::string{queues::truncate_utf8(added.error().message, cause_bytes_max)}});
+          {line, std::string{base::truncate_utf8(added.error().message, cause_bytes_max)}});
     };
     durable::entity_content entity;
     for (const auto& value : part.values)

@@ -1,6 +1,7 @@
 // The part of `durable_context` that records and cancels questions.
 #include "actors/durable/handler_context.hpp"
 #include "actors/queues/queue_requests.hpp"
+#include "runtime/base/text/hex.hpp"
 #include "runtime/durable/keys.hpp"
 #include "runtime/queues/transitions.hpp"
 
@@ -54,7 +55,7 @@ void durable_context::add_question(std::string_view queue_name, const std::strin
   } else {
     const auto [host, call_number] = call_.input.unique_id;
     auto& sent = output.messages.back();
-    question.id = kv::fixed_hex(host, 16) + '-' + std::to_string(call_number) + '-'
+    question.id = base::fixed_hex(host, 16) + '-' + std::to_string(call_number) + '-'
                   + std::to_string(output.messages.size());
     sent.question_id = question.id;
     record.receiver_set = sent.set;

@@ -2,7 +2,7 @@
 
 #include "actors/durable/json_input.hpp"
 #include "actors/durable/schema_registry.hpp"
-#include "platform/json_text.hpp"
+#include "runtime/base/text/json_text.hpp"
 #include "runtime/queues/records.hpp"
 #include "runtime/schema/job_types.hpp"
 #include "runtime/schema/layout_json.hpp"
@@ -101,7 +101,7 @@ result<std::string> api::read_job_result(const detail::json_type& reply, std::st
   const auto& form = types.result_layout;
   if (!form)
     return form.error();
-  if (has_json_fields(*form) && platform::is_empty_json_body(text))
+  if (has_json_fields(*form) && base::is_empty_json_body(text))
     return make_error(errc::malformed, "It is empty, but must be a JSON object.");
   return read_job_text(reply, *form, text);
 }

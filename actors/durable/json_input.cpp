@@ -2,8 +2,8 @@
 
 #include "actors/durable/json_values.hpp"
 #include "actors/durable/protobuf_input.hpp"
-#include "platform/json_text.hpp"
-#include "runtime/base/utf8.hpp"
+#include "runtime/base/text/json_text.hpp"
+#include "runtime/base/text/utf8.hpp"
 #include "runtime/schema/conversion.hpp"
 #include "runtime/schema/json_output.hpp"
 #include "runtime/schema/layout_json.hpp"
@@ -20,9 +20,9 @@ namespace quorate::api {
 
 namespace {
 
+using base::json_parts;
 using durable::layout_cursor;
 using durable::layout_kind;
-using platform::json_parts;
 
 /// Returns whether the count of a time is absurd in its unit, but plausible in milliseconds.
 bool resembles_milliseconds(long double count, const durable::time_unit& unit) {
@@ -61,7 +61,7 @@ public:
   }
 
   result<std::string> encode_all(const durable::layout& fields, std::string_view body) {
-    const auto value = platform::read_json_body(body);
+    const auto value = base::read_json_body(body);
     if (!value)
       return value.error();
     if (encode(layout_cursor{fields}, *value) && out_.size() <= bytes_max_)
@@ -73,7 +73,7 @@ public:
     return make_error(is_job_ ? errc::malformed : errc::invalid_argument,
                       (problem_.path.empty()
                          ? "The JSON value "
-                         : std::string{platform::field_error_start} + problem_.path + "' ")
+                         : std::string{base::field_error_start} + problem_.path + "' ")
                         + problem_.text + '.');
   }
 
@@ -161,7 +161,7 @@ private:
 
   /// A number for a `timestamp` is what JavaScript's `Date.now()` returns.
   bool encode_unix_milliseconds(json_text value) {
-    const auto ms = platform::json_number_in(value);
+    const auto ms = base::json_number_in(value);
     if (!ms || std::abs(*ms) >= 1e14)
       return fail_time();
     if (is_import_ ? *ms != 0 && std::abs(*ms) < 1e10 : *ms >= 1e9 && *ms < 1e10)
@@ -179,7 +179,7 @@ private:
 
   template <class Real>
   bool encode_real(const layout_cursor& type, json_text value) {
-    auto number = platform::json_number_in(value);
+    auto number = base::json_number_in(value);
     if (const auto unit = durable::unit_of(*type);
         unit && number && !is_job_ && !check_count(*number, *unit, value))
       return false;
@@ -203,7 +203,7 @@ private:
   }
 
   bool encode_string(json_text value) {
-    if (is_json_string(value) && is_import_ && !base::is_utf8(platform::decode_json_string(value)))
+    if (is_json_string(value) && is_import_ && !base::is_utf8(base::decode_json_string(value)))
       return fail("has half of a surrogate pair");
     if (is_json_string(value))
       return write(string_in(value));
@@ -432,7 +432,7 @@ bool fits_layout(const durable::layout& fields, std::string_view text) {
 
 bool is_field_error(const error& failure) {
   return failure.code == errc::invalid_argument
-         && failure.message.rfind(platform::field_error_start, 0) == 0;
+         && failure.message.rfind(base::field_error_start, 0) == 0;
 }
 
 detail::type_description::declaration declaration_of(const detail::type_description& root,

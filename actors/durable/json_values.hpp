@@ -3,8 +3,8 @@
 // Thread safety: values, and functions without shared state.
 #pragma once
 
-#include "platform/base64.hpp"
-#include "platform/json_text.hpp"
+#include "runtime/base/text/base64.hpp"
+#include "runtime/base/text/json_text.hpp"
 
 #include <charconv>
 #include <cmath>
@@ -24,18 +24,18 @@ inline bool is_json_string(json_text value) {
 }
 
 inline std::string string_in(json_text value) {
-  return platform::decode_json_string(value, platform::lone_surrogate::replace);
+  return base::decode_json_string(value, base::lone_surrogate::replace);
 }
 
 inline std::optional<std::string> base64_in(json_text value) {
-  return is_json_string(value) ? platform::from_lenient_base64(string_in(value)) : std::nullopt;
+  return is_json_string(value) ? base::from_lenient_base64(string_in(value)) : std::nullopt;
 }
 
 /// Returns the value of an object whose only field has that name, or else an empty text.
 inline json_text escaped_in(json_text object, std::string_view name) {
   if (object.front() != '{')
     return {};
-  platform::json_parts parts{object};
+  base::json_parts parts{object};
   if (const auto key = parts.next(); key.empty() || string_in(key) != name)
     return {};
   const auto value = parts.next();
@@ -57,7 +57,7 @@ std::optional<Integer> integer_in(json_text value, bool rounds_up = false) {
   constexpr double exact_max = 9'007'199'254'740'991.0;
   if (const auto exact = parse_integer<Integer>(is_json_string(value) ? string_in(value) : value))
     return exact;
-  const auto real = platform::json_number_in(value);
+  const auto real = base::json_number_in(value);
   if (!real || std::abs(*real) > exact_max || (!rounds_up && *real != std::ceil(*real)))
     return std::nullopt;
   return parse_integer<Integer>(std::to_string(static_cast<std::int64_t>(std::ceil(*real))));
@@ -74,7 +74,7 @@ struct json_problem {
   }
   /// Prepends a step to the path.
   bool within(const std::string& step) {
-    path.insert(0, step.substr(0, platform::shown_field_name_bytes_max)
+    path.insert(0, step.substr(0, base::shown_field_name_bytes_max)
                      + (path.empty() || path.front() == '[' ? "" : "."));
     return false;
   }

@@ -38,7 +38,7 @@ std::optional<std::int64_t> take_nanoseconds(std::string& text) {
 
 /// Returns the value of an object's field, or an empty text.
 json_text json_field_in(json_text object, std::string_view name) {
-  platform::json_parts parts{object};
+  base::json_parts parts{object};
   for (auto key = parts.next(); !key.empty(); key = parts.next())
     if (const auto value = parts.next(); string_in(key) == name)
       return value;
@@ -117,7 +117,7 @@ private:
     std::map<const layout*, std::string> encoded;
     std::string unknown;
     std::set<std::string_view> oneofs;
-    platform::json_parts parts{object};
+    base::json_parts parts{object};
     for (auto key = parts.next(); !key.empty(); key = parts.next()) {
       const auto name = string_in(key);
       const auto value = parts.next();
@@ -181,7 +181,7 @@ private:
       return encode_value(field, value, out);
     if (value.front() != '[')
       return problem_.set("must be an array");
-    platform::json_parts parts{value};
+    base::json_parts parts{value};
     std::size_t index = 0;
     for (auto element = parts.next(); !element.empty(); element = parts.next(), ++index)
       if (!is_skipped(field, element) && !encode_value(field, element, out))
@@ -192,7 +192,7 @@ private:
   bool encode_map(const layout& field, json_text object, std::string& out) {
     const auto& entry = proto::type_at(*schema_, proto::type_of(field).target);
     std::map<std::string, std::string> entries;
-    platform::json_parts parts{object};
+    base::json_parts parts{object};
     for (auto key = parts.next(); !key.empty(); key = parts.next()) {
       const auto value = parts.next();
       if (is_skipped(proto::member_numbered(entry, 2), value))
@@ -297,7 +297,7 @@ private:
     if (value == R"("NaN")") {
       real = std::numeric_limits<Real>::quiet_NaN();
     } else if (value != R"("Infinity")" && value != R"("-Infinity")") {
-      real = static_cast<Real>(platform::json_number_in(value).value_or(real));
+      real = static_cast<Real>(base::json_number_in(value).value_or(real));
       if (!std::isfinite(real))
         return problem_.set("must be a number in the range of its type");
     }
@@ -361,7 +361,7 @@ private:
   }
 
   bool encode_any(json_text object, std::string& out) {
-    const auto field_count = platform::json_parts{object}.count() / 2;
+    const auto field_count = base::json_parts{object}.count() / 2;
     if (field_count == 0)
       return true;
     std::string type_url;

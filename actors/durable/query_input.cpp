@@ -2,7 +2,7 @@
 
 #include "actors/durable/json_values.hpp"
 #include "actors/durable/protobuf_input.hpp"
-#include "runtime/base/utf8.hpp"
+#include "runtime/base/text/utf8.hpp"
 #include "runtime/schema/json_output.hpp"
 #include "runtime/schema/layout_json.hpp"
 #include "runtime/schema/protobuf_layout.hpp"
@@ -145,8 +145,7 @@ result<std::string> add_query_fields(const durable::layout& message, std::string
       continue;
     }
     if (!base::is_utf8(text))
-      return make_error(errc::invalid_argument, std::string{platform::field_error_start}
-                                                  + field->name
+      return make_error(errc::invalid_argument, std::string{base::field_error_start} + field->name
                                                   + "' isn't UTF-8 after percent-decoding.");
     const auto value = to_json_value(field->spelling, text);
     if (field->is_list) {

@@ -2,7 +2,7 @@
 
 #include "quorate/durable/row_key.hpp"
 #include "actors/durable/json_input.hpp"
-#include "platform/json_text.hpp"
+#include "runtime/base/text/json_text.hpp"
 
 #include <cstdint>
 #include <type_traits>
@@ -56,11 +56,11 @@ result<std::string> row_key_to_json(std::string_view encoded, durable::json_form
 
 result<std::string> row_key_from_json(std::string_view letters, std::string_view json) {
   const bool is_array = letters.size() != 1;
-  if (is_array && (json.front() != '[' || platform::json_parts{json}.count() != letters.size()))
+  if (is_array && (json.front() != '[' || base::json_parts{json}.count() != letters.size()))
     return make_error(errc::invalid_argument, "The JSON value must be an array of "
                                                 + std::to_string(letters.size()) + " elements.");
   std::string out;
-  platform::json_parts parts{json};
+  base::json_parts parts{json};
   for (const char letter : letters) {
     const auto text = is_array ? parts.next() : json;
     auto tagged = with_key_part(letter, [&](auto part) {

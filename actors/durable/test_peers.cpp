@@ -2,6 +2,7 @@
 
 #include "actors/durable/job_text.hpp"
 #include "runtime/base/limits.hpp"
+#include "runtime/base/text/utf8.hpp"
 #include "runtime/client/queues/queue_worker.hpp"
 #include "runtime/durable/records.hpp"
 #include "runtime/kv/internal_keys.hpp"
@@ -146,7 +147,7 @@ result<void> test_peers::reply(const std::string& key,
   asked.reply.layout = outcome ? type.reply.layout : "";
   asked.reply.content = shared_bytes::copy_of(
     outcome ? *outcome
-            : queues::truncate_utf8(outcome.error().message, limits::job_error_text_bytes_max));
+            : base::truncate_utf8(outcome.error().message, limits::job_error_text_bytes_max));
   asked.reply.code = static_cast<std::uint16_t>(outcome ? errc::none : outcome.error().code);
   store_.write({{}, {txns::erase(asked.store_key)}, {}});
   send(key, asked.reply);

@@ -2,7 +2,7 @@
 
 #include "actors/durable/json_input.hpp"
 #include "actors/durable/json_values.hpp"
-#include "platform/json_text.hpp"
+#include "runtime/base/text/json_text.hpp"
 #include "runtime/schema/layout_json.hpp"
 
 #include <algorithm>
@@ -30,7 +30,7 @@ result<std::size_t> find_imported_version(const stored_versions& versions,
 
 /// Returns the value as any release of the type could have stored it.
 result<std::string> read_exported(const durable::stored_type& type, std::string_view json) {
-  const auto text = platform::read_json_body(json);
+  const auto text = base::read_json_body(json);
   if (!text)
     return text.error();
   if (const auto escaped = escaped_in(*text, durable::escaped_value_name); !escaped.empty()) {
@@ -88,11 +88,11 @@ result<std::string> convert_message(const durable::stored_type& type, std::strin
 
 error within_field(const std::string& field, error reason) {
   constexpr std::string_view whole_value = "The JSON value";
-  const std::string start = std::string{platform::field_error_start} + field;
+  const std::string start = std::string{base::field_error_start} + field;
   auto& text = reason.message;
   if (is_field_error(reason))
-    text.replace(0, platform::field_error_start.size(),
-                 start + (text[platform::field_error_start.size()] == '[' ? "" : "."));
+    text.replace(0, base::field_error_start.size(),
+                 start + (text[base::field_error_start.size()] == '[' ? "" : "."));
   else if (text.rfind(whole_value, 0) == 0)
     text.replace(0, whole_value.size(), start + '\'');
   else

@@ -6,6 +6,7 @@
 #include "actors/process/archive_files.hpp"
 #include "platform/rocksdb/store.hpp"
 #include "platform/signal_blocker.hpp"
+#include "runtime/base/text/percent.hpp"
 
 #include <memory>
 #include <mutex>
@@ -28,19 +29,6 @@ namespace {
 /// That of every file system in use.
 constexpr std::size_t file_name_bytes_max = 255;
 
-constexpr auto hexadecimal = "0123456789ABCDEF";
-
-bool is_plain(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.'
-         || c == '_' || c == '-';
-}
-
-std::optional<unsigned> digit(char c) {
-  const std::string_view all{hexadecimal};
-  const auto at = all.find(c);
-  return at == std::string_view::npos ? std::nullopt : std::optional{static_cast<unsigned>(at)};
-}
-
 /// For its owner alone, and durable. That it can't be made is seen when it is read.
 void make_directory(const std::string& path) {
   if (::mkdir(path.c_str(), S_IRWXU) != 0)
@@ -53,39 +41,11 @@ void make_directory(const std::string& path) {
 
 } // namespace
 
-std::string directory_of(const std::string& name) {
-  std::string out;
-  for (const auto c : name) {
-    if (is_plain(c) && !(out.empty() && c == '.')) {
-      out += c;
-      continue;
-    }
-    const auto byte = static_cast<unsigned char>(c);
-    out += '%';
-    out += hexadecimal[byte >> 4];
-    out += hexadecimal[byte & 15];
-  }
-  return out;
-}
-
 std::optional<std::string> node_in(const std::string& directory) {
-  std::string out;
-  for (std::size_t i = 0; i < directory.size(); ++i) {
-    if (directory[i] != '%') {
-      out += directory[i];
-      continue;
-    }
-    if (i + 2 >= directory.size())
-      return std::nullopt;
-    const auto high = digit(directory[i + 1]);
-    const auto low = digit(directory[i + 2]);
-    if (!high || !low)
-      return std::nullopt;
-    out += static_cast<char>(*high << 4 | *low);
-    i += 2;
-  }
-  // What directory_of() doesn't make isn't ours, e.g. lost+found.
-  return directory_of(out) == directory && !out.empty() ? std::optional{out} : std::nullopt;
+  auto out = base::percent_decoded(directory);
+  // Any other spelling isn't ours, e.g. lost+found.
+  return base::to_path_segment(out) == directory && !out.empty() ? std::optional{out}
+                                                                 : std::nullopt;
 }
 
 result<std::vector<std::string>> nodes_in(const std::string& data_dir) {
@@ -118,7 +78,7 @@ result<std::vector<std::string>> nodes_in(const std::string& data_dir) {
 
 result<actors::disk> disk_of(const std::string& data_dir, const std::string& name,
                              std::uint64_t reserve_bytes) {
-  const auto directory = directory_of(name);
+  const auto directory = base::to_path_segment(name);
   if (directory.size() > file_name_bytes_max)
     return make_error(errc::invalid_argument,
                       "the node's name is too long for a directory in data_dir.");

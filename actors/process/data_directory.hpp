@@ -11,10 +11,7 @@
 
 namespace quorate::api {
 
-/// The node's name, with every byte but letters, digits, `.`, `_` and `-` as `%` and two
-/// hexadecimal digits; a leading `.` too.
-std::string directory_of(const std::string& name);
-/// None if no node is kept there.
+/// A node's directory is the `to_path_segment` of its name. None if no node is kept there.
 std::optional<std::string> node_in(const std::string& directory);
 
 /// Makes the directory if it isn't there, and says which nodes have data in it: by length, then by

@@ -1,6 +1,6 @@
 #include "actors/process/etcd_data.hpp"
 
-#include "platform/shell_quoted.hpp"
+#include "runtime/base/text/shell_quoted.hpp"
 
 #include <sys/stat.h>
 
@@ -52,19 +52,19 @@ bool is_etcd_data_superseded(const std::string& directory, const file_times& las
 }
 
 std::string etcd_import_command(const node_options& node) {
-  auto out = "quorate backup restore " + platform::shell_quoted(node.data_dir + "/member/snap/db")
-             + " --without-checksum --data-dir " + platform::shell_quoted(node.data_dir)
-             + " --name " + platform::shell_quoted(node.name) + " --advertise "
-             + platform::shell_quoted(node.advertised_address());
+  auto out = "quorate backup restore " + base::shell_quoted(node.data_dir + "/member/snap/db")
+             + " --without-checksum --data-dir " + base::shell_quoted(node.data_dir) + " --name "
+             + base::shell_quoted(node.name) + " --advertise "
+             + base::shell_quoted(node.advertised_address());
   if (node.cluster_name != node_options{}.cluster_name)
-    out += " --cluster-name " + platform::shell_quoted(node.cluster_name);
+    out += " --cluster-name " + base::shell_quoted(node.cluster_name);
   if (node.memory_limit_bytes != 0)
     out += " --memory-limit " + std::to_string(node.memory_limit_bytes) + 'B';
   std::string initial_nodes;
   for (const auto& each : node.initial_nodes)
     initial_nodes += (initial_nodes.empty() ? "" : ",") + each;
   return initial_nodes.empty() ? out
-                               : out + " --initial-nodes " + platform::shell_quoted(initial_nodes);
+                               : out + " --initial-nodes " + base::shell_quoted(initial_nodes);
 }
 
 /// Returns a command that moves the node's files into a new subdirectory, because the directory
@@ -81,12 +81,12 @@ std::string etcd_replace_command(const node_options& node) {
   std::string target = "replaced-1";
   for (int i = 2; file_times_of(node.data_dir + '/' + target); ++i)
     target = "replaced-" + std::to_string(i);
-  auto out = "(cd " + platform::shell_quoted(node.data_dir) + " && mkdir " + target + " && mv";
+  auto out = "(cd " + base::shell_quoted(node.data_dir) + " && mkdir " + target + " && mv";
   for (const auto& name : files)
-    out += ' ' + platform::shell_quoted(name);
+    out += ' ' + base::shell_quoted(name);
   return out + ' ' + target + ") && " + etcd_import_command(node) + " && mv "
-         + platform::shell_quoted(node.data_dir + "/member") + ' '
-         + platform::shell_quoted(node.data_dir + '/' + target);
+         + base::shell_quoted(node.data_dir + "/member") + ' '
+         + base::shell_quoted(node.data_dir + '/' + target);
 }
 
 } // namespace

@@ -1,7 +1,7 @@
 // Makes untrusted text safe for one line of standard error.
 #pragma once
 
-#include "platform/hex_digits.hpp"
+#include "runtime/base/text/hex.hpp"
 
 #include <cstddef>
 #include <string>
@@ -18,7 +18,7 @@ inline std::string escape_to_single_line(std::string_view text) {
     if (character == '\\' || character == '\n')
       line += {'\\', character == '\n' ? 'n' : '\\'};
     else if (byte < ' ' || byte > '~')
-      line += "\\x" + platform::hex_digits(byte);
+      line += "\\x" + base::hex_digits(byte);
     else
       line += character;
   }

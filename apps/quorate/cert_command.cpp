@@ -1,5 +1,7 @@
 #include "quorate/certificates.hpp"
 #include "quorate/node_options_description.hpp"
+#include "runtime/base/text/percent.hpp"
+#include "runtime/base/text/utc.hpp"
 #include "apps/quorate/cert_text.hpp"
 #include "apps/quorate/demo/demo.hpp"
 #include "apps/quorate/local_commands.hpp"
@@ -160,7 +162,7 @@ void tell_pair(const cert_settings& settings, std::string_view stem,
                const certificate_description& made) {
   std::cout << path_in(settings.out, stem, ".pem") << " and " << path_in(settings.out, stem, ".key")
             << ": " << (made.owner ? to_string(*made.owner) : "the CA " + made.subject)
-            << ", valid until " << utc_text(made.not_after_s) << ".\n";
+            << ", valid until " << base::format_utc(made.not_after_s) << ".\n";
 }
 
 int create_ca_files(const cert_settings& settings) {
@@ -208,7 +210,7 @@ int make_owner(const cert_settings& settings, certificate_role role) {
   const auto facts = describe_certificate(made->certificate);
   if (!facts)
     return refuse(facts.error());
-  const auto stem = file_name_of(owner.name);
+  const auto stem = base::to_path_segment(owner.name);
   const auto written = write_pair(settings, stem, *made);
   if (!written)
     return refuse(written.error());

@@ -1,9 +1,8 @@
 #include "apps/quorate/cert_text.hpp"
 
-#include <nlohmann/json.hpp>
+#include "runtime/base/text/utc.hpp"
 
-#include <array>
-#include <ctime>
+#include <nlohmann/json.hpp>
 
 namespace quorate::app {
 
@@ -30,16 +29,6 @@ std::string harmless(const std::string& name) {
 
 } // namespace
 
-std::string utc_text(std::int64_t seconds) {
-  const auto time = static_cast<std::time_t>(seconds);
-  std::tm parts{};
-  std::array<char, 32> text{};
-  if (::gmtime_r(&time, &parts) == nullptr
-      || std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%SZ", &parts) == 0)
-    return std::to_string(seconds) + " s";
-  return text.data();
-}
-
 std::int64_t days_left(const certificate_description& of, std::int64_t now_s) {
   const auto left_s = of.not_after_s - now_s;
   return left_s >= 0 ? left_s / day_s : -((-left_s + day_s - 1) / day_s);
@@ -56,8 +45,8 @@ std::vector<std::string> lines_of(const certificate_description& of, std::int64_
   out.push_back("subject  " + of.subject);
   out.push_back("issuer   " + of.issuer);
   out.push_back("serial   " + of.serial);
-  out.push_back("valid    " + utc_text(of.not_before_s) + " to " + utc_text(of.not_after_s) + ", "
-                + state_of(of, now_s));
+  out.push_back("valid    " + base::format_utc(of.not_before_s) + " to "
+                + base::format_utc(of.not_after_s) + ", " + state_of(of, now_s));
   return out;
 }
 
@@ -73,8 +62,8 @@ std::string json_of(const certificate_description& of, std::int64_t now_s) {
   out["subject"] = of.subject;
   out["issuer"] = of.issuer;
   out["serial"] = of.serial;
-  out["not_before"] = utc_text(of.not_before_s);
-  out["not_after"] = utc_text(of.not_after_s);
+  out["not_before"] = base::format_utc(of.not_before_s);
+  out["not_after"] = base::format_utc(of.not_after_s);
   out["days_left"] = days_left(of, now_s);
   out["valid"] = now_s >= of.not_before_s && now_s < of.not_after_s;
   return out.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);

@@ -9,9 +9,6 @@
 
 namespace quorate::app {
 
-/// `2026-11-27T05:37:00Z`.
-std::string utc_text(std::int64_t seconds);
-
 /// Whole days until it expires; negative if it has.
 std::int64_t days_left(const certificate_description& of, std::int64_t now_s);
 

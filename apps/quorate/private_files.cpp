@@ -193,22 +193,4 @@ result<void> make_directory(const std::string& path) {
   return {};
 }
 
-std::string file_name_of(const std::string& name) {
-  constexpr auto hexadecimal = "0123456789ABCDEF";
-  std::string out;
-  for (const char c : name) {
-    const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9')
-                       || c == '_' || c == '-' || (c == '.' && !out.empty());
-    if (plain) {
-      out += c;
-      continue;
-    }
-    const auto byte = static_cast<unsigned char>(c);
-    out += '%';
-    out += hexadecimal[byte / 16];
-    out += hexadecimal[byte % 16];
-  }
-  return out;
-}
-
 } // namespace quorate::app

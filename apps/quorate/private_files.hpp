@@ -33,8 +33,4 @@ result<std::string> read_small_file(const std::string& path, std::size_t bytes_m
 /// it, its owner is that of what it lies in. Errors: `invalid_argument`.
 result<void> make_directory(const std::string& path);
 
-/// A name as a file can have it: every byte but letters, digits, `.`, `_` and `-` as `%` and two
-/// hexadecimal digits; a leading `.` too.
-std::string file_name_of(const std::string& name);
-
 } // namespace quorate::app

@@ -1,7 +1,7 @@
 #include "apps/quorate/recover_text.hpp"
 
 #include "quorate/internal/recover.hpp"
-#include "platform/shell_quoted.hpp"
+#include "runtime/base/text/shell_quoted.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -64,7 +64,7 @@ void add_failure(const recover::failed_entry& entry, lines& to) {
 /// Names the ways past the entry that fails in `disk`.
 void add_failure_advice(const survivor& disk, lines& to) {
   const auto& entry = *disk.failure;
-  const auto directory = platform::shell_quoted(disk.directory);
+  const auto directory = base::shell_quoted(disk.directory);
   const auto to_index = " --to-index " + number(entry.index.value - 1);
   to.emplace_back();
   to.push_back(
@@ -226,8 +226,8 @@ std::vector<std::string> text_of(const recover::plan& what) {
   out.emplace_back("would continue as a second cluster. When you have ruled that out, run:");
   out.emplace_back();
   out.push_back(
-    "  quorate recover apply " + platform::shell_quoted(what.from.directory) + " --confirm "
-    + platform::shell_quoted(what.phrase)
+    "  quorate recover apply " + base::shell_quoted(what.from.directory) + " --confirm "
+    + base::shell_quoted(what.phrase)
     + (what.dropped.first ? " --to-index " + number(what.dropped.first.value - 1) : ""));
   return out;
 }

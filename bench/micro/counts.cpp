@@ -1,6 +1,7 @@
 // Prints what 1,000 operations cost in log entries, key writes, log bytes, reads and allocations,
 // as members of a JSON object for scripts/bench-regress. An entity engine or a job dispatcher runs
 // on one store in virtual time, so the counts are the same in each run.
+#include "runtime/base/text/hex.hpp"
 #include "runtime/durable/engine.hpp"
 #include "runtime/kv/commands.hpp"
 #include "runtime/kv/validation.hpp"
@@ -78,7 +79,7 @@ public:
     for (std::uint64_t entity = 0; entity < batch_size; ++entity) {
       const durable::call_id call{++last_number_};
       engine_.request(call, std::to_string(entity),
-                      {has_keys_ ? kv::fixed_hex(call.value, 36) : "", message_}, durable::never);
+                      {has_keys_ ? base::fixed_hex(call.value, 36) : "", message_}, durable::never);
     }
     settle();
   }
@@ -106,7 +107,7 @@ private:
     while (const auto next = engine_.next_invocation()) {
       durable::handler_result outcome;
       if (next->message.view() != "read")
-        outcome.state = kv::fixed_hex(++last_number_, 200);
+        outcome.state = base::fixed_hex(++last_number_, 200);
       if (next->message.view() == "send")
         outcome.messages.push_back({"set", "receiver" + next->key, "add"});
       engine_.finished(next->activation, std::move(outcome));
@@ -154,7 +155,7 @@ public:
     const std::string value(100, 'x');
     txns::txn_builder added;
     for (std::uint64_t index = 0; index < batch_size; ++index)
-      added.add(queues::add_job(keys, kv::fixed_hex(++last_job_, 12), {0, 0, 0, value}, 0));
+      added.add(queues::add_job(keys, base::fixed_hex(++last_job_, 12), {0, 0, 0, value}, 0));
     store.write(std::move(added).build());
     const auto reply = poll();
     QUORATE_CHECK(reply.jobs.size() == batch_size);

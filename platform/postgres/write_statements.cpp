@@ -5,7 +5,7 @@
 // calls `now()` in a conflict clause.
 #include "platform/postgres/sql_fragments.hpp"
 #include "platform/postgres/statements.hpp"
-#include "runtime/base/utf8.hpp"
+#include "runtime/base/text/utf8.hpp"
 
 #include <algorithm>
 #include <iterator>

@@ -1,5 +1,7 @@
 #include "platform/rocksdb/host_files.hpp"
 
+#include "platform/descriptor.hpp"
+
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -14,6 +16,7 @@ namespace quorate::storage {
 
 namespace {
 
+using platform::descriptor;
 using rocksdb::IODebugContext;
 using rocksdb::IOOptions;
 using rocksdb::IOStatus;
@@ -22,38 +25,18 @@ IOStatus errno_status(const std::string& path, int error_number) {
   return IOStatus::IOError(path, std::generic_category().message(error_number));
 }
 
-/// Owns a file descriptor, and closes it on destruction.
-class scoped_fd {
-public:
-  scoped_fd(const std::string& path, int options)
-    : fd_(::open(path.c_str(), options | O_CLOEXEC, S_IRUSR | S_IWUSR)) {
-    // nop
-  }
-  scoped_fd(scoped_fd&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {
-    // nop
-  }
-  scoped_fd(const scoped_fd&) = delete;
-  scoped_fd& operator=(const scoped_fd&) = delete;
-  ~scoped_fd() {
-    if (fd_ >= 0)
-      ::close(fd_);
-  }
-  int fd() const noexcept {
-    return fd_;
-  }
-
-private:
-  int fd_;
-};
+descriptor open_file(const std::string& path, int options) {
+  return descriptor{::open(path.c_str(), options | O_CLOEXEC, S_IRUSR | S_IWUSR)};
+}
 
 class held_file_lock final : public rocksdb::FileLock {
 public:
-  explicit held_file_lock(scoped_fd on) : file_(std::move(on)) {
+  explicit held_file_lock(descriptor on) : file_(std::move(on)) {
     // nop
   }
 
 private:
-  scoped_fd file_;
+  descriptor file_;
 };
 
 /// The ownership and modes to apply when the data belongs to another user.
@@ -78,11 +61,11 @@ void remove_world_access(const std::string& directory) {
   std::error_code problem;
   std::filesystem::directory_iterator at{directory, problem};
   for (; !problem && at != std::filesystem::directory_iterator{}; at.increment(problem)) {
-    const scoped_fd file{at->path().string(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK};
+    const auto file = open_file(at->path().string(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
     struct stat found {};
-    if (file.fd() >= 0 && ::fstat(file.fd(), &found) == 0 && S_ISREG(found.st_mode)
+    if (file.is_open() && ::fstat(file.get(), &found) == 0 && S_ISREG(found.st_mode)
         && (found.st_mode & S_IRWXO) != 0)
-      static_cast<void>(::fchmod(file.fd(), mode_without_world_access(found.st_mode)));
+      static_cast<void>(::fchmod(file.get(), mode_without_world_access(found.st_mode)));
   }
 }
 
@@ -131,13 +114,13 @@ public:
   IOStatus LockFile(const std::string& path, const IOOptions&, rocksdb::FileLock** out,
                     IODebugContext*) override {
     chown_to_data_owner(path, O_WRONLY | O_CREAT);
-    scoped_fd file{path, O_RDWR | O_CREAT};
-    if (file.fd() < 0)
+    auto file = open_file(path, O_RDWR | O_CREAT);
+    if (!file.is_open())
       return errno_status(path, errno);
     struct flock whole {};
     whole.l_type = F_WRLCK;
     whole.l_whence = SEEK_SET;
-    if (::fcntl(file.fd(), F_OFD_SETLK, &whole) != 0)
+    if (::fcntl(file.get(), F_OFD_SETLK, &whole) != 0)
       return errno_status(path, errno);
     *out = new held_file_lock{std::move(file)};
     // Version 0.1.0 created world-readable files.
@@ -178,8 +161,8 @@ public:
     chown_to_data_owner(path, O_WRONLY | O_CREAT);
     // Create the file first, because RocksDB would make it world-readable. An existing file keeps
     // its mode.
-    const scoped_fd made{path, O_WRONLY | O_CREAT};
-    if (made.fd() < 0)
+    const auto made = open_file(path, O_WRONLY | O_CREAT);
+    if (!made.is_open())
       return errno_status(path, errno);
     return target()->NewWritableFile(path, options, out, debug);
   }
@@ -214,17 +197,17 @@ private:
   void chown_to_data_owner(const std::string& path, int flags) const {
     if (!data_owner_)
       return;
-    const scoped_fd file{path, flags | O_NOFOLLOW};
+    const auto file = open_file(path, flags | O_NOFOLLOW);
     struct stat found {};
-    if (file.fd() < 0 || ::fstat(file.fd(), &found) != 0 || found.st_uid == data_owner_->user
+    if (!file.is_open() || ::fstat(file.get(), &found) != 0 || found.st_uid == data_owner_->user
         || found.st_uid != ::geteuid())
       return;
     const auto mode = (flags & O_DIRECTORY) != 0 ? data_owner_->directory_mode
                                                  : data_owner_->file_mode;
-    if (::fchown(file.fd(), data_owner_->user, data_owner_->group) != 0
-        && ::fchown(file.fd(), static_cast<uid_t>(-1), data_owner_->group) != 0)
+    if (::fchown(file.get(), data_owner_->user, data_owner_->group) != 0
+        && ::fchown(file.get(), static_cast<uid_t>(-1), data_owner_->group) != 0)
       return; // This user isn't in the owner's group.
-    static_cast<void>(::fchmod(file.fd(), mode));
+    static_cast<void>(::fchmod(file.get(), mode));
   }
 
   std::optional<file_ownership> data_owner_; ///< Empty unless another user owns the data.

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 
 namespace quorate::base {
@@ -18,6 +19,11 @@ struct backoff {
     if (previous_ms > max_delay_ms / 2)
       return max_delay_ms;
     return std::min(std::max(2 * previous_ms, initial_delay_ms), max_delay_ms);
+  }
+
+  constexpr std::chrono::milliseconds next_delay(
+    std::chrono::milliseconds previous) const noexcept {
+    return std::chrono::milliseconds{next_delay_ms(static_cast<std::uint64_t>(previous.count()))};
   }
 
   /// Returns the delay after this many consecutive failures.

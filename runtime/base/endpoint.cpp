@@ -2,6 +2,8 @@
 
 #include "quorate/internal/addresses.hpp"
 
+#include <arpa/inet.h>
+
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -20,7 +22,7 @@ constexpr std::size_t dns_label_bytes_max = 63;
 constexpr std::size_t quoted_address_bytes_max = 80;
 
 using ipv4 = std::array<std::uint8_t, 4>;
-using ipv6 = std::array<std::uint16_t, 8>;
+using ipv6 = std::array<std::uint8_t, 16>;
 
 // Avoids <cctype>, whose functions depend on the locale.
 bool is_digit(char c) {
@@ -29,15 +31,6 @@ bool is_digit(char c) {
 
 bool is_letter(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-}
-
-/// Returns -1 if `c` isn't a hex digit.
-int hex_value(char c) {
-  if (is_digit(c))
-    return c - '0';
-  if (c >= 'a' && c <= 'f')
-    return c - 'a' + 10;
-  return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
 }
 
 /// Parses a decimal number up to `max`. Rejects signs and leading zeros.
@@ -64,79 +57,20 @@ std::vector<std::string_view> split(std::string_view text, char separator) {
   }
 }
 
+template <class Address>
+std::optional<Address> parse_ip_address(int family, std::string_view text) {
+  Address out{};
+  if (text.contains('\0') || ::inet_pton(family, std::string{text}.c_str(), out.data()) != 1)
+    return std::nullopt;
+  return out;
+}
+
 std::optional<ipv4> parse_ipv4(std::string_view text) {
-  const auto parts = split(text, '.');
-  ipv4 out{};
-  if (parts.size() != out.size())
-    return std::nullopt;
-  for (std::size_t i = 0; i < out.size(); ++i) {
-    const auto octet = parse_decimal(parts[i], 255);
-    if (!octet)
-      return std::nullopt;
-    out[i] = static_cast<std::uint8_t>(*octet);
-  }
-  return out;
-}
-
-std::optional<std::uint16_t> parse_ipv6_group(std::string_view text) {
-  if (text.empty() || text.size() > 4)
-    return std::nullopt;
-  std::uint32_t value = 0;
-  for (const char c : text) {
-    if (hex_value(c) < 0)
-      return std::nullopt;
-    value = value * 16 + static_cast<std::uint32_t>(hex_value(c));
-  }
-  return static_cast<std::uint16_t>(value);
-}
-
-/// Parses the IPv6 groups of an address, or of one side of `::`. An IPv4 address may replace the
-/// last two groups.
-std::optional<std::vector<std::uint16_t>> parse_ipv6_groups(std::string_view text, bool at_end) {
-  std::vector<std::uint16_t> out;
-  if (text.empty())
-    return out;
-  const auto parts = split(text, ':');
-  for (std::size_t i = 0; i < parts.size(); ++i) {
-    const auto is_last = i + 1 == parts.size();
-    if (is_last && at_end && parts[i].find('.') != std::string_view::npos) {
-      const auto tail = parse_ipv4(parts[i]);
-      if (!tail)
-        return std::nullopt;
-      out.push_back(static_cast<std::uint16_t>((*tail)[0] << 8 | (*tail)[1]));
-      out.push_back(static_cast<std::uint16_t>((*tail)[2] << 8 | (*tail)[3]));
-      return out;
-    }
-    const auto group = parse_ipv6_group(parts[i]);
-    if (!group)
-      return std::nullopt;
-    out.push_back(*group);
-  }
-  return out;
+  return parse_ip_address<ipv4>(AF_INET, text);
 }
 
 std::optional<ipv6> parse_ipv6(std::string_view text) {
-  // The longest textual form: six hex groups followed by a dotted IPv4 address.
-  constexpr std::size_t text_bytes_max = 45;
-  if (text.empty() || text.size() > text_bytes_max)
-    return std::nullopt;
-  ipv6 out{};
-  const auto gap = text.find("::");
-  if (gap == std::string_view::npos) {
-    const auto groups = parse_ipv6_groups(text, true);
-    if (!groups || groups->size() != out.size())
-      return std::nullopt;
-    std::copy(groups->begin(), groups->end(), out.begin());
-    return out;
-  }
-  // A second `::` yields an empty group, which fails to parse.
-  const auto before = parse_ipv6_groups(text.substr(0, gap), false);
-  const auto after = parse_ipv6_groups(text.substr(gap + 2), true);
-  if (!before || !after || before->size() + after->size() >= out.size())
-    return std::nullopt;
-  std::copy(before->begin(), before->end(), out.begin());
-  std::copy(after->rbegin(), after->rend(), out.rbegin());
-  return out;
+  return parse_ip_address<ipv6>(AF_INET6, text);
 }
 
 bool is_dns_label(std::string_view text) {
@@ -229,7 +163,7 @@ bool is_loopback(const endpoint& target) {
   if (const auto address = parse_ipv4(target.host))
     return (*address)[0] == 127;
   if (const auto address = parse_ipv6(target.host))
-    return *address == ipv6{0, 0, 0, 0, 0, 0, 0, 1};
+    return *address == ipv6{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1};
   constexpr std::string_view name{"localhost"};
   return std::equal(target.host.begin(), target.host.end(), name.begin(), name.end(),
                     [](char a, char b) { return (a >= 'A' && a <= 'Z' ? a - 'A' + 'a' : a) == b; });

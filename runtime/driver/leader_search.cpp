@@ -99,8 +99,8 @@ void leader_search::on_reply(const std::string& from, std::uint64_t now_ms,
 void leader_search::on_registration_queued(const std::string& leader, std::uint64_t now_ms) {
   constexpr std::uint64_t backoff_factor_max = 16;
   const auto first_ms = options_.join_backoff_ms_max;
-  queued_registration_backoff_ms_ = std::clamp(2 * queued_registration_backoff_ms_, first_ms,
-                                               backoff_factor_max * first_ms);
+  const base::backoff backoff{first_ms, backoff_factor_max * first_ms};
+  queued_registration_backoff_ms_ = backoff.next_delay_ms(queued_registration_backoff_ms_);
   on_reply(leader, now_ms, 0);
   next_request_ms_ = std::max(next_request_ms_, now_ms + jittered(queued_registration_backoff_ms_));
 }

@@ -3,6 +3,7 @@
 #include "runtime/base/debug_check.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
+#include "runtime/base/text/utf8.hpp"
 #include "runtime/durable/engine.hpp"
 #include "runtime/queues/transitions.hpp"
 #include "runtime/sharding/calls/started_call.hpp"
@@ -213,7 +214,7 @@ void engine::finished(activation_id id, handler_result outcome) {
       outcome.kind = failure_kind::invalid_action;
     auto failure = changes.error();
     failure.message.resize(
-      queues::truncate_utf8(failure.message, limits::job_error_text_bytes_max).size());
+      base::truncate_utf8(failure.message, limits::job_error_text_bytes_max).size());
     changes = std::move(failure);
   }
   if (outcome.report != nullptr && outcome.kind != failure_kind::unknown_type) {

@@ -1,6 +1,7 @@
 // The part of `engine` that changes an entity's reminders, and records failed attempts.
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
+#include "runtime/base/text/utf8.hpp"
 #include "runtime/durable/engine.hpp"
 #include "runtime/queues/transitions.hpp"
 
@@ -49,7 +50,7 @@ delivery with_cause(delivery failed, const error& reason, const reminder_list& r
   const bool is_reminder = !failed.reminder.empty();
   const bool has_space = !is_reminder
                          || write_record(reminders).size() < limits::durable_reminder_bytes_max / 4;
-  failed.cause = queues::truncate_utf8(to_string(reason), has_space ? cause_bytes_max : 0);
+  failed.cause = base::truncate_utf8(to_string(reason), has_space ? cause_bytes_max : 0);
   if (is_reminder)
     failed.phase_ms = failed.phase_ms.value_or(failed.due_ms);
   return failed;

@@ -2,6 +2,7 @@
 
 #include "runtime/base/hash.hpp"
 #include "runtime/base/shard_of.hpp"
+#include "runtime/base/text/hex.hpp"
 #include "runtime/kv/internal_keys.hpp"
 #include "runtime/kv/key_names.hpp"
 #include "runtime/kv/key_ranges.hpp"
@@ -37,7 +38,7 @@ std::string set_keys::prefix(folder kind) const {
 std::string set_keys::key(folder kind, std::string_view entity) const {
   auto out = prefix(kind);
   if (has_position(kind))
-    out += kv::fixed_hex(sharding::hash_position_of(entity), position_digits) + '/';
+    out += base::fixed_hex(sharding::hash_position_of(entity), position_digits) + '/';
   out += kv::escape_name(entity);
   return out;
 }
@@ -58,7 +59,7 @@ std::string set_keys::used_tables(const std::set<std::string>& names) const {
   base::hasher hash;
   for (const auto& name : names)
     hash.add(name);
-  return types_prefix() + "%tables/" + kv::fixed_hex(hash.value(), 16);
+  return types_prefix() + "%tables/" + base::fixed_hex(hash.value(), 16);
 }
 
 std::string set_keys::question_defaults(std::string_view name, std::uint64_t version) const {
@@ -91,7 +92,7 @@ std::string set_keys::erasure_notice(std::string_view entity) const {
 
 kv::key_range set_keys::shard_range(folder kind, std::uint32_t shard, std::uint32_t count) const {
   const auto first_key = [&](std::uint64_t number) {
-    return prefix(kind) + kv::fixed_hex(((number << 32) + count - 1) / count, position_digits);
+    return prefix(kind) + base::fixed_hex(((number << 32) + count - 1) / count, position_digits);
   };
   return {first_key(shard),
           shard + 1 < count ? first_key(shard + 1) : kv::prefix_range(prefix(kind)).to};

@@ -21,7 +21,6 @@ std::string escape_name(std::string_view name);
 /// Returns nullopt if `part` isn't a valid escaped name.
 std::optional<std::string> unescape_name(std::string_view part);
 
-std::string fixed_hex(std::uint64_t number, std::size_t digits);
 /// Returns a unique id for a message in an inbox. Ids sort by `clock`, and then by one writer's
 /// `sequence`.
 std::string message_id(revision clock, std::uint64_t writer, std::uint64_t sequence);

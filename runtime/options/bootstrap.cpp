@@ -2,7 +2,7 @@
 #include "quorate/endpoint.hpp"
 #include "quorate/internal/options.hpp"
 #include "runtime/base/limits.hpp"
-#include "runtime/base/utf8.hpp"
+#include "runtime/base/text/utf8.hpp"
 #include "runtime/options/table.hpp"
 
 #include <algorithm>

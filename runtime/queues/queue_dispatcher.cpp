@@ -1,6 +1,7 @@
 #include "runtime/queues/queue_dispatcher.hpp"
 
 #include "runtime/base/mutants.hpp"
+#include "runtime/base/text/utf8.hpp"
 #include "runtime/base/trace_context.hpp"
 #include "runtime/queues/check_timing.hpp"
 #include "runtime/queues/outcome_marks.hpp"
@@ -26,7 +27,7 @@ result<std::string_view> outcome_for_asker(const kv::attempt_result& attempt, bo
                                               : lost_result_error();
   const auto bytes_max = has_room ? limits::job_error_text_bytes_max : full_store_error_bytes_max;
   return error{errc::refused,
-               std::string{truncate_utf8(without_mark(text, refusal_mark), bytes_max)}};
+               std::string{base::truncate_utf8(without_mark(text, refusal_mark), bytes_max)}};
 }
 
 } // namespace

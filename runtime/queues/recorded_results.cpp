@@ -1,6 +1,7 @@
 #include "runtime/queues/recorded_results.hpp"
 
 #include "runtime/base/limits.hpp"
+#include "runtime/base/text/utf8.hpp"
 #include "runtime/queues/outcome_marks.hpp"
 #include "runtime/queues/transitions.hpp"
 
@@ -25,8 +26,8 @@ bool is_failure_recorded(const kv::store& store, const queue_keys& keys,
   const auto details = parse_job_details(stored->value.view());
   const auto cause = attempt.output_or_error.view();
   return details.worker == worker
-         && (details.failure_cause == truncate_utf8(cause, limits::job_error_text_bytes_max)
-             || details.failure_cause == truncate_utf8(cause, full_store_error_bytes_max));
+         && (details.failure_cause == base::truncate_utf8(cause, limits::job_error_text_bytes_max)
+             || details.failure_cause == base::truncate_utf8(cause, full_store_error_bytes_max));
 }
 
 } // namespace

@@ -1,6 +1,7 @@
 #include "runtime/queues/schedule_firing.hpp"
 
 #include "runtime/base/mutants.hpp"
+#include "runtime/base/text/utf8.hpp"
 #include "runtime/queues/check_timing.hpp"
 
 #include <algorithm>
@@ -98,7 +99,8 @@ std::string schedule_firing::describe_problem() const {
     return {};
   constexpr std::size_t shown_bytes_max = 400;
   const auto& [name, problem] = *problems_by_schedule_.begin();
-  auto out = "The schedule '" + name + "' " + std::string{truncate_utf8(problem, shown_bytes_max)};
+  auto out = "The schedule '" + name + "' "
+             + std::string{base::truncate_utf8(problem, shown_bytes_max)};
   if (problems_by_schedule_.size() > 1)
     out += " Other schedules with a problem: " + std::to_string(problems_by_schedule_.size() - 1)
            + '.';

@@ -3,6 +3,7 @@
 #include "runtime/base/backoff.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
+#include "runtime/base/text/utf8.hpp"
 #include "runtime/base/trace_context.hpp"
 #include "runtime/kv/internal_keys.hpp"
 #include "runtime/kv/key_names.hpp"
@@ -59,7 +60,7 @@ void put_job_details(kv::txn_block& block, const job_write_context& context, std
   if (context.error_text_bytes_max == 0)
     return;
   details.last_failure_ms = context.wall_ms;
-  details.failure_cause = truncate_utf8(details.failure_cause, context.error_text_bytes_max);
+  details.failure_cause = base::truncate_utf8(details.failure_cause, context.error_text_bytes_max);
   block.then.push_back(put(context.keys.details_key(name), to_text(details)));
 }
 
@@ -67,7 +68,7 @@ void add_dead_letter_steps(kv::txn_block& block, const job_write_context& contex
                            const kv::retry_policy& policy) {
   const auto summary = context.error_text_bytes_max == 0
                          ? "The store was full."
-                         : truncate_utf8(
+                         : base::truncate_utf8(
                            job.details.failure_cause,
                            std::min(context.error_text_bytes_max, error_summary_bytes_max));
   job.record.is_answered = job.record.is_answered || job.asker.has_value();
@@ -81,11 +82,11 @@ void add_dead_letter_steps(kv::txn_block& block, const job_write_context& contex
     job.details.asker = asker;
   put_job_details(block, context, job.name, job.details);
   if (job.asker)
-    add_reply_steps(
-      block, context, *job.asker,
-      error{errc::job_rejected, std::string{truncate_utf8(job.details.failure_cause,
-                                                          std::max(context.error_text_bytes_max,
-                                                                   full_store_error_bytes_max))}});
+    add_reply_steps(block, context, *job.asker,
+                    error{errc::job_rejected,
+                          std::string{base::truncate_utf8(
+                            job.details.failure_cause,
+                            std::max(context.error_text_bytes_max, full_store_error_bytes_max))}});
 }
 
 kv::txn_block make_block_if_unclaimed(const queue_keys& keys, std::string_view name,
@@ -199,7 +200,7 @@ kv::txn_block record_worker_crash(const job_write_context& context, const stored
   auto out = make_block_if_unclaimed(context.keys, job.name, job.mod_revision);
   auto details = job.details;
   ++details.crashes;
-  details.worker = truncate_utf8(worker, limits::name_bytes_max);
+  details.worker = base::truncate_utf8(worker, limits::name_bytes_max);
   details.failure_cause = "The worker's lease ended while the job was running.";
   details.last_failure_ms = context.wall_ms;
   // Written even if the store is full; a poison job could otherwise keep the queue from draining.
@@ -354,14 +355,6 @@ error lost_result_error() {
   return make_error(
     errc::response_lost,
     "The job is done, but its result exceeded 1 MiB, or the store was too full for it.");
-}
-
-std::string_view truncate_utf8(std::string_view text, std::size_t bytes_max) {
-  if (text.size() <= bytes_max)
-    return text;
-  while (bytes_max > 0 && (static_cast<unsigned char>(text[bytes_max]) & 0xC0U) == 0x80U)
-    --bytes_max;
-  return text.substr(0, bytes_max);
 }
 
 } // namespace quorate::queues

@@ -143,7 +143,4 @@ void add_reply_steps(kv::txn_block& block, const job_write_context& context, con
 /// Returns the outcome of a job whose result was dropped.
 error lost_result_error();
 
-/// Returns at most the first `bytes_max` bytes of `text`, without splitting a UTF-8 character.
-std::string_view truncate_utf8(std::string_view text, std::size_t bytes_max);
-
 } // namespace quorate::queues

@@ -1,21 +1,18 @@
 #include "runtime/schema/json_output.hpp"
 
-#include "runtime/base/utf8.hpp"
+#include "runtime/base/text/hex.hpp"
+#include "runtime/base/text/json_text.hpp"
+#include "runtime/base/text/utf8.hpp"
 
-#include <algorithm>
 #include <charconv>
-#include <locale>
 #include <optional>
-#include <sstream>
 
 namespace quorate::durable {
 
 namespace {
 
 void append_json_escape(std::string& out, char character) {
-  constexpr const char* hex = "0123456789abcdef";
-  const auto byte = static_cast<unsigned char>(character);
-  out += {'\\', 'u', '0', '0', hex[byte >> 4], hex[byte & 15]};
+  out += "\\u00" + base::hex_digits(static_cast<unsigned char>(character));
 }
 
 std::optional<unsigned> escaped_code_unit(std::string_view text) {
@@ -26,113 +23,30 @@ std::optional<unsigned> escaped_code_unit(std::string_view text) {
   return unit;
 }
 
-bool fits_double(const std::string& number) {
-  if (number.size() < 300 && number.find_first_of("eE") == number.npos)
-    return true;
-  std::istringstream in{number};
-  in.imbue(std::locale::classic());
-  double value = 0;
-  return !(in >> value).fail();
+/// Copies the valid escape at the start of `text`, and returns its size. Many parsers refuse a lone
+/// surrogate, so it becomes U+FFFD.
+std::size_t copy_json_escape(std::string& out, std::string_view text) {
+  const auto unit = escaped_code_unit(text);
+  if (!unit) {
+    append_json_escape(out, "\"\\/\b\f\n\r\t"[std::string_view{R"("\/bfnrt)"}.find(text[1])]);
+    return 2;
+  }
+  const bool is_surrogate = (*unit & 0xf800) == 0xd800;
+  const bool is_pair = is_surrogate && *unit < 0xdc00
+                       && (escaped_code_unit(text.substr(6)).value_or(0) & 0xfc00) == 0xdc00;
+  const std::size_t size = is_pair ? 12 : 6;
+  out += is_surrogate && !is_pair ? "\\ufffd" : text.substr(0, size);
+  return size;
 }
-
-// NOLINTBEGIN(misc-no-recursion): up to `levels_left`.
-
-struct json_copier {
-  std::string_view in;
-  std::string& out;
-
-  bool copy_value(int levels_left) {
-    skip_whitespace();
-    const bool is_valid = copy("{")   ? copy_parts("}", levels_left)
-                          : copy("[") ? copy_parts("]", levels_left)
-                          : copy("\"")
-                            ? copy_rest_of_string()
-                            : copy("true") || copy("false") || copy("null") || copy_number();
-    skip_whitespace();
-    return is_valid;
-  }
-
-  bool copy_parts(std::string_view end, int levels_left) {
-    if (levels_left == 0)
-      return false;
-    skip_whitespace();
-    if (copy(end))
-      return true;
-    do {
-      if (end == "}" && !(copy_value(0) && out.back() == '"' && copy(":")))
-        return false;
-      if (!copy_value(levels_left - 1))
-        return false;
-    } while (copy(","));
-    return copy(end);
-  }
-
-  bool copy_rest_of_string() {
-    while (!in.empty() && static_cast<unsigned char>(in.front()) >= ' ' && in.front() != '"')
-      if (in.front() == '\\' ? !copy_escape() : !copy(in.substr(0, 1)))
-        return false;
-    return copy("\"");
-  }
-
-  bool copy_escape() {
-    const auto index = in.size() < 2 ? in.npos : std::string_view{R"("\/bfnrt)"}.find(in[1]);
-    if (index == in.npos)
-      return copy_code_point();
-    append_json_escape(out, "\"\\/\b\f\n\r\t"[index]);
-    in.remove_prefix(2);
-    return true;
-  }
-
-  /// Many parsers refuse a lone surrogate, so it becomes U+FFFD.
-  bool copy_code_point() {
-    const auto unit = escaped_code_unit(in);
-    if (!unit)
-      return false;
-    if (*unit < 0xd800 || *unit > 0xdfff)
-      return copy(in.substr(0, 6));
-    if (*unit < 0xdc00 && (escaped_code_unit(in.substr(6)).value_or(0) & 0xfc00) == 0xdc00)
-      return copy(in.substr(0, 12));
-    out += "\\ufffd";
-    in.remove_prefix(6);
-    return true;
-  }
-
-  bool copy_number() {
-    const auto start = out.size();
-    const auto copy_digits = [this] { return copy_all_of("0123456789") > 0; };
-    return copy_all_of("-") <= 1 && (copy("0") || copy_digits()) && (!copy(".") || copy_digits())
-           && (!(copy("e") || copy("E")) || (copy_all_of("+-") <= 1 && copy_digits()))
-           && fits_double(out.substr(start));
-  }
-
-  bool copy(std::string_view expected) {
-    if (in.substr(0, expected.size()) != expected)
-      return false;
-    out += expected;
-    in.remove_prefix(expected.size());
-    return true;
-  }
-
-  std::size_t copy_all_of(std::string_view characters) {
-    const auto run = in.substr(0, in.find_first_not_of(characters));
-    copy(run);
-    return run.size();
-  }
-
-  void skip_whitespace() {
-    in.remove_prefix(std::min(in.find_first_not_of(" \t\r\n"), in.size()));
-  }
-};
-
-// NOLINTEND(misc-no-recursion)
 
 } // namespace
 
 void append_json_string(std::string& out, std::string_view text, bool shows_bytes) {
   out += '"';
   while (!text.empty()) {
-    const auto size = base::utf8_character_length(text);
     const char first = text.front();
+    const bool is_ascii = static_cast<unsigned char>(first) < 0x80;
+    const auto size = is_ascii ? 1 : base::first_utf8_character(text).size;
     if (size == 0 && !shows_bytes)
       out += "\\ufffd";
     else if (size == 0 || static_cast<unsigned char>(first) < ' ' || first == '"' || first == '\\')
@@ -147,8 +61,16 @@ void append_json_string(std::string& out, std::string_view text, bool shows_byte
 }
 
 bool append_json_value(std::string& out, std::string_view text) {
-  json_copier copier{text, out};
-  return base::is_utf8(text) && copier.copy_value(128) && copier.in.empty();
+  if (!base::check_json_text(text))
+    return false;
+  for (bool is_in_string = false; !text.empty();) {
+    const char next = text.front();
+    is_in_string ^= next == '"';
+    if (next != '\\' && (is_in_string || static_cast<unsigned char>(next) > ' '))
+      out += next;
+    text.remove_prefix(next == '\\' ? copy_json_escape(out, text) : 1);
+  }
+  return true;
 }
 
 } // namespace quorate::durable

@@ -2,6 +2,7 @@
 
 #include "runtime/base/hash.hpp"
 #include "runtime/base/mutants.hpp"
+#include "runtime/base/text/hex.hpp"
 #include "runtime/schema/protobuf_merge.hpp"
 
 #include <algorithm>
@@ -42,16 +43,11 @@ void parse_defaults(layout& type) {
   type.detail.clear();
 }
 
-void append_hexadecimal(std::string& out, std::uint64_t number, int digits) {
-  while (digits-- > 0)
-    out += "0123456789abcdef"[(number >> (4 * digits)) & 15];
-}
-
 std::string defaults_text(const layout& type) {
   std::string out;
   for (const auto& member : type.members) {
     for (const char byte : member.default_value)
-      append_hexadecimal(out, static_cast<unsigned char>(byte), 2);
+      out += base::fixed_hex(static_cast<unsigned char>(byte), 2);
     out += '.';
   }
   return out.size() == type.members.size() ? "" : "{=" + out + '}';
@@ -331,7 +327,7 @@ std::string reference_to(std::string_view layout_text) {
   base::hasher hash;
   hash.add(layout_text);
   std::string out = "?{";
-  append_hexadecimal(out, hash.value(), 16);
+  out += base::fixed_hex(hash.value(), 16);
   return out + '}';
 }
 

@@ -1,7 +1,8 @@
 #include "runtime/schema/layout_json.hpp"
 
 #include "runtime/base/mutants.hpp"
-#include "runtime/base/utf8.hpp"
+#include "runtime/base/text/base64.hpp"
+#include "runtime/base/text/utf8.hpp"
 #include "runtime/schema/json_output.hpp"
 #include "runtime/schema/protobuf_json.hpp"
 #include "runtime/schema/stored_type.hpp"
@@ -107,7 +108,7 @@ private:
     if (is_raw_json(type))
       return append_json_value(out_, text.empty() ? "null" : text) || fail("isn't valid JSON.");
     if (!is_protobuf(type))
-      return append_quoted(is_blob(type) ? encode_base64(text) : text);
+      return append_quoted(is_blob(type) ? base::to_base64(text) : text);
     const auto json = protobuf::to_json(type, text, form_);
     return json ? append(json->c_str()) : fail(json.error().message);
   }
@@ -272,7 +273,7 @@ private:
 } // namespace
 
 std::string escaped_json(std::string_view name, std::string_view bytes) {
-  return escape_start(name) + '"' + encode_base64(bytes) + "\"}";
+  return escape_start(name) + '"' + base::to_base64(bytes) + "\"}";
 }
 
 bool is_escaped_value(std::string_view json) {

@@ -1,7 +1,8 @@
 #include "runtime/schema/protobuf_json.hpp"
 
 #include "runtime/base/mutants.hpp"
-#include "runtime/base/utf8.hpp"
+#include "runtime/base/text/base64.hpp"
+#include "runtime/base/text/utf8.hpp"
 #include "runtime/schema/json_output.hpp"
 #include "runtime/schema/protobuf_layout.hpp"
 #include "runtime/schema/text_forms.hpp"
@@ -173,7 +174,7 @@ private:
         return false;
     if (!message.unknown.empty() && (form_ != json_form::api || !exists(type))) {
       append_name(unknown_fields_name);
-      append_quoted(encode_base64(message.unknown));
+      append_quoted(base::to_base64(message.unknown));
     }
     return append("}");
   }
@@ -246,7 +247,7 @@ private:
     case value_kind::string:
       return append_quoted(value.bytes);
     case value_kind::bytes:
-      return append_quoted(encode_base64(value.bytes));
+      return append_quoted(base::to_base64(value.bytes));
     case value_kind::message:
       return print_message(target, value.bytes);
     case value_kind::unknown:

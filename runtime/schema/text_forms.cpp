@@ -1,13 +1,12 @@
 #include "runtime/schema/text_forms.hpp"
 
 #include "quorate/durable/json_types.hpp"
-
-#include <cctz/time_zone.h>
-#include <openssl/evp.h>
+#include "runtime/base/text/utc.hpp"
 
 #include <charconv>
 #include <chrono>
 #include <limits>
+#include <utility>
 
 namespace quorate::durable {
 
@@ -35,37 +34,22 @@ bool is_blob(const layout& type) noexcept {
 }
 
 std::string format_rfc3339(std::int64_t unix_us) {
-  const cctz::time_point<std::chrono::microseconds> time{std::chrono::microseconds{unix_us}};
-  return cctz::format("%E4Y-%m-%dT%H:%M:%E*SZ", time, cctz::utc_time_zone());
+  const std::chrono::sys_time<std::chrono::microseconds> time{std::chrono::microseconds{unix_us}};
+  return base::format_utc(time, "%E4Y-%m-%dT%H:%M:%E*SZ");
 }
 
 std::optional<std::int64_t> parse_rfc3339(std::string text, const time_unit& unit) {
-  for (auto& each : text)
-    each = each == ' ' || each == 't' ? 'T' : each == 'z' ? 'Z' : each;
-  cctz::time_point<cctz::seconds> seconds;
-  cctz::detail::femtoseconds fraction;
-  // The library would also take a year of two digits.
-  if (text.size() > 64 || text.find('-', 1) < 4
-      || !cctz::detail::parse("%Y-%m-%dT%H:%M:%E*S%Ez", text, cctz::utc_time_zone(), &seconds,
-                              &fraction))
+  const auto time = base::parse_rfc3339(std::move(text));
+  if (!time)
     return std::nullopt;
   __extension__ using wide = __int128;
-  const auto units = wide{seconds.time_since_epoch().count()} * unit.denominator
-                     + wide{fraction.count()} * unit.denominator / std::femto::den;
+  const auto units = wide{time->unix_s} * unit.denominator
+                     + wide{time->femtoseconds} * unit.denominator / std::femto::den;
   const auto count = units / unit.numerator - (units % unit.numerator < 0 ? 1 : 0);
   using limits = std::numeric_limits<std::int64_t>;
   return count >= limits::min() && count <= limits::max()
            ? std::optional{static_cast<std::int64_t>(count)}
            : std::nullopt;
-}
-
-std::string encode_base64(std::string_view bytes) {
-  std::string out((bytes.size() + 2) / 3 * 4, '\0');
-  // The function also writes the string's terminator.
-  EVP_EncodeBlock(reinterpret_cast<unsigned char*>(out.data()),
-                  reinterpret_cast<const unsigned char*>(bytes.data()),
-                  static_cast<int>(bytes.size()));
-  return out;
 }
 
 } // namespace quorate::durable

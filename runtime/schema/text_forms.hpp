@@ -36,6 +36,4 @@ std::string format_rfc3339(std::int64_t unix_us);
 /// nothing for other text, such as a time without an offset, and if the count exceeds 64 bits.
 std::optional<std::int64_t> parse_rfc3339(std::string text, const time_unit& unit);
 
-std::string encode_base64(std::string_view bytes);
-
 } // namespace quorate::durable

@@ -7,9 +7,7 @@
 #include <openssl/bn.h>
 
 #include <algorithm>
-#include <array>
 #include <cctype>
-#include <ctime>
 #include <utility>
 
 namespace quorate::tls {
@@ -194,16 +192,6 @@ result<bool> certificate_covers_host(std::string_view pem, const std::string& ho
          || X509_check_host(first, host.data(), host.size(), X509_CHECK_FLAG_NEVER_CHECK_SUBJECT,
                             nullptr)
               == 1;
-}
-
-std::string format_utc(std::int64_t seconds) {
-  const auto time = static_cast<std::time_t>(seconds);
-  std::tm parts{};
-  std::array<char, 32> text{};
-  if (gmtime_r(&time, &parts) == nullptr
-      || std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%SZ", &parts) == 0)
-    return std::to_string(seconds) + " s";
-  return text.data();
 }
 
 } // namespace quorate::tls

@@ -53,7 +53,4 @@ std::vector<certificate_in_use> list_certificates(std::string_view chain_pem,
 bool contains_private_key(std::string_view pem);
 bool contains_certificate(std::string_view pem);
 
-/// Formats Unix time as `2026-11-27T05:37:00Z`, or as seconds if it is out of range.
-std::string format_utc(std::int64_t seconds);
-
 } // namespace quorate::tls

@@ -1,6 +1,8 @@
 #include "runtime/tls/credentials.hpp"
 
 #include "runtime/base/limits.hpp"
+#include "runtime/base/text/percent.hpp"
+#include "runtime/base/text/utc.hpp"
 #include "runtime/tls/openssl.hpp"
 #include "runtime/tls/verification.hpp"
 
@@ -66,8 +68,8 @@ result<void> add_trusted_cas(X509_STORE* store, const std::vector<certificate_pt
                                          + info->subject + ").");
     if (!info->cluster_name.empty() && info->cluster_name != cluster_name)
       return unusable_file_error(
-        "ca", "It is the CA of the cluster " + percent_encoded(info->cluster_name)
-                + "; the certificate is for " + percent_encoded(cluster_name) + '.');
+        "ca", "It is the CA of the cluster " + base::percent_encoded(info->cluster_name)
+                + "; the certificate is for " + base::percent_encoded(cluster_name) + '.');
     if (X509_STORE_add_cert(store, ca.get()) != 1)
       return unusable_file_error("ca", last_openssl_error() + '.');
   }
@@ -77,11 +79,11 @@ result<void> add_trusted_cas(X509_STORE* store, const std::vector<certificate_pt
 result<void> check_validity_period(const certificate_info& leaf, std::int64_t now_s) {
   if (now_s >= leaf.not_after_s)
     return unusable_file_error("certificate",
-                               "It expired at " + format_utc(leaf.not_after_s)
+                               "It expired at " + base::format_utc(leaf.not_after_s)
                                  + "; create a new certificate with 'quorate cert'.");
   if (now_s < leaf.not_before_s)
     return unusable_file_error("certificate", "It isn't valid before "
-                                                + format_utc(leaf.not_before_s)
+                                                + base::format_utc(leaf.not_before_s)
                                                 + "; check the system clock.");
   return {};
 }
@@ -252,7 +254,8 @@ result<std::shared_ptr<const credentials>> credentials::make_with_external_ca(
   if (!expires_s)
     return unusable_file_error("certificate", expires_s.error().message);
   if (now_s >= *expires_s)
-    return unusable_file_error("certificate", "It expired at " + format_utc(*expires_s) + '.');
+    return unusable_file_error("certificate",
+                               "It expired at " + base::format_utc(*expires_s) + '.');
 
   std::shared_ptr<credentials> out{new credentials{supported}};
   out->certificates_ = list_certificates(from.certificate, from.ca);

@@ -1,6 +1,7 @@
 #include "runtime/tls/identity.hpp"
 
 #include "runtime/base/limits.hpp"
+#include "runtime/base/text/percent.hpp"
 #include "runtime/tls/failures.hpp"
 
 #include <array>
@@ -13,43 +14,20 @@ namespace quorate::tls {
 namespace {
 
 constexpr std::string_view uri_scheme = "quorate://";
-constexpr std::string_view hex_digits = "0123456789ABCDEF";
 constexpr std::array all_peer_roles{wire::peer_role::node, wire::peer_role::client,
                                     wire::peer_role::operator_};
 /// Maximum length of an identity URI: two fully percent-encoded names, plus the scheme and role.
 constexpr std::size_t uri_bytes_max = 6 * limits::name_bytes_max + 32;
 
-/// Returns whether `c` needs no escaping (RFC 3986, section 2.3).
-bool is_uri_unreserved(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-'
-         || c == '.' || c == '_' || c == '~';
-}
-
 /// Percent-decodes a URI segment.
 result<std::string> percent_decode(std::string_view segment) {
-  std::string out;
-  for (std::size_t i = 0; i < segment.size(); ++i) {
-    if (is_uri_unreserved(segment[i])) {
-      out += segment[i];
-      continue;
-    }
-    if (segment[i] != '%')
-      return malformed_error("An identity has a character that has to be escaped.");
-    const bool whole = segment.size() - i > 2;
-    const auto high = whole ? hex_digits.find(segment[i + 1]) : hex_digits.npos;
-    const auto low = whole ? hex_digits.find(segment[i + 2]) : hex_digits.npos;
-    if (high == hex_digits.npos || low == hex_digits.npos)
-      return malformed_error(
-        "An identity has a '%' that isn't followed by two uppercase hexadecimal digits.");
-    const auto byte = static_cast<char>(high * 16 + low);
-    if (is_uri_unreserved(byte))
-      return malformed_error("An identity escapes a character that needs no escape.");
-    out += byte;
-    i += 2;
-  }
-  if (out.empty() || out.size() > limits::name_bytes_max)
+  auto out = base::strictly_percent_decoded(segment);
+  if (!out)
+    return malformed_error("An identity must escape all but letters, digits, '-', '.', '_' and "
+                           "'~', and nothing else, as '%' and two uppercase hexadecimal digits.");
+  if (out->empty() || out->size() > limits::name_bytes_max)
     return malformed_error("A cluster and a name in an identity have 1 to 255 bytes.");
-  return out;
+  return std::move(*out);
 }
 
 /// Returns the URI without its scheme, or `nullopt` if the scheme is wrong or the URI is too long.
@@ -73,28 +51,13 @@ std::string_view to_string(wire::peer_role role) noexcept {
   return {};
 }
 
-std::string percent_encoded(std::string_view bytes) {
-  std::string out;
-  for (const char c : bytes) {
-    if (is_uri_unreserved(c)) {
-      out += c;
-      continue;
-    }
-    const auto byte = static_cast<unsigned char>(c);
-    out += '%';
-    out += hex_digits[byte / 16];
-    out += hex_digits[byte % 16];
-  }
-  return out;
-}
-
 std::string cluster_uri(std::string_view cluster_name) {
-  return std::string{uri_scheme} + percent_encoded(cluster_name);
+  return std::string{uri_scheme} + base::percent_encoded(cluster_name);
 }
 
 std::string to_uri(const identity& owner) {
   return cluster_uri(owner.cluster_name) + '/' + std::string{to_string(owner.role)} + '/'
-         + percent_encoded(owner.name);
+         + base::percent_encoded(owner.name);
 }
 
 result<std::string> parse_cluster_uri(std::string_view uri) {

@@ -48,9 +48,6 @@ std::string cluster_uri(std::string_view cluster_name);
 /// Returns the cluster name in a CA certificate's URI. Errors: `malformed`.
 result<std::string> parse_cluster_uri(std::string_view uri);
 
-/// Escapes `bytes` for use in a URI.
-std::string percent_encoded(std::string_view bytes);
-
 /// Validates an identity. Returns `invalid_argument` if the cluster name or the owner's name is
 /// empty or too long, or the role is invalid.
 result<void> validate(const identity& owner);

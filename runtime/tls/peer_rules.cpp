@@ -1,5 +1,6 @@
 #include "runtime/tls/peer_rules.hpp"
 
+#include "runtime/base/text/percent.hpp"
 #include "runtime/tls/openssl.hpp"
 
 #include <algorithm>
@@ -41,7 +42,8 @@ error peer_rule_error(const std::string& message) {
 
 /// The messages reach the logs of both sides, so they name neither side "the peer".
 result<void> check_allow_lists(const peer_rules& rules, const certificate_names& peer) {
-  const auto subject = "The certificate with the common name '" + percent_encoded(peer.common_name);
+  const auto subject = "The certificate with the common name '"
+                       + base::percent_encoded(peer.common_name);
   const auto& names = rules.allowed_common_names;
   if (!names.empty() && std::find(names.begin(), names.end(), peer.common_name) == names.end())
     return peer_rule_error(subject + "' isn't allowed by --peer-cert-allowed-cn.");

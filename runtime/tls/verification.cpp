@@ -1,6 +1,8 @@
 #include "runtime/tls/verification.hpp"
 
 #include "runtime/base/limits.hpp"
+#include "runtime/base/text/percent.hpp"
+#include "runtime/base/text/utc.hpp"
 #include "runtime/tls/certificate.hpp"
 
 #include <algorithm>
@@ -35,8 +37,8 @@ std::string validity_period_error(X509_STORE_CTX* chain) {
                          ? std::string{"it"}
                          : "the CA " + info->subject + " in its chain";
   return code == X509_V_ERR_CERT_HAS_EXPIRED
-           ? subject + " expired at " + format_utc(info->not_after_s)
-           : subject + " isn't valid before " + format_utc(info->not_before_s)
+           ? subject + " expired at " + base::format_utc(info->not_after_s)
+           : subject + " isn't valid before " + base::format_utc(info->not_before_s)
                + ": compare the clocks";
 }
 
@@ -249,7 +251,7 @@ int verify_peer(X509_STORE_CTX* chain, void* local) {
   const auto stranger = *std::exchange(verification.peer, std::nullopt);
   return reject_peer(chain, verification,
                      "The peer is " + to_uri(stranger) + "; this process belongs to the cluster "
-                       + percent_encoded(self.cluster_name) + '.');
+                       + base::percent_encoded(self.cluster_name) + '.');
 }
 
 result<std::int64_t> verify_local_ordinary_certificate(X509_STORE* authorities, X509* certificate,

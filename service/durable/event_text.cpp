@@ -1,6 +1,6 @@
 #include "service/durable/event_text.hpp"
 
-#include "platform/json_text.hpp"
+#include "runtime/base/text/json_text.hpp"
 #include "service/http/ascii.hpp"
 
 #include <quorate/service/service_client.hpp>
@@ -66,11 +66,11 @@ result<event_batch> to_events(std::string_view json, std::uint64_t cursor) {
   if (json.substr(0, 1) != "[")
     return unordered_events_error();
   event_batch out{{}, cursor};
-  platform::json_parts events{json};
+  base::json_parts events{json};
   for (auto event = events.next(); !event.empty(); event = events.next()) {
     if (event.front() != '[')
       return unordered_events_error();
-    platform::json_parts parts{event};
+    base::json_parts parts{event};
     const auto id = whole_number_in(parts.next());
     if (!id || *id <= out.last_cursor)
       return unordered_events_error();

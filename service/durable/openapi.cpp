@@ -1,7 +1,7 @@
 #include "service/durable/openapi.hpp"
 
-#include "platform/hex_digits.hpp"
 #include "platform/identifiers.hpp"
+#include "runtime/base/text/percent.hpp"
 #include "service/json_api/openapi_frame.hpp"
 
 #include <algorithm>
@@ -38,16 +38,6 @@ constexpr const char* stream_parameters = R"([
     "description": "Takes precedence over the cursor."
   }
 ])";
-
-std::string to_path_segment(const std::string& name) {
-  std::string out;
-  for (const char each : name)
-    out += detail::is_identifier_character(each) || each == '-'
-               || (each == '.' && name.front() != '.')
-             ? std::string{each}
-             : '%' + platform::hex_digits(static_cast<unsigned char>(each));
-  return out;
-}
 
 /// Parses a schema, and prepends `prefix` to the names that it refers to.
 json parse_schema(std::string text, const std::string& prefix) {
@@ -116,8 +106,8 @@ std::string openapi_document(const std::vector<const durable_entities*>& sets, b
       auto operation = make_openapi_operation(id, "The handler's changes are durable.");
       for (const std::string name : {"key", "idempotency_key", "prefer"})
         operation["parameters"].push_back({{"$ref", "#/components/parameters/" + name}});
-      auto& path = out["paths"]['/' + to_path_segment(set->name()) + "/{key}/"
-                                + to_path_segment(message.name)];
+      auto& path = out["paths"]['/' + base::to_path_segment(set->name()) + "/{key}/"
+                                + base::to_path_segment(message.name)];
       path["post"] = std::move(operation);
       if (message.is_stream)
         path["get"] = make_stream_operation(id, message);

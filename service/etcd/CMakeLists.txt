@@ -79,7 +79,8 @@ target_include_directories(
   quorate_etcd PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>
                       $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)
 target_include_directories(quorate_etcd SYSTEM PUBLIC $<BUILD_INTERFACE:${protocol}>
-                           PRIVATE ${quorate_boost_includes} "${QUORATE_JWT_INCLUDE_DIR}" "${QUORATE_NGHTTP2_INCLUDE_DIR}")
+                           PRIVATE ${quorate_boost_includes} ${quorate_json_includes}
+                                   "${QUORATE_JWT_INCLUDE_DIR}" "${QUORATE_NGHTTP2_INCLUDE_DIR}")
 # Private, because these libraries add -pthread, which is incompatible with the precompiled CAF header.
 target_link_libraries(quorate_etcd PRIVATE protobuf::libprotobuf OpenSSL::Crypto Threads::Threads)
 # The installed package names these two without the paths of the build machine.

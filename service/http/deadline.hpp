@@ -1,7 +1,7 @@
 // A timeout that is cheap to extend, for deadlines that rarely expire.
 #pragma once
 
-#include "platform/private_boost.hpp"
+#include "runtime/base/private_boost.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>

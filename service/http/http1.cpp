@@ -1,7 +1,9 @@
 // Confines Boost.Beast's HTTP parser to this file.
 #include "service/http/http1.hpp"
 
-#include "platform/private_boost.hpp"
+#include "runtime/base/private_boost.hpp"
+#include "runtime/base/text/percent.hpp"
+#include "runtime/base/text/utc.hpp"
 #include "service/http/ascii.hpp"
 #include "service/http/body_reader.hpp"
 
@@ -12,6 +14,7 @@
 #include <algorithm>
 #include <array>
 #include <ctime>
+#include <format>
 #include <optional>
 #include <utility>
 
@@ -22,13 +25,6 @@ namespace {
 namespace http = boost::beast::http;
 using boost::beast::error_code;
 using beast_view = boost::beast::string_view;
-
-int hex_digit_value(char x) noexcept {
-  if (x >= '0' && x <= '9')
-    return x - '0';
-  const auto letter = to_ascii_lower(x);
-  return letter >= 'a' && letter <= 'f' ? letter - 'a' + 10 : -1;
-}
 
 std::string_view to_string_view(beast_view x) noexcept {
   return {x.data(), x.size()};
@@ -42,7 +38,7 @@ void parse_request_target(std::string_view target, request& parsed) {
     target = path == std::string_view::npos ? "/" : target.substr(path);
   }
   const auto mark = target.find('?');
-  parsed.path = percent_decoded(target.substr(0, mark));
+  parsed.path = base::percent_decoded(target.substr(0, mark));
   if (mark != std::string_view::npos)
     parsed.query = target.substr(mark + 1);
 }
@@ -59,32 +55,10 @@ void append_header(std::string& out, std::string_view name, std::string_view val
 }
 
 std::string current_http_date() {
-  const auto now = std::time(nullptr);
-  std::tm utc{};
-  std::array<char, 40> out{};
-  if (gmtime_r(&now, &utc) == nullptr)
-    return {};
-  return {out.data(), std::strftime(out.data(), out.size(), "%a, %d %b %Y %H:%M:%S GMT", &utc)};
+  return base::format_utc(std::time(nullptr), "%a, %d %b %Y %H:%M:%S GMT");
 }
 
 } // namespace
-
-std::string percent_decoded(std::string_view text) {
-  std::string out;
-  out.reserve(text.size());
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const bool coded = text[i] == '%' && i + 2 < text.size();
-    const auto high = coded ? hex_digit_value(text[i + 1]) : -1;
-    const auto low = coded ? hex_digit_value(text[i + 2]) : -1;
-    if (high < 0 || low < 0) {
-      out += text[i];
-      continue;
-    }
-    out += static_cast<char>(high * 16 + low);
-    i += 2;
-  }
-  return out;
-}
 
 std::string_view find_header(const headers& fields, std::string_view name) noexcept {
   for (const auto& [key, value] : fields)
@@ -334,13 +308,7 @@ std::string format_response_head(const response& reply, body_framing framing,
 }
 
 std::string encode_chunk(std::string_view bytes) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string size;
-  for (auto left = bytes.size(); left > 0 || size.empty(); left /= 16)
-    size.insert(size.begin(), digits[left % 16]);
-  std::string out;
-  out.reserve(size.size() + bytes.size() + 4);
-  return out.append(size).append("\r\n").append(bytes).append("\r\n");
+  return std::format("{:x}\r\n{}\r\n", bytes.size(), bytes);
 }
 
 } // namespace quorate::web

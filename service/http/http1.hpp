@@ -68,7 +68,4 @@ bool status_allows_body(int status) noexcept;
 /// Encodes one HTTP chunk. An empty chunk terminates the body.
 std::string encode_chunk(std::string_view bytes);
 
-/// Decodes percent escapes such as `%20`. Leaves malformed escapes unchanged.
-std::string percent_decoded(std::string_view text);
-
 } // namespace quorate::web

@@ -1,6 +1,6 @@
 #include "service/http/http_authorizer.hpp"
 
-#include "platform/base64.hpp"
+#include "runtime/base/text/base64.hpp"
 #include "service/http/ascii.hpp"
 
 #include <quorate/error_kind.hpp>
@@ -33,7 +33,7 @@ error auth_disabled_error(errc code) {
 
 /// Returns `USER:PASSWORD`.
 std::string decode_credentials(std::string_view authorization) {
-  return platform::from_base64(authorization.substr(authorization.rfind(' ') + 1));
+  return base::from_base64(authorization.substr(authorization.rfind(' ') + 1));
 }
 
 } // namespace

@@ -1,6 +1,7 @@
 // Splits the query of a URL into its parameters.
 #pragma once
 
+#include "runtime/base/text/percent.hpp"
 #include "service/http/ascii.hpp"
 #include "service/http/http1.hpp"
 
@@ -22,7 +23,7 @@ inline query_parameters parse_query(std::string_view query) {
   for (std::string_view rest = text; !rest.empty();) {
     auto parameter = take_until(rest, '&');
     if (const auto name = take_until(parameter, '='); !name.empty())
-      out.emplace_back(percent_decoded(name), percent_decoded(parameter));
+      out.emplace_back(base::percent_decoded(name), base::percent_decoded(parameter));
   }
   return out;
 }

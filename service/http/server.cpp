@@ -1,8 +1,8 @@
 #include "service/http/server.hpp"
 
-#include "platform/private_boost.hpp"
 #include "platform/signal_blocker.hpp"
 #include "platform/sockets.hpp"
+#include "runtime/base/private_boost.hpp"
 #include "service/http/connection.hpp"
 #include "service/http/server_context.hpp"
 

@@ -1,7 +1,7 @@
 // The state that all connections of one server share.
 #pragma once
 
-#include "platform/private_boost.hpp"
+#include "runtime/base/private_boost.hpp"
 #include "service/http/connection_table.hpp"
 #include "service/http/port_memory.hpp"
 #include "service/http/server.hpp"

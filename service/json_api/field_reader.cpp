@@ -1,7 +1,7 @@
 #include "service/json_api/field_reader.hpp"
 
-#include "platform/base64.hpp"
-#include "platform/json_text.hpp"
+#include "runtime/base/text/base64.hpp"
+#include "runtime/base/text/json_text.hpp"
 #include "service/http/ascii.hpp"
 #include "service/json.hpp"
 
@@ -23,7 +23,7 @@ bool starts_as_json_number(std::string_view text) {
 } // namespace
 
 field_reader::field_reader(std::string_view body) {
-  const auto object = platform::read_json_body(body);
+  const auto object = base::read_json_body(body);
   if (!object)
     first_error_ = object.error();
   else if (object->front() != '{')
@@ -38,11 +38,11 @@ field_reader::field_reader(std::string_view object, std::string prefix)
 }
 
 void field_reader::index_fields(std::string_view object) {
-  platform::json_parts parts{object};
+  base::json_parts parts{object};
   std::size_t count = 0;
   for (auto key = parts.next(); !key.empty() && first_error_; key = parts.next()) {
     const auto value = parts.next();
-    const auto field = unread_fields_.emplace(platform::decode_json_string(key), value).first;
+    const auto field = unread_fields_.emplace(base::decode_json_string(key), value).first;
     if (field->second != value)
       fail(field->first, "occurs twice, with different values");
     if (++count > object_fields_max)
@@ -66,7 +66,7 @@ std::string_view field_reader::take(const std::string& name) {
 std::string field_reader::read_text(const std::string& name, const fallback_text& fallback) {
   const auto text = take(name);
   if (text.substr(0, 1) == "\"")
-    return platform::decode_json_string(text);
+    return base::decode_json_string(text);
   if (starts_as_json_number(text))
     return text_of(text);
   if (!text.empty() || !fallback)
@@ -95,7 +95,7 @@ std::string field_reader::decode(const std::string& name, std::string text,
     return text;
   if (!web::equals_ignoring_case(encoding, "base64"))
     fail(name + "_encoding", "must be utf-8 or base64, or json for a value, a result or an error");
-  auto bytes = platform::from_lenient_base64(text);
+  auto bytes = base::from_lenient_base64(text);
   if (!bytes)
     fail(name, "isn't valid base64");
   return std::move(bytes).value_or("");
@@ -107,7 +107,7 @@ double field_reader::take_number(const std::string& name, std::int64_t fallback)
   const auto text = take(name);
   if (text.empty())
     return static_cast<double>(fallback);
-  return platform::json_number_in(text).value_or(std::numeric_limits<double>::quiet_NaN());
+  return base::json_number_in(text).value_or(std::numeric_limits<double>::quiet_NaN());
 }
 
 std::int64_t field_reader::check_range(const std::string& name, double number, std::int64_t lowest,
@@ -146,9 +146,9 @@ bool field_reader::read_bool(const std::string& name) {
 void field_reader::read_objects(const std::string& name, std::size_t count_max,
                                 const std::function<void(field_reader&)>& read) {
   const auto array = take(name);
-  if (array.substr(0, 1) != "[" || platform::json_parts{array}.count() > count_max)
+  if (array.substr(0, 1) != "[" || base::json_parts{array}.count() > count_max)
     return fail(name, "must be an array of up to " + std::to_string(count_max) + " objects");
-  platform::json_parts elements{array};
+  base::json_parts elements{array};
   std::size_t index = 0;
   for (auto text = elements.next(); !text.empty() && first_error_; text = elements.next()) {
     const auto path = name + '[' + std::to_string(index++) + ']';
@@ -162,8 +162,8 @@ void field_reader::read_objects(const std::string& name, std::size_t count_max,
 
 void field_reader::fail(const std::string& name, const std::string& problem, errc code) {
   if (first_error_)
-    first_error_ = make_error(code, std::string{platform::field_error_start} + prefix_
-                                      + name.substr(0, platform::shown_field_name_bytes_max) + "' "
+    first_error_ = make_error(code, std::string{base::field_error_start} + prefix_
+                                      + name.substr(0, base::shown_field_name_bytes_max) + "' "
                                       + problem + '.');
 }
 

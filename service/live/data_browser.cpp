@@ -1,6 +1,7 @@
 #include "service/live/data_browser.hpp"
 
-#include "platform/base64.hpp"
+#include "runtime/base/text/base64.hpp"
+#include "runtime/base/text/utf8.hpp"
 #include "service/durable_json.hpp"
 #include "service/json_api/field_reader.hpp"
 #include "service/json_api/responses.hpp"
@@ -53,13 +54,10 @@ std::optional<job_state> job_state_named(std::string_view name) {
 
 /// Returns UTF-8 as it is, and other bytes in base64.
 std::string shown_value(std::string_view bytes, bool is_complete) {
-  auto text = fits_json_string(bytes) ? text_of(bytes) : "base64:" + platform::to_base64(bytes);
+  auto text = base::is_utf8(bytes) ? text_of(bytes) : "base64:" + base::to_base64(bytes);
   if (is_complete || text.size() <= listed_value_bytes_max)
     return text;
-  auto size = listed_value_bytes_max;
-  while ((text[size] & 0xC0) == 0x80) // A continuation byte.
-    --size;
-  return text.substr(0, size) + "…";
+  return text_of(base::truncate_utf8(text, listed_value_bytes_max)) + "…";
 }
 
 json row_of(const durable_item& item, bool is_complete) {
@@ -111,7 +109,7 @@ json row_of(const job_info& job, bool is_complete) {
 
 template <class Item>
 json page_of(const std::vector<Item>& items, const std::string& next, bool is_complete) {
-  json out{{"rows", json::array()}, {"next", platform::to_base64(next)}};
+  json out{{"rows", json::array()}, {"next", base::to_base64(next)}};
   for (const auto& each : items)
     out["rows"].push_back(row_of(each, is_complete));
   return out;
@@ -260,7 +258,7 @@ result<json> list_data(const data_viewer& viewer, field_reader& fields) {
     kind == "oldest" ? fields.read_name("name", "") : fields.read_name("name"),
     fields.read_name("key", ""),
     fields.has("prefix") ? std::optional{fields.read_name("prefix")} : std::nullopt,
-    platform::from_base64(fields.read_text("cursor", "")), fields.read_bool("with_asker")};
+    base::from_base64(fields.read_text("cursor", "")), fields.read_bool("with_asker")};
   if (query.prefix && !query.key.empty())
     fields.fail("prefix", "can't be combined with 'key'");
   if (const auto valid = fields.finish(); !valid)

@@ -1,7 +1,8 @@
 #include "service/queues/queue_api.hpp"
 
-#include "platform/base64.hpp"
-#include "platform/json_text.hpp"
+#include "runtime/base/backoff.hpp"
+#include "runtime/base/text/base64.hpp"
+#include "runtime/base/text/json_text.hpp"
 #include "service/json.hpp"
 #include "service/json_api/field_reader.hpp"
 #include "service/queues/queue_openapi.hpp"
@@ -54,8 +55,8 @@ struct queue_claim {
 std::string encode_claim(const queue_claim& claim) {
   const auto& handle = claim.handle;
   return std::to_string(handle.lease.value) + '.' + std::to_string(handle.token.value) + '.'
-         + std::to_string(handle.deadline_ms) + '.' + platform::to_base64(claim.queue) + '.'
-         + platform::to_base64(handle.name) + '.' + platform::to_base64(handle.worker);
+         + std::to_string(handle.deadline_ms) + '.' + base::to_base64(claim.queue) + '.'
+         + base::to_base64(handle.name) + '.' + base::to_base64(handle.worker);
 }
 
 queue_claim read_claim(field_reader& fields) {
@@ -67,7 +68,7 @@ queue_claim read_claim(field_reader& fields) {
     >> dot;
   for (auto* part : {&out.queue, &out.handle.name, &out.handle.worker}) {
     std::getline(in, *part, '.');
-    *part = platform::from_base64(*part);
+    *part = base::from_base64(*part);
   }
   if (encode_claim(out) != text)
     fields.fail("claim", "must be the string that /v1/claim has returned");
@@ -163,7 +164,7 @@ queue queue_for_batch(const client& store, const std::string& name) {
 std::string job_json_text(json job, bool parse_json) {
   const std::string name = job.contains("result") ? "result" : "value";
   if (!parse_json || job.value(name + "_encoding", "") != "utf-8"
-      || !platform::check_json_text(job[name].get_ref<const std::string&>()))
+      || !base::check_json_text(job[name].get_ref<const std::string&>()))
     return written(job);
   const auto member = ",\"" + name + "\":" + job[name].get_ref<const std::string&>();
   job.erase(name);
@@ -217,12 +218,12 @@ struct job_status_wait {
   std::chrono::steady_clock::time_point until;
   bool parse_json = false;
   std::shared_ptr<long_poll> poll{};
-  std::chrono::milliseconds backoff{10};
+  std::chrono::milliseconds last_pause{};
 };
 
 /// Responds if the job has ended or the wait is over. Otherwise checks again later. Blocks.
 void check_job_status(queue_api& api, const json_call_ptr& call, job_status_wait wait) {
-  constexpr std::chrono::milliseconds backoff_max{1'000};
+  constexpr base::backoff backoff{10, 1'000};
   const auto found = wait.target.find(wait.name);
   if (!found || !*found)
     return call->respond_with(found ? queue_response{single_job_json_text("null")} : found.error());
@@ -235,9 +236,8 @@ void check_job_status(queue_api& api, const json_call_ptr& call, job_status_wait
     job["state"] = job_state_name(state);
     return call->respond_with(single_job_json_text(job_json_text(std::move(job), wait.parse_json)));
   }
-  const auto delay = std::min(left,
-                              std::exchange(wait.backoff, std::min(2 * wait.backoff, backoff_max)));
-  api.timer.run_after(delay, [&api, call, wait] {
+  wait.last_pause = backoff.next_delay(wait.last_pause);
+  api.timer.run_after(std::min(left, wait.last_pause), [&api, call, wait] {
     api.router.run_blocking(call, [&api, call, wait] { check_job_status(api, call, wait); });
   });
 }

@@ -1,6 +1,6 @@
 #include "simulation/runner/backtrace.hpp"
 
-#include "platform/shell_quoted.hpp"
+#include "runtime/base/text/shell_quoted.hpp"
 #include "simulation/runner/replay.hpp"
 
 #include <dlfcn.h>
@@ -63,7 +63,7 @@ std::vector<std::string> describe_frames(const std::vector<void*>& frames) {
   std::map<std::string, std::istringstream> names;
   for (const auto& [object, list] : offsets)
     names[object].str(
-      output_of("addr2line -Cfpe " + platform::shell_quoted(object) + list + " 2>/dev/null"));
+      output_of("addr2line -Cfpe " + base::shell_quoted(object) + list + " 2>/dev/null"));
 
   constexpr std::size_t line_bytes_max = 300;
   std::vector<std::string> lines;

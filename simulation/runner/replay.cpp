@@ -1,6 +1,6 @@
 #include "simulation/runner/replay.hpp"
 
-#include "platform/shell_quoted.hpp"
+#include "runtime/base/text/shell_quoted.hpp"
 
 #include <charconv>
 #include <cstdlib>
@@ -85,14 +85,14 @@ std::string replay_command(std::uint64_t seed, const fault_selection& faults,
       numbers += (numbers.empty() ? "" : ",") + std::to_string(number);
     command += std::string{faults_variable} + '=' + (numbers.empty() ? "none" : numbers) + ' ';
   }
-  command += platform::shell_quoted(program_path());
+  command += base::shell_quoted(program_path());
   if (!test_argument.empty())
-    return command + ' ' + platform::shell_quoted(test_argument);
+    return command + ' ' + base::shell_quoted(test_argument);
   std::ifstream arguments{"/proc/self/cmdline"};
   std::string argument;
   std::getline(arguments, argument, '\0'); // The program's name.
   while (std::getline(arguments, argument, '\0'))
-    command += ' ' + platform::shell_quoted(argument);
+    command += ' ' + base::shell_quoted(argument);
   return command;
 }
 

@@ -97,8 +97,9 @@ TEST(run_job_command, fails_an_interrupted_command_that_exits_with_0) {
 
 TEST(times, are_rfc_3339_with_an_offset_or_unix_seconds) {
   const std::chrono::system_clock::time_point expected{1'801'375'200s};
-  for (const auto* typed : {"2027-01-31T06:00:00Z", "2027-01-31T07:00:00+01:00",
-                            "2027-01-31 06:00:00 UTC", "2027-01-31T05:59:59.5Z", "@1801375200"})
+  for (const auto* typed :
+       {"2027-01-31T06:00:00Z", "2027-01-31T07:00:00+01:00", "2027-01-31 06:00:00 UTC",
+        "2027-01-31 07:00:00 +0100", "2027-01-31T05:59:59.5Z", "@1801375200"})
     EXPECT_EQ(parse_time(typed).value(), expected) << typed;
   for (const auto* wrong : {"", "@", "tomorrow", "2027-01-31", "2027-01-31T06:00:00",
                             "2027-02-30T06:00:00Z", "9999-01-01T00:00:00Z", "@1801375200000"})

@@ -1,6 +1,5 @@
 #include "apps/quorate/command/words.hpp"
 
-#include "platform/base64.hpp"
 #include "apps/quorate/verbs/nodes.hpp"
 
 #include <gmock/gmock.h>
@@ -31,24 +30,6 @@ TEST(bytes_for_a_terminal, have_no_control_characters) {
   EXPECT_EQ(printable("\xc2\x9b"
                       "2J"),
             "?2J"); // A C1 control, which some terminals obey.
-}
-
-TEST(utf8, is_told_from_other_bytes) {
-  for (const char* good : {"", "plain", "gr\xc3\xbc\xc3\x9f", "\xe2\x82\xac", "\xf0\x9f\x98\x80"})
-    EXPECT_TRUE(is_utf8(good)) << good;
-  for (const char* bad : {"\xff", "\xc3", "\xc0\x80", "\xe0\x80\x80", "\xed\xa0\x80",
-                          "\xf4\x90\x80\x80", "\xf5\x80\x80\x80", "\x80"})
-    EXPECT_FALSE(is_utf8(bad));
-  EXPECT_TRUE(is_utf8(std::string("\0a", 2)));
-}
-
-TEST(base64, is_that_of_rfc_4648) {
-  EXPECT_EQ(platform::to_base64(""), "");
-  EXPECT_EQ(platform::to_base64("f"), "Zg==");
-  EXPECT_EQ(platform::to_base64("fo"), "Zm8=");
-  EXPECT_EQ(platform::to_base64("foo"), "Zm9v");
-  EXPECT_EQ(platform::to_base64("foobar"), "Zm9vYmFy");
-  EXPECT_EQ(platform::to_base64("\xff\xfe"), "//4=");
 }
 
 TEST(words_for_a_shell, are_one_word_again) {

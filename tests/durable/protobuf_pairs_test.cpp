@@ -2,6 +2,7 @@
 // syntaxes.
 #include "quorate/protobuf.hpp"
 #include "runtime/base/random.hpp"
+#include "runtime/base/text/base64.hpp"
 #include "runtime/schema/text_forms.hpp"
 #include "tests/durable/release_pairs.hpp"
 
@@ -119,7 +120,7 @@ public:
                                          : field.type == declared_type::TYPE_ENUM
                                            ? nlohmann::json(text_of(field, value))
                                            : nlohmann::json(field.type == declared_type::TYPE_BYTES
-                                                              ? encode_base64(digits)
+                                                              ? base::to_base64(digits)
                                                               : digits);
     }
     return out;

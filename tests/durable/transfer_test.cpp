@@ -2,6 +2,7 @@
 #include "quorate/internal/durable.hpp"
 #include "quorate/quorate.hpp"
 #include "quorate/testing/memory_database.hpp"
+#include "runtime/base/text/base64.hpp"
 #include "runtime/schema/text_forms.hpp"
 #include "tests/durable/single_node.hpp"
 #include "tests/support/wait_until.hpp"
@@ -223,7 +224,7 @@ TEST_F(entity_transfer, escapes_what_json_would_change) {
   std::string key;
   quorate::detail::write_row_key(std::pair{std::string{"\xff"}, 1}, key);
   const auto row = R"({"key":"binary","table":"items","row_key":{"@bytes":")"
-                   + quorate::durable::encode_base64(key) + "\"},";
+                   + quorate::base::to_base64(key) + "\"},";
   EXPECT_EQ(import("copy", lines + row + R"("row":{}})"), "1 0 0");
   EXPECT_THAT(lines_of("copy"), AllOf(HasSubstr(R"("label":{"@bytes":"Af8="})"), HasSubstr(row)));
   EXPECT_THAT(import("copy", R"({"key":"k","state":{"label":{"@bytes":"Ag=="}}})"),

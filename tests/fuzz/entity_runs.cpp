@@ -2,8 +2,8 @@
 #include "quorate/entities/fields.hpp"
 #include "actors/durable/json_input.hpp"
 #include "actors/durable/query_input.hpp"
-#include "platform/json_text.hpp"
 #include "runtime/base/check.hpp"
+#include "runtime/base/text/json_text.hpp"
 #include "runtime/schema/conversion.hpp"
 #include "runtime/schema/layout_json.hpp"
 #include "tests/durable/json_sample.hpp"
@@ -29,22 +29,22 @@ namespace {
 /// Builds a document with the shared reader alone.
 nlohmann::json to_document(std::string_view value) {
   if (value.front() == '"')
-    return platform::decode_json_string(value);
+    return base::decode_json_string(value);
   if (value.front() != '{' && value.front() != '[')
     return nlohmann::json::parse(value);
   auto out = value.front() == '{' ? nlohmann::json::object() : nlohmann::json::array();
-  platform::json_parts parts{value};
+  base::json_parts parts{value};
   for (auto part = parts.next(); !part.empty(); part = parts.next())
     if (out.is_array())
       out.push_back(to_document(part));
     else
-      out[platform::decode_json_string(part)] = to_document(parts.next());
+      out[base::decode_json_string(part)] = to_document(parts.next());
   return out;
 }
 
 /// The reader must agree with the library, which refuses only lone surrogates in addition.
 void check_json_reader(std::string_view bytes) {
-  const auto value = platform::read_json_body(bytes);
+  const auto value = base::read_json_body(bytes);
   if (!value)
     return;
   const auto ours = to_document(*value);
@@ -79,7 +79,7 @@ void check_query_value(std::string_view bytes) {
   for (std::size_t index = 0; index < layout.members.size(); ++index) {
     const auto name = durable::json_name_of(durable::layout_cursor{layout}, index);
     if (const auto text = api::add_query_fields(layout, "{}", {{name, std::string{bytes}}}))
-      QUORATE_CHECK(platform::json_parts{*text}.count() == 2, "text", *text);
+      QUORATE_CHECK(base::json_parts{*text}.count() == 2, "text", *text);
   }
 }
 

@@ -76,15 +76,16 @@ std::string path_of(const std::string& header) {
   return starts_with(header, "etcd/proto/") ? "service/" + header : header; // Generated.
 }
 
-/// Returns whether a shared library hides what the header declares. The other archives have their
-/// own copy of the text helpers and of the top level of platform/.
+/// Returns whether a shared library hides what the header declares. It exports the text formats,
+/// and the other archives have their own copy of the top level of platform/.
 bool is_hidden_in_library(const std::string& header) {
+  static const names visible{"runtime/base/backoff.hpp", "runtime/base/private_boost.hpp",
+                             "actors/process/simulation_hooks.hpp"};
   const auto folder = first_folder(header);
   if (folder == "platform")
     return std::ranges::count(header, '/') > 1;
   return (folder == "messages" || folder == "runtime" || folder == "actors")
-         && !starts_with(header, "runtime/base/text/")
-         && header != "actors/process/simulation_hooks.hpp";
+         && !starts_with(header, "runtime/base/text/") && !visible.contains(header);
 }
 
 /// The other modules of runtime/ that each module may include. No module of the node includes
@@ -102,7 +103,8 @@ const std::map<std::string, names> runtime_modules_seen_by{
   {"wire", {"base", "tls"}},
   {"machine", {"base", "kv", "auth", "membership", "storage"}},
   {"recover", {"base", "kv", "membership", "storage", "machine"}},
-  {"backup", {"base", "kv", "auth", "membership", "storage", "machine", "queues", "durable"}},
+  {"backup",
+   {"base", "kv", "auth", "membership", "storage", "machine", "queues", "schema", "durable"}},
   {"client", {"base", "kv", "queues"}},
   {"sharding", {"base", "kv", "client"}},
   {"schema", {"base"}},
@@ -152,8 +154,8 @@ bool may_include_library(const std::string& path, std::string_view header) {
   if (module == "runtime")
     return (header == "xxhash.h" && path == "runtime/base/hash.hpp")
            || (header == "cctz/time_zone.h" && path == "runtime/queues/time_zone.hpp")
-           || ((header == "cctz/time_zone.h" || header == "openssl/evp.h")
-               && path == "runtime/schema/text_forms.cpp")
+           || starts_with(path, "runtime/base/text/")
+           || (header == "arpa/inet.h" && path == "runtime/base/endpoint.cpp")
            // Advice about memory, which decides nothing.
            || (header == "sys/mman.h" && path == "runtime/base/large_pages.cpp")
            || (starts_with(header, "openssl/") && starts_with(path, "runtime/tls/"));

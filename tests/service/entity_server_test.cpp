@@ -3,7 +3,7 @@
 
 #include "quorate/access_control.hpp"
 #include "quorate/local_cluster.hpp"
-#include "platform/base64.hpp"
+#include "runtime/base/text/base64.hpp"
 #include "service/json.hpp"
 #include "tests/durable/json_sample.hpp"
 #include "tests/support/http_client.hpp"
@@ -80,7 +80,7 @@ protected:
                               const std::string& body = {}, web::headers fields = {}) const {
     fields.emplace_back("Content-Type", "application/json; charset=utf-8");
     if (!login.empty())
-      fields.emplace_back("Authorization", "Basic " + platform::to_base64(login));
+      fields.emplace_back("Authorization", "Basic " + base::to_base64(login));
     return web::http_client{address}
       .send_request(method, path, body, fields)
       .value_or(web::received_response{});

@@ -1,7 +1,7 @@
 // Tests how the queues' HTTP API reads JSON.
 #include "service/json_api/field_reader.hpp"
 
-#include "platform/json_text.hpp"
+#include "runtime/base/text/json_text.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -89,7 +89,7 @@ TEST(field_reader, limits_depth_fields_and_messages) {
 
 TEST(json_text, is_invalid_if_it_can_not_be_embedded) {
   for (const auto& text : {std::string{"\xEF\xBB\xBF{}"}, std::string{"1\0 2", 4}, std::string{}})
-    EXPECT_FALSE(platform::check_json_text(text));
+    EXPECT_FALSE(base::check_json_text(text));
 }
 
 } // namespace

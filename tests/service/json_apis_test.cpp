@@ -1,5 +1,5 @@
 // One table of inputs for the APIs of entities and queues, and for the console.
-#include "platform/base64.hpp"
+#include "runtime/base/text/base64.hpp"
 #include "service/durable/entity_server.hpp"
 #include "service/json.hpp"
 #include "service/live/data_browser.hpp"
@@ -100,7 +100,7 @@ TEST_F(json_apis, have_the_same_errors) {
   const access_control auth{store};
   ASSERT_TRUE(auth.add_user("root") && auth.grant_role("root", "root")
               && auth.add_user("guest", password_hash::of("secret").value()) && auth.enable());
-  const web::headers guest{{"Authorization", "Basic " + platform::to_base64("guest:secret")}};
+  const web::headers guest{{"Authorization", "Basic " + base::to_base64("guest:secret")}};
   for (const auto& [address, path, other_field] : routes) {
     SCOPED_TRACE(path);
     const auto body = '{' + other_field + R"(, "name": "a"})";

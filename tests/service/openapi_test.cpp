@@ -1,7 +1,7 @@
 // The OpenAPI documents agree with the servers: a random request that fits its schema is accepted,
 // and each response fits its schema.
-#include "platform/base64.hpp"
 #include "runtime/base/random.hpp"
+#include "runtime/base/text/base64.hpp"
 #include "service/durable/entity_server.hpp"
 #include "service/queues/queue_server.hpp"
 #include "tests/durable/json_sample.hpp"
@@ -91,7 +91,7 @@ private:
     if (schema.value("format", "") == "date-time")
       return std::to_string(rng.between(1'900, 2'200)) + "-02-28T23:59:59.5-03:30";
     const std::string text = pick({"", "é\"\\", "\n,]"}, rng);
-    return schema.value("format", "") == "byte" ? platform::to_base64(text + '\xFF') : text;
+    return schema.value("format", "") == "byte" ? base::to_base64(text + '\xFF') : text;
   }
 
   document draw_value(const document& schema, base::random& rng, int depth) const {

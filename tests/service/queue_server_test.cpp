@@ -4,7 +4,7 @@
 #include "quorate/access_control.hpp"
 #include "quorate/local_cluster.hpp"
 #include "quorate/queue.hpp"
-#include "platform/base64.hpp"
+#include "runtime/base/text/base64.hpp"
 #include "service/json.hpp"
 #include "tests/support/http_client.hpp"
 #include "tests/support/wait_until.hpp"
@@ -36,7 +36,7 @@ protected:
   web::received_response post_text(const std::string& path, const std::string& body) const {
     std::vector<std::pair<std::string, std::string>> headers{{"Content-Type", "Application/JSON"}};
     if (!login.empty())
-      headers.emplace_back("Authorization", "Basic " + platform::to_base64(login));
+      headers.emplace_back("Authorization", "Basic " + base::to_base64(login));
     return web::http_client{address}
       .send_request("POST", "/v1/" + path, body, headers)
       .value_or(web::received_response{});

@@ -91,12 +91,6 @@ TEST(facts, are_printable) {
   EXPECT_EQ(found->subject, "CN=a%0A%1B%5B31mred,OU=node,O=c");
 }
 
-TEST(times, are_written_as_people_and_programs_read_them) {
-  EXPECT_EQ(format_utc(0), "1970-01-01T00:00:00Z");
-  EXPECT_EQ(format_utc(1'795'757'820), "2026-11-27T05:37:00Z");
-  EXPECT_EQ(format_utc(INT64_MAX), "9223372036854775807 s");
-}
-
 TEST(certificates, from_before_1970_and_after_2050_are_read) {
   odd_certificate x{"URI:quorate://c/node/x"};
   x.age_days = 25'000; // 1958.

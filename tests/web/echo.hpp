@@ -1,7 +1,7 @@
 // A fake HTTP/2 implementation that echoes its input.
 #pragma once
 
-#include "platform/private_boost.hpp"
+#include "runtime/base/private_boost.hpp"
 #include "service/http/http2_handoff.hpp"
 #include "service/http/server_context.hpp"
 

@@ -138,11 +138,6 @@ TEST(chunks, have_their_size_in_front) {
   EXPECT_EQ(encode_chunk(std::string(4'096, 'x')).substr(0, 6), "1000\r\n");
 }
 
-TEST(percent_decoded, keeps_malformed_escapes) {
-  EXPECT_EQ(percent_decoded("%41%zz%4%"), "A%zz%4%");
-  EXPECT_EQ(percent_decoded("%2e%2E/"), "../");
-}
-
 } // namespace
 
 } // namespace quorate::web

@@ -1,8 +1,8 @@
 #include "actors/client/auth/secrets.hpp"
 
 #include "quorate/access_control.hpp"
-#include "platform/hex_digits.hpp"
 #include "runtime/base/check.hpp"
+#include "runtime/base/text/hex.hpp"
 
 #include <crypt.h>
 #include <openssl/crypto.h>
@@ -95,7 +95,7 @@ result<std::string> generate_token() {
     return make_error(errc::tls_unusable, "OpenSSL can't generate random numbers.");
   std::string out;
   for (const auto each : bits)
-    out += platform::hex_digits(each);
+    out += base::hex_digits(each);
   return out;
 }
 

@@ -11,6 +11,7 @@
 #include "platform/task_thread.hpp"
 #include "runtime/backup/file_format.hpp"
 #include "runtime/backup/history_filter.hpp"
+#include "runtime/base/backoff.hpp"
 
 #include <algorithm>
 #include <atomic>
@@ -29,8 +30,7 @@ namespace {
 /// Maximum number of outstanding requests for snapshot parts. Pipelining hides network latency.
 constexpr std::size_t parts_in_flight_max = 4;
 /// Backoff between polls while the replica prepares the snapshot image.
-constexpr std::chrono::milliseconds poll_backoff_min{5};
-constexpr std::chrono::milliseconds poll_backoff_max{250};
+constexpr base::backoff image_poll_backoff{5, 250};
 /// Maximum number of download attempts. An attempt can fail because the replica goes down or is
 /// busy with another backup.
 constexpr int download_attempts_max = 3;
@@ -75,7 +75,8 @@ public:
 
   /// Waits until the snapshot image is ready, and returns its first part, which has the metadata.
   result<kv::image_part> first_part() {
-    for (auto pause = poll_backoff_min;; pause = std::min(2 * pause, poll_backoff_max)) {
+    for (auto pause = image_poll_backoff.next_delay({});;
+         pause = image_poll_backoff.next_delay(pause)) {
       auto first = await_part(request_part(next_request_));
       if (!first)
         return first;

@@ -1,10 +1,10 @@
 #include "actors/network/calls/call_network.hpp"
 
 #include "actors/network/calls/call_socket.hpp"
-#include "platform/private_boost.hpp"
 #include "platform/signal_blocker.hpp"
 #include "platform/sockets.hpp"
 #include "platform/task_thread.hpp"
+#include "runtime/base/private_boost.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>

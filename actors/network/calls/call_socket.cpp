@@ -1,7 +1,7 @@
 #include "actors/network/calls/call_socket.hpp"
 
-#include "platform/private_boost.hpp"
 #include "platform/sockets.hpp"
+#include "runtime/base/private_boost.hpp"
 
 #include <boost/asio/post.hpp>
 #include <sys/socket.h>

@@ -3,8 +3,8 @@
 
 #include "messages/wire.hpp"
 #include "actors/network/calls/call_connection.hpp"
-#include "platform/private_boost.hpp"
 #include "platform/watched_socket.hpp"
+#include "runtime/base/private_boost.hpp"
 #include "runtime/sharding/calls/sent_calls.hpp"
 #include "runtime/wire/link.hpp"
 

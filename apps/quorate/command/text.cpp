@@ -1,12 +1,11 @@
 #include "apps/quorate/command/text.hpp"
 
+#include "runtime/base/text/utc.hpp"
 #include "apps/quorate/command/table.hpp"
 #include "apps/quorate/command/words.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cstddef>
-#include <ctime>
 #include <string_view>
 
 namespace quorate::app {
@@ -177,12 +176,7 @@ std::string text_of(const refusal_log& x, const nodes_view& view) {
 }
 
 std::string time_text(std::uint64_t ms) {
-  const auto seconds = static_cast<std::time_t>(ms / 1'000);
-  std::tm parts{};
-  std::array<char, 32> out{};
-  if (::gmtime_r(&seconds, &parts) == nullptr)
-    return "-";
-  return {out.data(), std::strftime(out.data(), out.size(), "%Y-%m-%d %H:%M:%S UTC", &parts)};
+  return base::format_utc(static_cast<std::int64_t>(ms / 1'000), "%Y-%m-%d %H:%M:%S UTC");
 }
 
 } // namespace quorate::app

@@ -1,5 +1,8 @@
 #include "apps/quorate/command/words.hpp"
 
+#include "runtime/base/text/hex.hpp"
+#include "runtime/base/text/utf8.hpp"
+
 #include <algorithm>
 #include <charconv>
 #include <cstddef>
@@ -17,27 +20,6 @@ std::optional<std::uint64_t> digits(std::string_view text) {
   if (text.empty() || why != std::errc{} || end != last)
     return std::nullopt;
   return number;
-}
-
-/// Bytes of the character that begins here, or 0 if that is no UTF-8 (RFC 3629).
-std::size_t character_bytes(std::string_view text) {
-  const auto at = [&](std::size_t i) {
-    return i < text.size() ? static_cast<unsigned char>(text[i]) : 0U;
-  };
-  const auto first = at(0);
-  if (first < 0x80)
-    return 1;
-  const std::size_t size = first >= 0xF0 ? 4 : first >= 0xE0 ? 3 : 2;
-  if (first < 0xC2 || first > 0xF4)
-    return 0;
-  for (std::size_t i = 1; i < size; ++i)
-    if ((at(i) & 0xC0U) != 0x80U)
-      return 0;
-  const auto second = at(1);
-  const bool overlong = (first == 0xE0 && second < 0xA0) || (first == 0xF0 && second < 0x90);
-  const bool surrogate = first == 0xED && second >= 0xA0;
-  const bool beyond = first == 0xF4 && second >= 0x90;
-  return overlong || surrogate || beyond ? 0 : size;
 }
 
 } // namespace
@@ -84,11 +66,7 @@ result<lease_id> parse_lease_id(std::string_view text) {
 }
 
 std::string lease_text(lease_id id) {
-  static constexpr char digits[] = "0123456789abcdef";
-  std::string text;
-  for (int shift = 60; shift >= 0; shift -= 4)
-    text += digits[(id.value >> static_cast<unsigned>(shift)) & 0xFU];
-  return text;
+  return base::fixed_hex(id.value, 16);
 }
 
 node_id node_id_in(std::string_view text) {
@@ -101,29 +79,14 @@ node_id node_id_in(std::string_view text) {
 std::string printable(std::string_view text) {
   std::string safe;
   while (!text.empty()) {
-    const auto first = static_cast<unsigned char>(text.front());
-    const auto size = character_bytes(text);
-    // C1 controls, which some terminals obey, are 0xC2 0x80 to 0xC2 0x9F.
-    const bool control = first < 0x20 || first == 0x7F
-                         || (first == 0xC2 && size == 2
-                             && static_cast<unsigned char>(text[1]) < 0xA0);
-    if (size == 0 || control)
+    const auto next = base::first_utf8_character(text);
+    if (next.size == 0 || next.is_control())
       safe += '?';
     else
-      safe += text.substr(0, size);
-    text.remove_prefix(std::max<std::size_t>(size, 1));
+      safe += text.substr(0, next.size);
+    text.remove_prefix(std::max<std::size_t>(next.size, 1));
   }
   return safe;
-}
-
-bool is_utf8(std::string_view bytes) {
-  while (!bytes.empty()) {
-    const auto size = character_bytes(bytes);
-    if (size == 0)
-      return false;
-    bytes.remove_prefix(size);
-  }
-  return true;
 }
 
 } // namespace quorate::app

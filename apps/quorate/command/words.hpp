@@ -3,7 +3,7 @@
 
 #include "quorate/result.hpp"
 #include "quorate/types.hpp"
-#include "platform/shell_quoted.hpp"
+#include "runtime/base/text/shell_quoted.hpp"
 
 #include <cstdint>
 #include <string>
@@ -29,8 +29,6 @@ node_id node_id_in(std::string_view text);
 /// aren't UTF-8 become `?`.
 std::string printable(std::string_view text);
 
-bool is_utf8(std::string_view bytes);
-
-using platform::shell_quoted;
+using base::shell_quoted;
 
 } // namespace quorate::app

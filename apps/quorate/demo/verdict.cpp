@@ -1,19 +1,13 @@
 #include "apps/quorate/demo/verdict.hpp"
 
+#include "runtime/base/text/hex.hpp"
+
 #include <algorithm>
 #include <numeric>
 
 namespace quorate::app {
 
 namespace {
-
-std::string hexadecimal(std::uint64_t value) {
-  static constexpr char digits[] = "0123456789abcdef";
-  std::string text(16, '0');
-  for (auto digit = text.rbegin(); digit != text.rend(); ++digit, value >>= 4)
-    *digit = digits[value & 0xF];
-  return text;
-}
 
 check members_check(const evidence& found) {
   return {"members", found.members == found.target && found.target != 0,
@@ -98,7 +92,7 @@ check hashes_check(const evidence& found) {
     return {"hashes", false, "replicas differ from " + first.name + position + ':' + different};
   return {"hashes", true,
           std::to_string(found.replicas.size()) + " live replicas have the state hash "
-            + hexadecimal(first.hash) + position};
+            + base::fixed_hex(first.hash, 16) + position};
 }
 
 std::vector<check> checks_of(const evidence& found) {

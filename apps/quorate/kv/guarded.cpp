@@ -2,8 +2,6 @@
 
 #include "apps/quorate/kv/child.hpp"
 
-#include <fcntl.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -21,59 +19,7 @@ constexpr std::chrono::milliseconds supervision_poll_interval{100};
 /// The time between SIGTERM and SIGKILL.
 constexpr std::chrono::seconds kill_grace_period{10};
 
-/// Sets up the forked child and execs the command, using only async-signal-safe calls. Returns an
-/// `errno` value on failure.
-int exec_child(char* const* args, char* const* environment, const command_streams& streams,
-               pid_t parent) {
-  const int wanted[] = {streams.stdin_fd, streams.stdout_fd, streams.stderr_fd};
-  for (int i = 0; i < 3; ++i)
-    if (wanted[i] >= 0 && dup2(wanted[i], i) < 0)
-      return errno;
-  if (streams.new_process_group)
-    static_cast<void>(setpgid(0, 0));
-  for (const auto each : {SIGPIPE, SIGTERM}) // The command is stopped with SIGTERM.
-    static_cast<void>(std::signal(each, SIG_DFL));
-  sigset_t none;
-  sigemptyset(&none);
-  sigprocmask(SIG_SETMASK, &none, nullptr);
-  prctl(PR_SET_PDEATHSIG, SIGTERM);
-  if (getppid() != parent) // The parent exited before `prctl` took effect.
-    return ESRCH;
-  execvpe(args[0], args, environment);
-  return errno;
-}
-
 } // namespace
-
-/// The child reports a failed `exec` through a close-on-exec pipe, so end-of-file means success.
-result<pid_t> start_supervised_child(
-  std::vector<std::string> args,
-  const std::vector<std::pair<std::string, std::string>>& environment,
-  const command_streams& streams) {
-  auto variables = environment_with_overrides(environment);
-  const auto argv = to_argv(args);
-  const auto variable_pointers = to_argv(variables);
-  int pipe_fds[2] = {-1, -1};
-  int reason = pipe2(pipe_fds, O_CLOEXEC) == 0 ? 0 : errno;
-  const auto parent = getpid();
-  const pid_t child = reason == 0 ? fork() : -1;
-  if (child == 0) {
-    const int failure = exec_child(argv.data(), variable_pointers.data(), streams, parent);
-    static_cast<void>(!write(pipe_fds[1], &failure, sizeof failure));
-    _exit(127);
-  }
-  if (child < 0 && reason == 0)
-    reason = errno;
-  ::close(pipe_fds[1]);
-  if (child > 0 && read(pipe_fds[0], &reason, sizeof reason) == static_cast<ssize_t>(sizeof reason))
-    waitpid(child, nullptr, 0);
-  ::close(pipe_fds[0]);
-  if (reason == 0)
-    return child;
-  auto failure = errno_error("'" + args[0] + "' can't be started", reason);
-  errno = reason;
-  return failure;
-}
 
 // -- signals --------------------------------------------------------------------------------------
 

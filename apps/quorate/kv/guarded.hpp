@@ -48,23 +48,6 @@ struct supervised_command {
   std::function<bool()> may_continue;
 };
 
-/// The descriptors for a child's standard streams. A negative value inherits the stream.
-struct command_streams {
-  int stdin_fd = -1;
-  int stdout_fd = -1;
-  int stderr_fd = -1;
-  /// If true, the child gets its own process group. The child then receives no signals from the
-  /// terminal, and `kill(-pid)` also reaches its descendants.
-  bool new_process_group = false;
-};
-
-/// Starts a child process, and returns its pid. The child gets SIGTERM when the calling thread
-/// exits, even if this process is killed. Errors: `invalid_argument`, with `errno` set.
-result<pid_t> start_supervised_child(
-  std::vector<std::string> args,
-  const std::vector<std::pair<std::string, std::string>>& environment,
-  const command_streams& streams = {});
-
 /// Runs the command to completion, and returns its exit code (128 plus the signal number if it was
 /// killed). Forwards termination signals to the command, which also gets SIGTERM if this process
 /// dies. Errors: `invalid_argument` if the command can't be started.

@@ -1,7 +1,8 @@
 #include "apps/quorate/kv/kv_text.hpp"
 
 #include "platform/bounded_read.hpp"
-#include "platform/hex_digits.hpp"
+#include "runtime/base/text/hex.hpp"
+#include "runtime/base/text/utf8.hpp"
 #include "apps/quorate/command/words.hpp"
 
 #include <charconv>
@@ -18,7 +19,7 @@ std::string quote_and_escape(std::string_view bytes) {
   std::string quoted = "\"";
   // Escape non-ASCII bytes if the input is invalid UTF-8, or contains 0xC2, which may start a C1
   // control character.
-  const bool is_text = is_utf8(bytes) && bytes.find('\xc2') == std::string_view::npos;
+  const bool is_text = base::is_utf8(bytes) && bytes.find('\xc2') == std::string_view::npos;
   for (const char c : bytes) {
     const auto byte = static_cast<unsigned char>(c);
     if (c == '"' || c == '\\')
@@ -26,7 +27,7 @@ std::string quote_and_escape(std::string_view bytes) {
     else if (c == '\n')
       quoted += "\\n";
     else if (byte < 0x20 || byte == 0x7F || (byte >= 0x80 && !is_text))
-      quoted += "\\x" + platform::hex_digits(byte);
+      quoted += "\\x" + base::hex_digits(byte);
     else
       quoted += c;
   }

@@ -4,7 +4,7 @@
 #include "quorate/durable.hpp"
 #include "quorate/durable/database.hpp"
 #include "quorate/durable/inspection.hpp"
-#include "platform/base64.hpp"
+#include "runtime/base/text/base64.hpp"
 #include "apps/quorate/command/call.hpp"
 #include "apps/quorate/command/options.hpp"
 #include "apps/quorate/command/text.hpp"
@@ -50,7 +50,7 @@ json_object object_of_item(const item_category& category, const durable_item& it
   set_bytes_field(out, "type", item.type);
   out["version"] = item.version;
   out["fields"] = fields_of(item);
-  out["base64"] = platform::to_base64(item.bytes);
+  out["base64"] = base::to_base64(item.bytes);
   if (category.kind == durable_item_kind::row) {
     set_bytes_field(out, "table", item.table);
     out["row_key"] = json_object::parse(item.row_key);

@@ -1,6 +1,9 @@
 #include "apps/quorate/verbs/job_command.hpp"
 
 #include "quorate/queue.hpp"
+#include "platform/descriptor.hpp"
+#include "runtime/base/backoff.hpp"
+#include "runtime/base/text/utf8.hpp"
 #include "apps/quorate/command/words.hpp"
 #include "apps/quorate/kv/child.hpp"
 #include "apps/quorate/kv/guarded.hpp"
@@ -37,49 +40,17 @@ constexpr std::chrono::seconds output_close_timeout{3};
 constexpr std::size_t stderr_tail_bytes = 12'000;
 constexpr std::size_t stderr_summary_bytes_max = 1'000;
 
-/// Owns a file descriptor.
-class pipe_end {
-public:
-  pipe_end() = default;
-  explicit pipe_end(int file) : file_(file) {
-    // nop
-  }
-  pipe_end(const pipe_end&) = delete;
-  pipe_end& operator=(const pipe_end&) = delete;
-  ~pipe_end() {
-    close();
-  }
-
-  int get() const noexcept {
-    return file_;
-  }
-  bool is_open() const noexcept {
-    return file_ >= 0;
-  }
-  void set(int file) noexcept {
-    close();
-    file_ = file;
-  }
-  void close() noexcept {
-    if (file_ >= 0)
-      ::close(std::exchange(file_, -1));
-  }
-
-private:
-  int file_ = -1;
-};
-
 /// A pipe that captures a child's output, and is read without blocking.
 struct captured_stream {
-  pipe_end read_end;
-  pipe_end write_end; ///< Closed in this process once the child has started.
+  platform::descriptor read_end;
+  platform::descriptor write_end; ///< Closed in this process once the child has started.
 
   bool open() {
     std::array<int, 2> ends{-1, -1};
     if (::pipe2(ends.data(), O_CLOEXEC) != 0)
       return false;
-    read_end.set(ends[0]);
-    write_end.set(ends[1]);
+    read_end = platform::descriptor{ends[0]};
+    write_end = platform::descriptor{ends[1]};
     return ::fcntl(read_end.get(), F_SETFL, O_NONBLOCK) == 0;
   }
 
@@ -109,7 +80,7 @@ public:
   }
 
   result<std::string> run() {
-    const pipe_end input{make_memory_file(command_.input)};
+    const platform::descriptor input{make_memory_file(command_.input)};
     if (!input.is_open() || !stdout_pipe_.open() || !stderr_pipe_.open())
       return errno_error("the command's input and output can't be created", errno);
     const auto started = start_supervised_child(
@@ -156,9 +127,9 @@ private:
     std::array<pollfd, 2> streams{
       {{stdout_pipe_.read_end.get(), POLLIN, 0}, {stderr_pipe_.read_end.get(), POLLIN, 0}}};
     const bool any_open = stdout_pipe_.read_end.is_open() || stderr_pipe_.read_end.is_open();
-    backoff_ms_ = any_open ? 1 : std::min(2 * backoff_ms_, job_poll_interval_ms);
-    static_cast<void>(
-      ::poll(streams.data(), streams.size(), any_open ? job_poll_interval_ms : backoff_ms_));
+    backoff_ms_ = any_open ? 0 : base::backoff{2, job_poll_interval_ms}.next_delay_ms(backoff_ms_);
+    static_cast<void>(::poll(streams.data(), streams.size(),
+                             any_open ? job_poll_interval_ms : static_cast<int>(backoff_ms_)));
   }
 
   void read_streams() {
@@ -227,7 +198,7 @@ private:
   bool is_terminating_ = false;
   steady_clock::time_point kill_deadline_;
   std::optional<steady_clock::time_point> exited_at_;
-  int backoff_ms_ = 1;
+  std::uint64_t backoff_ms_ = 0;
 };
 
 } // namespace
@@ -244,7 +215,7 @@ std::string stderr_summary(std::string_view errors) {
   if (!out.empty() && out.back() == ' ')
     out.pop_back();
   auto from = out.size() - std::min(out.size(), stderr_summary_bytes_max);
-  while (from < out.size() && from > 0 && (static_cast<unsigned char>(out[from]) & 0xC0U) == 0x80U)
+  while (from < out.size() && from > 0 && base::is_utf8_continuation(out[from]))
     ++from; // Skips a partial UTF-8 character.
   return printable(std::string_view{out}.substr(from));
 }

@@ -1,12 +1,12 @@
 #include "apps/quorate/verbs/queue_arguments.hpp"
 
+#include "runtime/base/text/utc.hpp"
 #include "apps/quorate/command/options.hpp"
 #include "apps/quorate/command/words.hpp"
 #include "apps/quorate/kv/kv_options.hpp"
 #include "apps/quorate/kv/kv_text.hpp"
 #include "apps/quorate/verbs/queue_text.hpp"
 
-#include <ctime>
 #include <ostream>
 #include <utility>
 
@@ -26,25 +26,13 @@ constexpr std::int64_t unix_seconds_max = std::int64_t{1} << 33;
 /// the text is invalid.
 std::int64_t parse_rfc3339_seconds(std::string text) {
   constexpr std::size_t date_length = 10;
-  if (text.size() > date_length && (text[date_length] == ' ' || text[date_length] == 't'))
-    text[date_length] = 'T';
-  std::tm fields{};
-  const char* rest = ::strptime(text.c_str(), "%Y-%m-%dT%H:%M:%S", &fields);
-  if (rest == nullptr)
-    return -1;
-  bool has_fraction = false;
-  if (*rest == '.')
-    for (++rest; *rest >= '0' && *rest <= '9'; ++rest)
-      has_fraction = has_fraction || *rest != '0';
-  std::tm zone{};
-  const std::string_view suffix{rest};
-  rest = ::strptime(suffix == " UTC" || suffix == "z" ? "Z" : rest, "%z", &zone);
-  const auto day = fields.tm_mday;
-  // `timegm` normalizes invalid dates such as February 30, which the check below detects.
-  const auto seconds = ::timegm(&fields);
-  if (rest == nullptr || *rest != '\0' || fields.tm_mday != day)
-    return -1;
-  return seconds - zone.tm_gmtoff + (has_fraction ? 1 : 0);
+  // The command prints `UTC`, and git a space before the offset.
+  if (text.ends_with(" UTC"))
+    text.replace(text.size() - 3, 3, "Z");
+  if (const auto space = text.find(' ', date_length + 1); space != std::string::npos)
+    text.erase(space, 1);
+  const auto time = base::parse_rfc3339(std::move(text));
+  return time ? time->unix_s + (time->femtoseconds != 0 ? 1 : 0) : -1;
 }
 
 } // namespace

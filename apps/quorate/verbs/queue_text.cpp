@@ -1,6 +1,7 @@
 #include "apps/quorate/verbs/queue_text.hpp"
 
 #include "quorate/internal/options.hpp"
+#include "runtime/base/text/utf8.hpp"
 #include "service/json.hpp"
 #include "apps/quorate/command/table.hpp"
 #include "apps/quorate/command/text.hpp"
@@ -103,10 +104,7 @@ std::string truncate_for_display(std::string_view value) {
     value.remove_suffix(1);
   if (value.size() <= displayed_value_bytes_max)
     return quote_last_field(value);
-  auto end = displayed_value_bytes_max;
-  while (end > 0 && (static_cast<unsigned char>(value[end]) & 0xC0U) == 0x80U)
-    --end; // Avoids splitting a UTF-8 character.
-  return quote_last_field(value.substr(0, end)) + " ...";
+  return quote_last_field(base::truncate_utf8(value, displayed_value_bytes_max)) + " ...";
 }
 
 std::string format_jobs_table(job_state state, const std::vector<job_info>& jobs,

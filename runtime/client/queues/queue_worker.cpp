@@ -3,6 +3,7 @@
 #include "runtime/base/check.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
+#include "runtime/base/text/utf8.hpp"
 #include "runtime/base/trace_context.hpp"
 #include "runtime/queues/outcome_marks.hpp"
 
@@ -48,7 +49,7 @@ kv::attempt_result to_attempt_result(kv::job_claim claim, result<std::string> re
   const auto cause = marked_cause_of(failure);
   const bool is_final = failure.code == errc::job_rejected || failure.code == errc::refused;
   return {std::move(claim), is_final ? kv::attempt_outcome::rejected : kv::attempt_outcome::failed,
-          shared_bytes::copy_of(truncate_utf8(cause, limits::job_error_text_bytes_max))};
+          shared_bytes::copy_of(base::truncate_utf8(cause, limits::job_error_text_bytes_max))};
 }
 
 error dropped_result_error(const std::string& job) {

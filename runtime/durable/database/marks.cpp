@@ -1,5 +1,6 @@
 #include "runtime/durable/database/marks.hpp"
 
+#include "runtime/base/text/hex.hpp"
 #include "runtime/kv/key_ranges.hpp"
 
 #include <charconv>
@@ -18,7 +19,7 @@ std::string marks_prefix(const set_keys& keys) {
 }
 
 std::string marks_prefix(const set_keys& keys, std::uint32_t partition) {
-  return marks_prefix(keys) + kv::fixed_hex(partition, partition_digits) + '/';
+  return marks_prefix(keys) + base::fixed_hex(partition, partition_digits) + '/';
 }
 
 std::uint64_t parse_hex_or(std::string_view text, std::uint64_t fallback) {
@@ -51,13 +52,13 @@ kv::key_range mark_range(const set_keys& keys, std::uint32_t partition) {
 }
 
 std::string mark_key(const set_keys& keys, const mark_id& id) {
-  return marks_prefix(keys, id.first) + kv::fixed_hex(id.second, mark_digits);
+  return marks_prefix(keys, id.first) + base::fixed_hex(id.second, mark_digits);
 }
 
 std::string mark_value(const export_mark& mark) {
-  return kv::fixed_hex(mark.sequence, mark_digits) + '/'
-         + kv::fixed_hex(mark.evicted.count, mark_digits) + '/'
-         + kv::fixed_hex(mark.evicted.checksum, checksum_digits);
+  return base::fixed_hex(mark.sequence, mark_digits) + '/'
+         + base::fixed_hex(mark.evicted.count, mark_digits) + '/'
+         + base::fixed_hex(mark.evicted.checksum, checksum_digits);
 }
 
 export_marks read_marks(const set_keys& keys, const std::vector<kv::record>& records) {

@@ -1,6 +1,7 @@
 #include "runtime/durable/database/memory_tables.hpp"
 
 #include "runtime/base/mutants.hpp"
+#include "runtime/base/text/hex.hpp"
 #include "runtime/durable/database/marks.hpp"
 #include "runtime/durable/database/row_value.hpp"
 
@@ -73,7 +74,7 @@ database_reply memory_tables::run(const reminder_query& request) const {
     if (const auto header = read_row_header(row.state.view());
         header && header->due_ms <= request.until_ms
         && request.partitions.count(partition_of(key)) != 0)
-      by_cursor[kv::fixed_hex(header->due_ms, due_digits) + key] = {header->due_ms, key};
+      by_cursor[base::fixed_hex(header->due_ms, due_digits) + key] = {header->due_ms, key};
   database_reply out;
   for (auto next = by_cursor.upper_bound(request.cursor);
        next != by_cursor.end() && out.reminders.size() < request.limit; ++next) {

@@ -1,6 +1,7 @@
 #include "runtime/durable/operator/call_record.hpp"
 
 #include "runtime/base/big_endian.hpp"
+#include "runtime/base/text/utf8.hpp"
 #include "runtime/durable/activation.hpp"
 #include "runtime/queues/keys.hpp"
 #include "runtime/queues/transitions.hpp"
@@ -35,7 +36,7 @@ public:
   }
   void add_error(errc code, std::string_view message) {
     add_number(code);
-    add_text(code != errc::none ? queues::truncate_utf8(message, recorded_error_bytes_max) : "");
+    add_text(code != errc::none ? base::truncate_utf8(message, recorded_error_bytes_max) : "");
   }
   /// Returns the type with which the text can be converted.
   const layout* add_payload(const call_payload& payload) {

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "runtime/base/hash.hpp"
+#include "runtime/base/text/hex.hpp"
 #include "runtime/durable/records.hpp"
 #include "runtime/durable/row_set.hpp"
 #include "runtime/kv/key_names.hpp"
@@ -84,7 +85,7 @@ inline std::uint64_t stamp_of(const entity_content& entity) {
 inline constexpr std::size_t stamp_digits = 16;
 
 inline std::string write_stamp(std::uint64_t digest) {
-  return kv::fixed_hex(digest, stamp_digits);
+  return base::fixed_hex(digest, stamp_digits);
 }
 
 inline std::optional<std::uint64_t> read_stamp(std::string_view text) {

@@ -1,29 +1,14 @@
 #include "service/etcd/gateway/json.hpp"
 
 #include <google/protobuf/util/json_util.h>
-
-#include <array>
-#include <cstdio>
+#include <nlohmann/json.hpp>
 
 namespace quorate::etcd {
 
 namespace {
 
 std::string quote_json_string(std::string_view text) {
-  std::string out = "\"";
-  for (const char c : text) {
-    if (c == '"' || c == '\\') {
-      out += '\\';
-      out += c;
-    } else if (static_cast<unsigned char>(c) < 0x20) {
-      std::array<char, 8> escaped{};
-      static_cast<void>(std::snprintf(escaped.data(), escaped.size(), "\\u%04x", c));
-      out += escaped.data();
-    } else {
-      out += c;
-    }
-  }
-  return out + '"';
+  return nlohmann::json(text).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
 /// Removes escaped line feeds and carriage returns from JSON strings.

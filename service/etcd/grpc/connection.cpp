@@ -1,6 +1,6 @@
 #include "service/etcd/grpc/connection.hpp"
 
-#include "platform/private_boost.hpp"
+#include "runtime/base/private_boost.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>

@@ -1,5 +1,6 @@
 #include "service/etcd/grpc/session.hpp"
 
+#include "runtime/base/text/percent.hpp"
 #include "service/etcd/dispatch.hpp"
 
 #include <nghttp2/nghttp2.h>
@@ -42,20 +43,8 @@ nghttp2_nv make_header(std::string_view name, std::string_view value) {
 }
 
 /// Percent-encodes `%` and all bytes outside printable ASCII, as `grpc-message` requires.
-std::string percent_encoded(std::string_view text) {
-  constexpr std::string_view digits = "0123456789ABCDEF";
-  std::string out;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (byte >= 0x20 && byte < 0x7F && c != '%') {
-      out += c;
-      continue;
-    }
-    out += '%';
-    out += digits[byte >> 4U];
-    out += digits[byte & 0xFU];
-  }
-  return out;
+std::string to_grpc_message(std::string_view text) {
+  return base::percent_encoded(text, [](char x) { return x >= ' ' && x <= '~' && x != '%'; });
 }
 
 /// Returns the error for an unknown method, with the same message as standard gRPC servers.
@@ -271,7 +260,7 @@ private:
   /// Sends the result as headers, without a body.
   void send_trailers_only(std::int32_t stream_id, const outcome& result) {
     const auto status = std::to_string(static_cast<int>(result.code));
-    const auto message = percent_encoded(result.message);
+    const auto message = to_grpc_message(result.message);
     const std::array head{make_header(":status", "200"),
                           make_header("content-type", "application/grpc"),
                           make_header("grpc-status", status), make_header("grpc-message", message)};
@@ -281,7 +270,7 @@ private:
   static void submit_trailers(nghttp2_session* session, std::int32_t stream_id,
                               const outcome& result) {
     const auto status = std::to_string(static_cast<int>(result.code));
-    const auto message = percent_encoded(result.message);
+    const auto message = to_grpc_message(result.message);
     const std::array trailers{make_header("grpc-status", status),
                               make_header("grpc-message", message)};
     nghttp2_submit_trailer(session, stream_id, trailers.data(), message.empty() ? 1 : 2);

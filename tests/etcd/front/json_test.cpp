@@ -93,9 +93,8 @@ TEST(json, that_cannot_be_read_is_an_invalid_argument) {
 
 TEST(json, formats_unary_and_stream_errors) {
   const outcome why{status_code::not_found, "etcdserver: \"x\"\n"};
-  EXPECT_EQ(json_of(why),
-            R"({"error":"etcdserver: \"x\"\u000a","message":"etcdserver: \"x\"\u000a",)"
-            R"("code":5})");
+  EXPECT_EQ(json_of(why), R"({"error":"etcdserver: \"x\"\n","message":"etcdserver: \"x\"\n",)"
+                          R"("code":5})");
   EXPECT_EQ(stream_error_json({status_code::cancelled, "context canceled"}),
             R"({"error":{"grpc_code":1,"http_code":408,"message":"context canceled",)"
             R"("http_status":"Request Timeout"}})");

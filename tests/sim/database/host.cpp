@@ -1,5 +1,6 @@
 #include "tests/sim/database/host.hpp"
 
+#include "runtime/base/text/hex.hpp"
 #include "runtime/kv/txn_builder.hpp"
 
 #include <algorithm>
@@ -112,7 +113,7 @@ void database_host::run_handler(const durable::invocation& input) {
     const auto index = stores_.calls.size();
     out.jobs.push_back(
       {{},
-       {txns::put(std::string{simulated_stores::journal_prefix} + kv::fixed_hex(index, 8),
+       {txns::put(std::string{simulated_stores::journal_prefix} + base::fixed_hex(index, 8),
                   std::to_string(index))},
        {}});
     stores_.calls.push_back({input.key, std::move(seen), next});

@@ -1,5 +1,6 @@
 #include "tests/sim/workers/durable_handler.hpp"
 
+#include "runtime/base/text/hex.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
 #include "tests/sim/checks/violation.hpp"
@@ -216,7 +217,7 @@ void durable_handler::change_permits(const durable::invocation& input, durable_c
   out.rows = std::move(rows).take_changes();
   const auto journal_key = durable::set_keys{workload_.engine.set}.prefix()
                            + std::string{pool_journal_folder}
-                           + kv::fixed_hex(checks_.history.calls.size(), 8);
+                           + base::fixed_hex(checks_.history.calls.size(), 8);
   out.jobs.push_back({{}, {txns::put(journal_key, index)}, {}});
 }
 

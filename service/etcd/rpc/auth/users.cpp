@@ -1,5 +1,5 @@
 // etcd's Auth service: user management.
-#include "platform/base64.hpp"
+#include "runtime/base/text/base64.hpp"
 #include "service/etcd/rpc/auth/auth_rpc.hpp"
 
 namespace quorate::etcd {
@@ -9,7 +9,7 @@ namespace {
 template <class Request>
 result<password_hash> password_hash_of(const Request& request) {
   if (request.password().empty() && !request.hashedpassword().empty())
-    return password_hash::parse(platform::from_base64(request.hashedpassword()));
+    return password_hash::parse(base::from_base64(request.hashedpassword()));
   // As in etcd, a change to the empty password locks the account.
   return request.password().empty() ? password_hash{} : password_hash::of(request.password());
 }

@@ -5,7 +5,8 @@
 // Thread safety: values, and functions without shared state.
 #pragma once
 
-#include <quorate/result.hpp>
+#include "quorate/export.hpp"
+#include "quorate/result.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -13,7 +14,7 @@
 #include <string>
 #include <string_view>
 
-namespace quorate::platform {
+namespace quorate::base {
 
 /// An error about a field starts with this text, and continues with the field's name.
 inline constexpr std::string_view field_error_start = "The field '";
@@ -22,18 +23,18 @@ inline constexpr std::size_t shown_field_name_bytes_max = 100;
 
 /// Checks that `text` is one JSON value in UTF-8, with at most 128 levels of nesting. Strings may
 /// contain lone surrogates. Errors: `invalid_argument`, with the line and the column.
-result<void> check_json_text(std::string_view text);
+QUORATE_EXPORT result<void> check_json_text(std::string_view text);
 
 /// Checks a request's body, and returns its value. Ignores a byte order mark, and trailing zero
 /// bytes, which C programs may send. An empty body counts as `{}`. Errors: as above.
-result<std::string_view> read_json_body(std::string_view body);
+QUORATE_EXPORT result<std::string_view> read_json_body(std::string_view body);
 /// Returns whether a body has nothing but what `read_json_body` ignores.
-bool is_empty_json_body(std::string_view body);
+QUORATE_EXPORT bool is_empty_json_body(std::string_view body);
 
 // The remaining functions require a checked value, without surrounding whitespace.
 
 /// Iterates over the elements of an array, or over the keys and values of an object in turn.
-class json_parts {
+class QUORATE_EXPORT json_parts {
 public:
   explicit json_parts(std::string_view container) noexcept : rest_(container.substr(1)) {
     // nop
@@ -55,10 +56,10 @@ enum class lone_surrogate : std::uint8_t {
 };
 
 /// Decodes a string, which includes its quotes.
-std::string decode_json_string(std::string_view quoted,
-                               lone_surrogate policy = lone_surrogate::keep);
+QUORATE_EXPORT std::string decode_json_string(std::string_view quoted,
+                                              lone_surrogate policy = lone_surrogate::keep);
 
 /// Returns the value of a number, or of a string that contains only a number.
-std::optional<double> json_number_in(std::string_view value);
+QUORATE_EXPORT std::optional<double> json_number_in(std::string_view value);
 
-} // namespace quorate::platform
+} // namespace quorate::base

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-namespace quorate::platform {
+namespace quorate::base {
 
 /// Returns text that a POSIX shell reads as the single word `word`; with quotes only if necessary.
 inline std::string shell_quoted(std::string_view word) {
@@ -18,4 +18,4 @@ inline std::string shell_quoted(std::string_view word) {
   return quoted + '\'';
 }
 
-} // namespace quorate::platform
+} // namespace quorate::base

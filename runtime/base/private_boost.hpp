@@ -6,7 +6,7 @@
 #pragma once
 
 #ifdef BOOST_CONFIG_HPP
-#error "Include platform/private_boost.hpp before any header of Boost."
+#error "Include runtime/base/private_boost.hpp before any header of Boost."
 #endif
 
 // A service's flags may apply to the library too, but its compiled Asio has the public names.

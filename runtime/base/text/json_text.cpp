@@ -1,11 +1,14 @@
-#include "platform/json_text.hpp"
+#include "runtime/base/text/json_text.hpp"
+
+#include "runtime/base/text/utf8.hpp"
 
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <charconv>
+#include <functional>
 
-namespace quorate::platform {
+namespace quorate::base {
 
 namespace {
 
@@ -60,9 +63,7 @@ std::string mask_lone_surrogates(std::string_view text, char digit) {
 error json_error_at(std::string_view text, std::size_t offset, const std::string& cause) {
   const auto before = text.substr(0, offset);
   const auto last_line = before.substr(before.rfind('\n') + 1);
-  const auto column = std::count_if(last_line.begin(), last_line.end(), [](unsigned char c) {
-    return (c & 0xC0U) != 0x80U; // Counts characters, not bytes.
-  });
+  const auto column = std::ranges::count_if(last_line, std::not_fn(is_utf8_continuation));
   return make_error(errc::invalid_argument,
                     "Invalid JSON at line "
                       + std::to_string(std::count(before.begin(), before.end(), '\n') + 1)
@@ -180,4 +181,4 @@ std::optional<double> json_number_in(std::string_view value) {
   return number.is_number() ? std::optional{number.get<double>()} : std::nullopt;
 }
 
-} // namespace quorate::platform
+} // namespace quorate::base

@@ -1,10 +1,10 @@
-#include "platform/base64.hpp"
+#include "runtime/base/text/base64.hpp"
 
-#include "platform/private_boost.hpp"
+#include "runtime/base/private_boost.hpp"
 
 #include <boost/beast/core/detail/base64.hpp>
 
-namespace quorate::platform {
+namespace quorate::base {
 
 std::string from_base64(std::string_view text) {
   std::string out(text.size(), '\0');
@@ -28,4 +28,4 @@ std::string to_base64(std::string_view bytes) {
   return out;
 }
 
-} // namespace quorate::platform
+} // namespace quorate::base

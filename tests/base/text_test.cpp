@@ -1,0 +1,86 @@
+// The text formats that all folders share.
+#include "runtime/base/random.hpp"
+#include "runtime/base/text/base64.hpp"
+#include "runtime/base/text/json_text.hpp"
+#include "runtime/base/text/percent.hpp"
+#include "runtime/base/text/utc.hpp"
+#include "runtime/base/text/utf8.hpp"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <string_view>
+
+namespace quorate::base {
+
+namespace {
+
+std::string draw_bytes(random& rng, std::string_view alphabet) {
+  std::string out;
+  for (auto left = rng.below(7); left > 0; --left)
+    out += alphabet[rng.below(alphabet.size())];
+  return out;
+}
+
+TEST(utf8, is_told_from_other_bytes) {
+  for (const char* good : {"", "plain", "gr\xc3\xbc\xc3\x9f", "\xe2\x82\xac", "\xf0\x9f\x98\x80"})
+    EXPECT_TRUE(is_utf8(good)) << good;
+  for (const char* bad : {"\xff", "\xc3", "\xc0\x80", "\xe0\x80\x80", "\xed\xa0\x80",
+                          "\xf4\x90\x80\x80", "\xf5\x80\x80\x80", "\x80"})
+    EXPECT_FALSE(is_utf8(bad));
+  EXPECT_TRUE(is_utf8(std::string("\0a", 2)));
+}
+
+TEST(base64, is_that_of_rfc_4648) {
+  EXPECT_EQ(base::to_base64(""), "");
+  EXPECT_EQ(base::to_base64("f"), "Zg==");
+  EXPECT_EQ(base::to_base64("fo"), "Zm8=");
+  EXPECT_EQ(base::to_base64("foo"), "Zm9v");
+  EXPECT_EQ(base::to_base64("foobar"), "Zm9vYmFy");
+  EXPECT_EQ(base::to_base64("\xff\xfe"), "//4=");
+}
+
+/// The JSON parser has a validator of its own. The bytes are the bounds in RFC 3629, section 4.
+TEST(utf8, is_what_a_json_string_can_hold) {
+  random rng{1};
+  for (int round = 0; round < 20'000; ++round) {
+    const auto bytes = draw_bytes(rng, "a\x80\x8f\x90\x9f\xa0\xbf\xc1\xc2\xe0\xed\xef\xf0\xf4\xf5");
+    ASSERT_EQ(is_utf8(bytes), static_cast<bool>(check_json_text('"' + bytes + '"')))
+      << percent_encoded(bytes);
+  }
+}
+
+TEST(utf8, is_truncated_between_characters) {
+  EXPECT_EQ(truncate_utf8("a\xe2\x82\xac", 3), "a");
+  EXPECT_EQ(truncate_utf8("a\xe2\x82\xac", 4), "a\xe2\x82\xac");
+}
+
+TEST(percent_encoding, keeps_malformed_escapes) {
+  EXPECT_EQ(percent_decoded("%41%zz%4%"), "A%zz%4%");
+  EXPECT_EQ(percent_decoded("%2e%2E/%-1%+1"), "../%-1%+1");
+}
+
+TEST(percent_encoding, gives_each_name_one_spelling) {
+  for (const auto* other : {"%41", "%2f", "/", "%", "%2"})
+    EXPECT_FALSE(strictly_percent_decoded(other)) << other;
+  random rng{1};
+  for (int round = 0; round < 2'000; ++round) {
+    const auto bytes = draw_bytes(rng, std::string_view{"%2F5.~/\xff\0", 9});
+    ASSERT_EQ(strictly_percent_decoded(percent_encoded(bytes)), bytes);
+    ASSERT_EQ(percent_decoded(to_path_segment(bytes)), bytes);
+  }
+}
+
+TEST(percent_encoding, names_the_directories_of_nodes_as_every_release_has) {
+  EXPECT_EQ(to_path_segment("../n_1-\xc3\xa4~"), "%2E.%2Fn_1-%C3%A4%7E");
+}
+
+TEST(times, are_written_as_people_and_programs_read_them) {
+  EXPECT_EQ(format_utc(0), "1970-01-01T00:00:00Z");
+  EXPECT_EQ(format_utc(1'795'757'820), "2026-11-27T05:37:00Z");
+  EXPECT_EQ(format_utc(INT64_MAX), "292277026596-12-04T15:30:07Z");
+}
+
+} // namespace
+
+} // namespace quorate::base
