@@ -17,7 +17,7 @@ from typing import Any, Optional
 
 sys.path += [str(Path(__file__).resolve().parents[2] / "tests" / x) for x in ("etcd/deploy", "support")]
 import hosts  # noqa: E402
-from launching import Process, spawn  # noqa: E402
+from launching import Process  # noqa: E402
 from observing import TIMEOUT_SECONDS, metric_in, wait_until  # noqa: E402
 
 os.environ["PATH"] += ":/usr/sbin:/sbin"
@@ -76,8 +76,8 @@ def report_violations(results: list[dict[str, Any]]) -> int:
 
 
 class Host:
-    def __init__(self, network: Any, name: str, logs: Path) -> None:
-        self.name, self.log = name, logs / f"{name}.log"
+    def __init__(self, network: Any, name: str) -> None:
+        self.network, self.name = network, name
         self.address: str = network.add(name)
         self.link = f"v{network.last}"
         self.command: list[str] = network.on(name).split()
@@ -85,22 +85,20 @@ class Host:
         self.process: Optional[Process] = None
 
     def start(self) -> None:
-        self.process = spawn(self.command, self.log, env=os.environ | self.environment)
+        self.process = self.network.start_process(self.name, self.command, env=os.environ | self.environment)
 
     def signal(self, number: int) -> None:
         assert self.process
         self.process.send_signal(number)
 
-    def wait_for_exit(self, expected: int) -> None:
+    def await_exit(self, signal_number: int) -> None:
         assert self.process
-        code = self.process.wait(TIMEOUT_SECONDS)
+        self.process.await_exit(signal_number)
         self.process = None
-        if code != expected:
-            raise RuntimeError(f"{self.name} exited with {code}")
 
     def restart(self) -> None:
         self.signal(SIGTERM)
-        self.wait_for_exit(0)
+        self.await_exit(SIGTERM)
         self.start()
         self.wait_until_ready()
 
@@ -119,8 +117,8 @@ class Host:
 
     def wait_until_ready(self) -> None:
         def is_ready() -> bool:
-            if self.process and self.process.poll() is not None:
-                raise RuntimeError(f"{self.name} exited by itself with {self.process.returncode}")
+            if self.process:
+                self.process.require_running()
             return self.readiness() == "ready"
 
         wait_until(is_ready, f"{self.name} is ready")
@@ -139,14 +137,14 @@ class Deployment:
         for name in [x for x in os.environ if x.startswith("QUORATE_")]:
             del os.environ[name]
         self.quorate, self.logs = quorate, logs
-        network = hosts.Network()
+        self.network = network = hosts.Network(logs)
         # By default, a bridge has the address of a port, which would change when that host is powered off.
         hosts.shell("ip link set hub address 02:00:00:00:00:01")
-        self.members = [Host(network, f"n{i}", logs) for i in (1, 2, 3)]
-        self.workers = [Host(network, f"w{i}", logs) for i in (1, 2, 3) if layout == "workers"]
+        self.members = [Host(network, f"n{i}") for i in (1, 2, 3)]
+        self.workers = [Host(network, f"w{i}") for i in (1, 2, 3) if layout == "workers"]
         self.hosts = self.members + self.workers
         # For scaling out, and for a release that replaces the members.
-        self.unused = [Host(network, name, logs) for name in (["w4"] if self.workers else ["n4", "n5", "n6"])]
+        self.unused = [Host(network, name) for name in (["w4"] if self.workers else ["n4", "n5", "n6"])]
         self.extra = self.unused[0]
         self.backends = (self.workers or self.members) + self.unused
         self.seeds = ",".join(f"{x.address}:{NODE_PORT}" for x in self.members)
@@ -162,7 +160,7 @@ class Deployment:
     def start(self) -> None:
         config = self.logs / "haproxy.cfg"
         config.write_text(HAPROXY + "".join(f"  server {x.name} {x.address}:{API_PORT}\n" for x in self.backends))
-        spawn(["haproxy", "-db", "-f", str(config)], self.logs / "haproxy.log")
+        self.network.start_process("haproxy", ["haproxy", "-db", "-f", config])
         for host in self.hosts:
             host.start()
         self.settle()

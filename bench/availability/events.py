@@ -9,7 +9,7 @@ from datetime import datetime, timezone
 from signal import SIGCONT, SIGKILL, SIGSTOP, SIGTERM
 from typing import Callable, Iterator, Optional
 
-from deployment import Deployment, Host, hosts, spawn
+from deployment import Deployment, Host, hosts
 from figures import Outage
 from relay import Relay
 
@@ -38,7 +38,7 @@ class Faults:
             self.log(f"{host.name} gets {number!r}")
             host.signal(number)
         for host in victims:
-            host.wait_for_exit(0 if number == SIGTERM else -number)
+            host.await_exit(number)
             self.log(f"{host.name} has exited")
 
     @contextmanager
@@ -130,12 +130,11 @@ class Faults:
 
     def saturate_cpus(self) -> None:
         with self.counting_moves():
-            loops = [spawn(["sh", "-c", "while :; do :; done"], self.deployment.logs / "events.log")
+            loops = [self.deployment.network.start_process("busy", ["sh", "-c", "while :; do :; done"])
                      for _ in range(4 * len(os.sched_getaffinity(0)))]
             self.hold()
             for loop in loops:
                 loop.kill()
-                loop.wait()
 
 
 @dataclass

@@ -6,8 +6,12 @@ import shutil
 import signal
 import socket
 import subprocess
+import sys
 import tempfile
 import time
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tests/support"))
+from launching import Process  # noqa: E402
 
 
 class Failure(Exception):
@@ -55,7 +59,7 @@ def reason_in(name, messages):
     lines = messages.strip().splitlines()
     own = [line for line in lines if line.startswith(f"{name}: ")]
     if own:
-        return ": " + own[0][len(name) + 2 :]
+        return ": " + own[0][len(name) + 2:]
     return f": {lines[-1][:300]}" if lines else "."
 
 
@@ -131,31 +135,26 @@ class Stage:
                 if wanted == 0:
                     raise Failure("there is no free port on 127.0.0.1.")
 
-    def start(self, words, log, environment=None, output=None):
-        """A process whose messages go to the file `log`, and output too unless told."""
-        with open(log, "ab") as messages:
-            try:
-                process = subprocess.Popen(
-                    [str(word) for word in words],
-                    stdin=subprocess.DEVNULL,
-                    stdout=messages if output is None else output,
-                    stderr=messages,
-                    env=own_environment(environment),
-                    # Ctrl-C reaches this command alone, which ends the others in order.
-                    start_new_session=True,
-                    preexec_fn=_die_with_parent,
-                )
-            except OSError as error:
-                raise Failure(f"{words[0]} can't be started: {error.strerror}.")
-        process.log = log
+    def start(self, words, log, environment=None, **options):
+        """A process whose output goes to the file `log`. The options are those of Popen."""
+        try:
+            process = Process(
+                [str(word) for word in words],
+                log,
+                env=own_environment(environment),
+                # Ctrl-C reaches this command alone, which ends the others in order.
+                start_new_session=True,
+                preexec_fn=_die_with_parent,
+                **options,
+            )
+        except OSError as error:
+            raise Failure(f"{words[0]} can't be started: {error.strerror}.")
         self._running.append(process)
         return process
 
     def end(self, process):
         """Kills it, if it hasn't ended, and takes its exit status."""
-        if process.poll() is None:
-            process.send_signal(signal.SIGKILL)
-        process.wait()
+        process.kill()
         if process.stdout:
             process.stdout.close()
         if process in self._running:
@@ -165,7 +164,7 @@ class Stage:
         """A program whose output `result` gives, so that other things may happen meanwhile."""
         log = self.directory / f"{pathlib.Path(str(words[0])).name}.err"
         log.unlink(missing_ok=True)
-        return self.start(words, log, environment, subprocess.PIPE)
+        return self.start(words, log, environment, stdout=subprocess.PIPE)
 
     def result(self, process, seconds, codes=(0,)):
         """The output of what `begin` began, which has to end in time and with one of `codes`."""

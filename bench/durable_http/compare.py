@@ -8,12 +8,11 @@ import shutil
 import subprocess
 import sys
 import tempfile
-from contextlib import ExitStack
 from pathlib import Path
 from statistics import median
 
 from postgres import Postgres
-from processes import API_PORT, Cluster, post, spawn, wrk
+from processes import API_PORT, Cluster, Launcher, post, wrk
 
 HERE = Path(__file__).resolve().parent
 RESTATE_PORT, RESTATE_ADMIN_PORT = 8080, 9070
@@ -34,10 +33,12 @@ def measure_quorate(build: Path, seconds: int) -> dict[str, float]:
 
 def measure_restate(packages: Path, seconds: int) -> dict[str, float]:
     """Restate gets a partition per processor, because its default is meant for larger machines."""
-    with tempfile.TemporaryDirectory() as directory, ExitStack() as cleanup:
-        spawn(cleanup, ["node", packages / "restate.mjs"], directory, RESTATE_LOGGING="ERROR")
-        spawn(cleanup, [next(packages.glob("node_modules/@restatedev/restate-server-linux-*/bin/restate-server"))],
-              directory, RESTATE_LOG_FILTER="error", RESTATE_DEFAULT_NUM_PARTITIONS=str(os.cpu_count()))
+    server = next(packages.glob("node_modules/@restatedev/restate-server-linux-*/bin/restate-server"))
+    settings = {"RESTATE_LOG_FILTER": "error", "RESTATE_DEFAULT_NUM_PARTITIONS": str(os.cpu_count())}
+    with Launcher() as launcher:
+        launcher.start_process("service", ["node", packages / "restate.mjs"],
+                               env=os.environ | {"RESTATE_LOGGING": "ERROR"})
+        launcher.start_process("restate", [server], cwd=launcher.directory, env=os.environ | settings)
         post(RESTATE_ADMIN_PORT, "/deployments", {"uri": "http://127.0.0.1:9080"})
         post(RESTATE_PORT, "/counters/1/add", {"amount": 1})
         wrk(RESTATE_PORT, seconds)

@@ -104,7 +104,6 @@ def measure_restart(build: Path, tools: Path) -> str:
         if metric(node, "snapshot_index"):
             raise RuntimeError("a snapshot has replaced a part of the log")
         cluster.processes[node].kill()
-        cluster.processes[node].wait()
         start = time.monotonic()
         cluster.start(node)
         wait_until(lambda: metric(node, "applied_index") >= applied, "the log is applied")

@@ -4,7 +4,6 @@ import json
 import os
 import subprocess
 import sys
-import tempfile
 import time
 from contextlib import AbstractContextManager, ExitStack, closing
 from http.client import HTTPConnection, HTTPException
@@ -12,7 +11,7 @@ from pathlib import Path
 from typing import Any, Callable, NamedTuple
 
 sys.path.append(str(Path(__file__).resolve().parents[2] / "tests/support"))
-import launching  # noqa: E402
+from launching import Launcher, Process, member_arguments  # noqa: E402
 from observing import metric_in, wait_until  # noqa: E402
 
 NODES = (1, 2, 3)
@@ -70,20 +69,15 @@ def wrk(port: int, seconds: int, connections: int = 64, *, path: str = "/counter
     return Run(count, duration_us / 1e6, p50_us)
 
 
-def spawn(cleanup: ExitStack, command: list[Any], directory: str, **environment: str) -> launching.Process:
-    return launching.spawn(command, None, cleanup, cwd=directory, env=os.environ | environment,
-                           stdout=subprocess.DEVNULL)
-
-
 class Cluster(AbstractContextManager["Cluster"]):
     """`program` hosts `sets` sets of 64 shards. It also gets `environment`. Each `slot` has its own ports."""
 
     def __init__(self, program: Path, sets: int = 1, slot: int = 0, **environment: str) -> None:
         self.program, self.environment = program.resolve(), environment
         self.nodes = [node + slot * len(NODES) for node in NODES]
-        self.processes: dict[int, launching.Process] = {}
+        self.processes: dict[int, Process] = {}
         with ExitStack() as self.cleanup:
-            self.directory = self.cleanup.enter_context(tempfile.TemporaryDirectory())
+            self.launcher = self.cleanup.enter_context(Launcher())
             for node in self.nodes:
                 self.start(node)
             wait_until(lambda: all(metric(x, "shards_owned") >= 21 * sets for x in self.nodes), "shards are balanced")
@@ -92,12 +86,13 @@ class Cluster(AbstractContextManager["Cluster"]):
             self.cleanup = self.cleanup.pop_all()
 
     def __exit__(self, *failure: Any) -> None:
-        self.cleanup.close()
+        self.cleanup.__exit__(*failure)
 
     def start(self, node: int) -> None:
-        arguments = launching.member_arguments(node, self.nodes, NODE_PORT, http=MONITOR_PORT, api=API_PORT)
-        self.processes[node] = spawn(self.cleanup, [self.program, *arguments, "--log-level=error"], self.directory,
-                                     **self.environment)
+        arguments = member_arguments(node, self.nodes, NODE_PORT, self.launcher.directory, http=MONITOR_PORT,
+                                     api=API_PORT)
+        self.processes[node] = self.launcher.start_process(f"n{node}", [self.program, *arguments, "--log-level=error"],
+                                                           env=os.environ | self.environment)
 
     def thread_seconds(self) -> dict[Path, float]:
         """Returns the CPU time of each thread."""

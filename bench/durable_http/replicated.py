@@ -6,15 +6,13 @@ best of several numbers of connections for each load. Needs wrk, PostgreSQL with
 import argparse
 import shutil
 import subprocess
-import tempfile
-from contextlib import ExitStack
 from functools import partial
 from pathlib import Path
 from statistics import median
 from typing import Any, Callable
 
 from postgres import Postgres
-from processes import API_PORT, Cluster, post, spawn, wrk
+from processes import API_PORT, Cluster, Launcher, post, wrk
 
 POOL_SIZES = {7695: 4, 7696: 16, 7697: 32}  # By the port of a service. PostgreSQL's default limit is 100 connections.
 READS: dict[str, Any] = {"connections": 8, "path": "/counters/%d/peek", "body": "{}"}
@@ -27,13 +25,13 @@ LOADS: dict[str, dict[str, Any]] = {
 }
 
 
-def start_services(cleanup: ExitStack, database: Postgres) -> None:
-    packages = cleanup.enter_context(tempfile.TemporaryDirectory())
+def start_services(launcher: Launcher, database: Postgres) -> None:
+    packages = launcher.directory
     shutil.copytree(Path(__file__).with_name("peers"), packages, dirs_exist_ok=True)
     subprocess.check_output(["npm", "install", "--prefix", packages, "--ignore-scripts", "--no-audit", "--no-fund",
                              "--loglevel=error"])
     for port, size in POOL_SIZES.items():
-        spawn(cleanup, ["node", "postgres.mjs", database.url, str(port), str(size)], packages)
+        launcher.start_process(f"pool{size}", ["node", packages / "postgres.mjs", database.url, str(port), str(size)])
         post(port, "/counters/1/peek", {})
 
 
@@ -56,8 +54,8 @@ def main() -> None:
     def rate(port: int, load: dict[str, Any]) -> float:
         return wrk(port, arguments.seconds, **load).rate
 
-    with Cluster(arguments.program) as cluster, Postgres(2) as database, ExitStack() as cleanup:
-        start_services(cleanup, database)
+    with Cluster(arguments.program) as cluster, Postgres(2) as database, Launcher() as launcher:
+        start_services(launcher, database)
         own = partial(rate, API_PORT + cluster.follower)
         for name, load in LOADS.items():
             compare(name, partial(own, load), [partial(rate, x, load) for x in POOL_SIZES], arguments.rounds)

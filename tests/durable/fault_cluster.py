@@ -8,7 +8,6 @@ import random
 import signal
 import subprocess
 import sys
-import tempfile
 import threading
 import time
 from collections import Counter
@@ -21,7 +20,7 @@ from urllib.parse import quote
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
 import observing  # noqa: E402
-from launching import Process, freeze, kill, last_lines, member_arguments, spawn  # noqa: E402
+from launching import Launcher, Process, freeze, member_arguments  # noqa: E402
 
 NODES = (1, 2, 3)
 NODE_PORT, API_PORT, MONITOR_PORT, QUEUE_PORT = 7640, 7650, 7660, 7670
@@ -65,42 +64,30 @@ def request(entity_set: str, entity: str, message: str, fields: Any, key: str = 
         time.sleep(0.05)
 
 
-class Cluster:
-    def __init__(self, quorate: str, program: str, directory: Path) -> None:
-        self.quorate, self.program, self.directory = quorate, program, directory
-        self.processes: dict[int, Process] = {}
+class Cluster(Launcher):
+    def __init__(self, quorate: str, program: str) -> None:
+        super().__init__()
+        self.quorate, self.program = quorate, program
         self.arguments: Sequence[str] = ()  # Further options of each process.
 
-    def __enter__(self) -> "Cluster":
-        return self
-
-    def __exit__(self, failure: Optional[type], *_: object) -> None:
-        for process in self.processes.values():
-            kill(process)
-        for log in sorted(self.directory.glob("*.log")) if failure else ():
-            print(log.name, last_lines(log), sep="\n")
-
-    def spawn_command(self, number: int, command: Sequence[Any], **options: Any) -> None:
-        self.processes[number] = spawn(command, self.directory / f"n{number}.log", **options)
+    def process(self, node: int) -> Process:
+        return self.processes[f"n{node}"]
 
     def spawn(self, *nodes: int) -> None:
         for node in nodes:  # Release 0.4.0 lacks the name --process-ttl.
-            self.spawn_command(node, [self.program, *member_arguments(node, NODES, NODE_PORT, self.directory, **PORTS),
-                                      f"--process-ttl={LEASE_SECONDS}s", *self.arguments])
+            member = member_arguments(node, NODES, NODE_PORT, self.directory, **PORTS)
+            self.start_process(f"n{node}", [self.program, *member, f"--process-ttl={LEASE_SECONDS}s", *self.arguments])
 
     def start(self, *nodes: int) -> None:
         self.spawn(*nodes)
         wait_until(lambda: all(self.serves(node) for node in nodes), f"the processes {nodes} serve")
 
     def serves(self, node: int) -> bool:
-        require(self.processes[node].poll() is None, f"n{node} has exited by itself")
+        self.process(node).require_running()
         return fetch(API_PORT + node, "/")[0] in (200, 404)
 
     def stop(self, node: int, signal_number: int) -> None:
-        process = self.processes[node]
-        process.send_signal(signal_number)
-        code = process.wait(TIMEOUT_SECONDS)
-        require(code == (-signal_number if signal_number == signal.SIGKILL else 0), f"n{node} exits with {code}")
+        self.process(node).stop(signal_number)
 
     def restart(self, node: int) -> None:
         self.stop(node, signal.SIGTERM)
@@ -114,10 +101,10 @@ class Cluster:
         self.start(*victims)
 
     def freeze(self, node: int) -> None:
-        freeze(self.processes[node].pid)
+        freeze(self.process(node).pid)
 
     def pause(self) -> None:
-        process = self.processes[random.choice(NODES)]
+        process = self.process(random.choice(NODES))
         process.send_signal(signal.SIGSTOP)
         time.sleep(random.uniform(0.5, 2.5) * LEASE_SECONDS)
         process.send_signal(signal.SIGCONT)
@@ -175,8 +162,7 @@ def main(description: str, run: Callable[[Cluster, float, float], object], defau
     parser.add_argument("--seconds", type=float, default=60, help="the duration; each fault occurs at least once")
     parser.add_argument("--pause", type=float, default=default_pause, help="the mean seconds between a client's orders")
     arguments = parser.parse_args()
-    with tempfile.TemporaryDirectory() as directory:
-        with Cluster(arguments.quorate, arguments.program, Path(directory)) as cluster:
-            cluster.arguments = options
-            cluster.start(*NODES)
-            run(cluster, arguments.seconds, arguments.pause)
+    with Cluster(arguments.quorate, arguments.program) as cluster:
+        cluster.arguments = options
+        cluster.start(*NODES)
+        run(cluster, arguments.seconds, arguments.pause)

@@ -10,14 +10,13 @@ import json
 import re
 import subprocess
 import sys
-import tempfile
 import threading
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, closing
+from contextlib import closing
 from pathlib import Path
 
-from fault_cluster import (API_PORT, MONITOR_PORT, NODE_PORT, PORTS, TIMEOUT_SECONDS, Process, fetch, member_arguments,
-                           require, spawn, wait_until)
+from fault_cluster import (API_PORT, MONITOR_PORT, NODE_PORT, PORTS, TIMEOUT_SECONDS, Launcher, Process, fetch,
+                           member_arguments, require, wait_until)
 
 MACHINE_KIB = 512 << 10
 ROOMS = 50
@@ -66,17 +65,17 @@ def fill(processes: list[Process]) -> None:
 
 
 def main(chat: str, count: int) -> int:
-    with ExitStack() as cleanup:
-        directory = Path(cleanup.enter_context(tempfile.TemporaryDirectory()))
-        meminfo = directory / "meminfo"
+    with Launcher() as launcher:
+        meminfo = launcher.directory / "meminfo"
         meminfo.write_text(re.sub(r"MemTotal:\s+\d+", f"MemTotal: {MACHINE_KIB}", Path("/proc/meminfo").read_text()))
         if subprocess.run([*on_small_machine(meminfo), "true"], check=False).returncode != 0:
             print("The system allows no private mounts.")
             return SKIPPED
         nodes = range(1, count + 1)
-        command = [*on_small_machine(meminfo), chat]
-        processes = [spawn([*command, *member_arguments(node, nodes, NODE_PORT, directory, **PORTS)],
-                           directory / f"n{node}.log", cleanup) for node in nodes]
+        for node in nodes:
+            member = member_arguments(node, nodes, NODE_PORT, launcher.directory, **PORTS)
+            launcher.start_process(f"n{node}", [*on_small_machine(meminfo), chat, *member])
+        processes = list(launcher.processes.values())
         wait_until(lambda: all(fetch(MONITOR_PORT + node, "/readyz")[0] == 200 for node in nodes), "all are ready")
         fill(processes)
         if count > 1:

@@ -21,6 +21,7 @@ from fault_cluster import NODES, QUEUE_PORT, Cluster, fetch, main, request, requ
 SKUS = ("tea", "cups", "a/b", "café")
 CARD_LIMIT_CENTS = 100_000
 WORKER = Path(__file__).parents[2] / "examples/saga/payments.py"
+WORKER_NAMES = ("worker1", "worker2")
 
 
 class Shop:
@@ -36,16 +37,15 @@ class Shop:
         self.cancellations: dict[str, str] = {}
         self.numbers = itertools.count()
 
-    def start_worker(self, number: int) -> None:
+    def start_worker(self, name: str) -> None:
         urls = [f"http://127.0.0.1:{QUEUE_PORT + node}" for node in NODES]
-        self.cluster.spawn_command(number, [sys.executable, self.worker, self.database, *urls])
+        self.cluster.start_process(name, [sys.executable, self.worker, self.database, *urls])
 
     def kill_worker(self) -> None:
-        number = random.choice((11, 12))
-        require(self.cluster.processes[number].poll() is None, "a worker has exited by itself")
-        self.cluster.processes[number].kill()
-        self.cluster.processes[number].wait()
-        self.start_worker(number)
+        worker = self.cluster.processes[random.choice(WORKER_NAMES)]
+        worker.require_running()
+        worker.kill()
+        self.start_worker(worker.name)
 
     def cancel_during_charge(self) -> None:
         """Acts as the only worker. The random orders rarely end while their charge runs."""
@@ -66,8 +66,8 @@ class Shop:
     def open(self) -> None:
         self.cluster.command("queue", "settings", "payments", "--keep-done", "24h")
         self.cancel_during_charge()
-        self.start_worker(11)
-        self.start_worker(12)
+        for name in WORKER_NAMES:
+            self.start_worker(name)
 
     def run_client(self, client: int, stop: threading.Event) -> None:
         for number in self.numbers:

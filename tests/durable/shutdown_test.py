@@ -6,41 +6,31 @@ import re
 import shutil
 import signal
 import sys
-import tempfile
 import threading
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, closing
+from contextlib import closing
 from pathlib import Path
 
-from fault_cluster import (API_PORT, MONITOR_PORT, NODE_PORT, NODES, PORTS, QUEUE_PORT, TIMEOUT_SECONDS, Process,
-                           fetch, member_arguments, spawn, wait_until)
+from fault_cluster import (API_PORT, MONITOR_PORT, NODE_PORT, NODES, PORTS, QUEUE_PORT, TIMEOUT_SECONDS, Launcher,
+                           fetch, member_arguments, wait_until)
 
 MANUAL = Path(__file__).resolve().parents[2] / "docs/deployment.md"
 
 
-class Service(ExitStack):
+class Service(Launcher):
     def __init__(self, saga: str) -> None:
         super().__init__()
         self.saga = saga
-        self.directory = Path(self.enter_context(tempfile.TemporaryDirectory()))
-        self.processes: dict[int, Process] = {}
-
-    def spawn(self, *command: str) -> Process:
-        return spawn(command, cleanup=self, cwd=self.directory)
 
     def start(self, node: int, *options: str) -> None:
-        self.processes[node] = self.spawn(
-            self.saga, *member_arguments(node, NODES, NODE_PORT, **PORTS), "--log-level=warning", *options)
+        member = member_arguments(node, NODES, NODE_PORT, self.directory, **PORTS)
+        self.start_process(f"n{node}", [self.saga, *member, "--log-level=warning", *options])
 
     def start_all(self, *options: str) -> None:
         for node in NODES:
             self.start(node, *options)
         for node in NODES:
             wait_until_ready(node)
-
-    def stop(self, node: int, number: int = signal.SIGTERM) -> int:
-        self.processes[node].send_signal(number)
-        return self.processes[node].wait(TIMEOUT_SECONDS)
 
     def connect(self, port: int) -> http.client.HTTPConnection:
         return self.enter_context(closing(http.client.HTTPConnection("127.0.0.1", port, timeout=TIMEOUT_SECONDS)))
@@ -58,7 +48,7 @@ def post(connection: http.client.HTTPConnection, path: str, body: str = '{"count
 def serves_unready_during_the_shutdown_delay(service: Service) -> None:
     service.start_all("--shutdown-delay=10m")
     wait_until(lambda: all(fetch(port + 1, "/readyz")[0] == 200 for port in PORTS.values()), "all probes pass")
-    service.processes[1].terminate()
+    service.processes["n1"].terminate()
     wait_until(lambda: "is stopping" in fetch(MONITOR_PORT + 1, "/readyz")[1], "n1 is unready")
     for port, path, body in (API_PORT, "/stock/a/restock", "{}"), (QUEUE_PORT, "/v1/claim", '{"queue": "q"}'):
         connection = service.connect(port + 1)
@@ -67,8 +57,9 @@ def serves_unready_during_the_shutdown_delay(service: Service) -> None:
         post(connection, path, body)
         response = connection.getresponse()
         assert (response.status, response.headers["Connection"]) == (200, "close"), response.read()
-    assert service.stop(2, signal.SIGINT) == 0
-    assert service.stop(1) == 128 + signal.SIGTERM
+    service.processes["n2"].stop(signal.SIGINT)
+    service.processes["n1"].terminate()
+    assert service.processes["n1"].wait(TIMEOUT_SECONDS) == 128 + signal.SIGTERM
 
 
 def answers_its_requests_when_it_stops_without_a_quorum(service: Service) -> None:
@@ -77,12 +68,12 @@ def answers_its_requests_when_it_stops_without_a_quorum(service: Service) -> Non
     post(connection, "/stock/a/restock")
     connection.getresponse().read()
     for node in 2, 3:
-        service.stop(node, signal.SIGKILL)
+        service.processes[f"n{node}"].kill()
     post(connection, "/stock/a/restock")
     wait_until(lambda: '"none' in fetch(MONITOR_PORT + 1, "/readyz")[1], "n1 has no leader")
-    service.processes[1].terminate()
+    service.processes["n1"].terminate()
     assert connection.getresponse().status in (503, 504)
-    service.processes[1].wait(TIMEOUT_SECONDS)
+    service.processes["n1"].wait(TIMEOUT_SECONDS)
 
 
 def fails_no_request_in_a_rolling_restart(service: Service) -> None:
@@ -94,7 +85,8 @@ def fails_no_request_in_a_rolling_restart(service: Service) -> None:
     (service.directory / "haproxy.cfg").write_text(config.replace("bind :443", f"bind 127.0.0.1:{API_PORT}"))
     delay = re.findall(r"--shutdown-delay \d+s", MANUAL.read_text())[0].split()
     service.start_all(*delay)
-    service.spawn(shutil.which("haproxy") or "/usr/sbin/haproxy", "-n", "200", "-f", "haproxy.cfg")
+    haproxy = shutil.which("haproxy") or "/usr/sbin/haproxy"
+    service.start_process("haproxy", [haproxy, "-n", "200", "-f", service.directory / "haproxy.cfg"])
     wait_until(lambda: fetch(API_PORT, "/readyz")[0] == 200, "haproxy serves")
     done = threading.Event()
 
@@ -111,7 +103,7 @@ def fails_no_request_in_a_rolling_restart(service: Service) -> None:
         counts = pool.map(call, range(32))
         try:
             for node in NODES * 2:
-                assert service.stop(node) == 0
+                service.processes[f"n{node}"].stop()
                 service.start(node, *delay)
                 wait_until_ready(node)
         finally:
@@ -120,5 +112,5 @@ def fails_no_request_in_a_rolling_restart(service: Service) -> None:
 
 
 if __name__ == "__main__":
-    with Service(str(Path(sys.argv[1]).resolve())) as started:
+    with Service(sys.argv[1]) as started:
         globals()[sys.argv[2]](started)

@@ -8,10 +8,8 @@ import itertools
 import signal
 import subprocess
 import sys
-import tempfile
 import threading
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack
 from pathlib import Path
 from typing import Any, Callable
 
@@ -19,7 +17,7 @@ import grpc
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/support"))
-from launching import Process, last_lines, spawn  # noqa: E402
+from launching import Launcher  # noqa: E402
 from observing import TIMEOUT_SECONDS, wait_until  # noqa: E402
 
 NODES = (1, 2, 3)
@@ -29,27 +27,22 @@ SERVING = b"\x08\x01"
 
 
 class Bank:
-    def __init__(self, program: str, directory: Path, cleanup: ExitStack) -> None:
-        subprocess.run(["protoc", f"-I{ROOT}/examples/grpc", f"--python_out={directory}", "bank.proto"], check=True)
-        sys.path.insert(0, str(directory))
+    def __init__(self, program: str, launcher: Launcher) -> None:
+        self.program, self.launcher = program, launcher
+        subprocess.run(["protoc", f"-I{ROOT}/examples/grpc", f"--python_out={launcher.directory}", "bank.proto"],
+                       check=True)
+        sys.path.insert(0, str(launcher.directory))
         self.types = importlib.import_module("bank_pb2")
-        self.program, self.directory, self.cleanup = program, directory, cleanup
         options = [("grpc.enable_http_proxy", 0), ("grpc.max_reconnect_backoff_ms", 200)]
         self.channels = {x: grpc.insecure_channel(f"127.0.0.1:809{x}", options) for x in NODES}
-        self.processes: dict[int, Process] = {}
         self.acknowledged: dict[str, list[str]] = {x: [] for x in ACCOUNTS}
         self.streamed: dict[str, list[str]] = {x: [] for x in ACCOUNTS}
         self.writers_stop, self.all_stop = threading.Event(), threading.Event()
 
     def start(self, node: int) -> None:
-        command = [self.program, f"n{node}", self.directory / f"data{node}", f"127.0.0.1:809{node}",
+        command = [self.program, f"n{node}", self.launcher.directory / f"data{node}", f"127.0.0.1:809{node}",
                    *(f"n{x}=127.0.0.1:741{x}" for x in NODES)]
-        self.processes[node] = spawn(command, self.directory / f"n{node}.log", self.cleanup)
-
-    def stop(self, node: int, number: int) -> None:
-        self.processes[node].send_signal(number)
-        code = self.processes[node].wait(TIMEOUT_SECONDS)
-        assert code == (0 if number == signal.SIGTERM else -number), f"n{node} exited with {code}"
+        self.launcher.start_process(f"n{node}", command)
 
     def is_ready(self, node: int) -> bool:
         check = self.channels[node].unary_unary("/grpc.health.v1.Health/Check")
@@ -106,7 +99,7 @@ def run(bank: Bank, pool: ThreadPoolExecutor) -> None:
     for node, number in [*((x, signal.SIGTERM) for x in NODES), (1, signal.SIGKILL)]:
         wait_until(lambda: all(map(bank.is_ready, NODES)), "all processes are ready")
         await_progress()
-        bank.stop(node, number)
+        bank.launcher.processes[f"n{node}"].stop(number)
         await_progress()
         bank.start(node)
     wait_until(lambda: all(map(bank.is_ready, NODES)), "all processes are ready")
@@ -117,20 +110,16 @@ def run(bank: Bank, pool: ThreadPoolExecutor) -> None:
     for account, done in bank.acknowledged.items():
         expected = bank.types.Account(balance=3 * len(done), entries=len(done), receipts_sent=len(done))
         wait_until(lambda: bank.call(0, "Get", bank.types.Lookup(account=account)) == expected, "all receipts are sent")
-    assert "[info] quorate: event=stop\n" in (bank.directory / "n2.log").read_text()
+    assert "[info] quorate: event=stop\n" in bank.launcher.processes["n2"].log.read_text()
     print(sum(map(len, bank.acknowledged.values())), "deposits were applied and streamed once")
 
 
 def main() -> None:
-    with tempfile.TemporaryDirectory() as name, ThreadPoolExecutor(2 * len(ACCOUNTS)) as pool, ExitStack() as cleanup:
-        bank = Bank(sys.argv[1], Path(name), cleanup)
-        cleanup.callback(bank.all_stop.set)
-        cleanup.callback(bank.writers_stop.set)
-        try:
-            run(bank, pool)
-        except BaseException:
-            print(*map(last_lines, sorted(Path(name).glob("*.log"))), sep="\n")
-            raise
+    with ThreadPoolExecutor(2 * len(ACCOUNTS)) as pool, Launcher() as launcher:
+        bank = Bank(sys.argv[1], launcher)
+        launcher.callback(bank.all_stop.set)
+        launcher.callback(bank.writers_stop.set)
+        run(bank, pool)
 
 
 if __name__ == "__main__":

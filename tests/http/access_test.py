@@ -107,7 +107,7 @@ def a_flood_of_wrong_passwords_delays_no_other_user(cluster: HttpCluster) -> Non
         for attempt in range(flood_size):
             flood.add(port, path, body, credentials("bob", f"guess {attempt}"))
         other.add(port, path, body, credentials("ann"))
-        cluster.processes[1].send_signal(signal.SIGCONT)
+        cluster.process(1).send_signal(signal.SIGCONT)
         other.await_responses()[0].json()
 
         def logged_statuses() -> list[str]:

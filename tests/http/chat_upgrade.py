@@ -7,11 +7,9 @@ import http.client
 import itertools
 import random
 import sys
-import tempfile
 import threading
 import time
 from contextlib import closing, suppress
-from pathlib import Path
 
 from fault_cluster import API_PORT, NODES, Cluster, deploy_under_load, request, require, wait_until
 from http_cluster import Stream
@@ -76,7 +74,7 @@ class Chat:
         print(f"{program} at level {level}: {len(self.readers)} streams agree with {self.line_count()} lines")
 
 
-with tempfile.TemporaryDirectory() as directory, Cluster(QUORATE, OLD_CHAT, Path(directory)) as processes:
+with Cluster(QUORATE, OLD_CHAT) as processes:
     processes.start(*NODES)
     chat = Chat(processes)
     chat.deploy(NEW_CHAT, f"--feature-level={OLD_LEVEL}", level=OLD_LEVEL)

@@ -11,7 +11,6 @@ import signal
 import ssl
 import subprocess
 import sys
-import tempfile
 from contextlib import chdir, closing
 from pathlib import Path
 from typing import Any, Callable, NamedTuple, Optional
@@ -137,7 +136,7 @@ class HttpCluster(Cluster):
     """Its directory is the working directory. Long timeouts keep a busy machine from causing errors."""
 
     def __init__(self, quorate: str, ledger: str, saga: str, chat: str) -> None:
-        super().__init__(quorate, ledger, Path.cwd())
+        super().__init__(quorate, ledger)
         self.ledger, self.saga, self.chat = ledger, saga, chat
         self.tls: Optional[ssl.SSLContext] = None
 
@@ -152,11 +151,11 @@ class HttpCluster(Cluster):
     def launch_each(self, commands: list[list[str]]) -> None:
         """Likewise, for programs with their own options."""
         for node, (program, *options) in enumerate(commands, 1):
-            self.spawn_command(node, [*self.command_line(program, node, len(commands)), *options])
-        wait_until(lambda: all(map(self.serves, self.processes)), "the processes are ready")
+            self.start_process(f"n{node}", [*self.command_line(program, node, len(commands)), *options])
+        wait_until(lambda: all(map(self.serves, range(1, len(commands) + 1))), "the processes are ready")
 
     def serves(self, node: int) -> bool:
-        assert self.processes[node].poll() is None, f"n{node} has exited by itself"
+        self.process(node).require_running()
         return fetch(MONITOR_PORT + node, "/readyz")[0] == 200
 
     def metric(self, name: str, node: int = 1) -> float:
@@ -229,8 +228,8 @@ def main(tests: dict[str, Callable[[HttpCluster], None]]) -> None:
     files_max = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
     programs = [str(Path(path).resolve()) for path in sys.argv[1:5]]
-    with tempfile.TemporaryDirectory() as directory, chdir(directory), HttpCluster(*programs) as cluster:
+    with HttpCluster(*programs) as cluster, chdir(cluster.directory):
         tests[sys.argv[5]](cluster)
         # The sanitizers then see a shutdown after every test, and ASan reports leaks.
-        if 1 in cluster.processes and cluster.processes[1].poll() is None:
+        if "n1" in cluster.processes and cluster.process(1).poll() is None:
             cluster.stop(1, signal.SIGINT)

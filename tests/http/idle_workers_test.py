@@ -53,7 +53,7 @@ def start(cluster: HttpCluster) -> Workers:
 
 def idle_workers_are_served_until_the_shutdown(cluster: HttpCluster, count: int = 100) -> None:
     def thread_count() -> int:
-        return len(os.listdir(f"/proc/{cluster.processes[1].pid}/task"))
+        return len(os.listdir(f"/proc/{cluster.process(1).pid}/task"))
 
     workers = start(cluster)
     threads_max = thread_count() + EXTRA_THREADS_MAX

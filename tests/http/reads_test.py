@@ -32,7 +32,7 @@ def a_stale_read_needs_no_quorum(cluster: HttpCluster) -> None:
     assert show(1, order, "allow-stale") == 200
     assert show(1, order) != 200
     for node in (2, 3):
-        cluster.processes[node].send_signal(signal.SIGCONT)
+        cluster.process(node).send_signal(signal.SIGCONT)
 
 
 def a_follower_s_read_needs_no_heartbeat_round(cluster: HttpCluster) -> None:

@@ -2,28 +2,18 @@
 
 import os
 import signal
-import subprocess
 import sys
-from collections.abc import Iterator
-from contextlib import contextmanager
 from pathlib import Path
 
-from fault_cluster import API_PORT, wait_until
+from fault_cluster import API_PORT, Process, wait_until
 from http_cluster import ENTITIES, QUEUES, HttpCluster, call, log_events, main
 from saga_faults import WORKER
 
 TRACE_ID, CALLER_SPAN_ID = "4bf92f3577b34da6a3ce929d0e0e4736", "00f067aa0ba902b7"
 
 
-@contextmanager
-def payment_worker() -> Iterator[None]:
-    with open("worker.log", "ab") as log:
-        with subprocess.Popen([sys.executable, WORKER, "payments.db", f"http://127.0.0.1:{QUEUES}"],
-                              stderr=log) as worker:
-            try:
-                yield
-            finally:
-                worker.kill()
+def start_payment_worker(cluster: HttpCluster) -> Process:
+    return cluster.start_process("worker", [sys.executable, WORKER, "payments.db", f"http://127.0.0.1:{QUEUES}"])
 
 
 def buy_tea(port: int, headers: dict[str, str]) -> None:
@@ -44,10 +34,11 @@ def one_trace_spans_the_order_the_stock_and_the_worker(cluster: HttpCluster) -> 
     cluster.run("shard evict stock n1")
     wait_until(lambda: "n1" in cluster.attempt("shard locate orders 17").stdout
                and "n2" in cluster.attempt("shard locate stock tea").stdout, "the entities are apart")
-    with payment_worker():
-        buy_tea(API_PORT + 2, {"traceparent": f"00-{TRACE_ID}-{CALLER_SPAN_ID}-01"})
-        wait_until(lambda: len(traced("n1.log", "call") + traced("n2.log", "call")) >= 5
-                   and traced("n1.log", "request") and traced("n2.log", "request"), "all steps are logged")
+    worker = start_payment_worker(cluster)
+    buy_tea(API_PORT + 2, {"traceparent": f"00-{TRACE_ID}-{CALLER_SPAN_ID}-01"})
+    wait_until(lambda: len(traced("n1.log", "call") + traced("n2.log", "call")) >= 5
+               and traced("n1.log", "request") and traced("n2.log", "request"), "all steps are logged")
+    worker.kill()
 
     orders, stock = traced("n1.log", "call"), traced("n2.log", "call")
     assert [(x["set"], x["message"]) for x in orders + stock] == [
@@ -75,8 +66,9 @@ def a_job_s_worker_gets_the_tracestate(cluster: HttpCluster) -> None:
 def the_saga_logs_no_trace_by_default(cluster: HttpCluster) -> None:
     os.environ.pop("SAGA_TRACE", None)
     cluster.launch([cluster.saga])
-    with payment_worker():
-        buy_tea(ENTITIES, {})
+    worker = start_payment_worker(cluster)
+    buy_tea(ENTITIES, {})
+    worker.kill()
     cluster.stop(1, signal.SIGTERM)
     assert "trace_id" not in Path("n1.log").read_text() + Path("worker.log").read_text()
 

@@ -25,7 +25,7 @@ def await_waiters(cluster: HttpCluster, count: int) -> None:
 
 
 def process_status(cluster: HttpCluster, name: str) -> int:
-    return int(Path(f"/proc/{cluster.processes[1].pid}/status").read_text().split(f"{name}:")[1].split()[0])
+    return int(Path(f"/proc/{cluster.process(1).pid}/status").read_text().split(f"{name}:")[1].split()[0])
 
 
 def a_request_waits_for_the_outcome_as_long_as_it_prefers(cluster: HttpCluster) -> None:
@@ -146,7 +146,7 @@ def a_development_node_keeps_its_rows_in_a_backup(cluster: HttpCluster) -> None:
     def start(*options: str) -> None:
         ports = {"LISTEN": NODE_PORT + 1, "API": ENTITIES, "HTTP": CONSOLE}
         environment = os.environ | {f"QUORATE_{name}": f"127.0.0.1:{port}" for name, port in ports.items()}
-        cluster.spawn_command(1, [cluster.chat, "--dev", *options], env=environment)
+        cluster.start_process("n1", [cluster.chat, "--dev", *options], env=environment)
         wait_until(lambda: cluster.serves(1), "the process is ready")
 
     refused = subprocess.run([cluster.chat, "--dev", "--history=0"], capture_output=True, text=True, check=False)

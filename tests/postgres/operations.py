@@ -6,7 +6,6 @@ import shutil
 import signal
 import subprocess
 import sys
-import tempfile
 import time
 from pathlib import Path
 from typing import Callable, Optional
@@ -278,20 +277,17 @@ def works_through_pgbouncer(case: Case) -> None:
         "pool_mode = transaction\ndefault_pool_size = 2\nserver_round_robin = 1\nserver_lifetime = 2\n"
         "client_idle_timeout = 3\n")
     program = shutil.which("pgbouncer", path=os.environ["PATH"] + ":/usr/sbin") or "pgbouncer"
-    with subprocess.Popen([program, "-q", "pgbouncer.ini"], cwd=directory, **USER) as bouncer:
-        try:
-            case.use(case.server.url().replace(str(PORT), str(PORT + 2)))
-            case.cluster.start(*NODES)
-            for balance in (1, 2, 3):
-                case.deposit(1)
-                case.await_eviction()
-                case.restart()
-                case.require_balances(balance)
-                time.sleep(4)  # PgBouncer closes the idle connections.
-            require(case.server.sql(SUM) == str(3 * len(ACCOUNTS)), "the view lacks states")
-            require("PostgreSQL:" not in case.logs(), "a request has failed")
-        finally:
-            bouncer.kill()
+    case.cluster.start_process("pgbouncer", [program, "-q", "pgbouncer.ini"], cwd=directory, **USER)
+    case.use(case.server.url().replace(str(PORT), str(PORT + 2)))
+    case.cluster.start(*NODES)
+    for balance in (1, 2, 3):
+        case.deposit(1)
+        case.await_eviction()
+        case.restart()
+        case.require_balances(balance)
+        time.sleep(4)  # PgBouncer closes the idle connections.
+    require(case.server.sql(SUM) == str(3 * len(ACCOUNTS)), "the view lacks states")
+    require("PostgreSQL:" not in case.logs(), "a request has failed")
 
 
 def detects_a_failover_to_a_replica_that_is_behind(case: Case) -> None:
@@ -343,7 +339,7 @@ def keeps_hosts_without_the_database_out(case: Case) -> None:
     case.start_with_evicted_accounts(case.server.url())
     for node in NODES:
         cluster.stop(node, signal.SIGTERM)
-        cluster.spawn_command(node, [
+        cluster.start_process(f"n{node}", [
             cluster.quorate, "serve", "--name", f"n{node}", "--listen", f"127.0.0.1:{NODE_PORT + node}", "--http",
             "off", "--data-dir", cluster.directory / f"n{node}"])
     wait_until(lambda: not cluster.command("shard", "ls", "accounts")["sets"][0]["members"], "the set is empty")
@@ -356,6 +352,5 @@ def keeps_hosts_without_the_database_out(case: Case) -> None:
 
 
 if __name__ == "__main__":
-    with postgres_server() as postgres, tempfile.TemporaryDirectory() as folder:
-        with Cluster(sys.argv[1], sys.argv[2], Path(folder)) as processes:
-            globals()[sys.argv[3]](Case(processes, postgres))
+    with postgres_server() as postgres, Cluster(sys.argv[1], sys.argv[2]) as processes:
+        globals()[sys.argv[3]](Case(processes, postgres))

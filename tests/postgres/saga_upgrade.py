@@ -4,7 +4,6 @@ Usage: saga_upgrade.py QUORATE SAGA RELEASE, where RELEASE is the output of `scr
 """
 
 import sys
-import tempfile
 from pathlib import Path
 
 from fault_cluster import NODES, Cluster, deploy_under_load, require, wait_until
@@ -52,6 +51,5 @@ def run(shop: UpgradedShop) -> None:
         shop.cluster.command("entity", "reconcile", entity_set, "--postgres", shop.server.url())
 
 
-with postgres_server() as postgres, tempfile.TemporaryDirectory() as directory:
-    with Cluster(QUORATE, OLD_SAGA, Path(directory)) as processes:
-        run(UpgradedShop(processes, postgres))
+with postgres_server() as postgres, Cluster(QUORATE, OLD_SAGA) as processes:
+    run(UpgradedShop(processes, postgres))

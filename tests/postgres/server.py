@@ -5,15 +5,17 @@ import shutil
 import signal
 import subprocess
 import sys
-import tempfile
 import time
 from contextlib import contextmanager, suppress
 from pathlib import Path
-from typing import Iterator, Optional
+from typing import Any, Iterator, Optional
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
+from launching import Launcher, Process  # noqa: E402
 
 PORT = 7680
 PASSWORD = "open-sesame"
-USER = {"user": "nobody"} if os.geteuid() == 0 else {}  # PostgreSQL refuses to run as root.
+USER: dict[str, Any] = {"user": "nobody"} if os.geteuid() == 0 else {}  # PostgreSQL refuses to run as root.
 
 
 def program(name: str) -> str:
@@ -23,7 +25,7 @@ def program(name: str) -> str:
 class Postgres:
     def __init__(self, directory: Path, port: int) -> None:
         self.directory, self.data, self.port = directory, directory / f"pg{port}", port
-        self.process: Optional[subprocess.Popen[bytes]] = None
+        self.process: Optional[Process] = None
 
     def url(self, database: str = "postgres") -> str:
         return f"postgresql://app:{PASSWORD}@127.0.0.1:{self.port}/{database}"
@@ -46,10 +48,9 @@ class Postgres:
             if time.monotonic() > deadline:
                 raise TimeoutError("PostgreSQL doesn't start")
             if self.process is None or self.process.poll() is not None:
-                with open(self.directory / f"pg{self.port}.log", "ab") as log:
-                    self.process = subprocess.Popen(
-                        [program("postgres"), "-D", str(self.data), "-p", str(self.port), "-k", "", "-h", "127.0.0.1",
-                         *(f"--{each}" for each in settings)], stderr=log, cwd=self.directory, **USER)
+                command = [program("postgres"), "-D", self.data, "-p", str(self.port), "-k", "", "-h", "127.0.0.1",
+                           *(f"--{each}" for each in settings)]
+                self.process = Process(command, self.directory / f"pg{self.port}.log", cwd=self.directory, **USER)
             time.sleep(0.1)
 
     def require_tls(self) -> dict[str, str]:
@@ -87,10 +88,10 @@ class Postgres:
 
 @contextmanager
 def postgres_server(*settings: str) -> Iterator[Postgres]:
-    with tempfile.TemporaryDirectory() as directory:
+    with Launcher() as launcher:
         if USER:
-            shutil.chown(directory, "nobody")
-        server = Postgres(Path(directory), PORT)
+            shutil.chown(launcher.directory, "nobody")
+        server = Postgres(launcher.directory, PORT)
         try:
             server.create()
             server.start(*settings)

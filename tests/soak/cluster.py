@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any, Callable, Iterator, Optional
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
-from launching import Process, kill, spawn  # noqa: E402
+from launching import Launcher, Process  # noqa: E402, F401
 from observing import wait_until  # noqa: E402, F401
 
 Json = dict[str, Any]
@@ -95,12 +95,12 @@ class Node:
         self.allowance_ends_at: Optional[float] = None
 
     def start(self) -> None:
-        self.process = spawn(self.command, self.log, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)
+        self.process = Process(self.command, self.log, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)
 
     def kill(self) -> None:
         process, self.process = self.process, None
         if process:
-            kill(process)
+            process.kill()
         with self.lock:
             self.allowance_ends_at = None
 

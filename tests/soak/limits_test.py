@@ -3,23 +3,21 @@
 import os
 import subprocess
 import sys
-import tempfile
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Iterable
 
-from cluster import HTTP_PORT, MIB, Caps, Cluster, fetch, retry, wait_until
+from cluster import HTTP_PORT, MIB, Caps, Cluster, Launcher, Process, fetch, retry, wait_until
 from limit_phases import Limits
 from workload import with_prefix
 
 
 class SingleNode(unittest.TestCase):
     def setUp(self) -> None:
-        directory = tempfile.TemporaryDirectory()
-        self.addCleanup(directory.cleanup)
-        self.cluster = Cluster(Path(sys.argv[1]), Path(directory.name), Caps(256 * MIB, 0), False, size=1)
+        self.launcher = self.enterContext(Launcher())
+        self.cluster = Cluster(Path(sys.argv[1]), self.launcher.directory, Caps(256 * MIB, 0), False, size=1)
         self.node = self.cluster.members[0]
         self.addCleanup(self.node.kill)
         self.node.start()
@@ -36,16 +34,14 @@ class SingleNode(unittest.TestCase):
         self.assertTrue(saved.ok, saved.body)
         self.client.write_one_key("writing after the snapshot")
 
-    def start_stalled_backup(self) -> "subprocess.Popen[bytes]":
-        backup = subprocess.Popen([self.cluster.quorate, "backup", "save", "-", "--address", self.cluster.addresses],
-                                  stdout=subprocess.PIPE)
-        self.addCleanup(backup.kill)
+    def start_stalled_backup(self) -> Process:
+        command = [self.cluster.quorate, "backup", "save", "-", "--address", self.cluster.addresses]
+        backup = self.launcher.start_process("backup", command, stdout=subprocess.PIPE)
         self.assertTrue(backup.stdout and backup.stdout.read(MIB))
         return backup
 
     def a_backup_follows_a_killed_backup(self) -> None:
-        with self.start_stalled_backup() as backup:
-            backup.kill()
+        self.start_stalled_backup().kill()
         self.take_snapshot()
 
     def a_backup_survives_a_paused_pipe(self) -> None:

@@ -14,11 +14,10 @@ import tempfile
 import threading
 import time
 from collections import Counter, defaultdict
-from contextlib import ExitStack
 from pathlib import Path
 from typing import Callable
 
-from cluster import HTTP_PORT, MIB, RECOVERY_SECONDS, Caps, Cluster, Failure, Node, Response, fetch, retry
+from cluster import HTTP_PORT, MIB, RECOVERY_SECONDS, Caps, Cluster, Failure, Launcher, Node, Response, fetch, retry
 from limit_phases import Limits
 from monitor import Monitor
 from service_workloads import Entities, Jobs
@@ -239,26 +238,26 @@ def main() -> None:
     print(f"seed {arguments.seed}, memory cap {caps.memory // MIB} MiB, disks of {arguments.disk} MiB")
     if not can_mount:
         print("This system allows no mounts, so the directories are measured, and the nodes never see a low disk.")
-    with tempfile.TemporaryDirectory() as directory, ExitStack() as cleanup:
-        cluster = Cluster(arguments.build.resolve(), Path(directory), caps, "entities" in arguments.workloads)
+    with Launcher() as launcher:
+        cluster = Cluster(arguments.build.resolve(), launcher.directory, caps, "entities" in arguments.workloads)
         for member in cluster.members:
             member.disk.mkdir(mode=0o700)
             if can_mount:
                 subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={caps.disk},mode=700", "tmpfs", member.disk],
                                check=True)
-                cleanup.callback(subprocess.call, ["umount", "--lazy", member.disk])
+                launcher.callback(subprocess.call, ["umount", "--lazy", member.disk])
         for node in cluster.nodes:
-            cleanup.callback(node.kill)
+            launcher.callback(node.kill)
         soak = Soak(cluster, arguments)
-        cleanup.callback(soak.finished.set)
+        launcher.callback(soak.finished.set)
         try:
             soak.run()
         except Failure as failure:
+            launcher.print_logs()
             for node in cluster.nodes:
-                last_lines = node.log.read_text(errors="replace").splitlines()[-8:]
                 metrics = fetch(HTTP_PORT + node.number, "/metrics", timeout=2).body.get("message", "").splitlines()
                 sizes = [line for line in metrics if line.startswith(("quorate_memory_bytes", "quorate_kv_bytes"))]
-                print(f"-- {node.name} {sizes}", *(line[:300] for line in last_lines), sep="\n")
+                print(node.name, sizes)
             sys.exit(f"FAILED with --seed {arguments.seed}: {failure}")
         finally:
             soak.report()

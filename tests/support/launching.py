@@ -1,31 +1,74 @@
-"""What the scripts of tests and benchmarks share to start and kill processes."""
+"""The launcher of all Python tests and benchmarks: it starts processes, keeps their logs, and stops them."""
 
 import os
 import signal
 import subprocess
-from contextlib import ExitStack, nullcontext
+import tempfile
+from contextlib import ExitStack
 from pathlib import Path
 from typing import Any, Iterable, Optional, Sequence
 
 from observing import wait_until
 
-Process = subprocess.Popen[bytes]
+EXIT_TIMEOUT_SECONDS = 180  # Only catches a hang.
 
 
-def spawn(command: Sequence[Any], log: Optional[Path] = None, cleanup: Optional[ExitStack] = None,
-          **options: Any) -> Process:
-    """Appends the output to `log`, and lets `cleanup` kill the process. The options are those of Popen."""
-    with open(log, "ab") if log else nullcontext() as output:
-        streams: dict[str, Any] = {"stdin": subprocess.DEVNULL, "stdout": output, "stderr": output}
-        process = subprocess.Popen(command, **(streams | options))
-    if cleanup:
-        cleanup.callback(kill, process)
-    return process
+class ProcessError(Exception):
+    """A process has exited by itself, or with the wrong code."""
 
 
-def kill(process: Process) -> None:
-    process.kill()
-    process.wait()
+class Process(subprocess.Popen[bytes]):
+    """Appends its output to `log`, whose stem is its name. The options are those of Popen."""
+
+    def __init__(self, command: Sequence[Any], log: Path, **options: Any) -> None:
+        self.name, self.log = log.stem, log
+        with open(log, "ab") as output:
+            streams: dict[str, Any] = {"stdin": subprocess.DEVNULL, "stdout": output, "stderr": output}
+            super().__init__(command, **(streams | options))
+
+    def require_running(self) -> None:
+        if self.poll() is not None:
+            raise ProcessError(f"{self.name} has exited by itself with {self.returncode}")
+
+    def stop(self, signal_number: int = signal.SIGTERM) -> None:
+        self.send_signal(signal_number)
+        self.await_exit(signal_number)
+
+    def await_exit(self, signal_number: int) -> None:
+        """Requires a death by SIGKILL, or the exit code 0 after any other signal."""
+        code = self.wait(EXIT_TIMEOUT_SECONDS)
+        if code != (-signal.SIGKILL if signal_number == signal.SIGKILL else 0):
+            raise ProcessError(f"{self.name} has exited with {code} after {signal.Signals(signal_number).name}")
+
+    def kill(self) -> None:
+        """Returns when the process is gone. Unlike `stop`, it accepts that the process has exited before."""
+        super().kill()
+        self.wait()
+
+
+class Launcher(ExitStack):
+    """At the end of its `with` block, it kills its processes, and after an exception it prints their logs."""
+
+    def __init__(self, directory: Optional[Path] = None) -> None:
+        """`directory` gets the logs. By default, it is a temporary one."""
+        super().__init__()
+        self.directory = directory or Path(self.enter_context(tempfile.TemporaryDirectory()))
+        self.processes: dict[str, Process] = {}  # The latest process of each name.
+        self.push(self.report_failure)
+
+    def start_process(self, name: str, command: Sequence[Any], **options: Any) -> Process:
+        process = self.processes[name] = Process(command, self.directory / f"{name}.log", **options)
+        self.callback(process.kill)
+        return process
+
+    def report_failure(self, _type: object, failure: Optional[BaseException], _traceback: object) -> None:
+        if isinstance(failure, Exception):
+            self.print_logs()
+
+    def print_logs(self) -> None:
+        for log in sorted(self.directory.glob("*.log")):
+            last_lines = log.read_text(errors="replace").splitlines()[-30:]
+            print(f"-- {log.name}", *(line[:1000] for line in last_lines), sep="\n", flush=True)
 
 
 def freeze(pid: int) -> None:
@@ -41,7 +84,3 @@ def member_arguments(node: int, nodes: Iterable[int], node_port: int, directory:
     initial = ",".join(f"n{each}=127.0.0.1:{node_port + each}" for each in nodes)
     return [f"--name=n{node}", f"--initial-nodes={initial}", f"--data-dir={directory / f'n{node}'}",
             *(f"--{name.replace('_', '-')}=127.0.0.1:{port + node}" for name, port in ports.items())]
-
-
-def last_lines(log: Path) -> str:
-    return "\n".join(log.read_text(errors="replace").splitlines()[-30:])

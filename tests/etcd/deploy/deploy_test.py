@@ -109,8 +109,8 @@ def start_prometheus(network: Network, pods: list[Pod]) -> None:
         for pod in pods for port, number in pod.ports.items()]
     config["global"] = {"scrape_interval": "2s"}
     Path("prometheus.yml").write_text(yaml.safe_dump(config))
-    network.spawn("""prometheus --config.file prometheus.yml --storage.tsdb.path series --log.level warn
-        --web.listen-address 127.0.0.1:9090""".split())
+    network.start_process("prometheus", """prometheus --config.file prometheus.yml --storage.tsdb.path series
+        --log.level warn --web.listen-address 127.0.0.1:9090""".split())
 
 
 def query_labels(expression: str, label: str) -> set[str]:
@@ -152,14 +152,12 @@ def a_durable_service_serves(network: Network) -> None:
 
     shell(network.on("quorate-0" + DOMAIN, f"env QUORATE_TLS_SECRET=cluster.secret sh -ec {shlex.quote(ENABLE_AUTH)}"))
     shell(POST.replace("app.", "payments.") + "post orders/17/show {} 2>&1 | grep 403", 60)
-    pods[3].process.terminate()
-    assert pods[3].process.wait() == 0
+    pods[3].process.stop()
     pods[-1].wait_until_ready()
     shell(CALL_SAGA.replace("/17/", "/18/"))
     shell(POST + "post orders/18/show {} | grep confirmed", 60)
     shell(f"curl -sf http://{pods[-1].address}:{pods[-1].ports['http']}/metrics | grep ^quorate_http_requests_total")
-    payments.process.terminate()
-    assert payments.process.wait() == 0
+    payments.process.stop()
 
 
 def prometheus_scrapes_a_durable_service(network: Network) -> None:
@@ -193,8 +191,7 @@ def pods_form_a_cluster(network):
         pod.wait_until_ready()
     etcdctl = f"etcdctl --cacert ca.pem --cert app.pem --key app.key --endpoints https://quorate-0{DOMAIN}:2379"
     shell(etcdctl + " put key value", 60)
-    pods[0].process.terminate()
-    assert pods[0].process.wait() == 0
+    pods[0].process.stop()
     Pod(network, servers, "quorate-0").wait_until_ready()
     assert shell(etcdctl + " get key", 60).endswith("key\nvalue\n")
     shell(network.on("quorate-0" + DOMAIN, "quorate status --tls-secret cluster.secret | grep '3/3 live'"), 60)
@@ -206,10 +203,11 @@ def apply_manifests(network, *programs):
         if not shutil.which(program):
             skip(f"{program} isn't in the PATH")
     shell(CREATE_FILES + "echo test-token,admin,1,system:masters >tokens.csv")
-    network.spawn(["quorate", "etcd"])
-    network.spawn("""kube-apiserver --etcd-servers http://127.0.0.1:2379 --cert-dir . --advertise-address 192.0.2.1
-        --token-auth-file tokens.csv --service-account-issuer test --service-account-key-file app.pem
-        --service-account-signing-key-file app.key --service-cluster-ip-range 198.51.100.0/24""".split())
+    network.start_process("etcd", ["quorate", "etcd"])
+    network.start_process("apiserver", """kube-apiserver --etcd-servers http://127.0.0.1:2379 --cert-dir .
+        --advertise-address 192.0.2.1 --token-auth-file tokens.csv --service-account-issuer test
+        --service-account-key-file app.pem --service-account-signing-key-file app.key
+        --service-cluster-ip-range 198.51.100.0/24""".split())
     os.symlink(PROJECT / "deploy", "deploy")
     shell("""kubectl config set-cluster test --server https://192.0.2.1:6443 --certificate-authority apiserver.crt
         kubectl config set-credentials admin --token test-token
@@ -234,12 +232,12 @@ def update_waits_for_unready_servers(network):
         shell(f"kubectl patch pod quorate-{pod} --subresource status -p {shlex.quote(json.dumps(status))}", 120)
 
     apply_manifests(network, "kube-controller-manager")
-    network.spawn("""kube-controller-manager --kubeconfig .kube/config --leader-elect=false --secure-port 0
-        --controllers statefulset,disruption,serviceaccount""".split())
+    network.start_process("controllers", """kube-controller-manager --kubeconfig .kube/config --leader-elect=false
+        --secure-port 0 --controllers statefulset,disruption,serviceaccount""".split())
     for pod in range(3):
         report(pod, pod != 1)
     shell("kubectl set image statefulset/quorate quorate=quorate:next")
-    network.spawn(["bash", "-c", "{ " + UPDATE + "} 2>>refusals"])
+    network.start_process("update", ["bash", "-c", "{ " + UPDATE + "} 2>>refusals"])
     for step, unready in enumerate((1, 0, 1)):
         shell(": >refusals")
         shell("grep 'disruption budget' refusals", 120)

@@ -1,5 +1,4 @@
 """Hosts as network namespaces on a private bridge, with a private /etc/hosts."""
-import contextlib
 import os
 import subprocess
 import sys
@@ -7,6 +6,9 @@ import tempfile
 import time
 from pathlib import Path
 from typing import Callable
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "support"))
+from launching import Launcher  # noqa: E402
 
 BRIDGE = """mount -t tmpfs none /run && ip link set lo up && ip link add hub type bridge &&
 ip address add 192.0.2.1/24 dev hub && ip link set hub up"""
@@ -39,11 +41,11 @@ def shell(command, retry_s=0):
         time.sleep(0.2)
 
 
-class Network:
-    def __init__(self):
+class Network(Launcher):
+    def __init__(self, directory: Path) -> None:
+        super().__init__(directory)
         self.addresses = {"localhost": "127.0.0.1"}
         self.last = 1
-        self.processes = []
         shell(BRIDGE + " && echo 127.0.0.1 localhost >/run/hosts && mount --bind /run/hosts /etc/hosts")
 
     def add(self, name):
@@ -72,17 +74,8 @@ class Network:
                 text = text.replace(path, os.path.abspath(directory))
             return text
 
-        return self.spawn(self.on(name).split() + [relocate(word) for word in command],
-                          os.environ | {key: relocate(value) for key, value in variables.items()})
-
-    def spawn(self, command, environment=None):
-        self.processes.append(subprocess.Popen(command, env=environment))
-        return self.processes[-1]
-
-    def close(self):
-        for process in self.processes:
-            process.kill()
-            process.wait()
+        return self.start_process(name, self.on(name).split() + [relocate(word) for word in command],
+                                  env=os.environ | {key: relocate(value) for key, value in variables.items()})
 
 
 def run_test(test: Callable[[Network], None], programs: list[str]) -> None:
@@ -93,5 +86,5 @@ def run_test(test: Callable[[Network], None], programs: list[str]) -> None:
         os.environ.clear()
         os.environ.update(PATH=":".join(search_path), HOME=directory)
         os.chdir(directory)
-        with contextlib.closing(Network()) as network:
+        with Network(Path(directory)) as network:
             test(network)

@@ -8,7 +8,6 @@ import os
 import re
 import resource
 import ssl
-import subprocess
 import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -100,7 +99,6 @@ class Caller:
 class Deployment:
     def __init__(self, network: Network, proxy: str) -> None:
         self.network, self.proxy = network, proxy
-        self.processes: dict[str, subprocess.Popen[bytes]] = {}
         shell(f"{blocks('sh')[0]}{PUBLIC_CERTIFICATE}\numask 077; openssl rand -hex 32 >cluster.secret")
         for host in *HOSTS, PROXY:
             network.add(host)
@@ -115,7 +113,7 @@ class Deployment:
 
     def start(self, host: str) -> None:
         initial = ",".join(f"{each}={each}:7400" for each in HOSTS)
-        self.processes[host] = self.network.start(host, [
+        self.network.start(host, [
             "saga", f"--name={host}", f"--initial-nodes={initial}", f"--data-dir={host}", "--log-level=warning",
             "--tls-secret=cluster.secret", *blocks("text")[0].split()], {}, {})
 
@@ -257,8 +255,7 @@ def fails_no_request_in_a_rolling_restart(deployment: Deployment) -> None:
         callers = [*(pool.submit(restock, i) for i in range(12)), *map(pool.submit, (produce, work, work))]
         try:
             for host in HOSTS * 2:
-                deployment.processes[host].terminate()
-                assert deployment.processes[host].wait(TIMEOUT_SECONDS) == 0
+                deployment.network.processes[host].stop()
                 deployment.start(host)
                 deployment.wait_until_ready(host)
         finally:

@@ -203,7 +203,7 @@ class Comparison:
         self.finish_watches()
         victims = self.random.sample(self.members, self.random.choice((1, len(self.members))))
         for member in victims:
-            member.kill()
+            member.process.kill()
         for member in victims:
             member.start()
         for member in self.members:

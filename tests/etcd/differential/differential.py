@@ -6,27 +6,22 @@ Even seeds have three members, and odd seeds have one. Every tenth seed also has
 import argparse
 import shutil
 import sys
-import tempfile
 from collections import Counter
-from contextlib import ExitStack
 from pathlib import Path
 
 import known_differences
 from comparison import Comparison
-from servers import Failure, OutcomeUnknown, start_etcd, start_member
+from servers import Failure, Launcher, OutcomeUnknown, ProcessError, start_etcd, start_member
 
 ATTEMPTS = 3
 MANUAL = Path(__file__).resolve().parents[3] / "docs" / "etcd.md"
 
 
 def run_once(seed: int, arguments: argparse.Namespace) -> Comparison:
-    with tempfile.TemporaryDirectory() as directory, ExitStack() as cleanup:
-        etcd = start_etcd(arguments.etcd, Path(directory))
-        cleanup.callback(etcd.kill)
-        members, size = [], 1 if seed % 2 else 3
-        for number in range(1, size + 1):
-            members.append(start_member(arguments.quorate, number, size, Path(directory)))
-            cleanup.callback(members[-1].kill)
+    with Launcher() as launcher:
+        etcd = start_etcd(arguments.etcd, launcher)
+        size = 1 if seed % 2 else 3
+        members = [start_member(arguments.quorate, number, size, launcher) for number in range(1, size + 1)]
         comparison = Comparison(seed, etcd, members)
         comparison.run(arguments.requests, with_large_requests=seed % 10 == 0)
     return comparison
@@ -63,7 +58,7 @@ def main() -> None:
             comparison = run_seed(seed, arguments)
             counts += comparison.counts
             tolerated += comparison.tolerated
-        except (Failure, TimeoutError) as failure:
+        except (Failure, ProcessError, TimeoutError) as failure:
             print(f"FAILED with --seed {seed} --requests {arguments.requests}: {failure}", flush=True)
             failed_seeds.append(seed)
     print(f"compared: {dict(counts.most_common())}\ntolerated: {dict(tolerated.most_common())}")

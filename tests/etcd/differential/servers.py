@@ -11,7 +11,7 @@ from typing import Any, Generator
 
 sys.path.append(str(Path(__file__).resolve().parents[2] / "support"))
 import observing  # noqa: E402
-from launching import kill, last_lines, member_arguments, spawn  # noqa: E402
+from launching import Launcher, ProcessError, member_arguments  # noqa: E402, F401
 
 Json = dict[str, Any]
 
@@ -41,20 +41,12 @@ def decode(text: str) -> bytes:
 class Server:
     """One process with an etcd endpoint."""
 
-    def __init__(self, name: str, command: list[str], port: int, directory: Path) -> None:
-        self.name, self.command, self.port = name, command, port
-        self.log = directory / f"{name}.log"
+    def __init__(self, name: str, command: list[str], port: int, launcher: Launcher) -> None:
+        self.name, self.command, self.port, self.launcher = name, command, port, launcher
         self.start()
 
     def start(self) -> None:
-        self.process = spawn(self.command, self.log)
-
-    def kill(self) -> None:
-        kill(self.process)
-
-    def require_running(self) -> None:
-        if self.process.poll() is not None:
-            raise Failure(f"{self.name} has exited with {self.process.returncode}:\n{last_lines(self.log)}")
+        self.process = self.launcher.start_process(self.name, self.command)
 
     def is_ready(self) -> bool:
         try:
@@ -81,20 +73,20 @@ class Server:
                     yield json.loads(line)
             raise ConnectionError("the stream has ended")
         except (OSError, http.client.HTTPException) as error:
-            self.require_running()
+            self.process.require_running()
             raise OutcomeUnknown(f"{self.name}: {error!r}") from error
 
 
-def start_etcd(program: str, directory: Path) -> Server:
+def start_etcd(program: str, launcher: Launcher) -> Server:
     client, peer = f"http://127.0.0.1:{FIRST_PORT}", f"http://127.0.0.1:{FIRST_PORT + 10}"
     return Server("etcd", [
-        program, "--data-dir", str(directory / "etcd"), "--logger", "zap", "--log-level", "error",
+        program, "--data-dir", str(launcher.directory / "etcd"), "--logger", "zap", "--log-level", "error",
         "--listen-client-urls", client, "--advertise-client-urls", client, "--listen-peer-urls", peer,
         "--initial-advertise-peer-urls", peer, "--initial-cluster", f"default={peer}",
-        "--heartbeat-interval", "20", "--election-timeout", "200"], FIRST_PORT, directory)
+        "--heartbeat-interval", "20", "--election-timeout", "200"], FIRST_PORT, launcher)
 
 
-def start_member(program: str, number: int, members: int, directory: Path) -> Server:
-    arguments = member_arguments(number, range(1, members + 1), FIRST_PORT + 10, directory, etcd=FIRST_PORT)
+def start_member(program: str, number: int, members: int, launcher: Launcher) -> Server:
+    arguments = member_arguments(number, range(1, members + 1), FIRST_PORT + 10, launcher.directory, etcd=FIRST_PORT)
     return Server(f"n{number}", [program, "serve", *arguments, "--http", "off", "--snapshot-entries", "100"],
-                  FIRST_PORT + number, directory)
+                  FIRST_PORT + number, launcher)
