@@ -79,6 +79,20 @@ bool needs_value(const std::string& name, const std::vector<application_option>&
   return name == "config" || (name != "help" && is_custom_option(name, custom_options));
 }
 
+/// A flag takes the next argument as its value unless that is an option, as in `quorate serve`.
+std::vector<parsed_argument> split_service_arguments(
+  const std::vector<std::string>& args, const std::vector<application_option>& custom_options) {
+  std::vector<parsed_argument> out;
+  for (auto& next : split_arguments(
+         args, [&](const std::string& name) { return needs_value(name, custom_options); })) {
+    if (next.dashes == 0 && !out.empty() && !out.back().value && find_option(out.back().name))
+      out.back().value = std::move(next.text);
+    else
+      out.push_back(std::move(next));
+  }
+  return out;
+}
+
 /// Returns the value of a service's own option from the first source that has one.
 result<std::string> resolve_custom_value(const application_option& option,
                                          const std::map<std::string, std::string>& on_line,
@@ -175,8 +189,7 @@ result<application_settings> read_application_options(
   const std::vector<std::string>& args, const std::vector<application_option>& custom_options,
   const environment_lookup& lookup) {
   application_settings out;
-  const auto given = split_arguments(
-    args, [&](const std::string& name) { return needs_value(name, custom_options); });
+  const auto given = split_service_arguments(args, custom_options);
   std::vector<std::string> files;
   std::map<std::string, std::string> on_line;
   bool is_dev = false;

@@ -1,8 +1,7 @@
-// Splits a command line into options and operands, for services, the client subcommands and
-// `quorate etcd`. Pure.
+// Splits a command line into options and operands, for services and `quorate etcd`. Pure.
 //
-// Boost.Program_options can't replace this: it takes the `n1` of `--wait n1` as an optional value,
-// it rejects `--name=`, and every service would have to link it.
+// Boost.Program_options can't replace this: every service would have to link it, and it rejects
+// `--name=`, which etcd's flags allow.
 #pragma once
 
 #include <cstddef>
@@ -18,8 +17,7 @@ struct parsed_argument {
   std::size_t dashes = 0; ///< 1 or 2 for an option, 0 for an operand.
   std::string name;       ///< Empty for an operand, and for the separator `--`.
   std::optional<std::string> value;
-  bool has_separate_value = false; ///< `--name value` rather than `--name=value`.
-  bool is_value_missing = false;   ///< The option needs a value, but is the last argument.
+  bool is_value_missing = false; ///< The option needs a value, but is the last argument.
 };
 
 /// Recognizes `--name`, `--name=value` and, if `needs_value(name)` is true, `--name value`, each
@@ -45,8 +43,7 @@ std::vector<parsed_argument> split_arguments(const std::vector<std::string>& arg
       parsed.value = text.substr(equals + 1);
     } else if (needs_value(parsed.name)) {
       parsed.is_value_missing = i + 1 == args.size();
-      parsed.has_separate_value = !parsed.is_value_missing;
-      if (parsed.has_separate_value)
+      if (!parsed.is_value_missing)
         parsed.value = args[++i];
     }
   }

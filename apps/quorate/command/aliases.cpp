@@ -1,5 +1,7 @@
 #include "apps/quorate/command/aliases.hpp"
 
+#include "apps/quorate/command/arguments.hpp"
+
 #include <algorithm>
 #include <cstddef>
 #include <string_view>
@@ -68,16 +70,7 @@ std::string resolve_subcommand_in_group(const verb_table& table, const std::stri
 std::size_t count_leading_options(const verb_table& table, const argument_list& arguments) {
   const auto client = std::find_if(table.begin(), table.end(),
                                    [](const verb& x) { return x.path == "status"; });
-  if (client == table.end())
-    return 0;
-  std::size_t count = 0;
-  for (const auto& argument : split_arguments_for(*client, arguments)) {
-    const auto* found = find_option(*client, argument.name);
-    if (argument.dashes != 2 || found == nullptr || !found->shared)
-      break;
-    count += argument.has_separate_value ? 2 : 1;
-  }
-  return count;
+  return client == table.end() ? 0 : count_leading_shared_options(*client, arguments);
 }
 
 argument_list split_subcommand_path(const std::string& path) {
@@ -107,12 +100,14 @@ const option* find_option(const verb& subcommand, const std::string& name) {
   return nullptr;
 }
 
-std::vector<service::parsed_argument> split_arguments_for(const verb& subcommand,
-                                                          const argument_list& arguments) {
-  return service::split_arguments(arguments, [&subcommand](const std::string& name) {
-    const auto* found = find_option(subcommand, name);
-    return found != nullptr && !found->value.empty() && !found->value_optional;
-  });
+std::set<std::string> option_names_of(const verb& subcommand) {
+  std::set<std::string> names;
+  for (const auto& each : subcommand.options)
+    names.insert({each.name, each.alias});
+  for (const auto& each : option_synonyms)
+    names.emplace(each.alias);
+  std::erase_if(names, [&](const auto& name) { return find_option(subcommand, name) == nullptr; });
+  return names;
 }
 
 canonical_command resolve_aliases(const verb_table& table, argument_list arguments) {

@@ -2,9 +2,9 @@
 // have no side effects.
 #pragma once
 
-#include "service/arguments.hpp"
 #include "apps/quorate/command/verb.hpp"
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -24,8 +24,7 @@ canonical_command resolve_aliases(const verb_table& table, std::vector<std::stri
 /// Returns the option of `subcommand` with this name or alias, or null. `name` has no dashes.
 const option* find_option(const verb& subcommand, const std::string& name);
 
-/// Splits `arguments` into operands and options, using the option definitions of `subcommand`.
-std::vector<service::parsed_argument> split_arguments_for(
-  const verb& subcommand, const std::vector<std::string>& arguments);
+/// Returns each name that `find_option` knows.
+std::set<std::string> option_names_of(const verb& subcommand);
 
 } // namespace quorate::app

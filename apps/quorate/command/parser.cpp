@@ -1,8 +1,6 @@
 #include "apps/quorate/command/parser.hpp"
 
-#include "quorate/option_list.hpp"
-#include "service/arguments.hpp"
-#include "apps/quorate/command/aliases.hpp"
+#include "apps/quorate/command/arguments.hpp"
 #include "apps/quorate/command/words.hpp"
 
 #include <algorithm>
@@ -15,11 +13,6 @@ using words_list = std::vector<std::string>;
 
 quorate::error misuse(const std::string& sentence) {
   return make_error(errc::invalid_argument, sentence);
-}
-
-std::string did_you_mean(const std::string& typed, const words_list& candidates) {
-  const auto close = detail::nearest_option(typed, candidates);
-  return close.empty() ? "" : " Did you mean '" + close + "'?";
 }
 
 bool asks_for_help(const std::string& word) {
@@ -85,32 +78,6 @@ result<invocation> find_verb(const verb_table& table, const words_list& words, s
   return find_in_group(table, words, used);
 }
 
-/// Validates one option, and adds it to the invocation.
-result<void> read_option(invocation& into, const service::parsed_argument& argument) {
-  if (argument.dashes != 2)
-    return misuse("unknown option '" + printable(argument.text)
-                  + "'. Put '--' before an argument that starts with '-'.");
-  const auto& name = argument.name;
-  const auto& known = into.which->options;
-  const auto* found = find_option(*into.which, name);
-  if (found == nullptr) {
-    words_list names{"--help"};
-    for (const auto& each : known)
-      names.push_back("--" + each.name);
-    return misuse("unknown option '--" + printable(name) + "'." + did_you_mean("--" + name, names));
-  }
-  if (!found->repeatable && into.has(found->name))
-    return misuse("--" + name + " is given twice.");
-  if (argument.value && found->value.empty())
-    return misuse("--" + name + " takes no value.");
-  if (argument.value == "" && !argument.has_separate_value)
-    return misuse("--" + name + " needs " + found->value + " after '='.");
-  if (argument.is_value_missing)
-    return misuse("--" + name + " needs a value: " + found->value + ".");
-  into.options.emplace_back(found->name, argument.value.value_or(""));
-  return {};
-}
-
 result<void> count_operands(const invocation& given) {
   const auto& which = *given.which;
   const auto usage = "usage: quorate " + which.path
@@ -155,15 +122,21 @@ result<invocation> parse(const verb_table& table, const std::vector<std::string>
     return found;
   }
   const words_list args(words.begin() + static_cast<std::ptrdiff_t>(used), words.end());
-  for (const auto& argument : split_arguments_for(*found->which, args)) {
-    if (argument.dashes == 0) {
-      found->operands.push_back(argument.text);
-    } else if (asks_for_help(argument.text)) {
+  const auto arguments = parse_arguments(*found->which, args);
+  if (!arguments)
+    return arguments.error();
+  for (const auto& [word, is_operand, known, value] : *arguments) {
+    if (is_operand) {
+      found->operands.push_back(word);
+    } else if (asks_for_help(word)) {
       found->help = true;
       return found;
-    } else if (argument.text != "--") {
-      if (auto read = read_option(*found, argument); !read)
-        return read.error();
+    } else if (known == nullptr) {
+      return unknown_option_error(*found->which, word);
+    } else if (!known->repeatable && found->has(known->name)) {
+      return misuse(word.substr(0, word.find('=')) + " is given twice.");
+    } else {
+      found->options.emplace_back(known->name, value);
     }
   }
   if (auto right = count_operands(*found); !right)

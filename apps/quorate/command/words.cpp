@@ -1,5 +1,6 @@
 #include "apps/quorate/command/words.hpp"
 
+#include "quorate/option_list.hpp"
 #include "runtime/base/text/hex.hpp"
 #include "runtime/base/text/utf8.hpp"
 
@@ -74,6 +75,11 @@ node_id node_id_in(std::string_view text) {
     text.remove_prefix(3);
   const auto number = digits(text);
   return number && *number <= UINT32_MAX ? node_id{static_cast<std::uint32_t>(*number)} : node_id{};
+}
+
+std::string did_you_mean(const std::string& typed, const std::vector<std::string>& candidates) {
+  const auto close = detail::nearest_option(typed, candidates);
+  return close.empty() ? "" : " Did you mean '" + close + "'?";
 }
 
 std::string printable(std::string_view text) {

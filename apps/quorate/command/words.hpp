@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace quorate::app {
 
@@ -28,6 +29,9 @@ node_id node_id_in(std::string_view text);
 /// What comes from others, made safe for a terminal and a table: control characters and bytes that
 /// aren't UTF-8 become `?`.
 std::string printable(std::string_view text);
+
+/// Returns a sentence with a leading space that names the nearest candidate, or an empty text.
+std::string did_you_mean(const std::string& typed, const std::vector<std::string>& candidates);
 
 using base::shell_quoted;
 
