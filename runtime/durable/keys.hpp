@@ -40,6 +40,11 @@ public:
   std::string rows(std::string_view entity) const {
     return key(folder::rows, entity, {});
   }
+  /// Returns a key that never exists. A transaction deletes it to tell the leader that it holds one
+  /// of the entity's reminders, which a full store accepts.
+  std::string hold_marker(std::string_view entity) const {
+    return prefix_ + "held/" + kv::escape_name(entity);
+  }
   /// Returns the part of an entity's inbox that is to be delivered.
   kv::key_range messages(std::string_view entity) const;
   /// Returns the rest of that inbox: the questions that wait for a change of the entity.

@@ -6,7 +6,6 @@
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/machine/memory.hpp"
 
-#include <ranges>
 #include <variant>
 
 namespace quorate::machine {
@@ -15,7 +14,7 @@ namespace {
 
 constexpr std::string_view inbox_folder = "/inbox/";
 constexpr std::string_view dead_letter_folder = "/dead/";
-constexpr std::string_view reminder_folder = "/reminders/";
+constexpr std::string_view hold_folder = "/held/";
 constexpr std::string_view reply_folder = "/reply/";
 
 /// Returns the escaped name of the key's set, or nullopt if the key isn't in a set's `folder`.
@@ -26,17 +25,6 @@ std::optional<std::string_view> entity_set_of(std::string_view key,
   key.remove_prefix(kv::entity_keys.size());
   const auto set = key.substr(0, key.find('/'));
   return key.substr(set.size(), folder.size()) == folder ? std::optional{set} : std::nullopt;
-}
-
-/// Returns whether the put gives a further reminder the highest due time, which marks it as held.
-bool holds_reminder(const kv::store& store, const kv::put_step& put) {
-  const auto count_held = [](std::string_view reminders) {
-    constexpr std::string_view encoded_due_time = "\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01";
-    return std::ranges::distance(std::views::split(reminders, encoded_due_time));
-  };
-  const auto* stored = entity_set_of(put.key, reminder_folder) ? store.find_content(put.key)
-                                                               : nullptr;
-  return stored != nullptr && count_held(put.value.view()) > count_held(stored->value.view());
 }
 
 std::int64_t message_memory_bytes(std::string_view key, std::size_t value_bytes) noexcept {
@@ -101,7 +89,7 @@ inbox_changes::inbox_changes(const kv::store& store,
         ++added_messages_;
         notices_ += put->key.substr(put->key.rfind('/') + 1) == kv::erasure_notice_id ? 1 : 0;
         added_bytes_ += message_memory_bytes(put->key, put->value.size());
-      } else if (entity_set_of(put->key, dead_letter_folder) || holds_reminder(store, *put)) {
+      } else if (entity_set_of(put->key, dead_letter_folder)) {
         ++dead_letters_;
       }
     }
@@ -114,6 +102,8 @@ inbox_changes::inbox_changes(const kv::store& store,
       added_bytes_ -= message_memory_bytes(key, content->value.size());
     } else if (content != nullptr && entity_set_of(key, dead_letter_folder)) {
       --added_messages_;
+    } else if (entity_set_of(key, hold_folder)) {
+      ++dead_letters_;
     }
   }
 }

@@ -1,4 +1,4 @@
-// Finds out how a transaction changes the inboxes of durable entities, without decoding it.
+// Finds out how a transaction changes the inboxes of durable entities, from its keys alone.
 // runtime/durable/keys.hpp defines those keys.
 #pragma once
 
@@ -34,7 +34,6 @@ std::optional<backlog> find_stored_replies(const kv::store& store,
 /// Thread safety: not thread-safe.
 class inbox_changes {
 public:
-  inbox_changes() = default;
   /// The steps must outlive this object. O(steps * log steps).
   inbox_changes(const kv::store& store, const std::vector<const kv::txn_step*>& steps);
 

@@ -315,13 +315,10 @@ result<memory_reserve> write_admission::check_growth(const machine& state,
   if (is_full && (added == added_data::internal_keys || added == added_data::erasures)
       && is_available(memory_reserve::internal_keys, rank, state, space))
     return memory_reserve::internal_keys;
-  const auto inboxes = steps ? inbox_changes{store, *steps} : inbox_changes{};
   // An operator's edit compares the owners of all shards, which may exceed the budget.
-  const auto unplanned = steps ? inbox_changes{}
-                               : inbox_changes{store, steps_of_all_branches(*writes)};
-  const auto& expected = steps ? inboxes : unplanned;
-  const auto reserve = expected.adds_bytes() ? memory_reserve::fan_out : memory_reserve::deliveries;
-  if (is_full && expected.is_delivery() && is_available(reserve, reserve, state, space))
+  const inbox_changes inboxes{store, steps ? *steps : steps_of_all_branches(*writes)};
+  const auto reserve = inboxes.adds_bytes() ? memory_reserve::fan_out : memory_reserve::deliveries;
+  if (is_full && inboxes.is_delivery() && is_available(reserve, reserve, state, space))
     return reserve;
   if (steps && used_bytes < limit + limits::memory_overshoot_bytes_max
       && !has_net_growth(store, *steps, space.is_disk_low))
@@ -331,7 +328,7 @@ result<memory_reserve> write_admission::check_growth(const machine& state,
         found && found->memory_bytes >= share_bytes)
       return make_memory_full_error(used_bytes, limit, describe_stored_replies(*found));
   // Refusing deliveries would deadlock sets that send to each other.
-  if (inboxes.adds_messages() && !inboxes.is_delivery())
+  if (steps && inboxes.adds_messages() && !inboxes.is_delivery())
     if (const auto found = inboxes.find_backlog(store, share_bytes, budget))
       return make_memory_full_error(used_bytes, limit, describe_backlog(*found));
   if (steps && is_nearly_full && !inboxes.is_delivery())

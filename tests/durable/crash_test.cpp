@@ -56,6 +56,8 @@ TEST_F(durable_delivery, counts_a_reminders_crashes_between_other_deliveries_of_
   pass(10'000);
   EXPECT_EQ(count, 6);
   EXPECT_EQ(state_of("k"), "smmmmmm");
+  const auto stored = records_in(range_of(keys, folder::reminders, "k"));
+  EXPECT_TRUE(has_held_reminder(read_entity_record(stored.at(0).value.view()).value().reminders));
 }
 
 TEST_F(durable_delivery, holds_the_expiry_behind_a_reminder_that_crashes_its_process) {
@@ -73,7 +75,7 @@ TEST_F(durable_delivery, holds_the_expiry_behind_a_reminder_that_crashes_its_pro
     pass(1'000);
   restart();
   pass(24 * hour_ms);
-  EXPECT_LE(count, 4);
+  EXPECT_EQ(count, 3) << "the first restart inherits the reminder, and counts as a crash";
   EXPECT_EQ(state_of("k"), "s");
   EXPECT_EQ(keys_in(folder::dead), 0U);
   EXPECT_EQ(subject->troubled_entities().at(0).check, health_check::overdue_deliveries);

@@ -126,18 +126,13 @@ TEST_F(a_leader_with_little_memory, accepts_the_dead_letter_of_one_reminder_when
 }
 
 TEST_F(a_leader_with_little_memory, accepts_that_a_reminder_is_held_when_full) {
-  const auto key = durable::set_keys{"a"}.key(durable::folder::reminders, "e");
-  const auto put_reminder = [&](std::uint64_t due_ms, std::size_t cause_bytes) {
-    auto reminder = durable::reminder_after("r", 0, 1, "message");
-    reminder.due_ms = due_ms;
-    reminder.cause.assign(cause_bytes, 'c');
-    return write({txns::put(key, durable::write_record(durable::reminder_list{reminder}))});
-  };
-  ASSERT_TRUE(put_reminder(1'000, 0));
+  const durable::set_keys keys{"a"};
+  const auto key = keys.key(durable::folder::reminders, "e");
+  ASSERT_TRUE(write({make_put_step(key, 10)}));
   fill_to(limit);
-  EXPECT_FALSE(put_reminder(2'000, 200));
-  EXPECT_TRUE(put_reminder(durable::delivery::held_due_ms, 200));
-  EXPECT_FALSE(put_reminder(durable::delivery::held_due_ms, 400));
+  // protobuf's -1 has the same bytes as the due time of a held reminder.
+  EXPECT_FALSE(write({txns::put(key, std::string(200, '\xff') + '\x01')}));
+  EXPECT_TRUE(write({make_put_step(key, 200), make_erase_step(keys.hold_marker("e"))}));
 }
 
 TEST_F(a_leader_with_little_memory, accepts_a_delivery_whose_comparisons_exceed_the_budget) {
