@@ -181,6 +181,11 @@ queue::queue(client store, std::string name)
   // nop
 }
 
+result<std::uint64_t> queue::read_cluster_time() {
+  return api::call_and_wait<std::uint64_t>(
+    [this](auto done) { producer_->read_time(std::move(done)); });
+}
+
 void queue::add(const std::string& name, std::string value, job_options options,
                 client::callback<bool> done) {
   if (const auto valid = api::check_new_job(name_, name, value); !valid) {
@@ -218,8 +223,7 @@ result<std::vector<bool>> queue::add_batch(const std::vector<new_job>& jobs) {
                         "The job at index " + std::to_string(i) + ": " + valid.error().message);
   result<std::uint64_t> now_ms = 0;
   if (std::ranges::any_of(jobs, needs_cluster_time, &new_job::options))
-    now_ms = api::call_and_wait<std::uint64_t>(
-      [this](auto done) { producer_->read_time(std::move(done)); });
+    now_ms = read_cluster_time();
   if (!now_ms)
     return now_ms.error();
   std::vector<bool> added;

@@ -1,11 +1,8 @@
 // Declares, removes and lists the schedules of a queue.
 #include "quorate/queue.hpp"
-#include "actors/client/lease_signals.hpp"
 #include "actors/process/real_clock.hpp"
 #include "actors/queues/queue_requests.hpp"
 #include "actors/queues/zones.hpp"
-#include "runtime/client/queues/delay_clock.hpp"
-#include "runtime/client/store_request.hpp"
 #include "runtime/queues/records.hpp"
 #include "runtime/queues/schedule_rule.hpp"
 
@@ -23,13 +20,9 @@ result<void> queue::schedule(const std::string& name, const std::string& rule, s
   if (!parsed)
     return parsed.error();
   const auto key = queues::queue_keys{name_}.schedule_key(name);
-  const auto sent = api::read_own_clocks();
-  const auto told = api::request_and_wait<kv::queue_list_reply>(
-    client_, kv::store_request{sharding::feature_level_request()});
-  if (!told)
-    return told.error();
-  const auto now_ms = client_side::delay_clock{}.on_reply(told->cluster_ms, sent,
-                                                          api::read_own_clocks());
+  const auto now_ms = read_cluster_time();
+  if (!now_ms)
+    return now_ms.error();
   // Retry the compare-and-swap below, which fails if the schedule fires or is changed concurrently.
   const auto on_timeout = make_error(
     errc::precondition_failed,
@@ -43,7 +36,7 @@ result<void> queue::schedule(const std::string& name, const std::string& rule, s
                             && queues::normalize_schedule_rule(stored->rule).value_or("")
                                  == parsed->text();
     const queues::schedule_record declared{
-      keeps_rule ? stored->due_ms : parsed->next_occurrence_after(now_ms).value_or(0),
+      keeps_rule ? stored->due_ms : parsed->next_occurrence_after(*now_ms).value_or(0),
       keeps_rule ? stored->rule : std::string_view{parsed->text()},
       options.all_missed,
       options.skip_overlap,

@@ -438,6 +438,8 @@ public:
 private:
   class QUORATE_LOCAL producer;
 
+  QUORATE_LOCAL result<std::uint64_t> read_cluster_time();
+
   client client_;
   std::string name_;
   std::shared_ptr<producer> producer_;
