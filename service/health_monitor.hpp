@@ -20,7 +20,7 @@ namespace quorate::service {
 struct health_sample {
   health_findings findings;
   std::vector<node_certificates> certificates; ///< Of this node, the members and the learners.
-  std::map<node_id, result<node_status>> statuses{}; ///< Of the members and the learners.
+  std::map<node_id, result<node_status>> statuses{}; ///< One for each member and learner.
 
   /// Combines `statuses`, which may be seconds old, with a newer local status and probe.
   replica_reports reports_with(const node_status& local, std::optional<health_report> probe) const;

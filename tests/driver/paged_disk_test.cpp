@@ -104,7 +104,7 @@ TEST_F(paged_disks, a_loading_member_redirects_clients_and_is_not_replaced) {
   c.defaults.snapshot_entries = 100;
   c.policy.replace_after_ms = 1'000;
   c.found(4);
-  put_keys(80);
+  put_keys(160);
   const auto slow = c.follower();
   restart_and_stall(slow);
   for (int piece = 0; piece < 12; ++piece) {
@@ -118,7 +118,7 @@ TEST_F(paged_disks, a_loading_member_redirects_clients_and_is_not_replaced) {
   EXPECT_TRUE(node(slow).is_loading_snapshot());
   EXPECT_EQ(c.nodes().members().count(c.id(slow)), 1U);
   EXPECT_EQ(local_read_error(slow), errc::not_leader);
-  EXPECT_GT(counter_of(slow, "load_remaining_bytes"), 1'000U);
+  EXPECT_GT(counter_of(slow, "load_remaining_bytes"), 10'000U);
   EXPECT_THAT(node(slow).describe_snapshot_wait().message, testing::HasSubstr("% done"));
   c.world.hang(slow, false);
   ASSERT_TRUE(c.settles());

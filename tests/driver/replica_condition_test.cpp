@@ -36,11 +36,9 @@ protected:
     cluster_.world.run_for(sim::seconds(2));
     cluster_.world.conditions().work_step_max = sim::ms(50);
   }
-  /// Changes the node's store outside of the log, as faulty memory would.
   void corrupt(std::size_t node) {
     cluster_.world.watch_no_more();
-    const_cast<kv::store&>(state_of(node).store())
-      .execute(kv::change{kv::history_limit{1'000'000 + node}});
+    cluster_.world.corrupt_store(node);
   }
   std::size_t count_healthy_members() {
     const auto ask = [&](const ops::health_request& request) {

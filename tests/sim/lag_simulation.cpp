@@ -47,13 +47,6 @@ void pass_appends_after_compaction(world& nodes, std::size_t follower) {
   });
 }
 
-/// Changes the process's store outside of the log, as faulty memory would.
-void corrupt_store(world& nodes, std::size_t process) {
-  nodes.at(process).has_corrupt_store = true;
-  const_cast<kv::store&>(nodes.at(process).node->state_machine()->store())
-    .execute(kv::change{kv::history_limit{1'000'001}});
-}
-
 void hang_while_loading(world& nodes, std::size_t follower) {
   nodes.net().lose(follower, raft_message_type<raft::append>(), true);
   pass_appends_after_compaction(nodes, follower);
@@ -82,7 +75,7 @@ void start_lag(small_cluster& cluster, std::size_t follower, lag_cause cause) {
   case lag_cause::partition:
     return nodes.net().split({follower}, nodes.size());
   case lag_cause::diverged_data:
-    return corrupt_store(nodes, follower);
+    return nodes.corrupt_store(follower);
   case lag_cause::lost_snapshot:
     nodes.net().lose(follower, raft_message_type<raft::install_snapshot>(), true);
     pass_appends_after_compaction(nodes, follower);

@@ -216,6 +216,12 @@ void world::stop_clock(std::size_t i, micros duration) {
   p.base_ms -= longer / 1'000 * p.rate_ppm / 1'000'000;
 }
 
+void world::corrupt_store(std::size_t i) {
+  at(i).has_corrupt_store = true;
+  const_cast<kv::store&>(at(i).node->state_machine()->store())
+    .execute(kv::change{kv::history_limit{1'000'000 + i}});
+}
+
 void world::advance_clock(std::size_t i, std::uint64_t by_ms) {
   at(i).base_ms += by_ms;
   ++at(i).clock_leaps;

@@ -92,6 +92,8 @@ public:
   /// Its clock doesn't go on for so long.
   void stop_clock(std::size_t i, micros duration);
   void advance_clock(std::size_t i, std::uint64_t by_ms);
+  /// Changes the process's store outside of the log, as faulty memory would.
+  void corrupt_store(std::size_t i);
   /// From here on anything may be broken.
   void watch_no_more() noexcept {
     checks_.watch_no_more();
