@@ -1,10 +1,10 @@
 // Lists and changes jobs and durable entities. Names and values only ever become text.
 // @ts-check
 
-import { TIMEOUT_MS, counted, fieldsOf, link, linkTo, messageOf, nameIn, post, shown, urlOf } from "./data_links.js";
+import { TIMEOUT_MS, fieldsOf, link, linkTo, messageOf, nameIn, post, shown, urlOf } from "./data_links.js";
 import { historyReport, oldestWorkReport } from "./data_reports.js";
 import { at, make, say } from "./dom.js";
-import { span } from "./words.js";
+import { count, many, span } from "./words.js";
 
 /**
  * @typedef {import("./data_links.js").Name} Name
@@ -190,7 +190,7 @@ function factsElement(row, kind) {
     row.is_answered && !row.state && "its asker was told of the failure",
     row.time_ms && `${event} ${new Date(row.time_ms).toLocaleString()}`,
     row.since_ms && `${kind === "questions" ? "asked" : "sent"} ${span(Date.now() - row.since_ms)} ago`,
-    row.attempts && counted(row.attempts, "failed attempt"),
+    row.attempts && many(row.attempts, "failed attempt"),
     row.trace_id && `trace ${row.trace_id}`,
   ];
   return make("small", "", facts.filter(Boolean).join(" · "));
@@ -259,7 +259,7 @@ function describeTally(tally, chosen, noun) {
     tally.running && `${tally.running} running`,
   ].filter(Boolean);
   const skipped = tally.stale + tally.answered + tally.running;
-  return `${chosen.past} ${counted(tally.changed, noun)}, skipped ${skipped}${skipped ? ` (${reasons.join(", ")})` : ""}.`;
+  return `${chosen.past} ${many(tally.changed, noun)}, skipped ${skipped}${skipped ? ` (${reasons.join(", ")})` : ""}.`;
 }
 
 /** @param {object[]} targets */
@@ -392,7 +392,7 @@ class List {
     const more = !page.next ? "" : page.rows.length > 0 ? ", and more on the next page" : " so far; the next page continues the search";
     const evicted = page.omits_evicted ? " Evicted entities aren't shown; query the view quorate_entities in the set's database." : "";
     const queue = page.is_queue_unknown ? " No queue of this name has jobs or workers; check the name." : page.is_queue_paused ? " The queue is paused." : "";
-    this.#pageSummary = `${counted(page.rows.length, this.noun)}${more}.${evicted}${queue}`;
+    this.#pageSummary = `${many(page.rows.length, this.noun)}${more}.${evicted}${queue}`;
     this.#summary.classList.remove("failed");
     this.tools.hidden = this.actions.length === 0 || (page.rows.length === 0 && !page.next);
     this.#showSelection();
@@ -433,7 +433,7 @@ class List {
   async #changeSelected(chosen) {
     const rows = this.#selected();
     const running = rows.filter((row) => row.state === "running").length;
-    if (!confirm(`${chosen.label} ${counted(rows.length, this.noun)}${running ? `, including ${running} running` : ""}?`)) return;
+    if (!confirm(`${chosen.label} ${many(rows.length, this.noun)}${running ? `, including ${running} running` : ""}?`)) return;
     await runChange(() => changeRows(this.view, chosen, [rows], false));
   }
 
@@ -452,7 +452,7 @@ function summaryElement(summary, owner) {
   const name = nameIn(summary, "name");
   const cells = summary.counts.map((number, i) => {
     const kind = (owner === "set" ? SET_LISTS : QUEUE_LISTS)[i] ?? "";
-    return make("td", "", link(number === null ? "show" : number.toLocaleString("en"), { kind, name }));
+    return make("td", "", link(number === null ? "show" : count(number), { kind, name }));
   });
   if (owner === "set") cells.push(make("td", "", link("show", { kind: "oldest", name })));
   const verb = summary.paused ? "resume" : "pause";
@@ -535,10 +535,11 @@ function showView() {
   refresh();
 }
 
-/** Keeps the encoding of a name that the operator hasn't edited. @param {string} id @param {Name | undefined} current @returns {Name} */
+/** Keeps the encoding and the line breaks of a name that the operator hasn't edited; an input drops both.
+ * @param {string} id @param {Name | undefined} current @returns {Name} */
 function typedName(id, current) {
   const text = input(id).value;
-  return current && text === shown(current) ? current : { text, encoding: "utf-8" };
+  return current && text === shown(current).replace(/[\r\n]/g, "") ? current : { text, encoding: "utf-8" };
 }
 
 at("search").addEventListener("submit", (event) => {

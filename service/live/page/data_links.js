@@ -24,9 +24,6 @@ export const shown = (name) => (name.encoding === "base64" ? `base64:${name.text
 /** @param {unknown} failure */
 export const messageOf = (failure) => (failure instanceof Error ? failure.message : String(failure));
 
-/** Unlike `many`, doesn't round. @param {number} number @param {string} noun */
-export const counted = (number, noun) => `${number} ${noun}${number === 1 ? "" : "s"}`;
-
 /** @param {object} object @param {string} field @returns {Name} */
 export function nameIn(object, field) {
   const fields = /** @type {Record<string, string>} */ (object);

@@ -1,9 +1,9 @@
 // The console's read-only reports: the oldest work, and an entity's history.
 // @ts-check
 
-import { counted, fieldsOf, linkTo, messageOf, nameIn, post, shown } from "./data_links.js";
+import { fieldsOf, linkTo, messageOf, nameIn, post, shown } from "./data_links.js";
 import { make, say } from "./dom.js";
-import { span } from "./words.js";
+import { many, span } from "./words.js";
 
 /**
  * Each name has a further field `NAME_encoding`.
@@ -81,7 +81,7 @@ function workSection(list, id, [noun, plural], relation, scope) {
     return make("li", "", make("time", "", work.age_ms === null ? "unknown age" : span(work.age_ms)), make("div", "", make("p", "", subject, ...peer), facts));
   });
   const shownCount = list.count > rows.length && rows.length > 0 ? `; the oldest ${rows.length}` : "";
-  const out = make("section", "", make("h3", "", `${list.count} ${list.count === 1 ? noun : plural}${scope}${shownCount}`), make("ol", "", ...rows));
+  const out = make("section", "", make("h3", "", `${many(list.count, noun, plural)}${scope}${shownCount}`), make("ol", "", ...rows));
   out.id = id;
   return out;
 }
@@ -130,7 +130,7 @@ function callElement(call) {
   cause.append(" → ", call.failure ? failureElement(call.failure) : "ok");
   const payloads = [call.message_json, call.reply_json && `→ ${call.reply_json}`].filter(Boolean).map((text) => make("pre", "", text));
   const facts = factsOf([
-    call.omitted_outputs > 0 && counted(call.omitted_outputs, "further output"),
+    call.omitted_outputs > 0 && many(call.omitted_outputs, "further output"),
     call.erases && "erases the entity",
     call.is_dead_letter && "dead-lettered",
     call.trace_id && `trace ${call.trace_id}`,
@@ -142,7 +142,7 @@ function callElement(call) {
 export function historyReport(name, key) {
   /** @param {History} history */
   const describe = (history) => [
-    make("p", "note", history.start === "disabled" ? history.start_note : `${counted(history.calls.length, "call")} since ${preciseTime(history.since_ms)}. ${history.start_note}`),
+    make("p", "note", history.start === "disabled" ? history.start_note : `${many(history.calls.length, "call")} since ${preciseTime(history.since_ms)}. ${history.start_note}`),
     make("ol", "", ...history.calls.map(callElement)),
   ];
   return report("history", { ...fieldsOf("name", name), ...fieldsOf("key", key) }, describe, "History");

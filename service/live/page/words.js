@@ -1,11 +1,9 @@
 // Numbers and times as people say them.
 // @ts-check
 
-/** @param {number} x */
+/** Rounds only fractions. @param {number} x */
 export function count(x) {
-  if (x >= 10_000_000) return `${Math.round(x / 1_000_000)} M`;
-  if (x >= 10_000) return `${Math.round(x / 1_000)} k`;
-  return x >= 10 || Number.isInteger(x) ? String(Math.round(x)) : x.toFixed(1);
+  return x >= 10 || Number.isInteger(x) ? Math.round(x).toLocaleString("en") : x.toFixed(1);
 }
 
 /** @param {number} bytes */
