@@ -3,7 +3,7 @@
 
 import { TIMEOUT_MS, fieldsOf, link, linkTo, messageOf, nameIn, post, shown, urlOf } from "./data_links.js";
 import { historyReport, oldestWorkReport } from "./data_reports.js";
-import { at, make, say } from "./dom.js";
+import { at, make, noteFocus, say, updateChildren } from "./dom.js";
 import { count, many, span } from "./words.js";
 
 /**
@@ -86,6 +86,8 @@ let isChanging = false;
 let isStopRequested = false;
 /** Numbers the requests for names, so that a late response is ignored. */
 let namesRequest = 0;
+/** How far each URL was scrolled when the operator left it. @type {Map<string, number>} */
+const scrollPositions = new Map();
 
 // -- values -----------------------------------------------------------------------------------------
 
@@ -159,19 +161,6 @@ function checkbox(label, onChange) {
   return out;
 }
 
-/** Moves as few children as possible, because a move loses focus, scrolling and selected text.
- * @param {HTMLElement} parent @param {HTMLElement[]} children */
-function updateChildren(parent, children) {
-  /** @type {Set<Element>} */
-  const kept = new Set(children);
-  for (const child of [...parent.children]) if (!kept.has(child)) child.remove();
-  let next = parent.firstElementChild;
-  for (const child of children) {
-    if (child === next) next = child.nextElementSibling;
-    else parent.insertBefore(child, next);
-  }
-}
-
 /** @param {string} text @param {boolean} [hasFailed] */
 function report(text, hasFailed = false) {
   at("outcome").hidden = text === "";
@@ -224,6 +213,7 @@ function relatedElements(row) {
 
 /** Runs one change at a time, and then shows its outcome with fresh data. @param {() => Promise<string>} change */
 async function runChange(change) {
+  const restoreFocus = noteFocus();
   isChanging = true;
   isStopRequested = false;
   at("lists").inert = at("names").inert = true;
@@ -232,6 +222,7 @@ async function runChange(change) {
   at("stop").hidden = true;
   await refresh();
   isChanging = at("lists").inert = at("names").inert = false;
+  restoreFocus();
   report(messageOf(outcome), outcome instanceof Error);
 }
 
@@ -347,9 +338,10 @@ class List {
     const allButtons = this.actions.map((each) => button(`${each.label} all`, () => this.#changeAll(each)));
     this.tools = make("div", "tools", make("label", "", this.#selectAll, " Select page"), make("span", "", ...this.selectionButtons), make("span", "", ...allButtons));
     this.tools.hidden = this.#pages.hidden = true;
+    this.#pages.dataset.id = `pages of ${view.kind}`;
     const header = make("header", "", ...(heading ? [make("h3", "", heading)] : []), this.#summary);
     this.element = make("section", view.key ? "list whole" : "list", header, this.tools, this.#rows, this.#pages);
-    this.element.dataset.kind = view.kind;
+    this.element.dataset.kind = this.element.dataset.id = view.kind;
   }
 
   #selected() {
@@ -380,11 +372,13 @@ class List {
     const previous = this.#entries;
     this.#entries = new Map();
     for (const row of page.rows) {
-      const id = JSON.stringify([nameIn(row, "key"), row.reminder, row.id, row.note, row.stamp]);
+      const identity = JSON.stringify([this.view.kind, nameIn(row, "key"), row.reminder, row.id, row.note]);
+      const id = identity + row.stamp;
       const old = previous.get(id);
       const json = JSON.stringify(row);
       const entry = old?.json === json ? old : { row, json, ...this.#makeRow(row) };
       if (row.since_ms) say(/** @type {HTMLElement} */ (entry.element.querySelector("small")), factsElement(row, this.view.kind).textContent ?? "");
+      entry.element.dataset.id = identity;
       entry.box.checked = old?.box.checked ?? false;
       this.#entries.set(id, entry);
     }
@@ -416,7 +410,7 @@ class List {
     // The URL has only the latest cursors, so the page before them is the first page.
     const back = link(cursors.length === 1 && page > 2 ? "First" : "Previous", { ...this.view, page: page - 1, cursors: cursors.slice(0, -1) });
     const forward = link("Next", { ...this.view, page: page + 1, cursors: [...cursors, next] });
-    this.#pages.replaceChildren(...(cursors.length > 0 ? [back] : []), make("span", "", `Page ${page}`), ...(next ? [forward] : []));
+    updateChildren(this.#pages, [...(cursors.length > 0 ? [back] : []), make("span", "", `Page ${page}`), ...(next ? [forward] : [])]);
   }
 
   /** @param {Row} row */
@@ -478,6 +472,7 @@ function showSummaries(owner, summaries) {
     const json = JSON.stringify(summary);
     const row = previous.get(json) ?? summaryElement(summary, owner);
     row.dataset.json = json;
+    row.dataset.id = `${owner} ${summary.name}`;
     return row;
   });
   updateChildren(table, rows);
@@ -515,7 +510,9 @@ function entityLists(name, key) {
   return [...items.slice(0, 1), historyReport(name, key), ...items.slice(1)];
 }
 
-function showView() {
+/** Resolves when the view's lists have loaded. */
+async function showView() {
+  history.replaceState({ isVisited: true }, "");
   const view = viewInUrl();
   let title = `Oldest work${view ? ` in ${shown(view.name)}` : ""}`;
   if (!view || view.kind === "oldest") {
@@ -532,7 +529,23 @@ function showView() {
   document.title = `${title} – quorate`;
   if (!isChanging) report("");
   at("lists").replaceChildren(...lists.map((list) => list.element));
-  refresh();
+  showNames();
+  await Promise.all(lists.map((list) => list.load(false)));
+}
+
+/** Back and Forward return to the old position. The browser can't do that, because the lists load later.
+ * @param {HashChangeEvent} event */
+async function changeView(event) {
+  scrollPositions.set(event.oldURL, scrollY);
+  const position = history.state?.isVisited ? scrollPositions.get(event.newURL) : undefined;
+  if (position === undefined) revealLists();
+  await showView();
+  if (position !== undefined && location.href === event.newURL) scrollTo(0, position);
+}
+
+function revealLists() {
+  const { top } = at("title").getBoundingClientRect();
+  if (top < 0 || top > 0.7 * innerHeight) at("search").scrollIntoView();
 }
 
 /** Keeps the encoding and the line breaks of a name that the operator hasn't edited; an input drops both.
@@ -551,11 +564,9 @@ at("search").addEventListener("submit", (event) => {
 });
 at("refresh").addEventListener("click", () => refresh());
 at("stop").addEventListener("click", () => (isStopRequested = true));
-addEventListener("hashchange", () => {
-  showView();
-  if (at("title").getBoundingClientRect().top < 0) at("search").scrollIntoView();
-});
+addEventListener("hashchange", changeView);
 addEventListener("beforeunload", (event) => isChanging && event.preventDefault());
 
+history.scrollRestoration = "manual";
 showView();
 setTimeout(refreshPeriodically, REFRESH_MS);

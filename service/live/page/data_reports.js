@@ -2,7 +2,7 @@
 // @ts-check
 
 import { fieldsOf, linkTo, messageOf, nameIn, post, shown } from "./data_links.js";
-import { make, say } from "./dom.js";
+import { make, say, updateChildren } from "./dom.js";
 import { many, span } from "./words.js";
 
 /**
@@ -49,7 +49,7 @@ function report(kind, fields, describe, heading) {
   const status = make("p", "note", "Loading …");
   const content = make("div", "");
   const element = make("section", "report", ...(heading ? [make("h3", "", heading)] : []), status, content);
-  element.dataset.kind = kind;
+  element.dataset.kind = element.dataset.id = kind;
   let lastRequest = 0;
   /** @param {boolean} isPeriodic */
   async function load(isPeriodic) {
@@ -61,8 +61,8 @@ function report(kind, fields, describe, heading) {
     if (reply instanceof Error) return say(status, reply.message);
     const selection = getSelection();
     if (isPeriodic && selection && !selection.isCollapsed && selection.containsNode(content, true)) return;
-    const next = make("div", "", ...describe(reply));
-    if (next.textContent !== content.textContent) content.replaceChildren(...next.children);
+    const next = describe(reply);
+    if (next.map((each) => each.textContent).join("") !== content.textContent) updateChildren(content, next);
   }
   return { element, load };
 }

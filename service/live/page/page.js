@@ -3,7 +3,7 @@
 
 /** @typedef {import("./live").Live} Live */
 
-import { at, make, say } from "./dom.js";
+import { at, make, say, updateChildren } from "./dom.js";
 import { showFacts } from "./facts.js";
 import { follow } from "./feed.js";
 import { Nodes } from "./nodes.js";
@@ -92,7 +92,7 @@ function showProblems(state) {
   at("problems").hidden = items.length === 0;
   // An unchanged list stays in place, so that its text can be selected.
   const list = at("problem-list");
-  if (list.textContent !== items.map((item) => item.textContent).join("")) list.replaceChildren(...items);
+  if (list.textContent !== items.map((item) => item.textContent).join("")) updateChildren(list, items);
 }
 
 /** @param {Live} state */
