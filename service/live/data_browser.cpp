@@ -287,11 +287,12 @@ json list_data_names(const data_viewer& viewer) {
            {"paused", set.paused},
            {"has_database", set.has_database}});
     set_bytes_field(row, "name", set.name);
-    for (const auto& each : set.troubled_entities)
-      row["troubles"].push_back({{"check", text_of(to_string(each.check))},
-                                 {"process", each.process},
-                                 {"key", shown_value(each.key, false)},
-                                 {"message", each.message}});
+    for (const auto& each : set.troubled_entities) {
+      auto& trouble = row["troubles"].emplace_back(json{{"check", text_of(to_string(each.check))},
+                                                        {"process", each.process},
+                                                        {"message", each.message}});
+      set_bytes_field(trouble, "key", each.key);
+    }
   }
   for (const auto& each : queues.value_or(std::vector<queue_info>{})) {
     auto& row = out["queues"].emplace_back(json{

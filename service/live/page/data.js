@@ -2,14 +2,14 @@
 // @ts-check
 
 import { TIMEOUT_MS, fieldsOf, link, linkTo, messageOf, nameIn, post, shown, urlOf } from "./data_links.js";
-import { historyReport, oldestWorkReport } from "./data_reports.js";
+import { historyReport, oldestWorkReport, troubleElement } from "./data_reports.js";
 import { at, make, noteFocus, say, updateChildren } from "./dom.js";
 import { count, many, span } from "./words.js";
 
 /**
  * @typedef {import("./data_links.js").Name} Name
  * @typedef {import("./data_links.js").View} View
- * @typedef {{check: string, process: string, key: string, message: string}} Trouble
+ * @typedef {import("./data_reports.js").Trouble} Trouble
  * @typedef {{name: string, name_encoding: string, counts: (number | null)[], paused: boolean, has_database?: boolean, troubles?: Trouble[]}} Summary
  * @typedef {object} Row Each name has a further field `NAME_encoding`.
  * @property {string} key
@@ -457,11 +457,9 @@ function summaryElement(summary, owner) {
       return `${capitalized(verb)}d the ${owner} ${shown(name)}.`;
     });
   });
-  const troubles = (summary.troubles ?? []).map(
-    (each) => `${capitalized(each.check.replace("_", " "))} at ${each.process}: key ${each.key}${each.message && `, message ${each.message}`}.`,
-  );
-  const notes = [...troubles, summary.paused && "Paused.", summary.has_database && "Evicted states and reminders are in its database."].filter(Boolean).join(" ");
-  return make("tr", "", make("th", "", make("span", "", shown(name)), toggle, ...(notes ? [make("small", "", notes)] : [])), ...cells);
+  const troubles = (summary.troubles ?? []).map((each) => troubleElement(name, each));
+  const notes = [summary.paused && "Paused.", summary.has_database && "Evicted states and reminders are in its database."].filter(Boolean).join(" ");
+  return make("tr", "", make("th", "", make("span", "", shown(name)), toggle, ...(notes ? [make("small", "", notes)] : []), ...troubles), ...cells);
 }
 
 /** @param {"set" | "queue"} owner @param {Summary[]} summaries */
@@ -478,6 +476,16 @@ function showSummaries(owner, summaries) {
   updateChildren(table, rows);
 }
 
+/** Shows the troubles of the entity in the URL. @param {Summary[]} sets */
+function showTroubles(sets) {
+  const view = viewInUrl();
+  /** @param {Name} name @param {Name | undefined} other */
+  const isSame = (name, other) => name.text === other?.text && name.encoding === other.encoding;
+  const set = view?.kind === "entity" ? sets.find((each) => isSame(nameIn(each, "name"), view.name)) : undefined;
+  const troubles = set?.troubles?.filter((each) => isSame(nameIn(each, "key"), view?.key)) ?? [];
+  updateChildren(at("troubles"), view ? troubles.map((each) => troubleElement(view.name, each)) : []);
+}
+
 async function showNames() {
   const request = ++namesRequest;
   try {
@@ -486,6 +494,7 @@ async function showNames() {
     if (request !== namesRequest) return;
     showSummaries("set", names.sets);
     showSummaries("queue", names.queues);
+    showTroubles(names.sets);
     say(at("name-errors"), names.errors.join(" "));
     say(at("updated"), `Updated ${new Date().toLocaleTimeString()}`);
   } catch (failure) {
@@ -504,10 +513,10 @@ async function refreshPeriodically() {
   setTimeout(refreshPeriodically, Math.min(TIMEOUT_MS, Math.max(REFRESH_MS, 10 * (performance.now() - start))));
 }
 
-/** The history follows the state, because it explains that state. @param {Name} name @param {Name} key */
+/** The history is last, because it may be long. @param {Name} name @param {Name} key */
 function entityLists(name, key) {
   const items = SET_LISTS.map((kind) => new List({ kind, name, key }, capitalized(kind === "states" ? "state" : `${NOUNS[kind]}s`)));
-  return [...items.slice(0, 1), historyReport(name, key), ...items.slice(1)];
+  return [...items, historyReport(name, key)];
 }
 
 /** Resolves when the view's lists have loaded. */
@@ -528,6 +537,7 @@ async function showView() {
   say(at("title"), title);
   document.title = `${title} – quorate`;
   if (!isChanging) report("");
+  showTroubles([]);
   at("lists").replaceChildren(...lists.map((list) => list.element));
   showNames();
   await Promise.all(lists.map((list) => list.load(false)));

@@ -1,13 +1,14 @@
-// The console's read-only reports: the oldest work, and an entity's history.
+// The console's read-only reports: the troubled entities, the oldest work, and an entity's history.
 // @ts-check
 
-import { fieldsOf, linkTo, messageOf, nameIn, post, shown } from "./data_links.js";
+import { fieldsOf, link, linkTo, messageOf, nameIn, post, shown } from "./data_links.js";
 import { make, say, updateChildren } from "./dom.js";
 import { many, span } from "./words.js";
 
 /**
  * Each name has a further field `NAME_encoding`.
  * @typedef {import("./data_links.js").Name} Name
+ * @typedef {{check: string, process: string, key: string, message: string}} Trouble The key is empty if the whole set is affected.
  * @typedef {{message: string, age_ms: number | null, peer_name: string, is_peer_job: boolean, note: string, trace_id: string}} Work
  * @typedef {{count: number, oldest: Work[]}} WorkList
  * @typedef {{questions: WorkList, running_jobs: WorkList, deliveries: WorkList, paused_sets: string[], paused_queues: string[], omissions: string[], hides_sets: boolean, hides_queues: boolean}} OldestWork
@@ -42,6 +43,16 @@ const OUTPUT_VERBS = {
   cancelled_reminder: "cancels the reminder",
 };
 
+/** @type {Record<string, string>} */
+const TROUBLES = {
+  hung_handlers: "A handler hangs",
+  overloaded_entities: "Requests wait too long",
+  overdue_deliveries: "A delivery is overdue",
+  wrong_clocks: "The clock is wrong",
+  lagging_exports: "Exports to the database lag",
+  early_evictions: "States are evicted early",
+};
+
 /** Shows the node's reply to one request. A periodic load leaves selected text alone.
  * @template Reply
  * @param {string} kind @param {Record<string, string>} fields @param {(reply: Reply) => HTMLElement[]} describe @param {string} [heading] */
@@ -69,6 +80,17 @@ function report(kind, fields, describe, heading) {
 
 /** @param {(string | false)[]} facts */
 const factsOf = (facts) => make("small", "", facts.filter(Boolean).join(" · "));
+
+// -- troubled entities ------------------------------------------------------------------------------
+
+/** @param {Name} name The set. @param {Trouble} trouble */
+export function troubleElement(name, trouble) {
+  const key = nameIn(trouble, "key");
+  const out = make("p", "trouble", `${TROUBLES[trouble.check] ?? trouble.check} at ${trouble.process}`);
+  if (key.text) out.append(": key ", link(shown(key), { kind: "entity", name, key }));
+  out.append(trouble.message ? `, message ${trouble.message}.` : ".");
+  return out;
+}
 
 // -- the oldest work --------------------------------------------------------------------------------
 
