@@ -124,7 +124,8 @@ struct data_query {
 };
 
 /// Adds the job that each question awaits. The viewer may lack the permission for its queue.
-void add_awaited_jobs(const client& store, const std::vector<durable_item>& questions, json& rows) {
+void add_awaited_jobs(const client& store, const viewer_rights& rights,
+                      const std::vector<durable_item>& questions, json& rows) {
   if (std::ranges::none_of(questions, &durable_item::awaits_job))
     return;
   const data_budget budget;
@@ -138,6 +139,7 @@ void add_awaited_jobs(const client& store, const std::vector<durable_item>& ques
     }
     const auto info = std::ranges::find(queues, questions[i].receiver_set, &queue_info::name);
     rows[i]["is_queue_paused"] = info != queues.end() && info->paused;
+    rows[i]["is_queue_read_only"] = !rights.may_change_queue(questions[i].receiver_set);
     const auto job = queue{store, questions[i].receiver_set}.find(questions[i].receiver);
     if (!job)
       rows[i]["job_error"] = "The job can't be read: " + to_string(job.error());
@@ -181,7 +183,9 @@ result<json> list_data_items(const data_viewer& viewer, durable_item_kind kind,
   auto out = page_of(page->items, page->next, !query.key.empty());
   out["omits_evicted"] = (kind == durable_item_kind::state || kind == durable_item_kind::reminder)
                          && has_durable_database(store, query.name).value_or(false);
-  add_awaited_jobs(store, page->items, out["rows"]);
+  const auto rights = viewer.read_rights();
+  out["is_read_only"] = !rights.may_change_set(query.name);
+  add_awaited_jobs(store, rights, page->items, out["rows"]);
   return out;
 }
 
@@ -202,6 +206,7 @@ result<json> list_data_jobs(const data_viewer& viewer, std::string_view kind,
   if (!page)
     return page.error();
   auto out = page_of(page->jobs, page->next, !query.key.empty());
+  out["is_read_only"] = !viewer.read_rights().may_change_queue(query.name);
   if (const auto queues = list_queues(viewer.store())) {
     const auto info = std::ranges::find(*queues, query.name, &queue_info::name);
     out["is_queue_unknown"] = info == queues->end() && page->jobs.empty();
@@ -275,6 +280,8 @@ result<json> list_data(const data_viewer& viewer, field_reader& fields) {
 
 json list_data_names(const data_viewer& viewer) {
   json out{{"sets", json::array()}, {"queues", json::array()}, {"errors", json::array()}};
+  const auto rights = viewer.read_rights();
+  out["may_open_dashboard"] = rights.is_unrestricted();
   const auto sets = viewer.describe_sets();
   const auto queues = list_queues(viewer.store());
   if (!sets)
@@ -285,6 +292,7 @@ json list_data_names(const data_viewer& viewer) {
     auto& row = out["sets"].emplace_back(
       json{{"counts", {set.entities, set.with_reminders, set.messages, set.dead_letters}},
            {"paused", set.paused},
+           {"is_read_only", !rights.may_change_set(set.name)},
            {"has_database", set.has_database}});
     set_bytes_field(row, "name", set.name);
     for (const auto& each : set.troubled_entities) {
@@ -297,7 +305,8 @@ json list_data_names(const data_viewer& viewer) {
   for (const auto& each : queues.value_or(std::vector<queue_info>{})) {
     auto& row = out["queues"].emplace_back(json{
       {"counts", {each.ready + each.delayed + each.running, each.running, nullptr, each.failed}},
-      {"paused", each.paused}});
+      {"paused", each.paused},
+      {"is_read_only", !rights.may_change_queue(each.name)}});
     set_bytes_field(row, "name", each.name);
   }
   return out;

@@ -4,6 +4,8 @@
 // Thread safety: all methods may be called from any thread, and block.
 #pragma once
 
+#include "service/live/viewer_rights.hpp"
+
 #include <quorate/client.hpp>
 #include <quorate/durable/history.hpp>
 #include <quorate/durable/inspection.hpp>
@@ -22,13 +24,18 @@ public:
   /// `node` must be a client obtained from a node.
   data_viewer(const client& node, principal user)
     : node_(node),
-      store_(node.on_behalf_of(std::move(user))) {
+      user_(std::move(user)),
+      store_(node.on_behalf_of(user_)) {
     // nop
   }
 
   /// Returns a client with the viewer's permissions.
   const client& store() const noexcept {
     return store_;
+  }
+
+  viewer_rights read_rights() const {
+    return viewer_rights::read(node_, user_);
   }
 
   struct set_names {
@@ -51,6 +58,7 @@ public:
 
 private:
   const client node_;
+  const principal user_;
   const client store_;
 };
 

@@ -1,7 +1,7 @@
 // Lists and changes jobs and durable entities. Names and values only ever become text.
 // @ts-check
 
-import { TIMEOUT_MS, fieldsOf, link, linkTo, messageOf, nameIn, post, shown, urlOf } from "./data_links.js";
+import { TIMEOUT_MS, describeRefusal, fieldsOf, link, linkTo, messageOf, nameIn, post, shown, urlOf } from "./data_links.js";
 import { historyReport, oldestWorkReport, troubleElement } from "./data_reports.js";
 import { at, make, noteFocus, say, updateChildren } from "./dom.js";
 import { count, many, span } from "./words.js";
@@ -10,7 +10,7 @@ import { count, many, span } from "./words.js";
  * @typedef {import("./data_links.js").Name} Name
  * @typedef {import("./data_links.js").View} View
  * @typedef {import("./data_reports.js").Trouble} Trouble
- * @typedef {{name: string, name_encoding: string, counts: (number | null)[], paused: boolean, has_database?: boolean, troubles?: Trouble[]}} Summary
+ * @typedef {{name: string, name_encoding: string, counts: (number | null)[], paused: boolean, is_read_only: boolean, has_database?: boolean, troubles?: Trouble[]}} Summary
  * @typedef {object} Row Each name has a further field `NAME_encoding`.
  * @property {string} key
  * @property {string} stamp Makes a change fail if the row is stale.
@@ -32,7 +32,8 @@ import { count, many, span } from "./words.js";
  * @property {Row | null} [job]
  * @property {string} [job_error]
  * @property {boolean} [is_queue_paused]
- * @typedef {{rows: Row[], next: string, omits_evicted?: boolean, is_queue_unknown?: boolean, is_queue_paused?: boolean}} Page
+ * @property {boolean} [is_queue_read_only]
+ * @typedef {{rows: Row[], next: string, is_read_only: boolean, omits_evicted?: boolean, is_queue_unknown?: boolean, is_queue_paused?: boolean}} Page
  * @typedef {{label: string, past: string, action: string, item?: "reminder" | "id"}} Action
  * @typedef {{changed: number, stale: number, answered: number, running: number}} Tally
  */
@@ -190,10 +191,11 @@ function contentElements(row) {
   return [...(row.value ? [make("pre", "", formatted(row.value))] : []), ...(row.error ? [make("pre", "error", row.error)] : [])];
 }
 
-/** @param {Name} name @param {Row} row @param {string} kind */
-function actionsElement(name, row, kind) {
+/** @param {Name} name @param {Row} row @param {string} kind @param {boolean} isReadOnly */
+function actionsElement(name, row, kind, isReadOnly) {
   const list = row.state ?? kind;
-  return make("span", "", ...(ACTIONS[list] ?? []).map((each) => button(each.label, () => changeRow(name, row, list, each))));
+  const actions = isReadOnly ? [] : (ACTIONS[list] ?? []);
+  return make("span", "", ...actions.map((each) => button(each.label, () => changeRow(name, row, list, each))));
 }
 
 /** Returns a job's asker, or a question's receiver. @param {Row} row */
@@ -203,7 +205,7 @@ function relatedElements(row) {
   const [name, key] = [nameIn(row, `${field}_set`), nameIn(row, field)];
   const target = linkTo(name, key, Boolean(row.awaits_job));
   const header = make("header", "", make("span", "", row.asker ? "Asked by " : row.awaits_job ? "Job " : "Sent to ", target));
-  if (row.job) header.append(factsElement(row.job, "job"), actionsElement(name, row.job, "job"));
+  if (row.job) header.append(factsElement(row.job, "job"), actionsElement(name, row.job, "job", Boolean(row.is_queue_read_only)));
   else if (row.awaits_job) header.append(make("small", "", row.job_error ?? "The job no longer exists."));
   if (row.is_queue_paused) header.append(make("small", "", "Its queue is paused."));
   return [make("div", "related", header, ...(row.job ? contentElements(row.job) : []))];
@@ -279,7 +281,7 @@ async function changeRows(view, chosen, pages, sparesRunning) {
         const done = await post("change", { action: chosen.action, ...fieldsOf("name", view.name), rows: nextBatch(targets) });
         tally.changed += done.count;
         tally.stale += done.skipped;
-        if (done.error) throw new Error(done.error.message);
+        if (done.error) throw new Error(describeRefusal(done.error, "change"));
         targets.splice(0, done.count + done.skipped);
         report(`Working … ${progress()}`);
       }
@@ -375,11 +377,11 @@ class List {
       const identity = JSON.stringify([this.view.kind, nameIn(row, "key"), row.reminder, row.id, row.note]);
       const id = identity + row.stamp;
       const old = previous.get(id);
-      const json = JSON.stringify(row);
-      const entry = old?.json === json ? old : { row, json, ...this.#makeRow(row) };
+      const json = JSON.stringify([row, page.is_read_only]);
+      const entry = old?.json === json ? old : { row, json, ...this.#makeRow(row, page.is_read_only) };
       if (row.since_ms) say(/** @type {HTMLElement} */ (entry.element.querySelector("small")), factsElement(row, this.view.kind).textContent ?? "");
       entry.element.dataset.id = identity;
-      entry.box.checked = old?.box.checked ?? false;
+      entry.box.checked = !page.is_read_only && Boolean(old?.box.checked);
       this.#entries.set(id, entry);
     }
     updateChildren(this.#rows, [...this.#entries.values()].map(({ element }) => element));
@@ -388,7 +390,7 @@ class List {
     const queue = page.is_queue_unknown ? " No queue of this name has jobs or workers; check the name." : page.is_queue_paused ? " The queue is paused." : "";
     this.#pageSummary = `${many(page.rows.length, this.noun)}${more}.${evicted}${queue}`;
     this.#summary.classList.remove("failed");
-    this.tools.hidden = this.actions.length === 0 || (page.rows.length === 0 && !page.next);
+    this.tools.hidden = this.actions.length === 0 || page.is_read_only || (page.rows.length === 0 && !page.next);
     this.#showSelection();
     this.#showPages(page.next);
   }
@@ -413,13 +415,14 @@ class List {
     updateChildren(this.#pages, [...(cursors.length > 0 ? [back] : []), make("span", "", `Page ${page}`), ...(next ? [forward] : [])]);
   }
 
-  /** @param {Row} row */
-  #makeRow(row) {
+  /** @param {Row} row @param {boolean} isReadOnly */
+  #makeRow(row, isReadOnly) {
     const { kind, name } = this.view;
     const key = nameIn(row, "key");
     const box = checkbox(`Select ${shown(key)}`, () => this.#showSelection());
     const title = make("b", "", link(shown(key), { kind: row.state ? "job" : "entity", name, key }));
-    const header = make("header", "", ...(this.actions.length > 0 ? [box] : []), title, factsElement(row, kind), actionsElement(name, row, kind));
+    const header = make("header", "", title, factsElement(row, kind), actionsElement(name, row, kind, isReadOnly));
+    if (this.actions.length > 0 && !isReadOnly) header.prepend(box);
     return { box, element: make("li", "", header, ...contentElements(row), ...relatedElements(row)) };
   }
 
@@ -457,8 +460,9 @@ function summaryElement(summary, owner) {
       return `${capitalized(verb)}d the ${owner} ${shown(name)}.`;
     });
   });
+  toggle.hidden = summary.is_read_only;
   const troubles = (summary.troubles ?? []).map((each) => troubleElement(name, each));
-  const notes = [summary.paused && "Paused.", summary.has_database && "Evicted states and reminders are in its database."].filter(Boolean).join(" ");
+  const notes = [summary.is_read_only && "Read-only.", summary.paused && "Paused.", summary.has_database && "Evicted states and reminders are in its database."].filter(Boolean).join(" ");
   return make("tr", "", make("th", "", make("span", "", shown(name)), toggle, ...(notes ? [make("small", "", notes)] : []), ...troubles), ...cells);
 }
 
@@ -489,12 +493,13 @@ function showTroubles(sets) {
 async function showNames() {
   const request = ++namesRequest;
   try {
-    /** @type {{sets: Summary[], queues: Summary[], errors: string[]}} */
+    /** @type {{sets: Summary[], queues: Summary[], errors: string[], may_open_dashboard: boolean}} */
     const names = await post("names", {});
     if (request !== namesRequest) return;
     showSummaries("set", names.sets);
     showSummaries("queue", names.queues);
     showTroubles(names.sets);
+    at("dashboard").hidden = !names.may_open_dashboard;
     say(at("name-errors"), names.errors.join(" "));
     say(at("updated"), `Updated ${new Date().toLocaleTimeString()}`);
   } catch (failure) {

@@ -35,6 +35,13 @@ export function fieldsOf(field, name) {
   return { [field]: name.text, ...(name.encoding === "base64" && { [`${field}_encoding`]: name.encoding }) };
 }
 
+/** The store's own message about a permission names internal keys.
+ * @param {{code: string, message: string}} error @param {string} path */
+export function describeRefusal(error, path) {
+  if (error.code !== "permission_denied") return error.message;
+  return `Access is denied: you may not ${path === "change" ? "change" : "read"} this set or queue. Ask for a role with --entities or --queue.`;
+}
+
 /** Throws the node's error. @param {string} path @param {object} fields */
 export async function post(path, fields) {
   const response = await fetch(new URL(`data/${path}`, location.origin + location.pathname), {
@@ -46,7 +53,7 @@ export async function post(path, fields) {
     throw new Error(`The node doesn't respond.${path === "change" ? " The last change may have been applied." : ""}`);
   });
   const body = await response.json().catch(() => null);
-  if (!response.ok || !body) throw new Error(body?.error?.message ?? `The node responds with status ${response.status}.`);
+  if (!response.ok || !body) throw new Error(body?.error ? describeRefusal(body.error, path) : `The node responds with status ${response.status}.`);
   return body;
 }
 
