@@ -56,7 +56,9 @@ std::string_view type_of(std::string_view file) {
 }
 
 /// The page is at `/`, that of jobs and entities at `/data`, and their other files below `/page/`.
-void add_page(std::map<std::string, http_handler>& routes, bool has_data_page) {
+/// `console` is the address of `--console`, or empty.
+void add_page(std::map<std::string, http_handler>& routes, bool has_data_page,
+              const std::string& console) {
   for (const auto& file : page_files()) {
     http_response response{200, std::string{type_of(file.name)}, std::string{file.text}};
     const auto path = file.name == "index.html"  ? "/"
@@ -65,6 +67,11 @@ void add_page(std::map<std::string, http_handler>& routes, bool has_data_page) {
     constexpr std::string_view hidden_link = R"(href="data" hidden)";
     if (path == "/" && has_data_page)
       response.body.replace(response.body.find(hidden_link), hidden_link.size(), R"(href="data")");
+    // No link, because the viewer usually reaches that address only through a tunnel.
+    constexpr std::string_view console_mark = "<!--console-->";
+    if (path == "/" && !has_data_page && !console.empty())
+      response.body.replace(response.body.find(console_mark), console_mark.size(),
+                            "The console is at " + console + "/data on this node.");
     if (path == "/data") // Another site could trick the viewer into clicking a button.
       response.fields.emplace_back("X-Frame-Options", "DENY");
     if (path != "/data" || has_data_page)
@@ -370,7 +377,7 @@ private:
                                             {"/metrics", [this] {
                                                return http_response{200, metrics_type, metrics()};
                                              }}};
-    add_page(out, has_data_page);
+    add_page(out, has_data_page, console_ && data_ ? console_->address() : "");
     return out;
   }
 
@@ -507,10 +514,10 @@ result<monitor> monitor::start(const monitor_options& options, service_sources s
     return valid.error();
   const platform::signal_blocker held;
   auto made = std::make_unique<state>(options, std::move(sources), log);
-  if (auto listens = made->listen(); !listens)
-    return listens.error();
   if (auto opened = made->open_console(); !opened)
     return opened.error();
+  if (auto listens = made->listen(); !listens)
+    return listens.error();
   return monitor{std::move(made)};
 }
 
