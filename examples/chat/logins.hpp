@@ -3,6 +3,7 @@
 
 #include <quorate/application.hpp>
 
+#include <charconv>
 #include <cstddef>
 #include <fstream>
 #include <map>
@@ -43,13 +44,29 @@ inline bool is_same_token(std::string_view a, std::string_view b) {
   return difference == 0;
 }
 
-/// The token is a cookie, because an `EventSource` can't send a header.
+/// Reverses JavaScript's `encodeURIComponent`.
+inline std::string percent_decoded(std::string_view text) {
+  std::string out;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    auto byte = static_cast<unsigned char>(text[i]);
+    if (byte == '%' && i + 2 < text.size()) {
+      const auto* digits = text.data() + i + 1;
+      i += static_cast<std::size_t>(std::from_chars(digits, digits + 2, byte, 16).ptr - digits);
+    }
+    out += static_cast<char>(byte);
+  }
+  return out;
+}
+
+/// The token is a cookie, because an `EventSource` can't send a header, and proxies log URLs. All
+/// windows share their cookies, so each window names its own in the query.
 inline quorate::result<std::string> user_of(const logins& users,
                                             const quorate::service::entity_request& request) {
   if (request.set.empty()) // Everybody may load the page.
     return std::string{};
+  const auto given = percent_decoded(request.cookie("chat_token" + request.parameter("window")));
   for (const auto& [token, name] : users)
-    if (is_same_token(token, request.cookie("chat_token")))
+    if (is_same_token(token, given))
       return name;
   return quorate::make_error(quorate::errc::invalid_token, "The token is missing or wrong.");
 }

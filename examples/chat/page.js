@@ -6,6 +6,9 @@ const RETRY_MS = 500;
 /** @param {string} id */
 const at = (id) => /** @type {HTMLInputElement} */ (document.getElementById(id));
 
+const randomId = () => crypto.getRandomValues(new Uint32Array(4)).join("-");
+
+const windowId = randomId();
 const room = decodeURIComponent(location.hash.slice(1)) || "lobby";
 const roomUrl = `rooms/${encodeURIComponent(room)}`;
 let cursor = "0";
@@ -36,7 +39,7 @@ function appendLines() {
 // The browser reconnects by itself, with Last-Event-ID. It gives up only after an error status, such
 // as a proxy's 502 or the 401 before a login, and then the cursor resumes the stream.
 function follow() {
-  const source = new EventSource(`${roomUrl}/follow?cursor=${cursor}`);
+  const source = new EventSource(`${roomUrl}/follow?window=${windowId}&cursor=${cursor}`);
   source.onopen = () => (at("status").textContent = "Connected");
   source.onmessage = (event) => {
     cursor = event.lastEventId;
@@ -54,10 +57,10 @@ function follow() {
 
 /** The idempotency key makes each retry safe. @param {string} who @param {string} text */
 async function say(who, text) {
-  const key = crypto.getRandomValues(new Uint32Array(4)).join("-");
+  const key = randomId();
   const headers = { "Content-Type": "application/json", "Idempotency-Key": key };
   for (;;) {
-    const response = await fetch(`${roomUrl}/say`, { method: "POST", headers, body: JSON.stringify({ who, text }) }).catch(() => null);
+    const response = await fetch(`${roomUrl}/say?window=${windowId}`, { method: "POST", headers, body: JSON.stringify({ who, text }) }).catch(() => null);
     if (response?.ok) return;
     if (response && response.status <= 500) {
       at("status").textContent = `"${text}" wasn't sent: status ${response.status}.`;
@@ -67,6 +70,11 @@ async function say(who, text) {
   }
 }
 
+/** Each window has its own cookie, and so its own user. An empty token deletes the cookie. @param {string} token */
+function setCookie(token) {
+  document.cookie = `chat_token${windowId}=${encodeURIComponent(token)}; SameSite=Strict${token ? "" : "; Max-Age=0"}`;
+}
+
 at("room").textContent = `#${room}`;
 at("form").onsubmit = (event) => {
   event.preventDefault();
@@ -74,7 +82,14 @@ at("form").onsubmit = (event) => {
   at("text").value = "";
   lastSend = lastSend.then(() => say(who, text)); // One at a time, so the lines keep their order.
 };
-at("token").oninput = () => (document.cookie = `chat_token=${at("token").value}; SameSite=Strict`);
+at("token").value = sessionStorage.getItem("token") ?? "";
+at("token").oninput = () => {
+  sessionStorage.setItem("token", at("token").value);
+  setCookie(at("token").value);
+};
+addEventListener("pageshow", () => setCookie(at("token").value)); // Also after Back.
+addEventListener("pagehide", () => setCookie(""));
 addEventListener("hashchange", () => location.reload());
+setCookie(at("token").value);
 follow();
 fetch("has_logins.json").then(async (response) => (at("token").hidden = !(await response.json())));
