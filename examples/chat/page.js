@@ -1,6 +1,8 @@
 // Shows the room that the URL's fragment names, and sends lines to it.
 // @ts-check
 
+/** @typedef {{who: string, text: string, key: string, refusal?: string}} UnsentLine Its idempotency key makes each retry safe. */
+
 const RETRY_MS = 500;
 
 /** @param {string} id */
@@ -13,6 +15,9 @@ const room = decodeURIComponent(location.hash.slice(1)) || "lobby";
 const roomUrl = `rooms/${encodeURIComponent(room)}`;
 let cursor = "0";
 let lastSend = Promise.resolve();
+/** Outlives a reload, in the window's storage. @type {Set<UnsentLine>} */
+const unsent = new Set();
+const unsentName = `unsent/${room}`;
 const unshown = document.createDocumentFragment();
 
 /** @param {string} tag @param {string} text */
@@ -55,19 +60,51 @@ function follow() {
   };
 }
 
-/** The idempotency key makes each retry safe. @param {string} who @param {string} text */
-async function say(who, text) {
-  const key = randomId();
+/** Posts a line until the service takes or refuses it, and returns the reason of a refusal.
+ * @param {UnsentLine} line @param {HTMLElement} note */
+async function post({ who, text, key }, note) {
   const headers = { "Content-Type": "application/json", "Idempotency-Key": key };
   for (;;) {
     const response = await fetch(`${roomUrl}/say?window=${windowId}`, { method: "POST", headers, body: JSON.stringify({ who, text }) }).catch(() => null);
-    if (response?.ok) return;
-    if (response && response.status <= 500) {
-      at("status").textContent = `"${text}" wasn't sent: status ${response.status}.`;
-      return;
+    if (response?.ok) return "";
+    if (response && response.status <= 500 && response.status !== 401) {
+      const body = await response.json().catch(() => null);
+      return String(body?.error?.message || `Status ${response.status}.`);
     }
+    note.textContent = response?.status === 401 ? "Waiting for the right token…" : "Sending…";
     await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
   }
+}
+
+function saveUnsent() {
+  sessionStorage.setItem(unsentName, JSON.stringify([...unsent]));
+}
+
+/** Shows a line as unsent until the service has it, or its author takes it back. @param {UnsentLine} line */
+function say(line) {
+  const note = element("small", "Sending…");
+  const item = element("li", "");
+  item.append(element("b", line.who), element("span", line.text), note);
+  at("unsent").append(item);
+  unsent.add(line);
+  saveUnsent();
+  const forget = () => {
+    item.remove();
+    unsent.delete(line);
+    saveUnsent();
+  };
+  // One at a time, so the lines keep their order.
+  lastSend = lastSend.then(async () => {
+    line.refusal ||= await post(line, note);
+    if (!line.refusal) return forget();
+    saveUnsent();
+    note.textContent = `Not sent: ${line.refusal}`;
+    item.appendChild(element("button", "Edit")).onclick = () => {
+      at("text").setRangeText(line.text);
+      at("text").focus();
+      forget();
+    };
+  });
 }
 
 /** Each window has its own cookie, and so its own user. An empty token deletes the cookie. @param {string} token */
@@ -78,9 +115,8 @@ function setCookie(token) {
 at("room").textContent = `#${room}`;
 at("form").onsubmit = (event) => {
   event.preventDefault();
-  const [who, text] = [at("who").value, at("text").value];
+  say({ who: at("who").value, text: at("text").value, key: randomId() });
   at("text").value = "";
-  lastSend = lastSend.then(() => say(who, text)); // One at a time, so the lines keep their order.
 };
 at("token").value = sessionStorage.getItem("token") ?? "";
 at("token").oninput = () => {
@@ -92,4 +128,5 @@ addEventListener("pagehide", () => setCookie(""));
 addEventListener("hashchange", () => location.reload());
 setCookie(at("token").value);
 follow();
+for (const line of JSON.parse(sessionStorage.getItem(unsentName) ?? "[]")) say(line);
 fetch("has_logins.json").then(async (response) => (at("token").hidden = !(await response.json())));

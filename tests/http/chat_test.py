@@ -94,7 +94,7 @@ def two_users_chat_through_a_lost_quorum_under_their_own_names(cluster: HttpClus
         for window, other in (ada, "bob"), (bob, "ada"):
             type_into(window, "who", other)
             type_into(window, "text", "forged\n")
-            await_status(window, "status 409")
+            wait_until(lambda: "isn't yours" in window.page.find_element(By.ID, "unsent").text, "the line is refused")
             type_into(window, "who", window.who)
             type_into(window, "text", "before\n")
         await_lines(["ada", "before"], ["bob", "before"])
