@@ -10,8 +10,17 @@ const at = (id) => /** @type {HTMLInputElement} */ (document.getElementById(id))
 
 const randomId = () => crypto.getRandomValues(new Uint32Array(4)).join("-");
 
+function roomInUrl() {
+  const name = location.hash.slice(1) || "lobby";
+  try {
+    return decodeURIComponent(name);
+  } catch {
+    return name; // Such as "100%".
+  }
+}
+
 const windowId = randomId();
-const room = decodeURIComponent(location.hash.slice(1)) || "lobby";
+const room = roomInUrl();
 const roomUrl = `rooms/${encodeURIComponent(room)}`;
 let cursor = "0";
 let lastSend = Promise.resolve();
@@ -127,6 +136,12 @@ addEventListener("pageshow", () => setCookie(at("token").value)); // Also after 
 addEventListener("pagehide", () => setCookie(""));
 addEventListener("hashchange", () => location.reload());
 setCookie(at("token").value);
-follow();
-for (const line of JSON.parse(sessionStorage.getItem(unsentName) ?? "[]")) say(line);
+if (room === "." || room === "..") {
+  // A browser removes these from a URL's path, even if they are encoded.
+  at("status").textContent = "A room can't have this name. Choose another one in the address.";
+  at("form").inert = true;
+} else {
+  follow();
+  for (const line of JSON.parse(sessionStorage.getItem(unsentName) ?? "[]")) say(line);
+}
 fetch("has_logins.json").then(async (response) => (at("token").hidden = !(await response.json())));
