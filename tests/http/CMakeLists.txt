@@ -100,6 +100,7 @@ quorate_http_tests(/usr/bin/python3 browser_test.py only_pages_of_allowed_origin
 quorate_http_tests(/usr/bin/python3 chat_test.py
                    two_windows_chat_through_a_rolling_restart_and_a_kill
                    two_users_chat_through_a_lost_quorum_under_their_own_names
+                   windows_of_one_browser_have_their_own_logins_and_lose_no_line
                    the_console_shows_each_row)
 quorate_http_tests(/usr/bin/python3 streams_test.py UNSANITIZED both_event_sources_survive_temporary_failures)
 set_tests_properties(http.both_event_sources_survive_temporary_failures PROPERTIES LABELS long SKIP_RETURN_CODE 77)
