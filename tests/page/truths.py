@@ -1,6 +1,6 @@
 """Checks that the pages mislead no operator during an incident: truths.py QUORATE URL PID-OF-N2 PID-OF-N3 PID-OF-N4.
 
-n1 serves the pages. n1 to n3 are members, and n4 is a warm spare.
+n1 serves the pages. n1 to n3 are members, and n4 is a warm spare with the name `spare`.
 """
 
 import base64
@@ -27,17 +27,26 @@ def open_console(console: Console, view: str = "") -> None:
     console.page.get(f"{console.url}data#{view}")
 
 
+def list_statuses(console: Console) -> list[int]:
+    """Returns the statuses of the page's lists, in the order of their arrival."""
+    script = """return performance.getEntriesByName(new URL('data/list', location))
+                  .sort((a, b) => a.responseEnd - b.responseEnd).map((x) => x.responseStatus)"""
+    return list(console.page.execute_script(script))
+
+
 def explains_a_spare_and_a_replaced_member(console: Console, member: int) -> None:
     console.page.get(console.url)
     await_part(console, "#verdict", "All 3 members respond")
     os.kill(member, signal.SIGKILL)
     await_part(console, "#problems li", "n3 doesn't answer")
     assert "certificates" not in "|".join(console.texts("#problems li"))
-    console.click("//button[b='n4']")
+    console.click("//button[b='spare']")
     await_part(console, "#why h3", "replace: to member/voter")
     await_part(console, "#why li", "n3: silent for")
-    await_part(console, "#plan", "replace of n3 and n4")
-    console.run("node", "replace", "n3", "n4", "--old-becomes", "auto_join")
+    await_part(console, "#why p", "dead (n3): silent for")
+    assert "dead (n3): silent for" in console.run("node", "explain", "spare")
+    await_part(console, "#plan", "replace of n3 and spare")
+    console.run("node", "replace", "n3", "spare", "--old-becomes", "auto_join")
     await_part(console, ".lane.waiting .node", "n3unresponsive")
     assert console.texts(".lane.waiting h3 span") == ["0"]
     console.run("node", "remove", "n3")
@@ -52,6 +61,17 @@ def names_unknown_sets_and_queues(console: Console) -> None:
     open_console(console, "kind=entity&name=ordres&key=17")
     await_part(console, ".summary", "No set has this name.")
     await_part(console, ".report .note", "No set has this name.")
+    assert set(list_statuses(console)) == {404}, "a typo counts as an outage"
+
+
+def lists_an_entity_without_a_host(console: Console) -> None:
+    console.run("kv", "put", "_quorate/1/entities/ghosts/dead/17/m1", "letter")
+    open_console(console, "kind=entity&name=ghosts&key=17")
+    console.await_text(".summary", "0 states.|0 reminders.|0 messages.|1 dead letter.|0 questions.|0 rows.")
+    console.page.get(f"{console.url}data#kind=dead&name=ghosts")
+    console.await_text(".summary", "1 dead letter.")
+    assert list_statuses(console)[:7] == [200] * 7, "a list has waited until the history failed"
+    console.run("kv", "del", "_quorate/1/entities/ghosts/dead/17/m1")
 
 
 def names_a_paused_queue(console: Console) -> None:
@@ -100,6 +120,7 @@ def reports_missing_access(console: Console) -> None:
     open_console(console)
     await_part(console, ".report .note", "You have no access to some sets and queues")
     await_part(console, "#deliveries h3", "in the sets that you may read")
+    await_part(console, "#running_jobs h3", "in the queues that you may read")
 
 
 def reports_a_lost_quorum(console: Console, members: list[int]) -> None:
@@ -124,6 +145,7 @@ def main(quorate: str, url: str, *pids: str) -> None:
     try:
         explains_a_spare_and_a_replaced_member(console, third)
         names_unknown_sets_and_queues(console)
+        lists_an_entity_without_a_host(console)
         names_a_paused_queue(console)
         reports_a_lost_quorum(console, [second, spare])
         reports_missing_access(console)
