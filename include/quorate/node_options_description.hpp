@@ -88,6 +88,42 @@ inline boost::program_options::options_description policy_options_description() 
   return describe_options<membership_policy>("Membership policy options");
 }
 
+namespace detail {
+
+inline const option_info* find_node_or_process_option(const std::string& name) {
+  for (const auto* all : {&option_list<node_options>::all(), &option_list<process_options>::all()})
+    for (const auto& each : *all)
+      if (each.name == name)
+        return &each;
+  return nullptr;
+}
+
+/// Lets the option table decide about `--name=`, which Boost would refuse.
+inline std::vector<boost::program_options::option> parse_empty_value(
+  std::vector<std::string>& rest) {
+  const auto& word = rest.front();
+  if (word.rfind("--", 0) != 0 || word.back() != '=')
+    return {};
+  const auto* known = find_node_or_process_option(word.substr(2, word.size() - 3));
+  if (known == nullptr)
+    return {};
+  rest.erase(rest.begin());
+  return {{known->name, {""}}};
+}
+
+/// Lets the option table see each occurrence of a flag. Boost's implicit value would replace the
+/// earlier ones.
+inline boost::program_options::parsed_options with_values_of_flags(
+  boost::program_options::parsed_options parsed) {
+  for (auto& each : parsed.options)
+    if (const auto* known = find_node_or_process_option(each.string_key);
+        known != nullptr && known->kind == option_kind::flag && each.value.empty())
+      each.value = {"true"};
+  return parsed;
+}
+
+} // namespace detail
+
 /// Parses a command line without its first word. Abbreviations aren't guessed, because they would
 /// change their meaning with the next option that is added.
 ///
@@ -102,8 +138,10 @@ inline result<boost::program_options::variables_map> parse_command_line(
     constexpr auto style = po::command_line_style::unix_style
                            & ~po::command_line_style::allow_guessing;
     po::variables_map out;
+    po::command_line_parser parser{arguments};
+    parser.options(known).positional(positional).style(style);
     po::store(
-      po::command_line_parser(arguments).options(known).positional(positional).style(style).run(),
+      detail::with_values_of_flags(parser.extra_style_parser(detail::parse_empty_value).run()),
       out);
     po::notify(out);
     return out;

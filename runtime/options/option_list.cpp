@@ -117,7 +117,10 @@ template <class Options>
 result<option_value> parse_values(const option_spec<Options>& r,
                                   const std::vector<raw_value>& from) {
   const auto is_list = r.validation_rule.kind == option_kind::list;
-  if (from.size() > 1 && !is_list)
+  const auto is_like_first = [&from](const raw_value& x) { return x.text == from.front().text; };
+  const auto repeats_flag = r.validation_rule.kind == option_kind::flag
+                            && std::ranges::all_of(from, is_like_first);
+  if (from.size() > 1 && !is_list && !repeats_flag)
     return value_error(from.back(), "it is given more than once, and only lists may be.");
   option_value value = r.read(Options{});
   std::vector<std::string> elements;

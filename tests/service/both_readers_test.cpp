@@ -60,6 +60,7 @@ std::vector<command_line> spellings_of(const option_info& option) {
           {name, "--insecure"},
           {name, value, "more"},
           {name, value, name, value},
+          {name + "=false", name},
           {name.substr(0, name.size() - 1), value}};
 }
 
