@@ -28,14 +28,6 @@ std::string env_variable_name(const std::string& option) {
   return out;
 }
 
-std::optional<option_info> find_option(const std::string& name) {
-  for (const auto* all : {&option_list<node_options>::all(), &option_list<process_options>::all()})
-    for (const auto& each : *all)
-      if (each.name == name || (!each.alias.empty() && each.alias == name))
-        return each;
-  return std::nullopt;
-}
-
 std::vector<std::string> names_of(const std::vector<application_option>& custom_options) {
   std::vector<std::string> names;
   names.reserve(custom_options.size());
@@ -74,7 +66,7 @@ bool is_replaced(const option_info& option, const std::vector<application_option
 }
 
 bool needs_value(const std::string& name, const std::vector<application_option>& custom_options) {
-  if (const auto known = find_option(name))
+  if (const auto* known = detail::find_node_or_process_option(name))
     return known->kind != option_kind::flag;
   return name == "config" || (name != "help" && is_custom_option(name, custom_options));
 }
@@ -85,7 +77,8 @@ std::vector<parsed_argument> split_service_arguments(
   std::vector<parsed_argument> out;
   for (auto& next : split_arguments(
          args, [&](const std::string& name) { return needs_value(name, custom_options); })) {
-    if (next.dashes == 0 && !out.empty() && !out.back().value && find_option(out.back().name))
+    if (next.dashes == 0 && !out.empty() && !out.back().value
+        && detail::find_node_or_process_option(out.back().name) != nullptr)
       out.back().value = std::move(next.text);
     else
       out.push_back(std::move(next));
@@ -126,7 +119,8 @@ result<option_list<Options>> resolve_option_values(
   option_list<Options> list{std::move(presets)};
   std::set<std::string> own_variables;
   for (const auto& each : custom_options)
-    if (!find_option(each.name)) // The list refuses a few names that it no longer reads.
+    // The list refuses a few names that it no longer reads.
+    if (detail::find_node_or_process_option(each.name) == nullptr)
       own_variables.insert(env_variable_name(each.name));
   for (const auto& known : option_list<Options>::all()) {
     if (is_replaced(known, custom_options)) {
@@ -212,7 +206,7 @@ result<application_settings> read_application_options(
       is_dev = true;
     else if (option.name == "check-config")
       out.check_requested = true;
-    else if (!find_option(option.name))
+    else if (detail::find_node_or_process_option(option.name) == nullptr)
       return unknown_option_error(option.name, custom_options);
   }
   if (out.help_requested)

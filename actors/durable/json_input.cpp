@@ -193,9 +193,11 @@ private:
   }
 
   bool encode_text(const durable::layout& type, json_text value) {
-    if (std::string compact; is_raw_json(type))
-      return durable::append_json_value(compact, value) ? write(compact)
-                                                        : fail("has a number that is too large");
+    if (is_raw_json(type)) {
+      std::string compact;
+      durable::append_checked_json_value(compact, value);
+      return write(compact);
+    }
     if (!is_protobuf(type))
       return is_blob(type) ? encode_bytes(value) : encode_string(value);
     const auto bytes = protobuf_from_json(type, value, source_, problem_);

@@ -90,14 +90,6 @@ inline boost::program_options::options_description policy_options_description() 
 
 namespace detail {
 
-inline const option_info* find_node_or_process_option(const std::string& name) {
-  for (const auto* all : {&option_list<node_options>::all(), &option_list<process_options>::all()})
-    for (const auto& each : *all)
-      if (each.name == name)
-        return &each;
-  return nullptr;
-}
-
 /// Lets the option table decide about `--name=`, which Boost would refuse.
 inline std::vector<boost::program_options::option> parse_empty_value(
   std::vector<std::string>& rest) {

@@ -186,4 +186,17 @@ extern template class QUORATE_EXPORT option_list<process_options>;
 extern template class QUORATE_EXPORT option_list<remote_options>;
 extern template class QUORATE_EXPORT option_list<membership_policy>;
 
+namespace detail {
+
+/// Finds an option by its name or alias. Returns null if there is none.
+inline const option_info* find_node_or_process_option(std::string_view name) {
+  for (const auto* all : {&option_list<node_options>::all(), &option_list<process_options>::all()})
+    for (const auto& each : *all)
+      if (each.name == name || (!each.alias.empty() && each.alias == name))
+        return &each;
+  return nullptr;
+}
+
+} // namespace detail
+
 } // namespace quorate

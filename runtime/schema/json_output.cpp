@@ -45,8 +45,7 @@ void append_json_string(std::string& out, std::string_view text, bool shows_byte
   out += '"';
   while (!text.empty()) {
     const char first = text.front();
-    const bool is_ascii = static_cast<unsigned char>(first) < 0x80;
-    const auto size = is_ascii ? 1 : base::first_utf8_character(text).size;
+    const auto size = base::first_utf8_character(text).size;
     if (size == 0 && !shows_bytes)
       out += "\\ufffd";
     else if (size == 0 || static_cast<unsigned char>(first) < ' ' || first == '"' || first == '\\')
@@ -60,9 +59,7 @@ void append_json_string(std::string& out, std::string_view text, bool shows_byte
   out += '"';
 }
 
-bool append_json_value(std::string& out, std::string_view text) {
-  if (!base::check_json_text(text))
-    return false;
+void append_checked_json_value(std::string& out, std::string_view text) {
   for (bool is_in_string = false; !text.empty();) {
     const char next = text.front();
     is_in_string ^= next == '"';
@@ -70,6 +67,12 @@ bool append_json_value(std::string& out, std::string_view text) {
       out += next;
     text.remove_prefix(next == '\\' ? copy_json_escape(out, text) : 1);
   }
+}
+
+bool append_json_value(std::string& out, std::string_view text) {
+  if (!base::check_json_text(text))
+    return false;
+  append_checked_json_value(out, text);
   return true;
 }
 

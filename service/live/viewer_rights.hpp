@@ -1,5 +1,5 @@
-// What a viewer of the console may do besides reading, so that the page offers nothing else. This
-// is only a hint: the store authorizes each change.
+// Tells the console which changes its viewer may make, so that the page offers no others. This is
+// only a hint, because the store authorizes each change.
 #pragma once
 
 #include <quorate/access_control.hpp>

@@ -76,6 +76,8 @@ result<std::vector<typed_argument>> parse_arguments(const verb& subcommand,
 
 std::size_t count_leading_shared_options(const verb& subcommand,
                                          const std::vector<std::string>& arguments) {
+  if (arguments.empty() || !arguments.front().starts_with("--"))
+    return 0;
   // The remaining words belong to a subcommand with other options.
   const auto stop_at_operand = [](std::vector<std::string>& rest) {
     if (!rest.front().starts_with("--") || rest.front() == "--")

@@ -15,7 +15,7 @@ struct typed_argument {
   std::string word; ///< As typed, without a separate value.
   bool is_operand = false;
   const option* known = nullptr; ///< Null for an operand, and for an unknown option.
-  std::string value{};           ///< Of a known option.
+  std::string value{};           ///< Empty unless `known` is set.
 };
 
 /// Errors: `invalid_argument` if an option lacks its value, or has one that it doesn't take.

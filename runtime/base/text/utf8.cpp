@@ -6,7 +6,7 @@
 
 namespace quorate::base {
 
-utf8_character first_utf8_character(std::string_view text) noexcept {
+utf8_character decode_utf8_character(std::string_view text) noexcept {
   constexpr unsigned long code_point_max = 0x10FFFF;
   unsigned long code_point = 0;
   const int size = UTF8_getc(reinterpret_cast<const unsigned char*>(text.data()),
@@ -18,8 +18,7 @@ utf8_character first_utf8_character(std::string_view text) noexcept {
 
 bool is_utf8(std::string_view text) noexcept {
   while (!text.empty()) {
-    const bool is_ascii = static_cast<unsigned char>(text.front()) < 0x80;
-    const auto size = is_ascii ? 1 : first_utf8_character(text).size;
+    const auto size = first_utf8_character(text).size;
     if (size == 0)
       return false;
     text.remove_prefix(size);

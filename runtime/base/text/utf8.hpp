@@ -20,7 +20,15 @@ struct utf8_character {
   }
 };
 
-QUORATE_EXPORT utf8_character first_utf8_character(std::string_view text) noexcept;
+QUORATE_EXPORT utf8_character decode_utf8_character(std::string_view text) noexcept;
+
+/// Like `decode_utf8_character`, but needs no call for ASCII.
+inline utf8_character first_utf8_character(std::string_view text) noexcept {
+  const bool is_ascii = !text.empty() && static_cast<unsigned char>(text.front()) < 0x80;
+  return is_ascii ? utf8_character{static_cast<char32_t>(text.front()), 1}
+                  : decode_utf8_character(text);
+}
+
 QUORATE_EXPORT bool is_utf8(std::string_view text) noexcept;
 
 inline bool is_utf8_continuation(char byte) noexcept {
