@@ -146,6 +146,8 @@ bool may_include_caf(const std::string& path) {
          || starts_with(path, "bench/durable/");
 }
 
+const names text_libraries{"boost/beast/core/detail/base64.hpp", "cctz/time_zone.h",
+                           "nlohmann/json.hpp", "openssl/asn1.h"};
 const names host_file_headers{"fcntl.h", "sys/stat.h", "sys/statvfs.h", "unistd.h"};
 
 /// Others' libraries, CAF apart.
@@ -154,7 +156,8 @@ bool may_include_library(const std::string& path, std::string_view header) {
   if (module == "runtime")
     return (header == "xxhash.h" && path == "runtime/base/hash.hpp")
            || (header == "cctz/time_zone.h" && path == "runtime/queues/time_zone.hpp")
-           || starts_with(path, "runtime/base/text/")
+           || (starts_with(path, "runtime/base/text/")
+               && text_libraries.contains(std::string{header}))
            || (header == "arpa/inet.h" && path == "runtime/base/endpoint.cpp")
            // Advice about memory, which decides nothing.
            || (header == "sys/mman.h" && path == "runtime/base/large_pages.cpp")
@@ -210,6 +213,19 @@ bool may_include_folder(const std::string& path, const std::string& to) {
   return position_of(to) <= position_of("service");
 }
 
+/// Returns whether the order of the folders allows an include that these stricter rules forbid.
+bool crosses_inner_boundary(const std::string& path, const std::string& header) {
+  if (starts_with(header, "platform/postgres/"))
+    return !starts_with(path, "platform/postgres/") && !starts_with(path, "tests/postgres/");
+  if (first_folder(path) == "bench")
+    return first_folder(header) == "platform"
+           || (first_folder(header) == "service" && second_folder(header) != "etcd");
+  // `quorate::etcd` is built from these two folders, without the rest of service/.
+  const bool is_http = starts_with(path, "service/http/");
+  return (is_http || starts_with(path, "service/etcd/")) && first_folder(header) == "service"
+         && second_folder(header) != "http" && (is_http || second_folder(header) != "etcd");
+}
+
 /// `header` is a path from the project's root.
 std::optional<std::string> wrong_module(const std::string& path, const std::string& header) {
   auto from = first_folder(path);
@@ -227,6 +243,8 @@ std::optional<std::string> wrong_module(const std::string& path, const std::stri
   }
   if (!may_include_folder(path, to))
     return from + "/ may not include " + to + "/";
+  if (crosses_inner_boundary(path, header))
+    return path + " may not include " + header;
   if (position_of(from) > position_of("actors") && !other_folders.contains(from)
       && is_hidden_in_library(header))
     return "a shared library hides " + header + " from " + from + "/";

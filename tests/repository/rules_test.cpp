@@ -121,6 +121,11 @@ TEST(wrong_includes, of_actors_and_programs_are_found) {
                 {"bench/kv_load.cpp", "\"apps/quorate/main.hpp\""},
                 {"apps/quorate/main.cpp", "\"runtime/kv/store.hpp\""},
                 {"tests/actors/node_test.cpp", "\"apps/quorate/main.hpp\""},
+                {"tests/actors/node_test.cpp", "\"platform/postgres/schema.hpp\""},
+                {"bench/kv_load.cpp", "\"service/lifecycle.hpp\""},
+                {"service/etcd/front.cpp", "\"service/lifecycle.hpp\""},
+                {"service/http/server.cpp", "\"service/etcd/dispatch.hpp\""},
+                {"runtime/base/text/hex.cpp", "<unistd.h>"},
                 {"tests/actors/node_test.cpp", "\"bench/kv_load/run.hpp\""}});
 }
 
