@@ -1,35 +1,45 @@
-// Threads for tasks that block, which start on demand and exit when they are idle.
+// The executor for blocking and delayed tasks. Its threads start on demand.
 #pragma once
 
-#include <condition_variable>
+#include <chrono>
 #include <cstddef>
-#include <deque>
 #include <functional>
-#include <list>
-#include <map>
-#include <mutex>
+#include <limits>
+#include <memory>
 #include <string>
-#include <thread>
+#include <utility>
 
 namespace quorate::platform {
 
-/// Each task belongs to a *lane*, such as a user. The lanes take turns, and a lane occupies a
-/// limited number of threads, so a lane with many tasks doesn't delay the others. Signals are
-/// blocked in the threads.
+/// The defaults describe one thread with an unbounded queue.
+struct pool_settings {
+  static constexpr auto unlimited = std::numeric_limits<std::size_t>::max();
+
+  const char* name; ///< The threads' name, of up to 15 bytes.
+  std::size_t threads_max = 1;
+  std::size_t lane_threads_max = unlimited;
+  std::size_t waiting_max = unlimited;
+  std::size_t lane_waiting_max = unlimited;
+  /// This many threads start as soon as tasks wait. Further threads start only while no task
+  /// finishes (`pool_growth`), because a thread for each short task would cost more than the task.
+  std::size_t eager_threads = unlimited;
+  std::size_t kept_threads = 1; ///< Further threads exit after `idle_timeout`.
+  std::chrono::milliseconds idle_timeout{2'000};
+  /// Runs on each thread that runs tasks, and must call `loop`.
+  void (*thread_main)(const std::function<void()>& loop) = [](const auto& loop) { loop(); };
+};
+
+/// Each task belongs to a *lane*, such as a user. A lane's tasks start in order. The lanes take
+/// turns, so a lane with many tasks doesn't delay the others. Tasks must not throw.
 ///
 /// Thread safety: all methods may be called from any thread, except the destructor.
 class task_pool {
 public:
   using task = std::function<void()>;
 
-  struct limits {
-    std::size_t threads_max = 1;
-    std::size_t lane_threads_max = 1;
-    std::size_t waiting_max = 1'024;
-    std::size_t lane_waiting_max = 1'024;
-  };
-
-  explicit task_pool(limits bounds) noexcept : limits_(bounds) {
+  explicit task_pool(const pool_settings& settings);
+  /// Creates a pool with one thread, which runs the tasks in the order of their due times.
+  explicit task_pool(const char* name) : task_pool(pool_settings{name}) {
     // nop
   }
   task_pool(const task_pool&) = delete;
@@ -38,35 +48,27 @@ public:
     stop();
   }
 
-  /// Returns false if too many tasks are waiting, no thread can start, or the pool has stopped.
-  bool run(const std::string& lane, task next);
+  /// Moves from `next`, or returns false if too many tasks are waiting, no thread can start, or the
+  /// pool has stopped.
+  [[nodiscard]] bool try_run(const std::string& lane, task& next);
+  /// Queues a task in the lane "", whatever the number of waiting tasks. A stopped pool discards
+  /// the task. Throws `std::system_error` if the pool has no thread, and can't start one.
+  void run(task next) {
+    run_after({}, std::move(next));
+  }
+  void run_after(std::chrono::milliseconds delay, task next);
 
-  /// Waits for the running tasks, and discards the others. Idempotent. Must not be called from a
-  /// task.
+  /// Waits until no task is running or waiting for a thread, or until the deadline.
+  void wait_until_idle(std::chrono::steady_clock::time_point deadline);
+  /// Refuses new tasks, waits for the running and the waiting tasks, and stops. Must not be called
+  /// from a task.
+  void finish();
+  /// Waits for the running tasks, except the caller's, and discards the others. Idempotent.
   void stop();
 
 private:
-  struct lane_state {
-    std::deque<task> waiting;
-    std::size_t running = 0;
-    bool is_ready = false; ///< The lane is in `ready_lanes_`.
-  };
-  using lane_iterator = std::map<std::string, lane_state>::iterator;
-
-  void update_lane(lane_iterator lane);
-  bool provide_thread();
-  void run_tasks(std::list<std::thread>::iterator self);
-
-  const limits limits_;
-  std::mutex mutex_; ///< Guards the following members.
-  std::condition_variable lanes_changed_;
-  std::map<std::string, lane_state> lanes_;
-  std::deque<lane_iterator> ready_lanes_;
-  std::size_t waiting_count_ = 0;
-  std::size_t idle_threads_ = 0;
-  std::list<std::thread> threads_;
-  std::thread exited_thread_; ///< The next thread that exits joins it.
-  bool is_stopped_ = false;
+  class state;
+  const std::shared_ptr<state> state_; ///< Shared with the threads, as a task may destroy the pool.
 };
 
 } // namespace quorate::platform

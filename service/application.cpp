@@ -1,15 +1,16 @@
 #include "quorate/service/application.hpp"
 
+#include "platform/threads.hpp"
 #include "service/application_options.hpp"
 #include "service/config_check.hpp"
-#include "service/node_process.hpp"
-#include "service/service_main.hpp"
+#include "service/run_process.hpp"
+#include "service/stop_signals.hpp"
 
-#include <algorithm>
 #include <chrono>
-#include <condition_variable>
 #include <cstdlib>
+#include <future>
 #include <iostream>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <thread>
@@ -20,22 +21,6 @@ namespace quorate::service {
 namespace {
 
 constexpr int exit_invalid_options = 2;
-/// The timeout of one attempt to join. Attempts are repeated indefinitely.
-constexpr std::chrono::seconds join_attempt_timeout{1};
-
-/// Blocks until the node has joined the cluster. Returns false if a shutdown is requested first.
-bool wait_until_joined(quorate::node& node, shutdown_request& shutdown) {
-  for (;;) {
-    const auto next_attempt = std::chrono::steady_clock::now() + join_attempt_timeout;
-    if (node.wait_until_joined(join_attempt_timeout))
-      return true;
-    // Sleep for the rest of the interval, because on a halted node each attempt fails immediately.
-    const auto backoff = std::chrono::ceil<std::chrono::milliseconds>(
-      next_attempt - std::chrono::steady_clock::now());
-    if (shutdown.wait_for(std::max(backoff, std::chrono::milliseconds{0})))
-      return false;
-  }
-}
 
 result<void> check_application_config(const application_settings& settings,
                                       const std::vector<application_option>& custom_options,
@@ -60,30 +45,25 @@ result<void> check_application_config(const application_settings& settings,
 
 class application::state {
 public:
-  state(quorate::node& node, node_service& services, shutdown_request& shutdown,
-        const application_settings& settings)
-    : node_(node),
-      services_(services),
-      shutdown_(shutdown),
+  state(lifecycle& process, const application_settings& settings)
+    : process_(process),
       settings_(settings) {
     // nop
   }
+  state(const state&) = delete;
+  state& operator=(const state&) = delete;
   ~state() {
-    if (shutdown_waiter_.joinable())
-      shutdown_waiter_.join();
+    process_.on_stop_request({});
+    release_stopper(false);
+    if (stopper_.joinable())
+      stopper_.join();
   }
 
-  quorate::node& node() noexcept {
-    return node_;
-  }
-  node_service& services() noexcept {
-    return services_;
+  lifecycle& process() noexcept {
+    return process_;
   }
   const application_settings& settings() const noexcept {
     return settings_;
-  }
-  shutdown_request& shutdown_state() noexcept {
-    return shutdown_;
   }
 
   caf::actor_system& actor_system() {
@@ -92,41 +72,35 @@ public:
   }
 
   void on_shutdown(std::function<void()> stop) {
-    shutdown_waiter_ = std::thread{[this, stop = std::move(stop)] {
-      std::unique_lock lock{mutex_};
-      while (!has_finished_) {
-        lock.unlock();
-        const bool is_requested = shutdown_.wait_for(std::chrono::milliseconds{100}).has_value();
-        if (is_requested)
-          return stop();
-        lock.lock();
-      }
-    }};
-  }
-  /// Records that the service's function has returned.
-  void finish() {
-    const std::lock_guard guard{mutex_};
-    has_finished_ = true;
+    stopper_ = platform::start_thread(
+      "q.on-shutdown", [is_due = is_stop_due_.get_future(), stop = std::move(stop)]() mutable {
+        if (is_due.get())
+          stop();
+      });
+    process_.expect_reaction();
+    process_.on_stop_request([this] { release_stopper(true); });
   }
 
 private:
-  quorate::node& node_;
-  node_service& services_;
-  shutdown_request& shutdown_;
+  void release_stopper(bool is_due) {
+    std::call_once(stopper_released_, [&] { is_stop_due_.set_value(is_due); });
+  }
+
+  lifecycle& process_;
   const application_settings& settings_;
-  std::mutex mutex_; ///< Guards `has_finished_`.
-  bool has_finished_ = false;
-  std::thread shutdown_waiter_;
   std::once_flag actor_system_started_;
   std::shared_ptr<caf::actor_system> actor_system_;
+  std::once_flag stopper_released_;
+  std::promise<bool> is_stop_due_;
+  std::thread stopper_;
 };
 
 quorate::node& application::node() noexcept {
-  return state_.node();
+  return state_.process().node();
 }
 
 quorate::client application::client() {
-  return state_.node().client();
+  return node().client();
 }
 
 service_log& application::log() noexcept {
@@ -134,7 +108,7 @@ service_log& application::log() noexcept {
 }
 
 node_service& application::services() noexcept {
-  return state_.services();
+  return state_.process().services();
 }
 
 void application::set_ready(bool is_ready) noexcept {
@@ -154,27 +128,16 @@ const node_options& application::settings() const noexcept {
 }
 
 void application::wait_for_shutdown() {
-  state_.shutdown_state().wait();
+  state_.process().wait_for_stop_request();
 }
 
 bool application::shutdown_requested() {
-  return state_.shutdown_state().wait_for(std::chrono::milliseconds{0}).has_value();
+  state_.process().expect_reaction();
+  return state_.process().wait_for_stop_request({});
 }
 
 void application::on_shutdown(std::function<void()> stop) {
   state_.on_shutdown(std::move(stop));
-}
-
-result<void> run_service_main(node& self, node_service& services, shutdown_request& shutdown,
-                              const application_settings& settings,
-                              const std::function<result<void>(application&)>& service_main) {
-  if (!wait_until_joined(self, shutdown))
-    return {};
-  application::state impl{self, services, shutdown, settings};
-  application app{impl};
-  auto done = service_main(app);
-  impl.finish();
-  return done;
 }
 
 int run_application(int argc, const char* const* argv,
@@ -188,6 +151,18 @@ int run_application(int argc, const char* const* argv,
                     const std::vector<application_option>& custom_options,
                     const std::function<result<void>(application&)>& service_main,
                     const procedure_table& procedures, const application_hooks& hooks) {
+  const auto serve = [&](lifecycle& process, const application_settings& settings) {
+    application::state state{process, settings};
+    application self{state};
+    self.set_ready(!hooks.reports_ready);
+    return service_main(self);
+  };
+  return run_process(argc, argv, custom_options, serve, procedures, hooks);
+}
+
+int run_process(int argc, const char* const* argv,
+                const std::vector<application_option>& custom_options, const process_main& serve,
+                const procedure_table& procedures, const application_hooks& hooks) {
   const std::string path = argc > 0 ? argv[0] : "service";
   const auto program = path.substr(path.rfind('/') + 1);
   const auto fail = [&program](const error& failure, int code, const std::string& advice = {}) {
@@ -208,29 +183,25 @@ int run_application(int argc, const char* const* argv,
     const auto valid = check_application_config(*settings, custom_options, hooks);
     return valid ? EXIT_SUCCESS : fail(valid.error(), exit_invalid_options);
   }
-  shutdown_request shutdown; // Must be created before other threads, which inherit its signal mask.
-  node_process process;
-  process.node = settings->node;
-  process.node.procedures = procedures;
-  process.process = settings->process;
-  process.version = program;
-  process.main_reports_ready = true;
-  process.main_function = [&](quorate::node& node, node_service& services) -> result<void> {
-    return run_service_main(node, services, shutdown, *settings, [&](application& self) {
-      self.set_ready(!hooks.reports_ready);
-      return service_main(self);
-    });
-  };
-  const auto outcome = run(process, shutdown);
-  if (outcome.status == node_process_outcome::kind::done)
+  lifecycle_settings wanted{settings->node, settings->process, program};
+  wanted.node.procedures = procedures;
+  const auto process = std::make_shared<lifecycle>(std::move(wanted));
+  stop_on_signals(process, [](errc) { return EXIT_FAILURE; });
+  const auto started = process->start();
+  if (!started)
+    return fail(started.error(), started.error().code == errc::invalid_argument
+                                   ? exit_invalid_options
+                                   : EXIT_FAILURE);
+  if (!*started)
     return EXIT_SUCCESS;
-  if (outcome.failure.code != errc::invalid_argument)
-    return fail(outcome.failure, EXIT_FAILURE);
-  if (outcome.status == node_process_outcome::kind::start_failed)
-    return fail(outcome.failure, exit_invalid_options);
+  const auto served = process->wait_until_joined() ? serve(*process, *settings) : result<void>{};
+  const auto stopped = process->stop();
+  if (served && stopped)
+    return EXIT_SUCCESS;
+  const auto& failure = served ? stopped.error() : served.error();
   return fail(
-    outcome.failure, EXIT_FAILURE,
-    settings->is_dev
+    failure, EXIT_FAILURE,
+    settings->is_dev && failure.code == errc::invalid_argument
       ? " After a change of a type, you can instead start with an empty store by removing the directory "
           + settings->node.data_dir + '.'
       : "");

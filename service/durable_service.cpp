@@ -4,8 +4,9 @@
 #include "service/config_check.hpp"
 #include "service/durable/client_state.hpp"
 #include "service/durable/entity_server.hpp"
-#include "service/durable/lifecycle.hpp"
+#include "service/durable/service_runner.hpp"
 #include "service/durable/shutdown.hpp"
+#include "service/run_process.hpp"
 #include "service/serving_state.hpp"
 
 #include <quorate/error_kind.hpp>
@@ -17,7 +18,6 @@
 #include <exception>
 #include <memory>
 #include <optional>
-#include <thread>
 
 namespace quorate::service {
 
@@ -31,29 +31,31 @@ bool may_join_later(errc code) {
 }
 
 /// A process may leave a set at any time, for example because it can't reach the other hosts.
-void report_readiness_until_shutdown(application& app, const std::deque<durable_entities>& sets) {
+void report_readiness_until_shutdown(lifecycle& process, const std::deque<durable_entities>& sets) {
   constexpr std::chrono::milliseconds interval{100};
-  for (bool was_ready = true; !app.shutdown_requested(); std::this_thread::sleep_for(interval)) {
+  for (bool was_ready = true; !process.wait_for_stop_request({});
+       process.wait_for_stop_request(interval)) {
     result<void> joined;
     for (auto set = sets.begin(); joined && set != sets.end(); ++set)
       joined = set->sharding().check_joined();
-    app.set_ready(joined.has_value());
+    process.services().set_ready(joined.has_value());
     if (std::exchange(was_ready, joined.has_value()) && !joined)
-      app.log().failed("join", joined.error());
+      process.services().log().failed("join", joined.error());
   }
 }
 
 /// Retries `start` while the cluster is unavailable or full. Returns false if shutdown is requested
 /// first.
 template <class Start>
-result<bool> retry_start(application& app, const Start& start) {
-  for (; !app.shutdown_requested(); std::this_thread::sleep_for(std::chrono::seconds{1})) {
+result<bool> retry_start(lifecycle& process, const Start& start) {
+  for (; !process.wait_for_stop_request({});
+       process.wait_for_stop_request(std::chrono::seconds{1})) {
     const result<void> started = start();
     if (started)
       return true;
     if (!may_join_later(started.error().code))
       return started.error();
-    app.log().failed(
+    process.services().log().failed(
       "join", make_error(started.error().code, started.error().message + " Retrying in a second."));
   }
   return false;
@@ -61,8 +63,8 @@ result<bool> retry_start(application& app, const Start& start) {
 
 /// Like `retry_start`, and appends what `start` returns.
 template <class Started, class Start>
-result<bool> start_part(application& app, std::deque<Started>& parts, const Start& start) {
-  return retry_start(app, [&]() -> result<void> {
+result<bool> start_part(lifecycle& process, std::deque<Started>& parts, const Start& start) {
+  return retry_start(process, [&]() -> result<void> {
     auto started = start();
     if (!started)
       return started.error();
@@ -127,19 +129,16 @@ int durable_service::run(int argc, const char* const* argv) const {
     options.push_back(declared);
   auto configured = *this;
   application_hooks hooks;
-  hooks.reports_ready = true;
   hooks.check_config = [&](process_config& config, const auto& values) {
     config.service_ports.push_back(api_port_of(values));
     return configured.apply_options(values);
   };
-  const auto service_main = [&](application& app) {
-    std::map<std::string, std::string> values;
-    for (const auto& each : options)
-      values[each.name] = app.option(each.name);
+  const auto service_main = [&](lifecycle& process, const application_settings& settings) {
+    const auto& values = settings.custom_option_values;
     const auto applied = configured.apply_options(values);
-    return applied ? configured.serve(app, api_port_of(values)) : applied;
+    return applied ? configured.serve(process, api_port_of(values)) : applied;
   };
-  return run_application(argc, argv, options, service_main, {}, hooks);
+  return run_process(argc, argv, options, service_main, {}, hooks);
 }
 
 result<void> durable_service::apply_options(const std::map<std::string, std::string>& values) {
@@ -172,16 +171,15 @@ result<void> durable_service::apply_database_options(
   return {};
 }
 
-result<void> durable_service::serve(application& app, const port_settings& port) const {
-  app.set_ready(false);
-  if (auto secure = check_port_security(port, app.settings()); !secure)
+result<void> durable_service::serve(lifecycle& process, const port_settings& port) const {
+  if (auto secure = check_port_security(port, process.settings().node); !secure)
     return secure;
-  // The jobs inherit this mask. `shutdown_request` still receives the signals.
+  // The jobs inherit this mask. `stop_on_signals` still receives the signals.
   std::optional<platform::termination_signals::unblocker> unblocked;
   if (!workers_.empty())
     unblocked.emplace(platform::termination_signals::handled_by_application());
   return serve_until_shutdown(
-    app, port, std::make_shared<service_client::state>(app.client(), called_sets_), false);
+    process, port, std::make_shared<service_client::state>(process.node().client(), called_sets_));
 }
 
 result<running_service> durable_service::start(const start_options& options) const {
@@ -205,14 +203,14 @@ result<running_service> durable_service::start(const start_options& options) con
       const platform::termination_signals::unblocker unblocked{signals.accepted_by_main_thread()};
       return start_workers(service);
     };
-  auto lifecycle = std::make_shared<running_service::lifecycle>();
-  const auto started = lifecycle->start(
-    options, called_sets_, [copy = std::move(copy), port](application& app, const auto& callers) {
-      return copy.serve_until_shutdown(app, port, callers, true);
+  auto runner = std::make_shared<running_service::runner>(options);
+  const auto started = runner->start(
+    called_sets_, [copy = std::move(copy), port](lifecycle& process, const auto& callers) {
+      return copy.serve_until_shutdown(process, port, callers);
     });
   if (!started)
     return started.error();
-  return running_service{std::move(lifecycle)};
+  return running_service{std::move(runner)};
 }
 
 /// The hooks guard a set also in the processes that have no port.
@@ -228,42 +226,43 @@ durable_options durable_service::options_of(const hosted_set& set,
 }
 
 result<void> durable_service::serve_until_shutdown(
-  application& app, const port_settings& port,
-  const std::shared_ptr<service_client::state>& callers, bool is_embedded) const {
+  lifecycle& process, const port_settings& port,
+  const std::shared_ptr<service_client::state>& callers) const {
   std::deque<durable_entities> sets;
   auto patience = sets_.empty() ? shards_options{}.patience : std::chrono::milliseconds{};
   for (const auto& set : sets_) {
     patience = std::max(patience, set.options.shards.patience);
-    const auto options = options_of(set, app.services().serving().history);
-    const auto joined = start_part(app, sets, [&] { return set.join(app.client(), options); });
+    const auto options = options_of(set, process.services().serving().history);
+    const auto joined = start_part(process, sets,
+                                   [&] { return set.join(process.node().client(), options); });
     if (!joined || !*joined)
       return joined ? result<void>{} : joined.error();
   }
-  if (const auto connected = retry_start(app, [&] { return callers->connect(); });
+  if (const auto connected = retry_start(process, [&] { return callers->connect(); });
       !connected || !*connected)
     return connected ? result<void>{} : connected.error();
   std::deque<queue_workers> workers;
   for (const auto& each : workers_)
-    if (const auto started = start_part(app, workers,
+    if (const auto started = start_part(process, workers,
                                         [&] { return each(service_client{callers}); });
         !started || !*started)
       return started ? result<void>{} : started.error();
   std::unique_ptr<entity_server> server;
   if (port.address != "off") {
-    const auto options = make_port_options("entity_http", port, app.settings(), app.node(),
-                                           app.services());
-    auto started = entity_server::start(options, app.client(), reach_of(sets, served_sets_),
-                                        {authenticator_, authorizer_}, pages_);
+    const auto options = make_port_options("entity_http", port, process.settings().node,
+                                           process.node(), process.services());
+    auto started = entity_server::start(options, process.node().client(),
+                                        reach_of(sets, served_sets_), {authenticator_, authorizer_},
+                                        pages_);
     if (!started)
       return started.error();
     server = std::move(*started);
-    app.log().serves_entities((options.server.tls.wanted() ? "https://" : "http://")
-                              + server->address());
+    process.services().log().serves_entities((options.server.tls.wanted() ? "https://" : "http://")
+                                             + server->address());
   }
-  report_readiness_until_shutdown(app, sets);
+  report_readiness_until_shutdown(process, sets);
   callers->waits->close();
-  stop_service_parts(app, patience, !is_embedded,
-                     {std::move(sets), std::move(workers), std::move(server)});
+  stop_service_parts(process, patience, {std::move(sets), std::move(workers), std::move(server)});
   return {};
 }
 

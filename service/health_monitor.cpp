@@ -1,5 +1,7 @@
 #include "service/health_monitor.hpp"
 
+#include "platform/threads.hpp"
+
 #include <quorate/internal/health_facts.hpp>
 
 #include <ctime>
@@ -76,7 +78,9 @@ health_sample health_monitor::collect() {
     if (sources_.status_of && row.record.id != local.id && !row.record.lost
         && pending.size() < queried_replicas_max)
       pending.emplace_back(row.record.id,
-                           std::async(std::launch::async, sources_.status_of, row.record));
+                           platform::call_on_new_thread("q.status", [this, node = row.record] {
+                             return sources_.status_of(node);
+                           }));
   previous_ = read_application_facts(*sources_.store, application_facts_timeout, previous_);
   replica_reports replicas;
   for (auto& [node, reply] : pending)

@@ -1,21 +1,18 @@
 #include "quorate/service/http_server.hpp"
 
-#include "platform/task_thread.hpp"
+#include "platform/task_pool.hpp"
 #include "service/http/server.hpp"
-#include "service/render.hpp"
+#include "service/json_api/json_router.hpp"
 
 #include <quorate/errc.hpp>
 
 #include <algorithm>
 #include <array>
-#include <condition_variable>
-#include <deque>
+#include <functional>
 #include <mutex>
 #include <optional>
 #include <string_view>
-#include <thread>
 #include <utility>
-#include <vector>
 
 namespace quorate::service {
 
@@ -37,14 +34,33 @@ bool is_method(std::string_view name) {
   return std::find(known.begin(), known.end(), name) != known.end();
 }
 
-/// Every answer is of now, so nothing between server and client may keep it.
-http_response uncached(http_response answer) {
-  answer.fields.emplace_back("Cache-Control", "no-store");
-  return answer;
+http_response call_or_fail(const http_handler& handler) {
+  try {
+    return handler();
+  } catch (...) {
+    return protocol_error_response(500, "The response couldn't be created.");
+  }
 }
 
-http_response error_response(int status, const std::string& message) {
-  return uncached({status, "application/json", error_json(status, message)});
+void respond_not_found(const json_call_ptr& call) {
+  call->respond(protocol_error_response(404, "There is no endpoint at this path."));
+}
+
+json_route blocking_get_route(const std::string& path,
+                              std::function<void(const json_call_ptr&)> handle) {
+  auto out = json_route::at(path);
+  out.accepts = json_route::method::get;
+  out.runs = json_route::execution::blocking;
+  out.handle = std::move(handle);
+  return out;
+}
+
+/// With health checks, the waiting requests leave half of the connections free.
+platform::pool_settings page_threads(const http_limits& limits, bool has_health_checks) {
+  return {.name = "q.pages",
+          .threads_max = limits.threads,
+          .waiting_max = has_health_checks ? (limits.connections_max + 1) / 2
+                                           : limits.connections_max};
 }
 
 } // namespace
@@ -68,24 +84,38 @@ result<void> http_limits::validate() const {
 
 class http_server::state {
 public:
-  state(std::map<std::string, http_handler> routes, std::map<std::string, http_stream> streams,
-        http_guard guard)
-    : routes_(std::move(routes)),
-      streams_(std::move(streams)),
-      guard_(std::move(guard)) {
-    // nop
+  state(const http_limits& limits, http_guard guard, const http_server_options& extra)
+    : guard_(std::move(guard)),
+      router_(
+        {"pages", repetition::is_safe, origin_rule::any},
+        [this](json_call& call) { return guard_ ? guard_(call.request()) : std::nullopt; },
+        page_threads(limits, !extra.health_paths.empty())) {
+    router_.add(blocking_get_route({}, respond_not_found)); // So the guard sees all requests.
   }
 
   ~state() {
     stop();
   }
 
+  void add_page(const std::string& path, const http_handler& handler, bool is_health_check) {
+    if (is_health_check)
+      router_.add_probe(path, [handler] { return call_or_fail(handler); });
+    router_.add(blocking_get_route(
+      path, [handler](const json_call_ptr& call) { call->respond(call_or_fail(handler)); }));
+  }
+
+  void add_stream(const std::string& path, const http_stream& open) {
+    router_.add(blocking_get_route(path, [this, open](const json_call_ptr& call) {
+      if (call->request().method != "GET")
+        return respond_not_found(call);
+      open(call->hand_over());
+      if (guard_)
+        schedule_stream_check(call->exchange());
+    }));
+  }
+
   result<void> start(const std::string& address, const http_limits& limits,
                      http_server_options extra) {
-    for (const auto& path : extra.health_paths)
-      health_threads_.try_emplace(path);
-    queued_requests_max_ = health_threads_.empty() ? limits.connections_max
-                                                   : (limits.connections_max + 1) / 2;
     web::server_options options;
     options.on_overload = std::move(extra.on_overload);
     options.listen = address;
@@ -95,22 +125,18 @@ public:
     options.limits.write_timeout = limits.write_timeout;
     options.limits.idle_timeout = {};
     options.limits.linger = limits.linger;
-    options.make_error_response = [](int status, const std::string& message, const web::request&) {
-      return error_response(status, message);
-    };
+    options.make_error_response = std::bind_front(&json_router::refuse, &router_);
     if (!extra.unguarded_routes.empty())
       options.limits.body_bytes_max = std::size_t{64} << 10;
     options.on_request =
       [this, unguarded = std::move(extra.unguarded_routes)](const web::exchange_ptr& exchange) {
         const auto found = unguarded.find(exchange->request().path);
-        found != unguarded.end() ? found->second(exchange) : enqueue(exchange);
+        found != unguarded.end() ? found->second(exchange) : accept(exchange);
       };
     auto started = web::server::start(std::move(options));
     if (!started)
       return started.error();
     server_.emplace(std::move(*started));
-    for (std::size_t i = 0; i < limits.threads; ++i)
-      threads_.emplace_back([this] { answer_all(); });
     return {};
   }
 
@@ -118,18 +144,8 @@ public:
     const std::lock_guard<std::mutex> once{stopping_};
     if (server_)
       server_->stop(http_drain_timeout); // No request comes any more.
-    {
-      const std::lock_guard<std::mutex> guard{mutex_};
-      ended_ = true;
-      requests_.clear();
-    }
-    changed_.notify_all();
-    for (auto& thread : threads_)
-      thread.join();
-    threads_.clear();
+    router_.stop();
     stream_checker_.stop();
-    for (auto& [path, thread] : health_threads_)
-      thread.stop();
   }
 
   const web::server& server() const noexcept {
@@ -137,44 +153,12 @@ public:
   }
 
 private:
-  void enqueue(const web::exchange_ptr& exchange) {
-    if (const auto found = health_threads_.find(exchange->request().path);
-        found != health_threads_.end())
-      return found->second.run(
-        [this, exchange] { exchange->respond(answer_to(exchange->request())); });
-    {
-      const std::lock_guard<std::mutex> guard{mutex_};
-      if (requests_.size() >= queued_requests_max_)
-        return exchange->respond(error_response(503, "Too many requests are queued at this node."));
-      requests_.push_back(exchange);
-    }
-    changed_.notify_one();
-  }
-
-  void answer_all() {
-    std::unique_lock<std::mutex> guard{mutex_};
-    for (;;) {
-      changed_.wait(guard, [this] { return ended_ || !requests_.empty(); });
-      if (ended_)
-        return;
-      const auto next = std::move(requests_.front());
-      requests_.pop_front();
-      guard.unlock();
-      answer(next);
-      guard.lock();
-    }
-  }
-
-  void answer(const web::exchange_ptr& exchange) {
+  void accept(const web::exchange_ptr& exchange) {
     const auto& request = exchange->request();
-    if (auto refused = guard_ ? guard_(request) : std::nullopt)
-      return exchange->respond(uncached(std::move(*refused)));
-    const auto found = streams_.find(request.path);
-    if (found == streams_.end() || request.method != "GET")
-      return exchange->respond(answer_to(request));
-    found->second(exchange);
-    if (guard_)
-      schedule_stream_check(exchange);
+    if (!is_method(request.method))
+      exchange->respond(router_.refuse(400, "This isn't an HTTP request.", request));
+    else if (!router_.accept_probe(exchange))
+      router_.accept(exchange);
   }
 
   /// Authorizes the stream again and again, until its handler has released the exchange.
@@ -189,37 +173,11 @@ private:
     });
   }
 
-  http_response answer_to(const web::request& request) const {
-    if (!is_method(request.method))
-      return error_response(400, "This isn't an HTTP request.");
-    if (request.method != "GET" && request.method != "HEAD") {
-      auto out = error_response(405, "Only GET and HEAD are supported.");
-      out.fields.emplace_back("Allow", "GET, HEAD");
-      return out;
-    }
-    const auto found = routes_.find(request.path);
-    if (found == routes_.end())
-      return error_response(404, "There is no endpoint at this path.");
-    try {
-      return uncached(found->second());
-    } catch (...) {
-      return error_response(500, "The response couldn't be created.");
-    }
-  }
-
-  const std::map<std::string, http_handler> routes_;
-  const std::map<std::string, http_stream> streams_;
   const http_guard guard_;
-  std::map<std::string, platform::task_thread> health_threads_; ///< Keyed by path.
-  platform::task_thread stream_checker_;
-  std::size_t queued_requests_max_ = 0;
+  json_router router_;
+  platform::task_pool stream_checker_{"q.streams"};
   std::optional<web::server> server_;
   std::mutex stopping_;
-  std::mutex mutex_; ///< Guards the next three.
-  std::condition_variable changed_;
-  std::deque<web::exchange_ptr> requests_;
-  bool ended_ = false;
-  std::vector<std::thread> threads_;
 };
 
 result<http_server> http_server::start(const std::string& address,
@@ -235,7 +193,11 @@ result<http_server> http_server::start(const std::string& address,
                                        http_server_options options) {
   if (auto valid = limits.validate(); !valid)
     return valid.error();
-  auto made = std::make_unique<state>(std::move(routes), std::move(streams), std::move(guard));
+  auto made = std::make_unique<state>(limits, std::move(guard), options);
+  for (const auto& [path, open] : streams)
+    made->add_stream(path, open);
+  for (const auto& [path, handler] : routes)
+    made->add_page(path, handler, options.health_paths.contains(path));
   if (auto started = made->start(address, limits, std::move(options)); !started)
     return started.error();
   return http_server{std::move(made)};

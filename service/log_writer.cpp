@@ -1,5 +1,6 @@
 #include "service/log_writer.hpp"
 
+#include "platform/threads.hpp"
 #include "runtime/base/text/utc.hpp"
 
 #include <cstdio>
@@ -38,7 +39,7 @@ void write_to_stderr(std::string text) {
 
 log_writer::log_writer(log_options options)
   : options_(std::move(options)),
-    thread_([this] { run(); }) {
+    thread_(platform::start_thread("q.log", [this] { run(); })) {
   // nop
 }
 

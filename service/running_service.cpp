@@ -1,6 +1,6 @@
 #include "quorate/service/running_service.hpp"
 
-#include "service/durable/lifecycle.hpp"
+#include "service/durable/service_runner.hpp"
 #include "service/durable/shutdown.hpp"
 
 #include <thread>
@@ -8,9 +8,9 @@
 
 namespace quorate::service {
 
-running_service::running_service(std::shared_ptr<lifecycle> implementation)
+running_service::running_service(std::shared_ptr<runner> implementation)
   : service_client(implementation->client()),
-    lifecycle_(std::move(implementation)) {
+    runner_(std::move(implementation)) {
   // nop
 }
 
@@ -19,18 +19,19 @@ running_service::running_service(running_service&&) noexcept = default;
 running_service& running_service::operator=(running_service&& other) noexcept {
   running_service replaced{std::move(other)};
   std::swap<service_client>(*this, replaced);
-  std::swap(lifecycle_, replaced.lifecycle_);
+  std::swap(runner_, replaced.runner_);
   return *this;
 }
 
 running_service::~running_service() {
-  if (lifecycle_ != nullptr)
-    lifecycle_->close();
+  if (runner_ != nullptr)
+    runner_->close();
 }
 
 bool running_service::is_ready() const {
   bool out = false;
-  lifecycle_->with_services([&](const node_service& services) { out = services.is_ready(); });
+  runner_->process().with_services(
+    [&](const node_service& services) { out = services.is_ready(); });
   return out;
 }
 
@@ -39,12 +40,12 @@ result<void> running_service::wait_until_ready(std::chrono::milliseconds timeout
   const auto deadline = std::chrono::steady_clock::now() + bounded_timeout(timeout);
   const auto check = [this, is_probe = timeout.count() <= 0] {
     bool out = false;
-    lifecycle_->with_services(
+    runner_->process().with_services(
       [&](const node_service& x) { out = is_probe ? x.is_ready() : x.peek_ready(); });
     return out;
   };
   for (; !check(); std::this_thread::sleep_for(interval)) {
-    if (auto viable = lifecycle_->check_viable(); !viable)
+    if (auto viable = runner_->check_viable(); !viable)
       return viable;
     if (std::chrono::steady_clock::now() >= deadline)
       return make_error(errc::deadline_exceeded,
@@ -54,25 +55,25 @@ result<void> running_service::wait_until_ready(std::chrono::milliseconds timeout
 }
 
 quorate::node& running_service::node() const noexcept {
-  return lifecycle_->node();
+  return runner_->process().node();
 }
 
 std::string running_service::metrics() const {
   std::string out;
-  lifecycle_->with_services([&](const node_service& services) { out = services.metrics(); });
+  runner_->process().with_services([&](const node_service& services) { out = services.metrics(); });
   return out;
 }
 
 void running_service::begin_drain() {
-  lifecycle_->begin_drain();
+  runner_->begin_drain();
 }
 
 result<void> running_service::stop(std::chrono::milliseconds timeout) {
-  return lifecycle_->stop(timeout);
+  return runner_->stop(timeout);
 }
 
 bool running_service::has_stopped() const {
-  return lifecycle_->has_stopped();
+  return runner_->has_stopped();
 }
 
 } // namespace quorate::service

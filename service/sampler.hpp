@@ -2,6 +2,9 @@
 // readers nor a slow answer block anybody for long.
 #pragma once
 
+#include "platform/mutex.hpp"
+#include "platform/task_pool.hpp"
+
 #include <quorate/errc.hpp>
 #include <quorate/result.hpp>
 
@@ -10,9 +13,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
-#include <thread>
 #include <utility>
 
 namespace quorate::service {
@@ -39,23 +40,12 @@ public:
           std::function<void(const result<T>&)> on_sample = {})
     : source_(std::move(source)),
       options_(options),
-      on_sample_(std::move(on_sample)),
-      thread_([this] { run(); }) {
-    // nop
+      on_sample_(std::move(on_sample)) {
+    schedule_periodic_request(0);
   }
 
   sampler(const sampler&) = delete;
   sampler& operator=(const sampler&) = delete;
-
-  /// Waits for the present request.
-  ~sampler() {
-    {
-      std::lock_guard<std::mutex> guard{mutex_};
-      ended_ = true;
-    }
-    changed_.notify_all();
-    thread_.join();
-  }
 
   /// Returns an answer that is at most so old, or `deadline_exceeded`. Never null.
   sample get(std::chrono::milliseconds age_max) {
@@ -64,16 +54,13 @@ public:
 
   /// Like `get`, with another `sampler_options::patience`.
   sample get(std::chrono::milliseconds age_max, std::chrono::milliseconds patience) {
-    std::unique_lock<std::mutex> guard{mutex_};
+    platform::mutex_lock guard{mutex_};
     if (newest_ && clock::now() - newest_requested_at_ <= age_max)
       return newest_;
-    if (!requested_at_) {
-      requested_at_ = clock::now();
-      changed_.notify_all();
-    }
     const auto answers_before = answers_;
-    const auto until = *requested_at_ + patience;
-    changed_.wait_until(guard, until, [&] { return answers_ != answers_before || ended_; });
+    const auto until = start_request() + patience;
+    changed_.wait_until(guard, until,
+                        [&]() QUORATE_REQUIRES(mutex_) { return answers_ != answers_before; });
     if (answers_ != answers_before)
       return newest_;
     return std::make_shared<const result<T>>(
@@ -82,55 +69,60 @@ public:
 
   /// Returns the newest answer, however old, without waiting. Null if there is none yet.
   sample newest() const {
-    std::lock_guard<std::mutex> guard{mutex_};
+    const platform::mutex_lock guard{mutex_};
     return newest_;
   }
 
   /// Like `newest`, but null if the answer is older than `age_max`.
   sample newest(std::chrono::milliseconds age_max) const {
-    std::lock_guard<std::mutex> guard{mutex_};
+    const platform::mutex_lock guard{mutex_};
     return clock::now() - newest_requested_at_ <= age_max ? newest_ : nullptr;
   }
 
 private:
-  void run() {
-    std::unique_lock<std::mutex> guard{mutex_};
-    while (wait_for_request(guard)) {
-      const auto requested_at = *requested_at_;
-      guard.unlock();
-      auto answer = std::make_shared<const result<T>>(source_());
-      if (on_sample_)
-        on_sample_(*answer);
-      guard.lock();
-      newest_ = std::move(answer);
-      newest_requested_at_ = requested_at;
-      requested_at_.reset();
-      ++answers_;
-      changed_.notify_all();
+  /// Returns when the present request has started, which may have been earlier.
+  clock::time_point start_request() QUORATE_REQUIRES(mutex_) {
+    if (!requested_at_) {
+      const auto now = clock::now();
+      thread_.run([this, now] { answer_request(now); });
+      requested_at_ = now;
     }
+    return *requested_at_;
   }
 
-  /// False if the sampler is destroyed.
-  bool wait_for_request(std::unique_lock<std::mutex>& guard) {
-    const auto is_due = [this] { return ended_ || requested_at_; };
-    if (options_.period.count() == 0)
-      changed_.wait(guard, is_due);
-    else if (!changed_.wait_for(guard, options_.period, is_due))
-      requested_at_ = clock::now();
-    return !ended_;
+  void answer_request(clock::time_point requested_at) {
+    auto answer = std::make_shared<const result<T>>(source_());
+    if (on_sample_)
+      on_sample_(*answer);
+    const platform::mutex_lock guard{mutex_};
+    newest_ = std::move(answer);
+    newest_requested_at_ = requested_at;
+    requested_at_.reset();
+    schedule_periodic_request(++answers_);
+    changed_.notify_all();
+  }
+
+  /// The request is skipped if another answer has followed the first `answers` by then.
+  void schedule_periodic_request(std::uint64_t answers) {
+    if (options_.period.count() != 0)
+      thread_.run_after(options_.period, [this, answers] {
+        const platform::mutex_lock guard{mutex_};
+        if (answers_ == answers)
+          start_request();
+      });
   }
 
   const std::function<result<T>()> source_;
   const sampler_options options_;
   const std::function<void(const result<T>&)> on_sample_;
-  mutable std::mutex mutex_;
+  mutable platform::mutex mutex_;
   std::condition_variable changed_;
-  bool ended_ = false;
-  std::optional<clock::time_point> requested_at_; ///< Of the present request, if there is one.
-  std::uint64_t answers_ = 0;                     ///< How many there were.
-  clock::time_point newest_requested_at_;
-  sample newest_;
-  std::thread thread_; ///< Last: it uses all of the above.
+  /// The start of the present request, if there is one.
+  std::optional<clock::time_point> requested_at_ QUORATE_GUARDED_BY(mutex_);
+  std::uint64_t answers_ QUORATE_GUARDED_BY(mutex_) = 0;
+  clock::time_point newest_requested_at_ QUORATE_GUARDED_BY(mutex_);
+  sample newest_ QUORATE_GUARDED_BY(mutex_);
+  platform::task_pool thread_{"q.sampler"}; ///< Last: it uses all of the above.
 };
 
 } // namespace quorate::service

@@ -80,7 +80,7 @@ std::uint64_t client_handle::request_timeout_ms() const {
 /// Reports `shutting_down` on another thread, so that the callback never runs synchronously.
 template <class Callback>
 void client_handle::fail_with_shutting_down(Callback callback) const {
-  connection_->callback_threads->run([callback = std::move(callback)] {
+  connection_->callback_threads->run(work_kind::callback, [callback = std::move(callback)] {
     const callback_scope scope{callback_kind::must_not_block};
     callback(make_error(errc::shutting_down));
   });
@@ -172,8 +172,8 @@ void client_handle::stop_keep_alive(lease_id id) {
     actors::anon_send(connection_->clients_actor_ref, actors::stop_renewing_lease{id});
 }
 
-std::shared_ptr<callback_queue> client_handle::make_callback_queue() const {
-  return std::make_shared<callback_queue>(connection_->callback_threads);
+std::shared_ptr<callback_queue> client_handle::make_callback_queue(work_kind kind) const {
+  return std::make_shared<callback_queue>(connection_->callback_threads, kind);
 }
 
 void client_handle::close() {

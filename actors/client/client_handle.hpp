@@ -67,7 +67,7 @@ public:
   void stop_keep_alive(lease_id id);
 
   /// Returns a new queue for user callbacks that may block.
-  std::shared_ptr<callback_queue> make_callback_queue() const;
+  std::shared_ptr<callback_queue> make_callback_queue(work_kind kind = work_kind::callback) const;
 
   /// Refuses further requests. Earlier requests still complete. Idempotent.
   void close();

@@ -1,7 +1,7 @@
 #include "actors/durable/crash_reporter.hpp"
 
 #include "actors/process/process_exit.hpp"
-#include "platform/signal_blocker.hpp"
+#include "platform/threads.hpp"
 
 #include <poll.h>
 
@@ -11,8 +11,7 @@ namespace quorate::api {
 
 crash_reporter::crash_reporter() {
   sem_init(&wakeup_, 0, 0);
-  const platform::signal_blocker blocked_signals;
-  thread_ = std::make_unique<std::thread>([this] { run(); });
+  thread_ = std::make_unique<std::thread>(platform::start_thread("q.crashes", [this] { run(); }));
 }
 
 crash_reporter::~crash_reporter() {

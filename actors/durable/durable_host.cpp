@@ -62,11 +62,11 @@ durable_host::durable_host(std::shared_ptr<client::state> store, const std::stri
     on_problem_(options.on_problem),
     tracer_(options.on_committed_call ? std::make_shared<call_tracer>(options.on_committed_call)
                                       : nullptr),
-    callbacks_(store_->handle().make_callback_queue()),
-    posted_events_(store_->handle().make_callback_queue()),
+    callbacks_(store_->handle().make_callback_queue(work_kind::handler)),
+    posted_events_(store_->handle().make_callback_queue(work_kind::engine)),
     crash_reporter_(store_->sharding().shared_crash_reporter()),
     database_(options.database),
-    database_threads_(std::make_shared<thread_pool>(thread_pool::thread_lifetime::transient)),
+    database_threads_(std::make_shared<transient_threads>("q.database")),
     engine_(host_options_of(handlers_.set(), options, cluster), base::random{draw_seed()}) {
   // nop
 }
@@ -95,7 +95,7 @@ auto durable_host::updater(Event event) {
   };
 }
 
-/// Like `updater`, but runs `event` on a callback thread, in order. The store's callbacks need
+/// Like `updater`, but runs `event` on an engine thread, in order. The store's callbacks need
 /// that, because they run on the node's thread, and the engine's work grows with the users' data.
 template <class Event>
 auto durable_host::posted_updater(Event event) {
@@ -225,13 +225,12 @@ void durable_host::submit_to_database(durable::request_id id, durable::database_
   const auto on_reply = updater([this, id](result<durable::database_reply> reply) {
     engine_.on_database_reply(id, std::move(reply));
   });
-  std::function<void()> job = [database = database_, set = handlers_.set(),
-                               sent = std::move(request), on_reply]() mutable {
-    if (auto* rows = std::get_if<durable::export_request>(&sent))
-      durable::add_json(*rows);
-    on_reply(database->execute(set, sent));
-  };
-  database_threads_->run(job);
+  database_threads_->run(
+    [database = database_, set = handlers_.set(), sent = std::move(request), on_reply]() mutable {
+      if (auto* rows = std::get_if<durable::export_request>(&sent))
+        durable::add_json(*rows);
+      on_reply(database->execute(set, sent));
+    });
 }
 
 /// Runs under the lock, so that no watch is closed before it is opened.

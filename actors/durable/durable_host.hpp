@@ -134,10 +134,10 @@ private:
   const std::function<void(const std::string&, const error&)> on_problem_;
   const std::shared_ptr<call_tracer> tracer_; ///< Null without `on_committed_call`.
   const std::shared_ptr<callback_queue> callbacks_;
-  const std::shared_ptr<callback_queue> posted_events_; ///< Apart from callbacks, which may block.
+  const std::shared_ptr<callback_queue> posted_events_;
   const std::shared_ptr<crash_reporter> crash_reporter_;
   const std::shared_ptr<entity_database> database_;
-  const std::shared_ptr<thread_pool> database_threads_; ///< Apart from the handlers' threads.
+  const std::shared_ptr<transient_threads> database_threads_;
   std::atomic<std::size_t> queued_problems_{0};
   operator_guard operators_;
 

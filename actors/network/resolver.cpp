@@ -1,7 +1,7 @@
 #include "actors/network/resolver.hpp"
 
 #include "actors/framework/mail.hpp"
-#include "platform/signal_blocker.hpp"
+#include "platform/threads.hpp"
 #include "runtime/tls/peer_rules.hpp"
 
 #include <caf/all.hpp>
@@ -18,9 +18,10 @@ template <class Lookup>
 std::shared_ptr<pending_dns_lookup> start_lookup(const std::string& address,
                                                  const caf::actor& requester, Lookup lookup) {
   auto slot = std::make_shared<pending_dns_lookup>(requester);
-  const platform::signal_blocker blocked_signals;
   try {
-    std::thread{[lookup = std::move(lookup), slot] { slot->deliver(lookup()); }}.detach();
+    platform::start_thread("q.dns", [lookup = std::move(lookup), slot] {
+      slot->deliver(lookup());
+    }).detach();
   } catch (const std::system_error& failure) {
     slot->deliver(
       {make_error(errc::overloaded, address + ": no thread is available for the DNS lookup: "

@@ -2,7 +2,7 @@
 
 #include "actors/network/direct_mail.hpp"
 #include "platform/crash_hook.hpp"
-#include "platform/signal_blocker.hpp"
+#include "platform/threads.hpp"
 #include "runtime/procedures/execution_context.hpp"
 
 #include <poll.h>
@@ -38,8 +38,7 @@ public:
       check_interval_(
         std::max(election_timeout / checks_per_election_timeout, std::chrono::milliseconds{1})) {
     sem_init(&wakeup_, 0, 0);
-    const platform::signal_blocker held;
-    thread_ = std::thread{[this] { watchdog_loop(); }};
+    thread_ = platform::start_thread("q.procedures", [this] { watchdog_loop(); });
   }
   procedure_watchdog(const procedure_watchdog&) = delete;
   procedure_watchdog& operator=(const procedure_watchdog&) = delete;

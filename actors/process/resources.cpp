@@ -1,6 +1,6 @@
 #include "actors/process/resources.hpp"
 
-#include "platform/signal_blocker.hpp"
+#include "platform/threads.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -31,9 +31,8 @@ result<void> check_thread_limit(std::size_t count) {
   created.reserve(count);
   std::string reason;
   try {
-    const platform::signal_blocker blocked_signals;
     while (created.size() < count)
-      created.emplace_back([wait] { wait.wait(); });
+      created.push_back(platform::start_thread("q.limit-check", [wait] { wait.wait(); }));
   } catch (const std::system_error& failure) {
     reason = failure.code().message();
   }

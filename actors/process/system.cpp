@@ -275,8 +275,8 @@ void system::close_clients() {
     opened->close();
 }
 
-std::shared_ptr<callback_queue> system::make_callback_queue() {
-  return std::make_shared<callback_queue>(callback_threads_);
+std::shared_ptr<callback_queue> system::make_callback_queue(work_kind kind) {
+  return std::make_shared<callback_queue>(callback_threads_, kind);
 }
 
 void system::subscribe_on_actor_thread(std::function<void(const transition&)> on_transition) {
@@ -339,7 +339,7 @@ std::shared_ptr<sharding_host> system::make_sharding_host(const sharding_host::s
   if (network_settings_ != nullptr && network_settings_->shard_call_network != nullptr)
     network_settings_->shard_call_network->set_listener(calls);
   else
-    callee_registry_->add(options.name, calls, make_callback_queue());
+    callee_registry_->add(options.name, calls, make_callback_queue(work_kind::engine));
   auto out = std::make_shared<sharding_host>(
     options, std::move(calls), [this, weak_host, options, client = std::move(client), seed] {
       return start_participant(options, client, seed, [weak_host] {

@@ -16,7 +16,7 @@
 #include "actors/process/process_exit.hpp"
 #include "actors/sharding/calls/in_process_calls.hpp"
 #include "actors/sharding/sharding_host.hpp"
-#include "platform/task_thread.hpp"
+#include "platform/task_pool.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
@@ -103,7 +103,7 @@ public:
   std::shared_ptr<refusal_subscription::state> watch_refusals(
     std::function<void(const refusal_record&, std::uint64_t)> on_refusal);
   /// Returns a new queue for user callbacks.
-  std::shared_ptr<callback_queue> make_callback_queue();
+  std::shared_ptr<callback_queue> make_callback_queue(work_kind kind = work_kind::callback);
 
   /// Delivers membership events at the pace at which `on_event` consumes them.
   std::shared_ptr<membership_subscription::state> subscribe(
@@ -164,8 +164,8 @@ private:
   const std::shared_ptr<common_deadline> deadline_ = std::make_shared<common_deadline>();
   const std::shared_ptr<in_process_callee_registry>
     callee_registry_ = std::make_shared<in_process_callee_registry>();
-  const std::shared_ptr<platform::task_thread>
-    shard_call_timer_ = std::make_shared<platform::task_thread>();
+  const std::shared_ptr<platform::task_pool>
+    shard_call_timer_ = std::make_shared<platform::task_pool>("q.timer");
   actors::process process_;
   caf::actor acceptor_; ///< Null if the process doesn't listen.
   std::mutex mutex_;

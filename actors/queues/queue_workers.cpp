@@ -81,8 +81,7 @@ public:
       job_handler_(std::move(handle)),
       options_(std::move(options)),
       callback_queue_(client_->handle().make_callback_queue()),
-      handler_pool_(std::make_shared<api::thread_pool>(api::thread_pool::thread_lifetime::transient,
-                                                       concurrency)) {}
+      handler_pool_(std::make_shared<api::transient_threads>("q.jobs", concurrency)) {}
 
   static result<queue_workers> start(const client& store, const std::string& queue,
                                      std::size_t concurrency, handler handle,
@@ -250,7 +249,7 @@ private:
     if (actors::process_exit::is_exiting())
       run(); // During process exit, this skips the handler and fails the attempt.
     else
-      handler_pool_->run(run);
+      handler_pool_->run(std::move(run));
   }
 
   result<job_completion> call_handler(const job& content) {
@@ -311,7 +310,7 @@ private:
   const platform::termination_signals
     signals_ = platform::termination_signals::accepted_by_this_thread();
   const std::shared_ptr<api::callback_queue> callback_queue_;
-  const std::shared_ptr<api::thread_pool> handler_pool_;
+  const std::shared_ptr<api::transient_threads> handler_pool_;
   const std::shared_ptr<std::atomic<std::uint64_t>>
     lease_valid_until_ms_ = std::make_shared<std::atomic<std::uint64_t>>(0);
 

@@ -134,7 +134,7 @@ shards::state::state(std::shared_ptr<client::state> store, const std::string& na
        static_cast<std::uint64_t>(client_->sharding().options().lease_ttl.count()),
        callbacks_.on_call,
        make_reachability_reporter(client_, this)},
-      client_->handle().make_callback_queue())) {
+      client_->handle().make_callback_queue(api::work_kind::handler))) {
   // nop
 }
 
@@ -174,7 +174,7 @@ void shards::state::run_shard_event_callback(const sharding::shard_event& event,
     const std::lock_guard guard{mutex_};
     auto& known = callback_queues_[event.shard_number];
     if (known == nullptr) {
-      known = client_->handle().make_callback_queue();
+      known = client_->handle().make_callback_queue(api::work_kind::handler);
       if (are_callback_queues_closed_)
         known->close();
     }

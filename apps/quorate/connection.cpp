@@ -1,6 +1,7 @@
 #include "apps/quorate/connection.hpp"
 
 #include "quorate/remote_cluster.hpp"
+#include "platform/threads.hpp"
 
 #include <chrono>
 #include <future>
@@ -36,7 +37,7 @@ public:
     asked.reserve(addresses_.size());
     for (const auto& each : addresses_)
       asked.push_back(
-        std::async(std::launch::async, [&] { return cluster_.status(each, at_most); }));
+        platform::call_on_new_thread("q.status", [&] { return cluster_.status(each, at_most); }));
     result<node_status> out = make_error(errc::unreachable);
     for (auto& answer : asked)
       if (out = answer.get(); out)

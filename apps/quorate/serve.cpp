@@ -7,7 +7,7 @@
 #include "quorate/node.hpp"
 #include "quorate/node_options_description.hpp"
 #include "service/config_check.hpp"
-#include "service/node_process.hpp"
+#include "service/stop_signals.hpp"
 #include "apps/quorate/command/exit_codes.hpp"
 #include "apps/quorate/dev.hpp"
 #include "apps/quorate/etcd_variables.hpp"
@@ -97,15 +97,27 @@ std::vector<setting_warning> setting_warnings(const node_options& node) {
 }
 
 /// Tells systemd when the node has joined and knows a leader, unless the process stops first.
-void notify_systemd_when_ready(const std::string& socket_name, node& self,
-                               service::service_log& log, service::shutdown_request& shutdown) {
-  while (!shutdown.wait_for(std::chrono::milliseconds{50})) {
-    if (const auto status = self.status(); !status || !status->leader)
+void notify_systemd_when_ready(const std::string& socket_name, service::lifecycle& process) {
+  while (!process.wait_for_stop_request(std::chrono::milliseconds{50})) {
+    if (const auto status = process.node().status(); !status || !status->leader)
       continue;
     if (const auto sent = notify_ready(socket_name); !sent)
-      log.failed("systemd", sent.error());
+      process.services().log().failed("systemd", sent.error());
     return;
   }
+}
+
+result<void> add_etcd_server(service::lifecycle& process, const serve_options& options,
+                             const etcd_server_starter& etcd) {
+  using stopper = service::lifecycle::server_stopper;
+  if (options.process.etcd == "off")
+    return {};
+  return process.add_server("etcd", options.process.etcd, [&]() -> result<stopper> {
+    auto started = etcd(process.node(), options, process.services());
+    if (!started)
+      return started.error();
+    return stopper{[server = std::move(*started)]() mutable { server.reset(); }};
+  });
 }
 
 result<serve_options> parse_serve_options(const po::variables_map& line, bool is_dev) {
@@ -155,37 +167,26 @@ int report_start_failure(const std::string& subcommand, const error& failure) {
 
 int run_node(const std::string& subcommand, const serve_options& options,
              const etcd_server_starter& etcd) {
-  // Must be created before other threads, which inherit its signal mask.
-  service::shutdown_request shutdown;
-  service::node_process process;
-  process.node = options.node;
-  process.process = options.process;
-  process.version = QUORATE_VERSION;
-  process.exit_code_for_error = exit_code_of;
-  if (auto socket_name = process_environment("NOTIFY_SOCKET").value_or(""); !socket_name.empty())
-    process.main_function = [socket_name, &shutdown](node& self, service::node_service& services) {
-      notify_systemd_when_ready(socket_name, self, services.log(), shutdown);
-      shutdown.wait();
-      return result<void>{};
-    };
-  auto notes = options.warnings;
-  process.start_extra_server = [&](node& self, service::node_service& services) {
-    // Clear the warnings, so that a retry of this function doesn't log them again.
-    for (const auto& note : std::exchange(notes, {}))
-      services.log().setting(note.name, note.message);
-    result<std::shared_ptr<void>> front = std::shared_ptr<void>{};
-    if (options.process.etcd != "off")
-      front = etcd(self, options, services);
-    if (front && subcommand == "dev")
-      if (auto started = dev::start_cluster(self, options.node, std::cout); !started)
-        front = started.error();
-    return front;
-  };
-  const auto outcome = service::run(process, shutdown);
-  using kind = service::node_process_outcome::kind;
-  if (outcome.status == kind::start_failed)
-    return report_start_failure(subcommand, outcome.failure);
-  return outcome.status == kind::done ? exit_ok : exit_code_of(outcome.failure.code);
+  const auto process = std::make_shared<service::lifecycle>(
+    service::lifecycle_settings{options.node, options.process, QUORATE_VERSION});
+  service::stop_on_signals(process, exit_code_of);
+  const auto started = process->start();
+  if (!started || !*started)
+    return started ? exit_ok : report_start_failure(subcommand, started.error());
+  for (const auto& note : options.warnings)
+    process->services().log().setting(note.name, note.message);
+  auto serving = add_etcd_server(*process, options, etcd);
+  if (serving && subcommand == "dev" && !process->wait_for_stop_request({}))
+    serving = dev::start_cluster(process->node(), options.node, std::cout);
+  if (!serving)
+    return report_start_failure(subcommand, serving.error());
+  process->services().set_ready(true);
+  if (const auto socket_name = process_environment("NOTIFY_SOCKET").value_or("");
+      !socket_name.empty())
+    notify_systemd_when_ready(socket_name, *process);
+  process->wait_for_stop_request();
+  const auto stopped = process->stop();
+  return stopped ? exit_ok : exit_code_of(stopped.error().code);
 }
 
 int serve(int argc, const char* const* argv, const etcd_server_starter& etcd,

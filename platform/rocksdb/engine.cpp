@@ -5,6 +5,7 @@
 #include "platform/rocksdb/log_check.hpp"
 #include "platform/rocksdb/log_files.hpp"
 #include "platform/rocksdb/threads.hpp"
+#include "platform/threads.hpp"
 #include "runtime/base/check.hpp"
 
 #include <rocksdb/cache.h>
@@ -247,11 +248,12 @@ bool rocksdb_engine::start_reclaiming_space() {
   if (running.valid() && running.wait_for(std::chrono::seconds{0}) != std::future_status::ready)
     return false;
   try {
-    running = std::async(std::launch::async, [db = parts_->db.get()] {
+    const auto compact = [db = parts_->db.get()] {
       rocksdb::CompactRangeOptions options;
       options.allow_write_stall = true; // Otherwise the call may wait for other compactions.
       db->CompactRange(options, nullptr, nullptr).PermitUncheckedError();
-    });
+    };
+    running = std::async(std::launch::async, platform::with_thread_name("q.compaction", compact));
   } catch (const std::system_error&) {
     return false; // The process can't start another thread now.
   }

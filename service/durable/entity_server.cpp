@@ -16,8 +16,18 @@ constexpr std::size_t entity_connections_max = 16'384;
 /// The server reserves an eighth of its connections for short requests.
 constexpr std::size_t open_waits_max = entity_connections_max / 8 * 7;
 /// Only the service's hooks, unknown paths and refused requests need a thread.
-constexpr platform::task_pool::limits entity_thread_limits{64, 32, entity_connections_max,
-                                                           entity_connections_max};
+constexpr platform::pool_settings entity_thread_limits{.name = "q.api",
+                                                       .threads_max = 64,
+                                                       .lane_threads_max = 32,
+                                                       .waiting_max = entity_connections_max,
+                                                       .lane_waiting_max = entity_connections_max,
+                                                       .kept_threads = 0};
+
+json_router::access_source access_source_of(const client& store, const access_hooks& hooks) {
+  if (!hooks)
+    return store;
+  return json_router::access_hook{[hooks](json_call& call) { return hooks.check(call); }};
+}
 
 web::response unknown_route_response() {
   return protocol_error_response(
@@ -54,7 +64,7 @@ entity_server::entity_server(json_api api, const client& store, const port_reach
   : waits_(std::make_shared<open_waits>(
     open_waits_max, api.serving != nullptr ? &api.serving->open_waits : nullptr)),
     directory_(store, sets),
-    router_(std::move(api), store, entity_thread_limits, hooks) {
+    router_(std::move(api), access_source_of(store, hooks), entity_thread_limits) {
   for (const auto* set : sets.hosted)
     for (const auto& each : set->exposed_messages())
       router_.add(route_to({set, true}, each.name, each.is_stream));

@@ -3,6 +3,7 @@
 
 #include "service/durable/open_waits.hpp"
 #include "service/durable/set_directory.hpp"
+#include "service/json_api/access_hooks.hpp"
 #include "service/json_api/json_port.hpp"
 
 #include <quorate/client.hpp>

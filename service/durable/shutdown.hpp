@@ -2,10 +2,10 @@
 #pragma once
 
 #include "service/durable/entity_server.hpp"
+#include "service/lifecycle.hpp"
 
 #include <quorate/durable.hpp>
 #include <quorate/queue.hpp>
-#include <quorate/service/application.hpp>
 
 #include <algorithm>
 #include <chrono>
@@ -26,9 +26,9 @@ inline std::chrono::milliseconds bounded_timeout(std::chrono::milliseconds timeo
 }
 
 /// Drains the port, lets the running jobs finish or time out, and hands off all sets. If other user
-/// code then outlasts `patience`, logs that; with `may_exit`, also stops the node, and exits the
-/// process with code 1.
-void stop_service_parts(application& app, std::chrono::milliseconds patience, bool may_exit,
+/// code then outlasts `patience`, logs that; a service that owns its process also stops the node,
+/// and exits with code 1.
+void stop_service_parts(lifecycle& process, std::chrono::milliseconds patience,
                         service_parts parts);
 
 } // namespace quorate::service

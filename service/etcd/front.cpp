@@ -1,5 +1,5 @@
 #include "platform/signal_blocker.hpp"
-#include "platform/task_thread.hpp"
+#include "platform/task_pool.hpp"
 #include "service/etcd/gateway/gateway.hpp"
 #include "service/etcd/gateway/json.hpp"
 #include "service/etcd/grpc/connection.hpp"
@@ -152,7 +152,7 @@ public:
     streams_.clear();
     if (status_pages_)
       status_pages_->stop();
-    task_thread_.reset();
+    tasks_.reset();
     service_.reset(); // Completes pending RPCs, which requires a live gateway.
   }
 
@@ -177,10 +177,10 @@ public:
       pages.metrics_authorizer = std::make_shared<web::http_authorizer>(
         access_control{web::with_login_timeout(backend.clients.front())});
     service_.emplace(std::move(backend));
-    task_thread_.emplace();
-    gateway_.emplace(*service_, streams_, *task_thread_, pending_rpcs_);
-    grpc_.emplace(*service_, streams_, *task_thread_, pending_rpcs_);
-    status_pages_.emplace(*service_, *task_thread_, std::move(pages), grpc_->rpc_counters(),
+    tasks_.emplace("q.etcd-tasks");
+    gateway_.emplace(*service_, streams_, *tasks_, pending_rpcs_);
+    grpc_.emplace(*service_, streams_, *tasks_, pending_rpcs_);
+    status_pages_.emplace(*service_, *tasks_, std::move(pages), grpc_->rpc_counters(),
                           pending_rpcs_);
     service_ready_promise_.set_value();
     return open_metrics_servers();
@@ -290,8 +290,7 @@ private:
   std::optional<rpc_service> service_;
   pending_rpcs pending_rpcs_;
   open_streams streams_;
-  std::optional<platform::task_thread> task_thread_; ///< Keeps blocking work off the server's
-                                                     ///< thread.
+  std::optional<platform::task_pool> tasks_; ///< Keeps blocking work off the server's thread.
   std::optional<status_pages> status_pages_;
   std::optional<gateway> gateway_;
   std::optional<grpc_server> grpc_;

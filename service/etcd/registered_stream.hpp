@@ -2,7 +2,7 @@
 // owns it.
 #pragma once
 
-#include "platform/task_thread.hpp"
+#include "platform/task_pool.hpp"
 #include "service/etcd/dispatch.hpp"
 #include "service/etcd/open_streams.hpp"
 #include "service/etcd/stream_sender.hpp"
@@ -21,9 +21,9 @@ class registered_stream
     public std::enable_shared_from_this<registered_stream<Request, Response>> {
 public:
   /// `streams` and `tasks` must outlive this object.
-  registered_stream(open_streams& streams, platform::task_thread& tasks)
+  registered_stream(open_streams& streams, platform::task_pool& tasks)
     : streams_(streams),
-      task_thread_(tasks) {
+      tasks_(tasks) {
     // nop
   }
   registered_stream(const registered_stream&) = delete;
@@ -56,7 +56,7 @@ private:
     if (!is_one_of<Request, pb::WatchRequest, pb::SnapshotRequest,
                    elections::LeaderRequest> || has_response_budget())
       return false;
-    task_thread_.run_after(retry_delay, [self = this->shared_from_this()] { self->on_sent(true); });
+    tasks_.run_after(retry_delay, [self = this->shared_from_this()] { self->on_sent(true); });
     return true;
   }
 
@@ -64,11 +64,11 @@ private:
     send_final_status(result);
     // Unregister on another thread: this thread may be inside a method of the stream being
     // destroyed.
-    task_thread_.run([self = this->shared_from_this()] { self->streams_.remove(*self); });
+    tasks_.run([self = this->shared_from_this()] { self->streams_.remove(*self); });
   }
 
   open_streams& streams_;
-  platform::task_thread& task_thread_;
+  platform::task_pool& tasks_;
 };
 
 } // namespace quorate::etcd

@@ -20,10 +20,10 @@ bool has_query_parameter(const web::request& request, const std::string& part) {
 
 } // namespace
 
-status_pages::status_pages(rpc_service& service, platform::task_thread& tasks, data_sources from,
+status_pages::status_pages(rpc_service& service, platform::task_pool& tasks, data_sources from,
                            const rpc_counts& counts, const pending_rpcs& pending)
   : service_(service),
-    task_thread_(tasks),
+    tasks_(tasks),
     sources_(std::move(from)),
     rpc_counts_(counts),
     pending_rpcs_(pending) {
@@ -63,7 +63,7 @@ void status_pages::check_health(const web::exchange_ptr& exchange) {
     return send_health(exchange, "ALARM NOSPACE");
   if (known.has_leader || is_local)
     return check_health_by_read(exchange, is_local);
-  task_thread_.run([this, exchange] { // A leader may have been elected since the last poll.
+  tasks_.run([this, exchange] { // A leader may have been elected since the last poll.
     if (const auto now = sources_.status(); now && now->leader)
       return check_health_by_read(exchange, false);
     send_health(exchange, "NO LEADER");

@@ -10,7 +10,7 @@
 // | /metrics | Prometheus metrics |
 #pragma once
 
-#include "platform/task_thread.hpp"
+#include "platform/task_pool.hpp"
 #include "service/etcd/grpc/rpc_counts.hpp"
 #include "service/etcd/pending_rpcs.hpp"
 #include "service/etcd/rpc/rpc_service.hpp"
@@ -41,7 +41,7 @@ public:
 
   /// All referenced objects must outlive this object. The callbacks in `data_sources` are allowed
   /// to block.
-  status_pages(rpc_service& service, platform::task_thread& tasks, data_sources from,
+  status_pages(rpc_service& service, platform::task_pool& tasks, data_sources from,
                const rpc_counts& counts, const pending_rpcs& pending);
 
   /// Handles the request. Returns false if the path is unknown.
@@ -60,14 +60,14 @@ private:
   void send_metrics(const web::exchange_ptr& exchange);
 
   rpc_service& service_;
-  platform::task_thread& task_thread_;
+  platform::task_pool& tasks_;
   const data_sources sources_;
   const rpc_counts& rpc_counts_;
   const pending_rpcs& pending_rpcs_;
   std::atomic<std::uint64_t> health_successes_{0};
   std::atomic<std::uint64_t> health_failures_{0};
   /// Serves `/metrics`, whose logins may block and must not delay health checks.
-  platform::task_thread metrics_thread_;
+  platform::task_pool metrics_thread_{"q.etcd-metrics"};
 };
 
 } // namespace quorate::etcd

@@ -2,6 +2,7 @@
 
 #include "platform/signal_blocker.hpp"
 #include "platform/sockets.hpp"
+#include "platform/threads.hpp"
 #include "runtime/base/private_boost.hpp"
 #include "service/http/connection.hpp"
 #include "service/http/server_context.hpp"
@@ -80,7 +81,7 @@ public:
     }
     if (tls_ && (context_.options.on_tls_failure || context_.options.on_certificates))
       check_tls_files();
-    thread_ = std::thread{[this] { loop_.run(); }};
+    thread_ = platform::start_thread("q.http", [this] { loop_.run(); });
   }
 
   ~state() {

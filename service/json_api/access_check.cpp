@@ -9,7 +9,12 @@ namespace {
 
 /// Each user has a lane with one thread. So only the user's first request hashes its password, and
 /// a user's wrong passwords delay no other user.
-constexpr platform::task_pool::limits login_limits{4, 1, 8'192, 4'096};
+constexpr platform::pool_settings login_limits{.name = "q.logins",
+                                               .threads_max = 4,
+                                               .lane_threads_max = 1,
+                                               .waiting_max = 8'192,
+                                               .lane_waiting_max = 4'096,
+                                               .kept_threads = 0};
 constexpr std::chrono::seconds login_wait_max{5};
 
 error login_overload_error() {
@@ -71,7 +76,8 @@ void access_check::log_in(const web::exchange_ptr& exchange, const std::string& 
       });
   };
   const auto lane = web::claimed_user(request) + '/' + request.from.name;
-  if (!logins_.run(lane, [gate = gate_, task] { gate->pass(task); }))
+  platform::task_pool::task gated = [gate = gate_, task] { gate->pass(task); };
+  if (!logins_.try_run(lane, gated))
     done({proof::invalid}, login_overload_error());
 }
 

@@ -36,7 +36,7 @@ bool json_api::is_event_source(const web::request& request) const {
 }
 
 void json_api::add_headers(const web::request& request, web::response& response) const {
-  if (is_same_origin_only)
+  if (origins != origin_rule::ingress)
     response.fields.emplace_back("Cache-Control", "no-store");
   else if (serving != nullptr)
     gate->pass([&] { add_cors_headers(serving->ingress, request, response); });

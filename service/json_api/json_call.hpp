@@ -48,13 +48,20 @@ struct json_route {
   std::function<void(const json_call_ptr&)> handle{};
 };
 
+/// Decides which web pages may call an API.
+enum class origin_rule : std::uint8_t {
+  ingress, ///< Those that `ingress_rules` allows.
+  /// Only the API's own pages. Without a password, also refuses a foreign `Host`, as every local
+  /// port does.
+  same_origin,
+  any, ///< Any page may link to it. Only the access check sees the headers.
+};
+
 /// The settings of one JSON API, which its calls share.
 struct json_api {
   std::string name; ///< The label `api` of the metrics and the access log.
   repetition retry_rule = repetition::is_safe;
-  /// Refuses pages of other origins, whatever `ingress_rules` allows. Without a password, also
-  /// refuses a foreign `Host`, as every local port does.
-  bool is_same_origin_only = false;
+  origin_rule origins = origin_rule::ingress;
   /// These may be null. Otherwise they must outlive the API's router.
   serving_state* serving = nullptr;
   service_log* log = nullptr;
@@ -105,6 +112,12 @@ public:
   void respond_as_event(web::response failure);
   /// Responds with JSON text and status 200, or with the error.
   void respond_with(result<std::string> body);
+
+  /// Leaves the response to the caller, who uses the exchange directly.
+  const web::exchange_ptr& hand_over() noexcept {
+    has_responded_ = true;
+    return exchange_;
+  }
 
   /// Like `respond`, for the head of server-sent events.
   void begin_stream();

@@ -27,10 +27,8 @@ bool is_exposed_without_consent(const std::string& address, const node_options& 
 
 /// Omits the single checks, because they name nodes and addresses.
 web::response probe_response(bool ok) {
-  return {ok ? 200 : 503,
-          "application/json",
-          health_json({ok, {{"ready", ok, "/readyz of the port --http lists the checks"}}}),
-          {{"Cache-Control", "no-store"}}};
+  return {ok ? 200 : 503, "application/json",
+          health_json({ok, {{"ready", ok, "/readyz of the port --http lists the checks"}}})};
 }
 
 /// Returns the text of each certificate in a PEM file, without whitespace.
@@ -112,11 +110,10 @@ result<void> json_port::listen(json_port_options port, json_router& router,
   if (auto* services = port.services) {
     options.is_draining = [services] { return services->serving().is_stopping(); };
     options.should_abort_drain = [services] { return services->serving().lacks_quorum(); };
-    options.on_request = [this, services, &router](const web::exchange_ptr& exchange) {
-      const auto& request = exchange->request();
-      if (request.path == "/readyz" && (request.method == "GET" || request.method == "HEAD"))
-        return probe_thread_.run(
-          [services, exchange] { exchange->respond(probe_response(services->is_ready())); });
+    router.add_probe("/readyz", [services] { return probe_response(services->is_ready()); });
+    options.on_request = [services, &router](const web::exchange_ptr& exchange) {
+      if (router.accept_probe(exchange))
+        return;
       services->serving().record_use();
       router.accept(exchange);
     };

@@ -3,7 +3,6 @@
 // Thread safety: functions without shared state.
 #pragma once
 
-#include "platform/task_thread.hpp"
 #include "service/http/server.hpp"
 #include "service/json_api/json_router.hpp"
 
@@ -76,7 +75,6 @@ public:
 
 private:
   std::chrono::milliseconds drain_timeout_{};
-  platform::task_thread probe_thread_;
   std::optional<web::server> server_;
 };
 

@@ -18,6 +18,11 @@ constexpr std::chrono::seconds thread_wait_max{10};
 /// How long a stream relies on a decision of the service's hooks.
 constexpr std::chrono::seconds authorization_age_max{1};
 
+web::response overload_response() {
+  return unavailable_response(
+    make_error(errc::overloaded, "Too many requests are in progress at this node."));
+}
+
 bool matches_route(const json_route& route, std::string_view path) {
   if (route.set.empty())
     return route.prefix.empty() || path == route.prefix;
@@ -65,19 +70,23 @@ std::optional<web::response> check_method(const json_route& route, const web::re
 
 } // namespace
 
-json_router::json_router(json_api api, const client& store, platform::task_pool::limits threads,
-                         access_hooks hooks)
+json_router::json_router(json_api api, access_source access, const platform::pool_settings& threads)
   : api_(std::make_shared<const json_api>(std::move(api))),
     ingress_(api_->serving != nullptr ? api_->serving->ingress : ingress_rules{}),
-    hooks_(std::move(hooks)),
-    access_(store, api_->gate),
-    threads_(threads) {
-  // nop
+    threads_(threads),
+    probe_threads_({.name = "q.probes",
+                    .threads_max = platform::pool_settings::unlimited,
+                    .lane_threads_max = 1}) {
+  if (const auto* store = std::get_if<client>(&access))
+    access_.emplace(*store, api_->gate);
+  else
+    hook_ = std::get<access_hook>(std::move(access));
 }
 
 void json_router::stop() {
   api_->gate->close();
   threads_.stop();
+  probe_threads_.stop();
 }
 
 // -- the table ------------------------------------------------------------------------------------
@@ -86,7 +95,7 @@ void json_router::add(json_route route) {
   if (api_->serving != nullptr && !route.prefix.empty())
     for (const int status : {200, 500, 503})
       api_->serving->requests.declare(api_->name, route.set, route.message, status);
-  const std::lock_guard guard{mutex_};
+  const platform::mutex_lock guard{mutex_};
   const auto next = std::find_if(routes_.begin(), routes_.end(), [&](const route_ptr& x) {
     return precedence_of(*x) <= precedence_of(route);
   });
@@ -94,8 +103,12 @@ void json_router::add(json_route route) {
     routes_.insert(next, std::make_shared<const json_route>(std::move(route)));
 }
 
+void json_router::add_probe(const std::string& path, std::function<web::response()> probe) {
+  probes_.insert_or_assign(path, std::move(probe));
+}
+
 json_router::route_ptr json_router::find_route(std::string_view path) const {
-  const std::lock_guard guard{mutex_};
+  const platform::mutex_lock guard{mutex_};
   const auto found = std::find_if(routes_.begin(), routes_.end(),
                                   [path](const route_ptr& x) { return matches_route(*x, path); });
   return found != routes_.end() ? *found : nullptr;
@@ -103,19 +116,39 @@ json_router::route_ptr json_router::find_route(std::string_view path) const {
 
 // -- requests -------------------------------------------------------------------------------------
 
+bool json_router::accept_probe(const web::exchange_ptr& exchange) {
+  const auto& request = exchange->request();
+  const auto found = probes_.find(request.path);
+  if (found == probes_.end() || (request.method != "GET" && request.method != "HEAD"))
+    return false;
+  platform::task_pool::task answer = [&probe = found->second, exchange] {
+    auto response = probe();
+    response.fields.emplace_back("Cache-Control", "no-store");
+    exchange->respond(std::move(response));
+  };
+  if (!probe_threads_.try_run(found->first, answer))
+    exchange->respond(overload_response());
+  return true;
+}
+
+std::optional<web::response> json_router::check_origin(const web::request& request) const {
+  if (api_->origins == origin_rule::any)
+    return std::nullopt;
+  if (auto refusal = check_host_header(request))
+    return refusal;
+  if (api_->origins == origin_rule::ingress)
+    return check_ingress(ingress_, request);
+  if (const auto site = request.field("Sec-Fetch-Site"); !site.empty() && site != "same-origin")
+    return protocol_error_response(403, "Requests of other sites are refused.");
+  return std::nullopt;
+}
+
 void json_router::accept(const web::exchange_ptr& exchange) {
   api_->gate->pass([&] {
     const auto& request = exchange->request();
     const auto call = std::make_shared<json_call>(api_, exchange);
-    if (auto response = check_host_header(request))
+    if (auto response = check_origin(request))
       return call->respond(std::move(*response));
-    if (!api_->is_same_origin_only) {
-      if (auto response = check_ingress(ingress_, request))
-        return call->respond(std::move(*response));
-    } else if (const auto site = request.field("Sec-Fetch-Site");
-               !site.empty() && site != "same-origin") {
-      return call->respond(protocol_error_response(403, "Requests of other sites are refused."));
-    }
     if (auto route = find_route(request.path))
       return dispatch(call, std::move(route));
     call->respond(protocol_error_response(404, "There is no endpoint at this path."));
@@ -145,9 +178,9 @@ void json_router::authorize(const json_call_ptr& call, std::function<void()> the
   if (call->authorized_at
       && std::chrono::steady_clock::now() < *call->authorized_at + authorization_age_max)
     return then();
-  if (hooks_)
-    return run_blocking(call, [this, call, then = std::move(then)] { ask_hooks(call, then); });
-  access_.authorize(
+  if (!access_)
+    return run_blocking(call, [this, call, then = std::move(then)] { ask_hook(call, then); });
+  access_->authorize(
     call->exchange(), call->route->set,
     [this, call, then = std::move(then)](principal user, const result<void>& permitted) {
       call->has_credentials = user.by != proof::none && user.by != proof::invalid;
@@ -155,7 +188,7 @@ void json_router::authorize(const json_call_ptr& call, std::function<void()> the
       if (!permitted)
         return call->respond(denial_response(permitted.error()));
       call->user = std::move(user);
-      if ((api_->is_same_origin_only || call->request().is_at_local_port)
+      if ((api_->origins == origin_rule::same_origin || call->request().is_at_local_port)
           && call->user.by != proof::password
           && web::has_foreign_host(call->request(), ingress_.allowed_hosts))
         return call->respond(protocol_error_response(403, web::foreign_host_message));
@@ -163,10 +196,10 @@ void json_router::authorize(const json_call_ptr& call, std::function<void()> the
     });
 }
 
-void json_router::ask_hooks(const json_call_ptr& call, const std::function<void()>& then) {
+void json_router::ask_hook(const json_call_ptr& call, const std::function<void()>& then) {
   const auto asked_at = std::chrono::steady_clock::now();
   try {
-    if (auto denial = hooks_.check(*call))
+    if (auto denial = hook_(*call))
       return call->respond(std::move(*denial));
   } catch (const std::exception& thrown) {
     log_exception(thrown);
@@ -193,19 +226,17 @@ void json_router::run_handler(const json_call_ptr& call) {
 }
 
 void json_router::run_blocking(const json_call_ptr& call, std::function<void()> task) {
-  const auto refuse = [call] {
-    call->respond(unavailable_response(
-      make_error(errc::overloaded, "Too many requests are in progress at this node.")));
-  };
-  auto guarded = [this, refuse, task = std::move(task),
-                  deadline = std::chrono::steady_clock::now() + thread_wait_max] {
+  const auto refuse = [call] { call->respond(overload_response()); };
+  platform::task_pool::task guarded = [this, refuse, task = std::move(task),
+                                       deadline = std::chrono::steady_clock::now()
+                                                  + thread_wait_max] {
     try {
       api_->gate->pass([&] { std::chrono::steady_clock::now() > deadline ? refuse() : task(); });
     } catch (const std::exception& thrown) { // The abandoned call gets status 500.
       log_exception(thrown);
     }
   };
-  if (!threads_.run(call->route->prefix + call->route->message, std::move(guarded)))
+  if (!threads_.try_run(call->route->prefix + call->route->message, guarded))
     refuse();
 }
 

@@ -1,19 +1,22 @@
-// The route table of a JSON API. A request passes these steps: the ingress rules, the route's
+// The route table of an HTTP port. A request passes these steps: the ingress rules, the route's
 // method and content type, the access check, and the route's handler.
 #pragma once
 
+#include "platform/mutex.hpp"
 #include "platform/task_pool.hpp"
 #include "service/json_api/access_check.hpp"
-#include "service/json_api/access_hooks.hpp"
 #include "service/json_api/json_call.hpp"
 
 #include <quorate/client.hpp>
 
 #include <exception>
 #include <functional>
+#include <map>
 #include <memory>
-#include <mutex>
+#include <optional>
+#include <string>
 #include <string_view>
+#include <variant>
 #include <vector>
 
 namespace quorate::service {
@@ -21,10 +24,13 @@ namespace quorate::service {
 /// Thread safety: all methods may be called from any thread, and only `stop` blocks.
 class json_router {
 public:
-  /// `store` must be a client obtained from a node. Each route is a lane of `threads`. `hooks`
-  /// replace the access check, unless they are empty.
-  json_router(json_api api, const client& store, platform::task_pool::limits threads,
-              access_hooks hooks = {});
+  /// Returns the denial, if any. May block and throw.
+  using access_hook = std::function<std::optional<web::response>(json_call&)>;
+  /// The cluster's users and roles, through a client obtained from a node, or else a hook.
+  using access_source = std::variant<client, access_hook>;
+
+  /// Each route is a lane of `threads`.
+  json_router(json_api api, access_source access, const platform::pool_settings& threads);
   json_router(const json_router&) = delete;
   json_router& operator=(const json_router&) = delete;
   ~json_router() {
@@ -33,11 +39,16 @@ public:
 
   /// Adds a route, unless it exists. A route without a path gets the requests that match no other.
   void add(json_route route);
+  /// Adds a health check, before any request arrives. It needs no credentials, isn't counted, and
+  /// has its own thread, so that other requests never delay it.
+  void add_probe(const std::string& path, std::function<web::response()> probe);
+  /// Returns false, and does nothing, unless the request is a GET or HEAD of a health check.
+  bool accept_probe(const web::exchange_ptr& exchange);
   void accept(const web::exchange_ptr& exchange);
   /// Passes a call to another route, which needn't be in the table.
   void redirect(const json_call_ptr& call, json_route route);
   /// Calls `then` if the caller has access, and else responds with the denial. A stream calls this
-  /// before each chunk; the service's hooks are then asked at most once a second.
+  /// before each chunk; the hook is then asked at most once a second.
   void authorize(const json_call_ptr& call, std::function<void()> then);
   /// Runs `task` on a thread. If the router is overloaded, responds with status 503 instead.
   void run_blocking(const json_call_ptr& call, std::function<void()> task);
@@ -55,18 +66,21 @@ private:
   using route_ptr = std::shared_ptr<const json_route>;
 
   route_ptr find_route(std::string_view path) const;
+  std::optional<web::response> check_origin(const web::request& request) const;
   void dispatch(const json_call_ptr& call, route_ptr route);
   void log_exception(const std::exception& thrown) const;
-  void ask_hooks(const json_call_ptr& call, const std::function<void()>& then);
+  void ask_hook(const json_call_ptr& call, const std::function<void()>& then);
   void run_handler(const json_call_ptr& call);
 
   const std::shared_ptr<const json_api> api_;
   const ingress_rules ingress_;
-  const access_hooks hooks_;
-  mutable std::mutex mutex_;      ///< Guards `routes_`.
-  std::vector<route_ptr> routes_; ///< In the order of their precedence.
-  access_check access_;
+  std::map<std::string, std::function<web::response()>> probes_; ///< By path.
+  mutable platform::mutex mutex_;
+  std::vector<route_ptr> routes_ QUORATE_GUARDED_BY(mutex_); ///< In the order of their precedence.
+  access_hook hook_;
+  std::optional<access_check> access_; ///< Exists if there is no hook.
   platform::task_pool threads_;
+  platform::task_pool probe_threads_;
 };
 
 } // namespace quorate::service

@@ -1,5 +1,7 @@
 #include "service/live/dashboard_address_cache.hpp"
 
+#include "platform/threads.hpp"
+
 #include <quorate/endpoint.hpp>
 
 #include <cstddef>
@@ -55,7 +57,8 @@ void dashboard_address_cache::refresh_address_if_due(const node_record& node,
   if (!is_new && now - cached.requested_at < address_refresh_interval)
     return;
   cached.requested_at = now;
-  cached.reply = std::async(std::launch::async, lookup_, node);
+  cached.reply = platform::call_on_new_thread("q.status",
+                                              [lookup = lookup_, node] { return lookup(node); });
 }
 
 } // namespace quorate::service

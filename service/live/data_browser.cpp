@@ -24,7 +24,12 @@ namespace {
 
 /// Each route has two threads, so that a slow listing delays no change, and a history that waits
 /// for a host delays no listing.
-constexpr platform::task_pool::limits data_thread_limits{6, 2, 96, 32};
+constexpr platform::pool_settings data_thread_limits{.name = "q.console",
+                                                     .threads_max = 6,
+                                                     .lane_threads_max = 2,
+                                                     .waiting_max = 96,
+                                                     .lane_waiting_max = 32,
+                                                     .kept_threads = 0};
 constexpr std::size_t data_page_rows_max = 50;
 /// A listing shortens each value to this size, unless it is of a single entity or job.
 constexpr std::size_t listed_value_bytes_max = 4'096;
@@ -477,7 +482,8 @@ result<json> change_data(const client& store, const std::string& user, field_rea
 } // namespace
 
 data_browser::data_browser(const client& store, serving_state* serving, service_log* log)
-  : router_({"console", repetition::is_safe, true, serving, log}, store, data_thread_limits) {
+  : router_({"console", repetition::is_safe, origin_rule::same_origin, serving, log}, store,
+            data_thread_limits) {
   for (const std::string_view path : paths) {
     auto route = json_route::at(std::string{path});
     route.runs = json_route::execution::blocking;

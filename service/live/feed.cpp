@@ -1,5 +1,6 @@
 #include "service/live/feed.hpp"
 
+#include "platform/threads.hpp"
 #include "service/live/live_json.hpp"
 
 #include <algorithm>
@@ -47,7 +48,7 @@ live_feed::live_feed(dashboard_data_sources from)
     overview_sampler_.emplace(
       sources_.fetch_cluster_overview,
       sampler_options{std::chrono::milliseconds{0}, cluster_overview_timeout});
-  thread_ = std::thread{[this] { run(); }};
+  thread_ = platform::start_thread("q.dashboard", [this] { run(); });
 }
 
 live_feed::~live_feed() {

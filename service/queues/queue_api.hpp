@@ -1,7 +1,7 @@
 // The routes of producers and workers in other languages (docs/queues-http.md).
 #pragma once
 
-#include "platform/task_thread.hpp"
+#include "platform/task_pool.hpp"
 #include "service/json_api/json_router.hpp"
 #include "service/queues/long_polls.hpp"
 
@@ -16,7 +16,7 @@ struct queue_api {
   client store; ///< A client obtained from a node.
   json_router& router;
   std::shared_ptr<long_polls> polls = std::make_shared<long_polls>();
-  platform::task_thread timer{};
+  platform::task_pool timer{"q.queue-timer"};
 };
 
 void add_queue_routes(queue_api& api);

@@ -11,8 +11,12 @@ namespace {
 
 /// Long polls can't crowd out the heartbeats and results of running jobs.
 constexpr std::size_t queue_connections_max = long_polls::count_max + 1'024;
-constexpr platform::task_pool::limits queue_thread_limits{128, 64, queue_connections_max,
-                                                          long_polls::count_max};
+constexpr platform::pool_settings queue_thread_limits{.name = "q.queue-api",
+                                                      .threads_max = 128,
+                                                      .lane_threads_max = 64,
+                                                      .waiting_max = queue_connections_max,
+                                                      .lane_waiting_max = long_polls::count_max,
+                                                      .kept_threads = 0};
 
 } // namespace
 

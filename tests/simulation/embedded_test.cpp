@@ -4,9 +4,11 @@
 
 #include <quorate/application.hpp>
 
+#include <atomic>
 #include <future>
 #include <map>
 #include <optional>
+#include <vector>
 
 namespace counting {
 namespace {
@@ -76,6 +78,32 @@ TEST(embedded, a_service_is_ready_only_between_joining_its_sets_and_draining) {
     EXPECT_EQ(restarted.request(counters["a"], add{}).value(), 1U);
     EXPECT_EQ(code_of(restarted.stop()), errc::none);
     EXPECT_EQ(code_of(restarted.request(counters["a"], add{}, {"id"})), errc::shutting_down);
+  });
+}
+
+TEST(embedded, a_request_does_not_wait_behind_the_callbacks_of_watches) {
+  expect_pass_in_process([](simulation& world, const node_options& options) {
+    auto running = start_counters(options);
+    running.wait_until_ready(1min).value();
+    running.request(counters["a"], add{}).value();
+    auto store = running.client();
+    std::atomic<int> callback_count{0};
+    std::vector<watch> watches;
+    for (int i = 0; i < 2'000; ++i)
+      watches.push_back(
+        store.watch(only("news"), {}, [&callback_count](const result<watch_update>&) {
+          sleep_for(5ms);
+          ++callback_count;
+        }));
+    sleep_for(10s);
+    callback_count = 0;
+    store.put("news", "1").value();
+    while (callback_count == 0)
+      sleep_for(1ms);
+    const auto before = world.elapsed();
+    EXPECT_EQ(running.request(counters["a"], add{}).value(), 2U);
+    EXPECT_LT(world.elapsed() - before, 500ms);
+    EXPECT_LT(callback_count, 1'000);
   });
 }
 

@@ -68,6 +68,43 @@ TEST(examples, on_shutdown_reports_a_sigterm_that_came_before_it) {
   });
 }
 
+/// Sends SIGTERM to a process whose function has started, and expects the exit code 0.
+void stop_during(simulation& world, const std::function<void(service::application&)>& function) {
+  bool has_started = false;
+  for (const auto& name : three_names)
+    world.start(name, [&, is_stopped = name == "n1"](int argc, char** argv) {
+      return service::run_application(argc, argv, {}, [&](service::application& self) {
+        has_started = has_started || is_stopped;
+        is_stopped ? function(self) : self.wait_for_shutdown();
+        return result<void>{};
+      });
+    });
+  world.eventually([&] { return has_started; }, "The function doesn't start.");
+  sleep_for(1s);
+  EXPECT_EQ(world.stop("n1"), 0);
+}
+
+TEST(examples, a_function_that_checks_for_the_shutdown_finishes_its_long_step) {
+  const auto scenario = [](simulation& world) {
+    bool has_returned = false;
+    stop_during(world, [&](service::application& self) {
+      while (!self.shutdown_requested())
+        sleep_for(10s);
+      has_returned = true;
+    });
+    EXPECT_TRUE(has_returned);
+  };
+  expect_pass(scenario, 2);
+}
+
+TEST(examples, a_function_that_never_checks_for_the_shutdown_does_not_prevent_it) {
+  const auto scenario = [](simulation& world) {
+    stop_during(world, [](service::application&) { sleep_for(24h); });
+    EXPECT_LT(world.elapsed(), 1min);
+  };
+  expect_pass(scenario, 2);
+}
+
 TEST(examples, feeds_serves_the_latest_news_after_faults) {
   expect_pass([](simulation& world) {
     int edition = 0;

@@ -8,7 +8,7 @@
 #include "actors/durable/database.hpp"
 #include "actors/process/facade.hpp"
 #include "actors/process/seed.hpp"
-#include "platform/task_thread.hpp"
+#include "platform/task_pool.hpp"
 #include "runtime/backup/file_format.hpp"
 #include "runtime/backup/history_filter.hpp"
 #include "runtime/base/backoff.hpp"
@@ -173,7 +173,7 @@ private:
   std::uint64_t part_bytes_ = 0;
   std::uint64_t expected_offset_ = 0; ///< The offset of the part that comes next.
   std::atomic<clock::time_point> last_progress_{clock::time_point{}};
-  platform::task_thread keep_alives_;
+  platform::task_pool keep_alives_{"q.backup"};
 };
 
 std::uint64_t now_ms() {

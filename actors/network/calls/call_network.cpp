@@ -1,9 +1,9 @@
 #include "actors/network/calls/call_network.hpp"
 
 #include "actors/network/calls/call_socket.hpp"
-#include "platform/signal_blocker.hpp"
 #include "platform/sockets.hpp"
-#include "platform/task_thread.hpp"
+#include "platform/task_pool.hpp"
+#include "platform/threads.hpp"
 #include "runtime/base/private_boost.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
@@ -234,8 +234,7 @@ private:
       auto loop = std::make_shared<boost::asio::io_context>(1);
       timer_.emplace(*loop);
       work_guard_.emplace(loop->get_executor());
-      const platform::signal_blocker blocked_signals;
-      thread_ = std::thread{[loop] { loop->run(); }};
+      thread_ = platform::start_thread("q.calls", [loop] { loop->run(); });
       loop_ = std::move(loop);
       return true;
     } catch (const std::exception&) {
@@ -497,7 +496,7 @@ private:
   std::unordered_map<std::uint64_t, calls::caller_id> caller_ids_by_process_;
   std::uint64_t last_caller_id_ = 0;
   std::atomic<bool> is_disconnecting_callers_{false};
-  platform::task_thread resolver_;
+  platform::task_pool resolver_{"q.dns"};
 
   mutable std::mutex mutex_; ///< Guards the members below.
   std::weak_ptr<call_event_listener> listener_;

@@ -77,7 +77,7 @@ void callback_queue::add_job(std::function<void()> job) {
     if (std::exchange(is_running_jobs_, true))
       return;
   }
-  threads_->run([self = shared_from_this()] { self->run_queued_jobs(); });
+  threads_->run(kind_, [self = shared_from_this()] { self->run_queued_jobs(); });
 }
 
 void callback_queue::add_callback(std::function<void()> user) {

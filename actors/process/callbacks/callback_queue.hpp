@@ -18,7 +18,9 @@ namespace quorate::api {
 /// Thread safety: all methods may be called from any thread.
 class callback_queue : public std::enable_shared_from_this<callback_queue> {
 public:
-  explicit callback_queue(std::shared_ptr<user_threads> threads) : threads_(std::move(threads)) {
+  callback_queue(std::shared_ptr<user_threads> threads, work_kind kind)
+    : threads_(std::move(threads)),
+      kind_(kind) {
     // nop
   }
 
@@ -27,7 +29,7 @@ public:
 
   /// Runs a job concurrently with the queue, on a thread that may block.
   void run_concurrently(std::function<void()> job) {
-    threads_->run(std::move(job));
+    threads_->run(kind_, std::move(job));
   }
 
   /// Runs a callback on this thread in a `callback_scope` of `kind`, unless the queue is closed.
@@ -54,6 +56,7 @@ private:
   void run_final_callback(const std::function<void()>& last);
 
   const std::shared_ptr<user_threads> threads_;
+  const work_kind kind_;
   std::mutex mutex_; ///< Guards the members below.
   std::vector<std::function<void()>> queued_jobs_;
   bool is_running_jobs_ = false;

@@ -1,7 +1,7 @@
 #include "actors/process/callbacks/user_callbacks.hpp"
 
 #include "actors/process/single_line.hpp"
-#include "platform/signal_blocker.hpp"
+#include "platform/threads.hpp"
 
 #include <cxxabi.h>
 
@@ -113,15 +113,15 @@ void destroy_on_new_thread(void (*destroy)(void*), void* object) noexcept {
   try {
     std::promise<void> promise;
     const auto destroyed = std::make_shared<std::shared_future<void>>(promise.get_future());
-    const platform::signal_blocker held;
-    std::thread{[destroy, object, destroyed, promise = std::move(promise)]() mutable {
+    platform::start_thread("q.cleanup", [destroy, object, destroyed,
+                                         promise = std::move(promise)]() mutable {
       const actors::process_exit at_exit{[destroyed] {
         if (!within_callback()) // `destroy` may be waiting for the callback that called `exit`.
           destroyed->wait_for(actors::process_exit::shutdown_timeout);
       }};
       destroy(object);
       promise.set_value();
-    }}.detach();
+    }).detach();
   } catch (const std::exception& failure) { // Without a thread, the object is never destroyed.
     report_callback_failure("destroyed an object that can't be destroyed now: "
                             + std::string{failure.what()});

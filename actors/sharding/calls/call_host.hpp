@@ -6,7 +6,7 @@
 #include "actors/network/calls/call_connection.hpp"
 #include "actors/process/seed.hpp"
 #include "actors/sharding/calls/shard_set_calls.hpp"
-#include "platform/task_thread.hpp"
+#include "platform/task_pool.hpp"
 #include "runtime/sharding/calls/shard_calls.hpp"
 
 #include <array>
@@ -56,8 +56,8 @@ public:
     std::string process_name;
     std::string address; ///< The address for incoming calls. Empty if none are accepted.
     std::shared_ptr<network::call_transport> transport;
-    std::weak_ptr<platform::task_thread> timer; ///< Owned by `api::system`.
-    std::shared_ptr<call_permits> authorizer;   ///< Null if callers need no authorization.
+    std::weak_ptr<platform::task_pool> timer; ///< Owned by `api::system`.
+    std::shared_ptr<call_permits> authorizer; ///< Null if callers need no authorization.
     bool has_tls = false; ///< Without TLS, names can't be verified, so all callers are anonymous.
   };
 

@@ -1,5 +1,7 @@
 #include "apps/quorate/demo/load.hpp"
 
+#include "platform/threads.hpp"
+
 #include <chrono>
 #include <deque>
 #include <future>
@@ -85,7 +87,7 @@ loader::loader(client into, const entries& all, std::size_t already)
     all_(all),
     already_(already),
     done_(already),
-    thread_([this] { run(); }) {
+    thread_(platform::start_thread("q.demo", [this] { run(); })) {
   // nop
 }
 

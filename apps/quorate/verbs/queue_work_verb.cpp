@@ -1,5 +1,6 @@
 // `queue work`: runs an external command for each job of a queue.
 #include "quorate/queue.hpp"
+#include "platform/threads.hpp"
 #include "apps/quorate/command/call.hpp"
 #include "apps/quorate/command/options.hpp"
 #include "apps/quorate/command/words.hpp"
@@ -209,7 +210,7 @@ bool wait_for_stop_condition(call& context, queue& jobs, job_runner& runner,
 /// arrives meanwhile, terminates the running commands.
 void drain_workers(call& context, queue_workers& workers, job_runner& runner,
                    const termination_signals& signals) {
-  const auto drained = std::async(std::launch::async, [&] { workers.drain(); });
+  const auto drained = platform::call_on_new_thread("q.drain", [&] { workers.drain(); });
   auto last_run = monotonic_clock::now();
   while (drained.wait_for(milliseconds{10}) != std::future_status::ready) {
     runner.set_draining();

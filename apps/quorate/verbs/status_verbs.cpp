@@ -5,6 +5,7 @@
 #include "quorate/internal/addresses.hpp"
 #include "quorate/internal/node_health.hpp"
 #include "quorate/internal/replica_health.hpp"
+#include "platform/threads.hpp"
 #include "apps/quorate/command/call.hpp"
 #include "apps/quorate/command/options.hpp"
 #include "apps/quorate/command/text.hpp"
@@ -68,17 +69,16 @@ result<nodes_page> query_nodes(call& context, cluster_access& cluster,
 
 /// Queries the members and learners, and lets the leader probe them, all at the same time.
 result<replica_reports> ask_nodes(cluster_access& cluster, const nodes_view& view) {
-  auto probe = std::async(std::launch::async, [leader = cluster.membership()]() mutable {
-    return leader.check_health();
-  });
+  auto probe = platform::call_on_new_thread(
+    "q.status", [leader = cluster.membership()]() mutable { return leader.check_health(); });
   std::vector<std::pair<node_id, std::future<result<node_status>>>> pending;
   for (const auto& row : view.rows)
     if (row.role != node_role::outsider && !row.record.address.empty()
         && pending.size() < queried_replicas_max)
-      pending.emplace_back(row.record.id,
-                           std::async(std::launch::async, [&cluster, address = row.record.address] {
-                             return cluster.status(address);
-                           }));
+      pending.emplace_back(row.record.id, platform::call_on_new_thread(
+                                            "q.status", [&cluster, address = row.record.address] {
+                                              return cluster.status(address);
+                                            }));
   replica_reports replies;
   for (auto& [node, reply] : pending)
     replies.statuses.emplace(node, reply.get());
@@ -108,13 +108,13 @@ result<cluster_report> fetch_cluster_report(call& command, cluster_access& clust
   if (!plan)
     return plan.error();
   const auto spares = page->spares.value_or(spare_counts{});
-  auto application = std::async(
-    std::launch::async,
-    [store = cluster.client(),
-     timeout = std::min(application_check_timeout, command.connection()->deadline)] {
+  auto application = platform::call_on_new_thread(
+    "q.status", [store = cluster.client(),
+                 timeout = std::min(application_check_timeout, command.connection()->deadline)] {
       return read_application_facts(store, timeout);
     });
-  auto is_copy = std::async(std::launch::async, backup::is_copy, cluster.client());
+  auto is_copy = platform::call_on_new_thread(
+    "q.status", [store = cluster.client()] { return backup::is_copy(store); });
   // Query the individual nodes last, because an unresponsive node uses up the whole timeout.
   const auto replies = ask_nodes(cluster, page->nodes);
   if (!replies)

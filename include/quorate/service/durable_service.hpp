@@ -30,6 +30,7 @@
 
 namespace quorate::service {
 
+class lifecycle;
 struct port_settings;
 
 /// Thread safety: not thread-safe.
@@ -180,10 +181,9 @@ private:
 
   using worker_starter = std::function<result<queue_workers>(const service_client&)>;
 
-  result<void> serve(application& app, const port_settings& port) const;
-  result<void> serve_until_shutdown(application& app, const port_settings& port,
-                                    const std::shared_ptr<service_client::state>& callers,
-                                    bool is_embedded) const;
+  result<void> serve(lifecycle& process, const port_settings& port) const;
+  result<void> serve_until_shutdown(lifecycle& process, const port_settings& port,
+                                    const std::shared_ptr<service_client::state>& callers) const;
   durable_options options_of(const hosted_set& set, const history_options& history_min) const;
   result<void> apply_options(const std::map<std::string, std::string>& values);
   result<void> apply_database_options(const std::map<std::string, std::string>& values);

@@ -42,8 +42,8 @@ public:
   /// Fits into the default grace period of Kubernetes.
   static constexpr std::chrono::seconds default_stop_timeout{25};
 
-  class lifecycle;
-  explicit running_service(std::shared_ptr<lifecycle> implementation);
+  class runner;
+  explicit running_service(std::shared_ptr<runner> implementation);
   running_service(running_service&&) noexcept;
   running_service& operator=(running_service&&) noexcept;
   /// Calls `stop`, unless that has been done, and waits for a running log callback.
@@ -78,7 +78,7 @@ public:
   bool has_stopped() const;
 
 private:
-  std::shared_ptr<lifecycle> lifecycle_;
+  std::shared_ptr<runner> runner_;
 };
 
 } // namespace quorate::service

@@ -57,7 +57,7 @@ template <class Request, class Response>
 class json_stream final : public registered_stream<Request, Response> {
 public:
   json_stream(web::exchange_ptr exchange, response_count responses, open_streams& streams,
-              platform::task_thread& tasks)
+              platform::task_pool& tasks)
     : registered_stream<Request, Response>(streams, tasks),
       exchange_(std::move(exchange)),
       response_count_(responses) {
@@ -119,11 +119,11 @@ private:
 
 } // namespace
 
-gateway::gateway(rpc_service& service, open_streams& streams, platform::task_thread& tasks,
+gateway::gateway(rpc_service& service, open_streams& streams, platform::task_pool& tasks,
                  pending_rpcs& pending)
   : service_(service),
     streams_(streams),
-    task_thread_(tasks),
+    tasks_(tasks),
     pending_rpcs_(pending) {
   visit_unary_rpcs(*this);
   visit_streaming_rpcs(*this);
@@ -166,7 +166,7 @@ void gateway::add_unary(const char*, const char* path) {
     call_limits client;
     client.abandoned = {kept, &kept->is_abandoned};
     exchange->on_disconnect([this, call = std::weak_ptr{kept}] {
-      task_thread_.run_after(half_closed_grace, [call] {
+      tasks_.run_after(half_closed_grace, [call] {
         if (const auto waiting = call.lock())
           waiting->is_abandoned = true;
       });
@@ -199,7 +199,7 @@ void gateway::add_stream(const char*, const char* path,
       return admitted_stream<Request, Response>::open(service_, method, credentials_of(*exchange),
                                                       std::move(on_ready));
     };
-    std::make_shared<json_stream<Request, Response>>(exchange, responses, streams_, task_thread_)
+    std::make_shared<json_stream<Request, Response>>(exchange, responses, streams_, tasks_)
       ->start(make, request);
   };
 }

@@ -1,7 +1,7 @@
 // The JSON gateway: routes POST requests such as `/v3/kv/range` to RPCs, and converts their JSON.
 #pragma once
 
-#include "platform/task_thread.hpp"
+#include "platform/task_pool.hpp"
 #include "service/etcd/open_streams.hpp"
 #include "service/etcd/pending_rpcs.hpp"
 #include "service/etcd/protocol.hpp"
@@ -19,7 +19,7 @@ namespace quorate::etcd {
 class gateway {
 public:
   /// All arguments must outlive the gateway.
-  gateway(rpc_service& service, open_streams& streams, platform::task_thread& tasks,
+  gateway(rpc_service& service, open_streams& streams, platform::task_pool& tasks,
           pending_rpcs& pending);
   gateway(const gateway&) = delete;
   gateway& operator=(const gateway&) = delete;
@@ -40,7 +40,7 @@ private:
 
   rpc_service& service_;
   open_streams& streams_;
-  platform::task_thread& task_thread_;
+  platform::task_pool& tasks_;
   pending_rpcs& pending_rpcs_;
   std::map<std::string, handler, std::less<>> handlers_by_path_; ///< Keyed by the path without
                                                                  ///< `/v3`.

@@ -122,7 +122,7 @@ private:
 template <class Request, class Response>
 class streaming_rpc final : public registered_stream<Request, Response>, public grpc_listener {
 public:
-  streaming_rpc(open_streams& streams, platform::task_thread& tasks, grpc_exchange_ptr exchange,
+  streaming_rpc(open_streams& streams, platform::task_pool& tasks, grpc_exchange_ptr exchange,
                 rpc_method_counters& counts)
     : registered_stream<Request, Response>(streams, tasks),
       rpc_counters_(counts),
@@ -199,11 +199,11 @@ class ignoring_listener final : public grpc_listener {
 
 } // namespace
 
-grpc_server::grpc_server(rpc_service& service, open_streams& streams, platform::task_thread& tasks,
+grpc_server::grpc_server(rpc_service& service, open_streams& streams, platform::task_pool& tasks,
                          pending_rpcs& pending)
   : service_(service),
     streams_(streams),
-    task_thread_(tasks),
+    tasks_(tasks),
     pending_rpcs_(pending) {
   visit_unary_rpcs(*this);
   visit_streaming_rpcs(*this);
@@ -239,8 +239,8 @@ void grpc_server::add_stream(const char* name, const char*,
       exchange->finish(too_many_streams_error());
       return std::shared_ptr<grpc_listener>{std::make_shared<ignoring_listener>()};
     }
-    const auto call = std::make_shared<streaming_rpc<Request, Response>>(streams_, task_thread_,
-                                                                         exchange, counts);
+    const auto call = std::make_shared<streaming_rpc<Request, Response>>(streams_, tasks_, exchange,
+                                                                         counts);
     call->start([&](ready_callback on_ready) {
       return admitted_stream<Request, Response>::open(service_, method, credentials_of(*exchange),
                                                       std::move(on_ready));

@@ -2,7 +2,7 @@
 // implements the transport.
 #pragma once
 
-#include "platform/task_thread.hpp"
+#include "platform/task_pool.hpp"
 #include "service/etcd/grpc/exchange.hpp"
 #include "service/etcd/grpc/messages.hpp"
 #include "service/etcd/grpc/rpc_counts.hpp"
@@ -22,7 +22,7 @@ namespace quorate::etcd {
 class grpc_server {
 public:
   /// All arguments must outlive the server.
-  grpc_server(rpc_service& service, open_streams& streams, platform::task_thread& tasks,
+  grpc_server(rpc_service& service, open_streams& streams, platform::task_pool& tasks,
               pending_rpcs& pending);
 
   /// Starts an RPC and returns its listener, or null for an unknown method.
@@ -43,7 +43,7 @@ public:
 private:
   rpc_service& service_;
   open_streams& streams_;
-  platform::task_thread& task_thread_;
+  platform::task_pool& tasks_;
   pending_rpcs& pending_rpcs_;
   rpc_counts rpc_counters_;
   std::unordered_map<std::string, grpc_handler> handlers_by_method_;

@@ -1,5 +1,6 @@
 #include "service/etcd/rpc/member_list.hpp"
 
+#include "platform/threads.hpp"
 #include "service/etcd/rpc/headers.hpp"
 #include "service/etcd/rpc/member_status.hpp"
 #include "service/etcd/rpc/replace_value.hpp"
@@ -182,7 +183,9 @@ void member_list::fetch_client_urls(node_id self) {
       continue;
     // Set even if the query fails, in which case the previous URL stays in use.
     client_urls_[id].queried_at = now;
-    queries.emplace_back(id, std::async(std::launch::async, cluster_.query_client_url, row.record));
+    queries.emplace_back(id, platform::call_on_new_thread("q.status", [this, node = row.record] {
+                           return cluster_.query_client_url(node);
+                         }));
   }
   for (auto& [id, answer] : queries)
     if (auto url = answer.get())

@@ -1,7 +1,7 @@
 // State shared by all RPCs of an endpoint: access to the cluster, and its cached status.
 #pragma once
 
-#include "platform/task_thread.hpp"
+#include "platform/task_pool.hpp"
 #include "service/etcd/rpc/alarms.hpp"
 #include "service/etcd/rpc/auth/tokens.hpp"
 #include "service/etcd/rpc/cluster.hpp"
@@ -102,10 +102,12 @@ private:
   leader_gate leader_gate_{backend_.election_timeout};
 
 public:
-  platform::task_thread timer_thread;    ///< Runs delayed tasks.
-  platform::task_thread blocking_tasks;  ///< Runs tasks that block on the cluster.
-  platform::task_thread login_thread;    ///< Checks passwords, which is slow on purpose.
-  platform::task_thread snapshot_thread; ///< Streams snapshots at their clients' pace.
+  platform::task_pool timer_thread{"q.etcd-timer"};       ///< Runs delayed tasks.
+  platform::task_pool blocking_tasks{"q.etcd-requests"};  ///< Runs tasks that block on the cluster.
+  platform::task_pool login_thread{"q.etcd-logins"};      ///< Checks passwords, which is slow on
+                                                          ///< purpose.
+  platform::task_pool snapshot_thread{"q.etcd-snapshot"}; ///< Streams snapshots at their clients'
+                                                          ///< pace.
   std::atomic<std::size_t> queued_login_count{0};
   /// Access control that acts with the node's own privileges.
   const access_control auth{backend_.clients.front()};

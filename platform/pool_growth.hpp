@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <cstddef>
 
-namespace quorate::api {
+namespace quorate::platform {
 
 class pool_growth {
 public:
@@ -39,4 +39,4 @@ private:
   std::size_t step_ = 1;
 };
 
-} // namespace quorate::api
+} // namespace quorate::platform
