@@ -8,6 +8,7 @@
 
 #include <chrono>
 #include <cstdlib>
+#include <exception>
 #include <future>
 #include <iostream>
 #include <memory>
@@ -72,16 +73,31 @@ public:
   }
 
   void on_shutdown(std::function<void()> stop) {
-    stopper_ = platform::start_thread(
-      "q.on-shutdown", [is_due = is_stop_due_.get_future(), stop = std::move(stop)]() mutable {
-        if (is_due.get())
-          stop();
-      });
+    stopper_ = platform::start_thread("q.on-shutdown", [this, is_due = is_stop_due_.get_future(),
+                                                        stop = std::move(stop)]() mutable {
+      if (is_due.get())
+        call_stop(stop);
+    });
     process_.expect_reaction();
     process_.on_stop_request([this] { release_stopper(true); });
   }
 
 private:
+  void call_stop(const std::function<void()>& stop) {
+    const auto report = [this](const std::string& what) {
+      process_.services().log().failed(
+        "shutdown",
+        make_error(errc::handler_failed, "The on_shutdown callback has thrown: " + what));
+    };
+    try {
+      stop();
+    } catch (const std::exception& thrown) {
+      report(thrown.what());
+    } catch (...) {
+      report("something that isn't a std::exception.");
+    }
+  }
+
   void release_stopper(bool is_due) {
     std::call_once(stopper_released_, [&] { is_stop_due_.set_value(is_due); });
   }

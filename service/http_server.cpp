@@ -99,15 +99,15 @@ public:
 
   void add_page(const std::string& path, const http_handler& handler, bool is_health_check) {
     if (is_health_check)
-      router_.add_probe(path, [handler] { return call_or_fail(handler); });
+      return router_.add_probe(path, [handler] { return call_or_fail(handler); });
     router_.add(blocking_get_route(
       path, [handler](const json_call_ptr& call) { call->respond(call_or_fail(handler)); }));
   }
 
   void add_stream(const std::string& path, const http_stream& open) {
     router_.add(blocking_get_route(path, [this, open](const json_call_ptr& call) {
-      if (call->request().method != "GET")
-        return respond_not_found(call);
+      if (call->request().method == "HEAD")
+        return call->respond({});
       open(call->hand_over());
       if (guard_)
         schedule_stream_check(call->exchange());

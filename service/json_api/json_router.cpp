@@ -119,8 +119,12 @@ json_router::route_ptr json_router::find_route(std::string_view path) const {
 bool json_router::accept_probe(const web::exchange_ptr& exchange) {
   const auto& request = exchange->request();
   const auto found = probes_.find(request.path);
-  if (found == probes_.end() || (request.method != "GET" && request.method != "HEAD"))
+  if (found == probes_.end())
     return false;
+  if (auto refusal = check_method({.accepts = json_route::method::get}, request)) {
+    exchange->respond(std::move(*refusal));
+    return true;
+  }
   platform::task_pool::task answer = [&probe = found->second, exchange] {
     auto response = probe();
     response.fields.emplace_back("Cache-Control", "no-store");

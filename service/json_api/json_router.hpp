@@ -42,7 +42,7 @@ public:
   /// Adds a health check, before any request arrives. It needs no credentials, isn't counted, and
   /// has its own thread, so that other requests never delay it.
   void add_probe(const std::string& path, std::function<web::response()> probe);
-  /// Returns false, and does nothing, unless the request is a GET or HEAD of a health check.
+  /// Returns false, and does nothing, unless the request has the path of a health check.
   bool accept_probe(const web::exchange_ptr& exchange);
   void accept(const web::exchange_ptr& exchange);
   /// Passes a call to another route, which needn't be in the table.

@@ -424,6 +424,7 @@ void add_queue_routes(queue_api& api) {
   }
   api.router.add(json_route::openapi(queue_openapi_document()));
   json_route unknown;
+  unknown.accepts = json_route::method::any;
   unknown.handle = [paths](const json_call_ptr& call) {
     call->respond(protocol_error_response(404, "The paths are " + paths + '.'));
   };

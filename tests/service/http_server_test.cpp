@@ -213,6 +213,18 @@ TEST(http_server, answers_health_checks_while_the_guard_blocks_all_other_request
   release.set_value();
 }
 
+TEST(http_server, checks_the_methods_of_health_checks_and_streams) {
+  http_server_options options;
+  options.health_paths = {"/hello"};
+  const http_stream stream = [](const auto&) { ADD_FAILURE() << "HEAD opens no stream."; };
+  const auto server = http_server::start("127.0.0.1:0", greeting_and_more(), {{"/stream", stream}},
+                                         {}, {}, options);
+  ASSERT_TRUE(server);
+  EXPECT_EQ(ask(*server, "HEAD")->status, 200);
+  EXPECT_EQ(ask(*server, "POST")->field("allow"), "GET, HEAD");
+  EXPECT_EQ(http_client{server->address()}.send_request("HEAD", "/stream")->status, 200);
+}
+
 TEST(http_server, answers_many_clients_at_once) {
   const auto server = started();
   std::vector<std::future<int>> answers;

@@ -109,6 +109,7 @@ TEST_F(json_apis, have_the_same_errors) {
     EXPECT_EQ(post_json(address, path, body).status, 401);
     EXPECT_EQ(post_json(address, path, body, guest).status, 403);
     EXPECT_EQ(post_json(address, "/typo", body, guest).status, 404);
+    EXPECT_EQ(web::http_client{address}.send_request("GET", "/typo", {}, guest)->status, 404);
   }
   cluster = start_single_node();
   for (const auto& route : routes) {

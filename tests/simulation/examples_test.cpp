@@ -7,6 +7,7 @@
 
 #include <future>
 #include <set>
+#include <stdexcept>
 
 int cart_main(int argc, char** argv);
 int feeds_main(int argc, char** argv);
@@ -101,6 +102,16 @@ TEST(examples, a_function_that_never_checks_for_the_shutdown_does_not_prevent_it
   const auto scenario = [](simulation& world) {
     stop_during(world, [](service::application&) { sleep_for(24h); });
     EXPECT_LT(world.elapsed(), 1min);
+  };
+  expect_pass(scenario, 2);
+}
+
+TEST(examples, an_on_shutdown_callback_that_throws_does_not_abort_the_process) {
+  const auto scenario = [](simulation& world) {
+    stop_during(world, [](service::application& self) {
+      self.on_shutdown([] { throw std::runtime_error{"a bug"}; });
+      self.wait_for_shutdown();
+    });
   };
   expect_pass(scenario, 2);
 }
