@@ -84,12 +84,13 @@ optional_byte_count process_memory_limit_bytes(const std::string& root) {
       continue;
     const auto controllers = std::string_view{line}.substr(first + 1, second - first - 1);
     const auto group = line.substr(second + 1);
-    if (controllers.empty())
-      out = min_of_limits(out,
-                          cgroup_memory_limit_bytes(root + "/sys/fs/cgroup", group, "memory.max"));
-    else if (controllers == "memory")
+    if (controllers.empty()) {
+      for (const auto* file : {"memory.max", "memory.high"})
+        out = min_of_limits(out, cgroup_memory_limit_bytes(root + "/sys/fs/cgroup", group, file));
+    } else if (controllers == "memory") {
       out = min_of_limits(out, cgroup_memory_limit_bytes(root + "/sys/fs/cgroup/memory", group,
                                                          "memory.limit_in_bytes"));
+    }
   }
   return out;
 }

@@ -1,4 +1,5 @@
-// Determines how much memory this process uses, and may use before the kernel kills it.
+// Determines how much memory this process uses, and may use before the kernel kills or throttles
+// it.
 //
 // Thread safety: free functions without shared state.
 #pragma once

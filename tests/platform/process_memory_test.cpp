@@ -36,6 +36,8 @@ TEST_F(process_memory, is_the_lowest_limit_in_the_cgroup_hierarchy) {
   EXPECT_EQ(process_memory_limit_bytes(root.path()), 1'000'000U);
   write_file("sys/fs/cgroup/system.slice/quorate.service/memory.max", "900000\n");
   EXPECT_EQ(process_memory_limit_bytes(root.path()), 900'000U);
+  write_file("sys/fs/cgroup/system.slice/quorate.service/memory.high", "800000\n");
+  EXPECT_EQ(process_memory_limit_bytes(root.path()), 800'000U);
 }
 
 TEST_F(process_memory, uses_the_root_cgroup_in_a_container) {
