@@ -177,7 +177,7 @@ step_long_tests() { unity_tests --label-regex '^long$' --exclude-regex "$(IFS='|
 
 step_differential() {
   local checksum
-  checksum=$(git ls-files -z etcd runtime/kv tests/etcd/differential | xargs -0 cat | cksum | cut -d ' ' -f 1)
+  checksum=$(git ls-files -z service/etcd runtime/kv tests/etcd/differential | xargs -0 cat | cksum | cut -d ' ' -f 1)
   tests/isolated python3 -B tests/etcd/differential/differential.py build/unity/apps/quorate/quorate \
     --seed $((checksum * 1000)) --seeds 100
 }
