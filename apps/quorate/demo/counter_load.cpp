@@ -49,7 +49,8 @@ counter_load::counter_load(client store) : store_(std::move(store)) {
   host_.emplace(std::move(*host));
   counts_.confirmed.resize(caller_count);
   for (std::size_t index = 0; index < caller_count; ++index)
-    callers_.push_back(platform::start_thread("q.demo", [this, index] { run_caller(index); }));
+    callers_.emplace_back(
+      platform::with_thread_name("q.demo", [this, index] { run_caller(index); }));
 }
 
 counter_load::~counter_load() {

@@ -87,7 +87,7 @@ loader::loader(client into, const entries& all, std::size_t already)
     all_(all),
     already_(already),
     done_(already),
-    thread_(platform::start_thread("q.demo", [this] { run(); })) {
+    thread_(platform::with_thread_name("q.demo", [this] { run(); })) {
   // nop
 }
 
