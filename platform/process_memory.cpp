@@ -48,6 +48,16 @@ optional_byte_count cgroup_memory_limit_bytes(const std::string& top, std::strin
   return out;
 }
 
+/// With cgroup v1, a container sees the limits of its ancestors only in this file.
+optional_byte_count inherited_limit_bytes(const std::string& statistics_file) {
+  std::ifstream in{statistics_file};
+  std::string name;
+  for (std::uint64_t value = 0; in >> name >> value;)
+    if (name == "hierarchical_memory_limit")
+      return value;
+  return std::nullopt;
+}
+
 optional_byte_count resource_limit_bytes(decltype(RLIMIT_DATA) resource) {
   rlimit limit{};
   return ::getrlimit(resource, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY
@@ -90,6 +100,7 @@ optional_byte_count process_memory_limit_bytes(const std::string& root) {
     } else if (controllers == "memory") {
       out = min_of_limits(out, cgroup_memory_limit_bytes(root + "/sys/fs/cgroup/memory", group,
                                                          "memory.limit_in_bytes"));
+      out = min_of_limits(out, inherited_limit_bytes(root + "/sys/fs/cgroup/memory/memory.stat"));
     }
   }
   return out;

@@ -51,6 +51,8 @@ TEST_F(process_memory, supports_cgroup_v1) {
   write_file("sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n");
   write_file("sys/fs/cgroup/memory/docker/1/memory.limit_in_bytes", "700000\n");
   EXPECT_EQ(process_memory_limit_bytes(root.path()), 700'000U);
+  write_file("sys/fs/cgroup/memory/memory.stat", "cache 1\nhierarchical_memory_limit 600000\n");
+  EXPECT_EQ(process_memory_limit_bytes(root.path()), 600'000U);
 }
 
 TEST(real_process_memory, is_detected) {
