@@ -401,7 +401,7 @@ effects engine::take_effects() {
   if (auto confirmation = fence_.next_request())
     effects_.requests.emplace_back(fence_request_ = request_id{++last_request_},
                                    std::move(*confirmation));
-  reader_.send(cache_.row_pages_max());
+  reader_.send(cache_.state_loads_max(), cache_.row_pages_max());
   counts_.problems_total += effects_.problems.size();
   check_invariants();
   return std::exchange(effects_, {});

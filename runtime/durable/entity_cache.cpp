@@ -12,6 +12,7 @@ namespace {
 constexpr std::size_t activation_index_bytes = 200; // Its nodes in the maps and the list.
 constexpr std::size_t many_rows_bytes = std::size_t{64} << 10;
 constexpr std::size_t wakeup_turns = 64;
+constexpr std::size_t load_window_divisor = 32; ///< Of the share.
 constexpr std::size_t row_pages_min = 4;
 constexpr std::size_t row_page_memory_bytes = 2 * limits::range_page_bytes; // Its reply and rows.
 
@@ -65,6 +66,7 @@ void entity_cache::add_idle(activation& entity, std::uint64_t now_ms) {
     entity.reminder_bytes += activation_index_bytes + name.size() + letter.size();
   measure(entity);
   large_busy_.erase(&entity);
+  leave_window(entity);
   entity.idle_position = idle_.insert(idle_.end(), &entity);
   entity.idle_since_ms = now_ms;
   idle_bytes_ += entity.cached_bytes;
@@ -83,6 +85,7 @@ void entity_cache::remove(activation& entity) {
   remove_idle(entity);
   bytes_ -= entity.cached_bytes;
   large_busy_.erase(&entity);
+  leave_window(entity);
   if (const auto yielded = yielding_.extract(entity.id))
     yielding_bytes_ -= yielded.mapped().bytes;
   if (largest_ == &entity)
@@ -109,9 +112,20 @@ std::uint64_t entity_cache::due_ms() const noexcept {
 // -- busy entities --------------------------------------------------------------------------------
 
 /// An entity first completes the work for which it was loaded. A rollback grants no new turns.
-void entity_cache::on_loaded(activation& entity) const noexcept {
-  if (!entity.turns_left)
-    entity.turns_left = entity.mailbox.size() + (entity.wakeup ? wakeup_turns : 0);
+void entity_cache::on_loaded(activation& entity) {
+  expected_state_bytes_ = std::max(entity.state.size(),
+                                   expected_state_bytes_ - expected_state_bytes_ / 4);
+  if (entity.turns_left)
+    return;
+  entity.turns_left = entity.mailbox.size() + (entity.wakeup ? wakeup_turns : 0);
+  leave_window(entity);
+  window_.emplace(entity.id, counted_entity{&entity, entity.state.size()});
+  window_bytes_ += entity.state.size();
+}
+
+void entity_cache::leave_window(const activation& entity) {
+  if (const auto left = window_.extract(entity.id))
+    window_bytes_ -= left.mapped().bytes;
 }
 
 bool entity_cache::take_turn(activation& entity) {
@@ -119,12 +133,13 @@ bool entity_cache::take_turn(activation& entity) {
     --*entity.turns_left;
     return true;
   }
+  leave_window(entity); // Otherwise an entity that is never idle would hold up all loads.
   if (yielding_.count(entity.id) != 0)
     return false;
   if (busy_bytes() <= limit_bytes() || busy_bytes() - limit_bytes() <= yielding_bytes_
       || !has_many_rows(entity))
     return true;
-  yielding_.emplace(entity.id, yielding_entity{&entity, entity.cached_bytes});
+  yielding_.emplace(entity.id, counted_entity{&entity, entity.cached_bytes});
   yielding_bytes_ += entity.cached_bytes;
   return false;
 }
@@ -156,6 +171,14 @@ std::size_t entity_cache::row_pages_max() const {
                     (limit / 2 - std::min(limit / 2, busy_bytes())) / row_page_memory_bytes);
   return std::any_of(large_busy_.begin(), large_busy_.end(),
                      [](const activation* entity) { return is_completing(*entity); })
+           ? 0
+           : 1;
+}
+
+std::size_t entity_cache::state_loads_max() const {
+  if (const auto limit = share_bytes_ / load_window_divisor; window_bytes_ <= limit)
+    return std::max<std::size_t>(1, (limit - window_bytes_) / expected_state_bytes_);
+  return std::ranges::any_of(window_, [](const auto& x) { return is_completing(*x.second.entity); })
            ? 0
            : 1;
 }

@@ -6,6 +6,9 @@
 // 3. Such an entity that keeps getting new work *yields*: it drops its rows, and loads them again
 //    after the waiting loads.
 //
+// A loaded state is copied several times until its changes are durable, and its size is unknown
+// before. So loads of states have a window: they wait for the first work of earlier loads.
+//
 // Thread safety: not thread-safe. Complexity: O(log entities) per call, unless stated otherwise.
 #pragma once
 
@@ -35,7 +38,7 @@ public:
 
   /// Updates the estimate of the entity's memory.
   void measure(activation& entity);
-  void on_loaded(activation& entity) const noexcept;
+  void on_loaded(activation& entity);
   /// Returns whether a loaded entity may run its next task. If not, it is yielding.
   bool take_turn(activation& entity);
   /// O(reminders).
@@ -53,6 +56,8 @@ public:
   activation* next_to_passivate(std::uint64_t now_ms);
   /// Returns how many pages of rows may be in flight. Beyond the share, O(busy entities).
   std::size_t row_pages_max() const;
+  /// Returns how many states may be in flight. With a full window, O(entities in the window).
+  std::size_t state_loads_max() const;
   /// Returns the steady time of the next idle timeout.
   std::uint64_t due_ms() const noexcept;
 
@@ -74,7 +79,7 @@ public:
   }
 
 private:
-  struct yielding_entity {
+  struct counted_entity {
     activation* entity = nullptr;
     std::size_t bytes = 0;
   };
@@ -84,18 +89,23 @@ private:
     return bytes_ - idle_bytes_;
   }
   bool has_many_rows(const activation& entity) const noexcept;
+  void leave_window(const activation& entity);
 
   const std::size_t idle_bytes_max_;
   const std::uint64_t idle_timeout_ms_;
   std::size_t share_bytes_;
   std::list<activation*> idle_;            ///< The least recently used entity first.
   std::set<const activation*> large_busy_; ///< Not idle, and with many rows. In no useful order.
-  std::map<activation_id, yielding_entity> yielding_;
-  const activation* largest_ = nullptr; ///< May be null, or outdated.
+  std::map<activation_id, counted_entity> yielding_;
+  std::map<activation_id, counted_entity> window_; ///< Still at the work for which they were
+                                                   ///< loaded.
+  const activation* largest_ = nullptr;            ///< May be null, or outdated.
   std::size_t bytes_ = 0;
-  std::size_t idle_bytes_ = 0;     ///< A part of `bytes_`.
-  std::size_t decoded_bytes_ = 0;  ///< A part of `idle_bytes_`.
-  std::size_t yielding_bytes_ = 0; ///< The sum of `yielding_`.
+  std::size_t idle_bytes_ = 0;                              ///< A part of `bytes_`.
+  std::size_t decoded_bytes_ = 0;                           ///< A part of `idle_bytes_`.
+  std::size_t yielding_bytes_ = 0;                          ///< The sum of `yielding_`.
+  std::size_t window_bytes_ = 0;                            ///< The sum of `window_`.
+  std::size_t expected_state_bytes_ = std::size_t{1} << 20; ///< Follows the recent loads.
   std::uint64_t displaced_total_ = 0;
 };
 

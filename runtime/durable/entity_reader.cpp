@@ -107,13 +107,21 @@ void entity_reader::send_read(request_id id, pending_read query) {
     return;
   effects_.requests.emplace_back(
     id, sharding::request{to_request(query, entity != nullptr ? entity->location.second : "")});
+  sent_state_count_ += query.kind == folder::state ? 1 : 0;
   sent_reads_.emplace(id, std::move(query));
 }
 
-void entity_reader::send_reads() {
-  while (!queued_reads_.empty() && sent_reads_.size() < reads_in_flight_max) {
-    auto next = queued_reads_.extract(queued_reads_.begin());
-    send_read(next.key(), std::move(next.mapped()));
+void entity_reader::send_reads(std::size_t states_max) {
+  while (sent_reads_.size() < reads_in_flight_max) {
+    const bool may_load = sent_state_count_ < states_max;
+    auto& queue = may_load && !deferred_states_.empty() ? deferred_states_ : queued_reads_;
+    if (queue.empty())
+      return;
+    auto next = queue.extract(queue.begin());
+    if (next.mapped().kind == folder::state && !may_load)
+      deferred_states_.insert(std::move(next));
+    else
+      send_read(next.key(), std::move(next.mapped()));
   }
 }
 
@@ -147,6 +155,7 @@ void entity_reader::on_reply(request_id id, store_response reply) {
   sent_row_pages_.erase(id);
   sent_first_row_pages_.erase(id);
   const auto& query = sent.mapped();
+  sent_state_count_ -= query.kind == folder::state ? 1 : 0;
   if (query.kind == folder::layout) {
     if (const auto found = sharding::to_range_reply(std::move(reply));
         found && found->range.records.empty())

@@ -59,9 +59,10 @@ public:
   /// Reports, at most once a minute, a set that receives messages although it doesn't exist.
   void check_receiver(const std::string& set, std::uint64_t now_ms);
 
-  /// Adds the queued reads to the effects. `row_pages_max` limits the pages of rows in flight.
-  void send(std::size_t row_pages_max) {
-    send_reads();
+  /// Adds the queued reads to the effects. The arguments limit the states, and the pages of rows,
+  /// in flight.
+  void send(std::size_t states_max, std::size_t row_pages_max) {
+    send_reads(states_max);
     send_row_pages(row_pages_max);
     send_probes();
   }
@@ -83,7 +84,7 @@ private:
   kv::store_request to_request(const pending_read& query, const std::string& key) const;
   kv::key_range range_to_load(folder kind, const std::string& key) const;
   void send_read(request_id id, pending_read query);
-  void send_reads();
+  void send_reads(std::size_t states_max);
   void send_row_pages(std::size_t in_flight_max);
   void send_probes();
   void on_probes(const store_response& reply);
@@ -99,6 +100,8 @@ private:
   const callbacks host_;
   std::map<request_id, pending_read> queued_reads_;
   std::map<request_id, pending_read> sent_reads_;
+  std::map<request_id, pending_read> deferred_states_; ///< Older than all of `queued_reads_`.
+  std::size_t sent_state_count_ = 0;
   /// The further pages of entities with many rows. Few such entities load at a time, the oldest
   /// first.
   std::map<activation_id, std::pair<request_id, pending_read>> queued_row_pages_;

@@ -212,6 +212,40 @@ TEST_F(durable_memory, loads_entities_while_hung_handlers_hold_its_share) {
   EXPECT_EQ(replies[request("2", "?")], "fill");
 }
 
+/// A hundred entities with large states, none of which is active.
+class durable_states : public durable_engine {
+protected:
+  static constexpr std::size_t state_bytes = 20'000;
+  static constexpr std::size_t share_bytes = 50 * state_bytes;
+
+  durable_states() {
+    for (int key = 0; key < 100; ++key)
+      request(std::to_string(key), std::string(state_bytes, 'x'));
+    settle();
+    restart();
+    subject->set_memory_share(share_bytes);
+  }
+};
+
+TEST_F(durable_states, keep_within_the_share_in_a_burst) {
+  for (int key = 0; key < 100; ++key)
+    subject->request(call_id{++last_call}, std::to_string(key), {{}, "a"}, never);
+  for (run(); write; commit())
+    ASSERT_LE(subject->entity_bytes(), share_bytes);
+  for (int key = 0; key < 100; ++key)
+    EXPECT_EQ(state_of(std::to_string(key)).size(), state_bytes + 1);
+}
+
+TEST_F(durable_states, load_beside_entities_that_are_never_idle) {
+  for (int round = 0; round < 20; ++round) {
+    for (int key = 0; key < 5; ++key)
+      request(std::to_string(key), "a");
+    commit();
+  }
+  for (int key = 0; key < 5; ++key)
+    EXPECT_GT(state_of(std::to_string(key)).size(), state_bytes + 10) << key;
+}
+
 TEST_F(durable_engine, keeps_no_more_of_a_row_than_its_bytes) {
   const shared_bytes buffer{std::string(2'000, 'x')};
   actions["put"] = [&](handler_result& out) {
