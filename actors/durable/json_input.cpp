@@ -235,29 +235,33 @@ private:
     if (value.front() != '{')
       return fail("must be an object");
     json_parts parts{value};
-    if (!write(std::uint64_t{parts.count() / 2}))
-      return false;
-    for (auto key = parts.next(); !key.empty(); key = parts.next())
+    const auto start = out_.size();
+    std::uint64_t size = 0;
+    for (auto key = parts.next(); !key.empty(); key = parts.next(), ++size)
       if (!encode(pair.member(0), key) || !encode(pair.member(1), parts.next()))
         return problem_.within(string_in(key));
-    return true;
+    return insert_size(start, size);
   }
 
   bool encode_array(const layout_cursor& type, json_text value) {
     const bool is_tuple = type->kind == layout_kind::tuple;
-    const auto size = value.front() == '[' ? json_parts{value}.count() : 0;
-    if (value.front() != '[' || (is_tuple && size != type->members.size()))
+    if (value.front() != '[' || (is_tuple && json_parts{value}.count() != type->members.size()))
       return fail(is_tuple
                     ? "must be an array of " + std::to_string(type->members.size()) + " elements"
                     : "must be an array");
-    // An empty tuple is padded with a zero.
-    if ((!is_tuple || size == 0) && !write(std::uint64_t{size}))
-      return false;
     json_parts parts{value};
-    for (std::size_t i = 0; i < size; ++i)
-      if (!encode(type.member(is_tuple ? i : 0), parts.next()))
-        return problem_.within('[' + std::to_string(i) + ']');
-    return true;
+    const auto start = out_.size();
+    std::size_t size = 0;
+    for (auto element = parts.next(); !element.empty(); element = parts.next(), ++size)
+      if (!encode(type.member(is_tuple ? size : 0), element))
+        return problem_.within('[' + std::to_string(size) + ']');
+    return (is_tuple && size != 0) || insert_size(start, size); // An empty tuple has a zero.
+  }
+
+  /// Writes a container's size before its elements, which saves a pass over the text.
+  bool insert_size(std::size_t start, std::uint64_t size) {
+    std::string bytes;
+    return fields::write(size, bytes, bytes_max_) && out_.insert(start, bytes).size() <= bytes_max_;
   }
 
   bool encode_struct(const layout_cursor& type, json_text value) {

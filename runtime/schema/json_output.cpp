@@ -4,12 +4,17 @@
 #include "runtime/base/text/json_text.hpp"
 #include "runtime/base/text/utf8.hpp"
 
+#include <algorithm>
 #include <charconv>
 #include <optional>
 
 namespace quorate::durable {
 
 namespace {
+
+constexpr auto is_plain_ascii = [](unsigned char c) {
+  return c >= ' ' && c < 0x80 && c != '"' && c != '\\';
+};
 
 void append_json_escape(std::string& out, char character) {
   out += "\\u00" + base::hex_digits(static_cast<unsigned char>(character));
@@ -44,14 +49,18 @@ std::size_t copy_json_escape(std::string& out, std::string_view text) {
 void append_json_string(std::string& out, std::string_view text, bool shows_bytes) {
   out += '"';
   while (!text.empty()) {
+    const auto plain = text.substr(
+      0, static_cast<std::size_t>(std::ranges::find_if_not(text, is_plain_ascii) - text.begin()));
+    out += plain;
+    text.remove_prefix(plain.size());
+    if (text.empty())
+      break;
     const char first = text.front();
     const auto size = base::first_utf8_character(text).size;
     if (size == 0 && !shows_bytes)
       out += "\\ufffd";
-    else if (size == 0 || static_cast<unsigned char>(first) < ' ' || first == '"' || first == '\\')
+    else if (size <= 1)
       append_json_escape(out, first);
-    else if (size == 1)
-      out += first;
     else
       out += text.substr(0, size);
     text.remove_prefix(size == 0 ? 1 : size);

@@ -1,13 +1,16 @@
 // The text formats that all folders share.
 #include "runtime/base/random.hpp"
 #include "runtime/base/text/base64.hpp"
+#include "runtime/base/text/json_syntax.hpp"
 #include "runtime/base/text/json_text.hpp"
 #include "runtime/base/text/percent.hpp"
 #include "runtime/base/text/utc.hpp"
 #include "runtime/base/text/utf8.hpp"
 
 #include <gtest/gtest.h>
+#include <nlohmann/json.hpp>
 
+#include <array>
 #include <string>
 #include <string_view>
 
@@ -45,9 +48,43 @@ TEST(utf8, is_what_a_json_string_can_hold) {
   random rng{1};
   for (int round = 0; round < 20'000; ++round) {
     const auto bytes = draw_bytes(rng, "a\x80\x8f\x90\x9f\xa0\xbf\xc1\xc2\xe0\xed\xef\xf0\xf4\xf5");
-    ASSERT_EQ(is_utf8(bytes), static_cast<bool>(check_json_text('"' + bytes + '"')))
-      << percent_encoded(bytes);
+    ASSERT_EQ(is_utf8(bytes), nlohmann::json::accept('"' + bytes + '"')) << percent_encoded(bytes);
   }
+}
+
+TEST(json_syntax, agrees_with_the_library) {
+  constexpr std::array tokens{
+    "{",      "}",         "[",         "]",    "[",      "]", ",",  ",",    ":",   "\"",
+    "\"k\":", "\"a\\\\\"", "\"\\\"]\"", "\\",   "\\u00e", "0", "1",  "1",    "-",   "+",
+    ".",      "e",         "true",      "null", "fals",   " ", "\n", "\xc3", "\xa9"};
+  random rng{1};
+  int valid_count = 0;
+  for (int round = 0; round < 200'000; ++round) {
+    std::string text;
+    for (auto left = rng.below(6); left > 0; --left)
+      text += tokens.at(rng.below(tokens.size()));
+    if (rng.chance(60))
+      text = rng.chance(50) ? '[' + text + ']' : "{\"k\":" + text + '}';
+    const bool is_valid = nlohmann::json::accept(text);
+    valid_count += is_valid ? 1 : 0;
+    const bool may_be_huge = text.contains("e0") || text.contains("e1") || text.contains("e+");
+    ASSERT_TRUE(is_ordinary_json(text) == is_valid || (is_valid && may_be_huge)) << text;
+    if (is_valid && text.starts_with('[')) {
+      ASSERT_EQ(json_parts{text}.count(), nlohmann::json::parse(text).size()) << text;
+    }
+  }
+  EXPECT_GT(valid_count, 10'000);
+}
+
+TEST(json_syntax, leaves_huge_numbers_and_deep_nesting_to_the_full_check) {
+  const auto nested = [](std::size_t depth) {
+    return std::string(depth, '[') + std::string(depth, ']');
+  };
+  EXPECT_TRUE(is_ordinary_json(nested(128)));
+  EXPECT_FALSE(check_json_text(nested(129)));
+  EXPECT_TRUE(check_json_text("1e308"));
+  EXPECT_FALSE(check_json_text("1e309"));
+  EXPECT_FALSE(check_json_text(std::string(310, '1')));
 }
 
 TEST(utf8, is_truncated_between_characters) {

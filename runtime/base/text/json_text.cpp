@@ -1,5 +1,6 @@
 #include "runtime/base/text/json_text.hpp"
 
+#include "runtime/base/text/json_syntax.hpp"
 #include "runtime/base/text/utf8.hpp"
 
 #include <nlohmann/json.hpp>
@@ -14,21 +15,28 @@ namespace {
 
 using nlohmann::json;
 
-constexpr int json_depth_max = 128;
-constexpr std::string_view json_whitespace = " \t\r\n";
+/// Returns the size of `text` if the string doesn't end.
+std::size_t closing_quote_of(std::string_view text, std::size_t opening) noexcept {
+  for (auto quote = text.find('"', opening + 1); quote != std::string_view::npos;
+       quote = text.find('"', quote + 1)) {
+    auto backslashes = quote;
+    while (text[backslashes - 1] == '\\')
+      --backslashes;
+    if ((quote - backslashes) % 2 == 0)
+      return quote;
+  }
+  return text.size();
+}
 
 /// Calls `visit` with the offset and the nesting depth of each character outside of strings, until
 /// `visit` returns false. A bracket has the depth of its container's content.
 template <class Visit>
 void visit_json_structure(std::string_view text, Visit visit) {
   int depth = 0;
-  bool is_in_string = false;
   for (std::size_t i = 0; i < text.size(); ++i) {
     const char c = text[i];
     if (c == '"') {
-      is_in_string = !is_in_string;
-    } else if (is_in_string) {
-      i += c == '\\' ? 1 : 0;
+      i = closing_quote_of(text, i);
     } else {
       depth += c == '{' || c == '[' ? 1 : 0;
       if (!visit(i, depth))
@@ -78,8 +86,11 @@ std::string cause_of_json_error(std::string_view message) {
 }
 
 std::string_view trim_json_text(std::string_view text) noexcept {
-  text.remove_prefix(std::min(text.size(), text.find_first_not_of(json_whitespace)));
-  return text.substr(0, text.find_last_not_of(json_whitespace) + 1);
+  while (!text.empty() && is_json_whitespace(text.front()))
+    text.remove_prefix(1);
+  while (!text.empty() && is_json_whitespace(text.back()))
+    text.remove_suffix(1);
+  return text;
 }
 
 std::string_view without_body_padding(std::string_view body) {
@@ -92,11 +103,14 @@ std::string_view without_body_padding(std::string_view body) {
 } // namespace
 
 result<void> check_json_text(std::string_view text) {
+  if (is_ordinary_json(text))
+    return {};
+  // The library decides about huge numbers, and explains errors.
   auto masked = mask_lone_surrogates(text, 'e');
   result<void> out;
   visit_json_structure(text, [&](std::size_t i, int depth) {
     // The library would skip a BOM, stop at a NUL, and quote each line break in eight bytes.
-    if (json_whitespace.find(text[i]) != std::string_view::npos)
+    if (is_json_whitespace(text[i]))
       masked[i] = ' ';
     else if (text[i] == '\0' || text[i] == '\xEF')
       masked[i] = '?';
