@@ -7,6 +7,7 @@
 //   constexpr quorate::entity_set<bank::Account, bank::Deposit, bank::Follow> accounts{"accounts"};
 #pragma once
 
+#include <google/protobuf/arena.h>
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include <google/protobuf/message.h>
@@ -67,6 +68,8 @@ template <class Message>
 struct codec<Message, std::enable_if_t<std::is_base_of_v<google::protobuf::Message, Message>>> {
   using stored = fields::formatted_text<detail::protobuf_format<Message>>;
   static constexpr std::uint32_t version = 1;
+  /// Bytes from another build of protobuf may differ, which costs one needless write.
+  static constexpr bool has_canonical_bytes = true;
 
   static std::string name() {
     return std::string{Message::descriptor()->full_name()};
@@ -74,7 +77,8 @@ struct codec<Message, std::enable_if_t<std::is_base_of_v<google::protobuf::Messa
   static result<stored> encode(const Message& message) {
     stored out{detail::serialize_protobuf(message)};
     // protobuf serializes some messages that it then refuses to parse.
-    if (const auto parsed = decode(out); !parsed)
+    google::protobuf::Arena arena;
+    if (const auto parsed = detail::parse_protobuf(out, *message.New(&arena)); !parsed)
       return parsed.error();
     return out;
   }

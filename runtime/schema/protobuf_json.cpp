@@ -337,11 +337,15 @@ result<std::string> to_json(const layout& schema, std::string_view bytes, json_f
   return message_printer{schema, form}.print_all(bytes);
 }
 
+bool may_have_problem(const layout& type) {
+  const auto shape = shape_of(type);
+  return shape == json_shape::timestamp || shape == json_shape::duration
+         || shape == json_shape::field_mask || shape == json_shape::value;
+}
+
 const char* problem_of_well_known(const layout& type, std::string_view bytes) {
   parsed_message message;
-  return shape_of(type) != json_shape::regular && message.parse(type, bytes)
-           ? problem_in(type, message)
-           : nullptr;
+  return may_have_problem(type) && message.parse(type, bytes) ? problem_in(type, message) : nullptr;
 }
 
 } // namespace quorate::durable::protobuf

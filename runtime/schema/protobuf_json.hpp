@@ -20,5 +20,7 @@ result<std::string> to_json(const layout& schema, std::string_view bytes, json_f
 /// Returns why a value of a well-known type has no JSON, as a text that starts with a verb, or
 /// null.
 const char* problem_of_well_known(const layout& type, std::string_view bytes);
+/// Returns false if `problem_of_well_known` accepts each value of the type.
+bool may_have_problem(const layout& type);
 
 } // namespace quorate::durable::protobuf

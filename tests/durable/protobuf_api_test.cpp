@@ -149,6 +149,17 @@ TEST_F(protobuf_entities, refuse_to_store_a_time_that_has_no_json) {
   EXPECT_TRUE(host.request("k", time));
 }
 
+TEST_F(protobuf_entities, find_such_a_time_also_in_a_large_state) {
+  durable_behavior<Sample> behavior;
+  behavior.on<Follow>([](auto& self, const Follow&) {
+    self->set_text(std::string(500'000, 'x'));
+    self->mutable_next()->mutable_next()->mutable_time()->set_seconds(1'800'000'000'000);
+    return event_list<Deposit>{};
+  });
+  EXPECT_THAT(failure_of(join(behavior).value().request("k", Follow{})),
+              HasSubstr("its field next.next.time has a Timestamp"));
+}
+
 TEST_F(protobuf_entities, show_export_and_import_an_invalid_time_of_an_earlier_release) {
   const auto host = join(durable_behavior<Sample>{}).value();
   Sample stored;

@@ -39,6 +39,13 @@ template <class Message>
 inline constexpr bool has_cursor = std::is_same_v<
   std::decay_t<std::invoke_result_t<decltype(&Message::cursor), const Message&>>, std::uint64_t>;
 
+/// Whether equal values have equal bytes, which an unordered container, for example, prevents.
+template <class T, class = void>
+inline constexpr bool has_canonical_bytes = false;
+template <class T>
+inline constexpr bool
+  has_canonical_bytes<T, std::enable_if_t<codec<T>::has_canonical_bytes>> = true;
+
 /// A `durable_behavior` without its types.
 struct durable_program {
   /// A tagged value, and the index of its type in `states` or `messages`.
@@ -369,8 +376,11 @@ private:
     if (!state.bytes.empty() && !readers_[state.type_index](state.bytes, self.state_))
       return {};
     self.exists_ = !state.bytes.empty();
-    // The stored bytes may differ: by their version, or by the order of an unordered container.
-    self.unchanged_ = fields::write_tagged(self.state_).value_or("");
+    // The stored bytes of other states may differ from those that this type would write.
+    if (detail::has_canonical_bytes<State> && self.exists_ && state.type_index == 0)
+      self.unchanged_ = state.bytes;
+    else
+      self.unchanged_ = fields::write_tagged(self.state_).value_or("");
     program::output out{handler(self, input)};
     if (!out.reply || !*out.reply)
       return out;

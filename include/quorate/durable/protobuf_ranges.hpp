@@ -64,6 +64,8 @@ private:
       return fits(is(field, field_type::TYPE_GROUP) ? field->message_type() : nullptr);
     if (wire != sized)
       return in_.Skip(wire == fixed64 ? 8 : 4);
+    if (std::uint32_t size = 0; is(field, field_type::TYPE_STRING))
+      return in_.ReadVarint32(&size) && in_.Skip(static_cast<int>(size));
     const auto outer = in_.ReadLengthAndPushLimit();
     bool is_valid = !is(field, field_type::TYPE_MESSAGE) || fits(field->message_type());
     if ((is_signed32(field) || is_unsigned32(field)) && field->is_repeated())
@@ -78,6 +80,8 @@ private:
     std::uint64_t bits = 0;
     if (!in_.ReadVarint64(&bits))
       return false;
+    if (bits <= INT32_MAX && !is(field, field_type::TYPE_ENUM))
+      return true;
     if (is_signed32(field))
       return static_cast<std::int64_t>(bits) == static_cast<std::int32_t>(bits)
              && (!is_closed_enum(*field)
