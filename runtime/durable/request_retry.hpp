@@ -19,12 +19,11 @@
 
 namespace quorate::durable {
 
-/// Returns how much longer a request stays in a queue if its caller leaves at that age. A caller
-/// that leaves at once hasn't timed out: it wants no reply, or has only half-closed its connection.
+/// Returns how much longer a request stays in a queue if its caller leaves at that age. An owner
+/// learns its callers' timeouts from their leaving, and must not learn a tiny timeout.
 constexpr std::uint64_t cancellation_delay_ms(std::uint64_t age_ms) noexcept {
-  constexpr std::uint64_t caller_timeout_ms_min = 200;
-  constexpr std::uint64_t grace_ms = 1'000;
-  return age_ms < caller_timeout_ms_min ? grace_ms - age_ms : 0;
+  constexpr std::uint64_t age_ms_min = 200;
+  return age_ms_min - std::min(age_ms, age_ms_min);
 }
 
 class request_retry {

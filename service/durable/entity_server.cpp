@@ -63,6 +63,7 @@ entity_server::entity_server(json_api api, const client& store, const port_reach
                              const access_hooks& hooks)
   : waits_(std::make_shared<open_waits>(
     open_waits_max, api.serving != nullptr ? &api.serving->open_waits : nullptr)),
+    request_timeout_(api.request_timeout),
     directory_(store, sets),
     router_(std::move(api), access_source_of(store, hooks), entity_thread_limits) {
   for (const auto* set : sets.hosted)
@@ -98,7 +99,7 @@ json_route entity_server::route_to(served_set set, const std::string& message, b
     out.accepts = json_route::method::post_or_stream;
   out.handle = [this, set, message](const json_call_ptr& call) {
     if (call->request().method == "GET")
-      event_stream::start(router_, set, *waits_, call);
+      event_stream::start(router_, set, *waits_, shared_reads_, call);
     else
       send(call, set, message);
   };
@@ -111,10 +112,14 @@ void entity_server::send(const json_call_ptr& call, served_set set, const std::s
   const auto wait = std::make_shared<wait_state>();
   auto options = set.options_for(*call);
   options.idempotency_key = request.field("Idempotency-Key");
-  options.timeout = preferred.timeout.value_or(std::chrono::seconds{0});
+  const bool has_own_timeout = preferred.timeout > std::chrono::seconds{0};
+  options.timeout = call->remainder_of(has_own_timeout ? *preferred.timeout : request_timeout_);
+  if (options.timeout.count() <= 0)
+    return call->respond(unavailable_response(
+      make_error(errc::overloaded, "The request's access check has used up its timeout.")));
   options.allows_stale = preferred.allows_stale;
   options.on_start = [&call](std::function<void()> cancel) {
-    call->exchange()->on_disconnect(std::move(cancel));
+    call->on_caller_left([cancel = std::move(cancel)](std::chrono::milliseconds) { cancel(); });
   };
   options.on_wait = [waits = waits_, call, wait, preferred](std::function<void()> stop_waiting) {
     if (preferred.timeout == std::chrono::seconds{0})

@@ -3,6 +3,7 @@
 
 #include "service/durable/open_waits.hpp"
 #include "service/durable/set_directory.hpp"
+#include "service/durable/shared_reads.hpp"
 #include "service/json_api/access_hooks.hpp"
 #include "service/json_api/json_port.hpp"
 
@@ -53,6 +54,8 @@ private:
   void discover_route(const json_call_ptr& call);
 
   const std::shared_ptr<open_waits> waits_;
+  const std::shared_ptr<shared_reads> shared_reads_ = std::make_shared<shared_reads>();
+  const std::chrono::milliseconds request_timeout_;
   set_directory directory_;
   json_router router_;
   json_port port_; ///< Declared last, because its requests use the other members.

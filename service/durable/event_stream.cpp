@@ -19,7 +19,7 @@ std::chrono::milliseconds next_read_timeout(bool has_started) {
 } // namespace
 
 void event_stream::start(json_router& router, served_set set, open_waits& waits,
-                         const json_call_ptr& call) {
+                         std::shared_ptr<shared_reads> reads, const json_call_ptr& call) {
   auto start = read_stream_start(call->request().field("Last-Event-ID"), call->request().query);
   if (!start)
     return call->respond_with(start.error());
@@ -27,16 +27,20 @@ void event_stream::start(json_router& router, served_set set, open_waits& waits,
   if (slot == nullptr)
     return call->respond_with(too_many_waits_error());
   call->exchange()->discard_request_body();
-  std::make_shared<event_stream>(router, set, call, std::move(slot), std::move(*start))->read();
+  std::make_shared<event_stream>(router, set, call, std::move(slot), std::move(reads),
+                                 std::move(*start))
+    ->read();
 }
 
 event_stream::event_stream(json_router& router, served_set set, json_call_ptr call,
-                           std::shared_ptr<open_waits::slot> slot, stream_start start)
+                           std::shared_ptr<open_waits::slot> slot,
+                           std::shared_ptr<shared_reads> reads, stream_start start)
   : router_(router),
     gate_(router.gate()),
     set_(set),
     call_(std::move(call)),
     slot_(std::move(slot)),
+    reads_(std::move(reads)),
     position_(std::move(start)) {
   // nop
 }
@@ -49,32 +53,31 @@ void event_stream::read() {
   }
   auto options = set_.options_for(*call_);
   options.timeout = next_read_timeout(call_->is_streaming());
-  options.only_reads = true;
-  options.port.query = position_.fields;
-  options.expects_wait = call_->is_streaming(); // The first read still decides on the status.
+  const stream_read next{set_.entities,    call_->key,     call_->route->suffix.substr(1),
+                         position_.cursor, options.caller, options.port.source,
+                         position_.fields};
+  auto done = [self = shared_from_this()](const stream_reply_ptr& reply) {
+    self->gate_->pass(
+      [&] { self->router_.authorize(self->call_, [self, reply] { self->on_reply(*reply); }); });
+  };
+  if (call_->is_streaming())
+    return reads_->read(next, std::move(options), *slot_, std::move(done));
+  // The first read decides on the status, so it must see the entity as it is now.
   options.on_wait = [self = shared_from_this()](std::function<void()> stop_waiting) {
     self->begin();
     self->slot_->on_wait(std::move(stop_waiting));
   };
-  set_.entities->request_json(
-    call_->key, call_->route->suffix.substr(1),
-    R"({"cursor":)" + std::to_string(position_.cursor) + '}', options,
-    [self = shared_from_this()](result<json_reply> reply) {
-      self->gate_->pass([&] {
-        self->router_.authorize(self->call_,
-                                [self, received = std::move(reply)] { self->on_reply(received); });
-      });
-    });
+  read_stream(next, std::move(options), std::move(done));
 }
 
-void event_stream::on_reply(const result<json_reply>& reply) {
+void event_stream::on_reply(const stream_reply& received) {
+  const auto& [reply, batch] = received;
   if (!reply && reply.error().code == errc::not_ready)
     return read();
   if (!reply)
     return fail(failure_response(reply.error(), repetition::needs_key));
   if (reply->failure.code != errc::none)
     return fail(handler_error_response(reply->failure));
-  auto batch = to_events(reply->json, position_.cursor);
   if (!batch)
     return fail(internal_error_response(batch.error()));
   if (batch->text.empty() && !call_->is_streaming()) // An `EventSource` then stops reconnecting.
@@ -86,7 +89,7 @@ void event_stream::on_reply(const result<json_reply>& reply) {
     return fail(unavailable_response(
       make_error(errc::overloaded, "Too many large responses are unsent at this process.")));
   position_.cursor = batch->last_cursor;
-  send(std::move(batch->text));
+  send(batch->text);
 }
 
 void event_stream::begin() {

@@ -104,7 +104,7 @@ void connection::abort_request() {
 }
 
 void connection::report_disconnect() {
-  is_disconnected_ = true;
+  disconnected_at_ = disconnected_at_.value_or(std::chrono::steady_clock::now());
   for (const auto& callback : std::exchange(on_disconnect_, {}))
     callback();
 }
@@ -275,7 +275,7 @@ void connection::dispatch_request() {
   discard_partial_request();
   sends_response_body_ = request.method != "HEAD";
   is_streaming_ = false;
-  is_disconnected_ = false;
+  disconnected_at_.reset();
   if (const auto* secure = channel_.tls_session(); secure != nullptr)
     request.from = peer_from_certificate(secure->peer(), context_.options.external_ca);
   set_state(connection_state::handling, no_timeout);
@@ -397,7 +397,7 @@ void connection::abandon_request(std::uint64_t number) {
 void connection::on_disconnect(std::uint64_t number, std::function<void()> callback) {
   if (number != request_number_)
     return;
-  if (is_disconnected_)
+  if (disconnected_at_)
     callback();
   else if (is_handling_request())
     on_disconnect_.push_back(std::move(callback));

@@ -9,6 +9,7 @@
 #include "service/http/http1.hpp"
 #include "service/http/server_context.hpp"
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -45,6 +46,10 @@ public:
   void end_stream(std::uint64_t number);
   void abandon_request(std::uint64_t number);
   void on_disconnect(std::uint64_t number, std::function<void()> callback);
+  /// Has a value if the client has disconnected before the response was complete.
+  std::optional<std::chrono::steady_clock::time_point> disconnected_at() const noexcept {
+    return disconnected_at_;
+  }
 
 private:
   std::shared_ptr<connection> self();
@@ -93,8 +98,8 @@ private:
   bool keeps_alive_ = false;
   bool sends_response_body_ = true; ///< False for HEAD.
   body_framing framing_ = body_framing::by_length;
-  bool is_streaming_ = false;    ///< A streaming response has started.
-  bool is_disconnected_ = false; ///< The client disconnected before the response was complete.
+  bool is_streaming_ = false; ///< A streaming response has started.
+  std::optional<std::chrono::steady_clock::time_point> disconnected_at_;
   std::vector<std::function<void()>> on_disconnect_;
   std::weak_ptr<exchange> exchange_;
   heartbeat heartbeat_;

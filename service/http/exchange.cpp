@@ -107,6 +107,15 @@ void exchange::on_disconnect(std::function<void()> callback) {
     });
 }
 
+void exchange::on_disconnect_at(
+  std::function<void(std::chrono::steady_clock::time_point)> callback) {
+  on_disconnect([to = connection_, callback = std::move(callback)] {
+    const auto open = to.lock();
+    const auto time = open ? open->disconnected_at() : std::nullopt;
+    callback(time.value_or(std::chrono::steady_clock::now()));
+  });
+}
+
 void exchange::post(std::function<void()> task) {
   tasks_->post(std::move(task));
 }

@@ -100,6 +100,8 @@ public:
   /// Calls `callback` once if the client disconnects, or has disconnected, before the response is
   /// complete. A half-close also triggers the callback, but that client still gets its response.
   void on_disconnect(std::function<void()> callback);
+  /// Like `on_disconnect`, and passes the time of a half-close, which may be long ago.
+  void on_disconnect_at(std::function<void(std::chrono::steady_clock::time_point)> callback);
 
   /// Runs `task` on the server's thread, unless the server has stopped. The task must not block.
   void post(std::function<void()> task);

@@ -70,6 +70,12 @@ void access_check::log_in(const web::exchange_ptr& exchange, const std::string& 
       return done({proof::invalid}, user.error());
     if (set.empty())
       return done(std::move(*user), {});
+    // A permit needs a quorum, so without auth no request waits for one. Later requests use it.
+    if (const auto local = auth_.admit({}, clearance::any_user, read_level::local);
+        local && !local->enabled && !user->needs_rights) {
+      auth_.admit_calls(*user, set, [](const result<void>&) {});
+      return done(std::move(*user), {});
+    }
     auth_.admit_calls(
       *user, set, [gate = gate_, exchange, user, done](const result<void>& permitted) {
         resume_request(*exchange, gate, [done, permitted, user] { done(*user, permitted); });

@@ -73,6 +73,16 @@ json_call::~json_call() {
     respond_as_event(protocol_error_response(500, "The request was abandoned.", api_->retry_rule));
 }
 
+void json_call::on_caller_left(std::function<void(std::chrono::milliseconds)> callback) const {
+  exchange_->on_disconnect_at(
+    [start = start_, callback = std::move(callback)](std::chrono::steady_clock::time_point closed) {
+      constexpr std::chrono::milliseconds caller_timeout_min{200};
+      if (const auto age = std::chrono::floor<std::chrono::milliseconds>(closed - start);
+          age >= caller_timeout_min)
+        callback(age);
+    });
+}
+
 void json_call::respond_with(result<std::string> body) {
   respond(body ? web::response{200, "application/json", std::move(*body)}
                : failure_response(body.error(), api_->retry_rule));

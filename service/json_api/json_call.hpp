@@ -6,6 +6,7 @@
 #include "service/json_api/responses.hpp"
 #include "service/serving_state.hpp"
 
+#include <quorate/node_options.hpp>
 #include <quorate/principal.hpp>
 #include <quorate/result.hpp>
 #include <quorate/service/log.hpp>
@@ -68,6 +69,7 @@ struct json_api {
   /// Closes when the router stops.
   std::shared_ptr<callback_gate> gate = std::make_shared<callback_gate>();
   bool has_streams = false;
+  std::chrono::milliseconds request_timeout = node_options{}.deadline; ///< Counts from the arrival.
 
   bool is_event_source(const web::request& request) const;
   /// Adds the headers for browsers.
@@ -103,6 +105,14 @@ public:
   std::chrono::steady_clock::duration age() const {
     return std::chrono::steady_clock::now() - start_;
   }
+
+  /// Returns what the request's age leaves of `timeout`, which may be negative.
+  std::chrono::milliseconds remainder_of(std::chrono::milliseconds timeout) const {
+    return timeout - std::chrono::floor<std::chrono::milliseconds>(age());
+  }
+  /// Calls `callback` with the request's age if its caller gives up before the response. A client
+  /// that closes at once hasn't given up: it wants no reply, or has only half-closed.
+  void on_caller_left(std::function<void(std::chrono::milliseconds age)> callback) const;
 
   /// Sends the response, counts it, and writes the access log. A status from 503 on is temporary,
   /// and is passed to `respond_as_event`.

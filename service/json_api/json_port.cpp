@@ -85,6 +85,7 @@ json_port_options make_port_options(const std::string& name, const port_settings
 
 json_api make_json_api(std::string name, repetition retry_rule, const json_port_options& port) {
   json_api out{std::move(name), retry_rule};
+  out.request_timeout = port.request_timeout;
   if (port.services != nullptr) {
     out.serving = &port.services->serving();
     out.log = &port.services->log();

@@ -13,8 +13,7 @@ namespace quorate::service {
 
 namespace {
 
-/// A request that has waited this long for a thread is refused.
-constexpr std::chrono::seconds thread_wait_max{10};
+constexpr std::chrono::seconds overload_report_interval{10};
 /// How long a stream relies on a decision of the service's hooks.
 constexpr std::chrono::seconds authorization_age_max{1};
 
@@ -182,8 +181,11 @@ void json_router::authorize(const json_call_ptr& call, std::function<void()> the
   if (call->authorized_at
       && std::chrono::steady_clock::now() < *call->authorized_at + authorization_age_max)
     return then();
-  if (!access_)
-    return run_blocking(call, [this, call, then = std::move(then)] { ask_hook(call, then); });
+  if (!access_) {
+    auto ask = [this, call, then = std::move(then)] { ask_hook(call, then); };
+    return call->authorized_at ? run_blocking(call, std::move(ask))
+                               : admit_blocking(call, std::move(ask));
+  }
   access_->authorize(
     call->exchange(), call->route->set,
     [this, call, then = std::move(then)](principal user, const result<void>& permitted) {
@@ -225,23 +227,54 @@ void json_router::run_handler(const json_call_ptr& call) {
   if (route->runs == execution::blocking
       || (route->runs == execution::parsing
           && call->request().body.size() > web::unbudgeted_body_bytes_max))
-    return run_blocking(call, [route, call] { route->handle(call); });
+    return admit_blocking(call, [route, call] { route->handle(call); });
   route->handle(call);
 }
 
+// -- threads --------------------------------------------------------------------------------------
+
 void json_router::run_blocking(const json_call_ptr& call, std::function<void()> task) {
-  const auto refuse = [call] { call->respond(overload_response()); };
-  platform::task_pool::task guarded = [this, refuse, task = std::move(task),
-                                       deadline = std::chrono::steady_clock::now()
-                                                  + thread_wait_max] {
+  const auto never_left = [] { return std::chrono::milliseconds{}; };
+  submit(call, {api_->request_timeout, never_left, {}, {}}, std::move(task));
+}
+
+/// Like `run_blocking`, for a request that has had no effect yet. Its deadline and its caller
+/// count.
+void json_router::admit_blocking(const json_call_ptr& call, std::function<void()> task) {
+  const auto left_after = std::make_shared<std::atomic<std::chrono::milliseconds>>();
+  call->on_caller_left([left_after](std::chrono::milliseconds age) { *left_after = age; });
+  submit(call,
+         {call->remainder_of(api_->request_timeout),
+          [left_after] { return left_after->load(); },
+          {},
+          {}},
+         std::move(task));
+}
+
+void json_router::submit(const json_call_ptr& call, blocking_queue::request step,
+                         std::function<void()> task) {
+  step.run = [this, task = std::move(task)] {
     try {
-      api_->gate->pass([&] { std::chrono::steady_clock::now() > deadline ? refuse() : task(); });
+      api_->gate->pass(task);
     } catch (const std::exception& thrown) { // The abandoned call gets status 500.
       log_exception(thrown);
     }
   };
-  if (!threads_.try_run(call->route->prefix + call->route->message, guarded))
-    refuse();
+  step.refuse = [this, call] { api_->gate->pass([&] { refuse_for_overload(*call); }); };
+  threads_.submit(call->route->prefix + call->route->message, std::move(step));
+}
+
+void json_router::refuse_for_overload(json_call& call) {
+  const auto now = std::chrono::steady_clock::now();
+  if (auto due = next_overload_report_.load();
+      api_->log != nullptr && now >= due
+      && next_overload_report_.compare_exchange_strong(due, now + overload_report_interval))
+    api_->log->failed(
+      api_->name,
+      make_error(
+        errc::overloaded,
+        "Requests are refused, because they wait too long for a thread. A hook or the store is slow."));
+  call.respond(overload_response());
 }
 
 web::response json_router::refuse(int status, const std::string& message,

@@ -5,10 +5,13 @@
 #include "platform/mutex.hpp"
 #include "platform/task_pool.hpp"
 #include "service/json_api/access_check.hpp"
+#include "service/json_api/blocking_queue.hpp"
 #include "service/json_api/json_call.hpp"
 
 #include <quorate/client.hpp>
 
+#include <atomic>
+#include <chrono>
 #include <exception>
 #include <functional>
 #include <map>
@@ -50,7 +53,8 @@ public:
   /// Calls `then` if the caller has access, and else responds with the denial. A stream calls this
   /// before each chunk; the hook is then asked at most once a second.
   void authorize(const json_call_ptr& call, std::function<void()> then);
-  /// Runs `task` on a thread. If the router is overloaded, responds with status 503 instead.
+  /// Runs a later step of a call on a thread, whatever the call's age. If the router is overloaded,
+  /// responds with status 503 instead.
   void run_blocking(const json_call_ptr& call, std::function<void()> task);
   /// Builds, counts and logs the response to a request that the server itself refuses.
   web::response refuse(int status, const std::string& message, const web::request& head) const;
@@ -70,6 +74,9 @@ private:
   void dispatch(const json_call_ptr& call, route_ptr route);
   void log_exception(const std::exception& thrown) const;
   void ask_hook(const json_call_ptr& call, const std::function<void()>& then);
+  void admit_blocking(const json_call_ptr& call, std::function<void()> task);
+  void submit(const json_call_ptr& call, blocking_queue::request step, std::function<void()> task);
+  void refuse_for_overload(json_call& call);
   void run_handler(const json_call_ptr& call);
 
   const std::shared_ptr<const json_api> api_;
@@ -79,7 +86,8 @@ private:
   std::vector<route_ptr> routes_ QUORATE_GUARDED_BY(mutex_); ///< In the order of their precedence.
   access_hook hook_;
   std::optional<access_check> access_; ///< Exists if there is no hook.
-  platform::task_pool threads_;
+  blocking_queue threads_;
+  std::atomic<std::chrono::steady_clock::time_point> next_overload_report_{};
   platform::task_pool probe_threads_;
 };
 

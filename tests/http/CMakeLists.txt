@@ -87,6 +87,7 @@ set_tests_properties(http.the_standardwebhooks_package_is_a_sender PROPERTIES LA
 quorate_http_tests("${Python3_EXECUTABLE}" streams_test.py
                    a_stream_s_message_takes_its_fields_from_the_query
                    a_filtered_stream_advances_its_cursor_without_an_event
+                   streams_share_a_read_only_with_the_same_caller_and_query
                    temporary_failures_are_events_and_are_counted
                    a_stream_sends_no_event_a_second_after_a_logout
                    an_idle_stream_gets_comments_without_handler_calls)

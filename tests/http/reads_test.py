@@ -30,7 +30,9 @@ def a_stale_read_needs_no_quorum(cluster: HttpCluster) -> None:
     for node in (2, 3):
         cluster.freeze(node)
     assert show(1, order, "allow-stale") == 200
-    assert show(1, order) != 200
+    for _ in range(3):  # Meanwhile, the node loses its leader, and interrupts all watches.
+        assert show(1, order) != 200
+    assert show(1, order, "allow-stale") == 200
     for node in (2, 3):
         cluster.process(node).send_signal(signal.SIGCONT)
 

@@ -70,6 +70,30 @@ def a_filtered_stream_advances_its_cursor_without_an_event(cluster: HttpCluster)
         assert each.next_event() == ("6", {"topic": "sport"})
 
 
+def streams_share_a_read_only_with_the_same_caller_and_query(cluster: HttpCluster) -> None:
+    def await_waits(streams: int, reads: int) -> None:
+        wait_until(lambda: (cluster.metric("http_open_waits"), cluster.metric("durable_waiting_requests"))
+                   == (streams, reads), f"{streams} streams wait in {reads} reads")
+
+    def visit_and_expect(streams: list[tuple[Stream, str, str]]) -> None:
+        cluster.run("entity call probes k visit")
+        for stream, caller, topic in streams:
+            event = stream.next_data()
+            assert (event["caller"], event["request"]["topic"]) == (caller, topic), event
+
+    cluster.launch([probe_service()], "--hook=authenticate")
+    streams = [(Stream(f"/probes/k/follow?topic={topic}", {"X-Token": caller}), caller, topic)
+               for caller, topic in [("ann", "a")] * 3 + [("bob", "a"), ("ann", "b")]]
+    visit_and_expect(streams)
+    await_waits(5, 3)
+    streams.pop(0)[0].connection.close()
+    await_waits(4, 3)
+    visit_and_expect(streams)
+    for stream, _, _ in streams:
+        stream.connection.close()
+    await_waits(0, 0)
+
+
 def counted(status: int) -> int:
     pattern = rf'^quorate_http_requests_total\{{.*message="follow".*status="{status}".*\}} (\d+)$'
     return sum(map(int, re.findall(pattern, call(CONSOLE, "/metrics").text, re.MULTILINE)))

@@ -80,6 +80,7 @@ std::string path_of(const std::string& header) {
 /// and the other archives have their own copy of the top level of platform/.
 bool is_hidden_in_library(const std::string& header) {
   static const names visible{"runtime/base/backoff.hpp", "runtime/base/private_boost.hpp",
+                             "runtime/sharding/calls/queue_forecast.hpp",
                              "actors/process/simulation_hooks.hpp"};
   const auto folder = first_folder(header);
   if (folder == "platform")

@@ -12,8 +12,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <future>
 #include <stdexcept>
+#include <thread>
+#include <vector>
 
 namespace quorate::service::entity_server_test {
 namespace {
@@ -250,6 +253,67 @@ TEST_F(entity_http, lets_the_service_authorize_a_request) {
   EXPECT_EQ(status_with("invalid"), 400);
   EXPECT_EQ(status_with("totals a/b add"), 200);
   EXPECT_EQ(totals.request("a/b", add{}).value().value, 1);
+}
+
+constexpr std::string_view raw_addition =
+  "POST /totals/a/add HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
+  "Content-Length: 12\r\n\r\n{\"amount\":1}";
+
+TEST_F(entity_http, drops_a_request_whose_caller_leaves_while_it_waits_for_the_hook) {
+  constexpr int lane_threads = 32;
+  std::atomic<int> hook_calls{0};
+  const auto slow = [&, is_released = released.get_future().share()](const entity_request&) {
+    ++hook_calls;
+    is_released.wait();
+    return result<void>{};
+  };
+  json_port_options port{"127.0.0.1:0"};
+  port.request_timeout = std::chrono::minutes{5};
+  auto guarded = entity_server::start(port, cluster.client(), {{&totals}}, {{}, slow}).value();
+  std::vector<web::http_client> patient;
+  for (int i = 0; i < lane_threads; ++i)
+    patient.emplace_back(guarded->address()).send(raw_addition);
+  EXPECT_TRUE(wait_until([&] { return hook_calls == lane_threads; }));
+  // The second response shows that the server has read what came before its request.
+  const auto await_server = [&] {
+    for (int i = 0; i < 2; ++i)
+      EXPECT_EQ(web::http_client{guarded->address()}.get("/totals/a/add")->status, 405);
+  };
+  web::http_client half_closed{guarded->address()};
+  const auto sent_at = std::chrono::steady_clock::now();
+  half_closed.send(raw_addition);
+  half_closed.shutdown_output();
+  await_server();
+  const bool was_prompt = std::chrono::steady_clock::now() - sent_at
+                          < std::chrono::milliseconds{200};
+  web::http_client impatient{guarded->address()};
+  impatient.send(raw_addition);
+  await_server();
+  std::this_thread::sleep_for(std::chrono::milliseconds{250});
+  impatient.shutdown_output();
+  await_server();
+  released.set_value();
+  EXPECT_EQ(impatient.read_response()->status, 503);
+  for (auto& each : patient)
+    EXPECT_EQ(each.read_response()->status, 200);
+  const bool is_served = half_closed.read_response()->status == 200;
+  EXPECT_TRUE(is_served || !was_prompt);
+  EXPECT_EQ(totals.request("a", add{}).value().value, lane_threads + (is_served ? 1 : 0));
+}
+
+TEST_F(entity_http, counts_the_timeout_from_the_arrival) {
+  const auto slow = [](const entity_request&) {
+    std::this_thread::sleep_for(std::chrono::milliseconds{150});
+    return result<void>{};
+  };
+  json_port_options port{"127.0.0.1:0"};
+  port.request_timeout = std::chrono::milliseconds{100};
+  const auto guarded = entity_server::start(port, cluster.client(), {{&totals}}, {{}, slow})
+                         .value();
+  web::http_client caller{guarded->address()};
+  caller.send(raw_addition);
+  EXPECT_EQ(caller.read_response()->status, 503);
+  EXPECT_EQ(totals.request("a", add{}).value().value, 0);
 }
 
 TEST_F(entity_http, accepts_a_message_up_to_its_limit) {

@@ -1,0 +1,56 @@
+// Admits the requests that need a thread, by the rule for calls (ADR 53), and runs them.
+#pragma once
+
+#include "platform/mutex.hpp"
+#include "platform/task_pool.hpp"
+#include "runtime/sharding/calls/queue_forecast.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+
+namespace quorate::service {
+
+/// Thread safety: all methods may be called from any thread, and only `stop` blocks.
+class blocking_queue {
+public:
+  /// Exactly one of `run` and `refuse` is called, unless the queue stops. Neither may throw.
+  struct request {
+    std::chrono::milliseconds timeout{}; ///< Counts from `submit`.
+    /// Returns the request's age when its caller left, or zero.
+    std::function<std::chrono::milliseconds()> left_after;
+    std::function<void()> run;
+    std::function<void()> refuse;
+  };
+
+  explicit blocking_queue(const platform::pool_settings& threads) : threads_(threads) {
+    // nop
+  }
+
+  /// Refuses a request that wouldn't finish in time, or whose caller leaves before it starts. Each
+  /// lane has its own forecast.
+  void submit(const std::string& lane, request next);
+  /// Waits for the running requests, and discards the others.
+  void stop() {
+    threads_.stop();
+  }
+
+private:
+  struct lane_state {
+    calls::queue_forecast forecast;
+    std::size_t unfinished = 0;
+  };
+  using lane_iterator = std::map<std::string, lane_state>::iterator;
+
+  void serve(lane_iterator lane, const request& next, std::uint64_t queued_ms);
+  void release(lane_iterator lane) QUORATE_REQUIRES(mutex_);
+
+  platform::mutex mutex_;
+  std::map<std::string, lane_state> lanes_ QUORATE_GUARDED_BY(mutex_); ///< Only the busy lanes.
+  platform::task_pool threads_; ///< Declared last, because its tasks use the other members.
+};
+
+} // namespace quorate::service
