@@ -71,6 +71,14 @@ void durable_context::log(std::string_view text) const {
                                : "(further lines of this call are omitted)");
 }
 
+bool durable_context::is_request() const noexcept {
+  return static_cast<bool>(call_.input.call);
+}
+
+void durable_context::fail_call(const error& mistake) const {
+  call_.accept(result<void>{mistake});
+}
+
 error durable_context::wait() const {
   call_.output.wait_delay_ms.reset();
   return {errc::not_ready, {}};

@@ -25,6 +25,7 @@ namespace quorate {
 /// | `decode(stored)` | Returns a `T` or its `result`; gets input from callers |
 /// | `name()`, `version` | Needed by a state, row, message or job, unless `stored` has a schema |
 /// | `reply` | Optional: the reply to a message |
+/// | `decoded_bytes(const stored&)` | Optional: the memory that `decode` would allocate |
 ///
 /// The functions are static, and may run on any thread. An exception counts as an error. `Enable`
 /// lets one specialization cover a family of types.
@@ -45,6 +46,11 @@ template <class T, class = void>
 inline constexpr bool has_named_codec = false;
 template <class T>
 inline constexpr bool has_named_codec<T, std::void_t<decltype(codec<T>::name())>> = true;
+
+template <class T, class = void>
+inline constexpr bool has_sized_codec = false;
+template <class T>
+inline constexpr bool has_sized_codec<T, std::void_t<decltype(&codec<T>::decoded_bytes)>> = true;
 
 } // namespace fields
 

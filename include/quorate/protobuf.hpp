@@ -14,9 +14,11 @@
 #include <quorate/codec.hpp>
 #include <quorate/durable/names.hpp>
 #include <quorate/durable/protobuf_description.hpp>
+#include <quorate/durable/protobuf_memory.hpp>
 #include <quorate/durable/protobuf_ranges.hpp>
 #include <quorate/durable/table.hpp>
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <type_traits>
@@ -81,6 +83,10 @@ struct codec<Message, std::enable_if_t<std::is_base_of_v<google::protobuf::Messa
     if (const auto parsed = detail::parse_protobuf(out, *message.New(&arena)); !parsed)
       return parsed.error();
     return out;
+  }
+  static std::size_t decoded_bytes(const std::string& bytes) {
+    auto& factory = *Message::GetReflection()->GetMessageFactory();
+    return detail::protobuf_memory_estimator{bytes, factory}.estimate(*Message::descriptor());
   }
   static result<Message> decode(const std::string& bytes) {
     Message out;

@@ -59,6 +59,15 @@ TEST(txn_lines, start_with_an_empty_line_if_there_are_no_comparisons) {
   EXPECT_EQ(parsed->then.size(), 1U);
 }
 
+TEST(txn_lines, end_at_the_first_step_beyond_the_limit) {
+  std::string text = "\n";
+  for (int step = 0; step < 128; ++step)
+    text += "get k\n";
+  EXPECT_TRUE(parse_txn_text(text));
+  EXPECT_THAT(parse_txn_text(text + "get k\nnonsense\n").error().message,
+              HasSubstr("line 130: a transaction is limited to 128"));
+}
+
 TEST(txn_lines, report_syntax_errors) {
   const auto refused = [](const std::string& text, const char* message) {
     const auto parsed = parse_txn_text(text);

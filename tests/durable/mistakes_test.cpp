@@ -7,7 +7,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <array>
 #include <atomic>
+#include <optional>
+#include <vector>
 
 namespace mistakes_test {
 namespace {
@@ -70,6 +73,33 @@ TEST_F(service_mistakes, are_reported_and_not_stored_under_the_idempotency_key) 
   EXPECT_EQ(subject.problems().size(), 1U);
   is_fixed = true;
   EXPECT_TRUE(run(actions, "key"));
+}
+
+struct wide {
+  std::array<double, 128> values{};
+  QUORATE_SCHEMA("wide", 1, values)
+};
+struct batch {
+  std::vector<std::optional<wide>> items;
+  QUORATE_SCHEMA("batch", 1, items)
+};
+
+TEST(decoded_size, is_limited_for_a_request_but_not_for_a_stored_message) {
+  constexpr std::size_t too_many = 70'000;
+  quorate::testing::durable_set<tally> subject{
+    "tallies", quorate::durable_behavior<tally>{}
+                 .on<batch>([](entity& self, const batch& x) {
+                   self->count = static_cast<int>(x.items.size());
+                 })
+                 .on<act>([](entity& self, const act&) {
+                   self.send(self.key(), batch{std::vector<std::optional<wide>>(too_many)});
+                 })};
+  EXPECT_TRUE(subject.request("k", batch{std::vector<std::optional<wide>>(60'000)}));
+  EXPECT_THAT(
+    subject.request("k", batch{std::vector<std::optional<wide>>(too_many)}).error().message,
+    HasSubstr("limited to 64 MiB"));
+  EXPECT_TRUE(subject.request("k", act{}));
+  EXPECT_EQ(subject.state("k")->count, too_many);
 }
 
 TEST_F(service_mistakes, do_not_include_the_errors_that_a_handler_returns) {

@@ -114,6 +114,26 @@ TEST_F(protobuf_entities, apply_a_keyed_request_once_in_any_order_of_its_map) {
   EXPECT_FALSE(host.request("k", Deposit{}, keyed));
 }
 
+TEST_F(protobuf_entities, refuse_a_request_that_would_take_too_much_memory) {
+  const auto host = join(durable_behavior<Account>{}.on<Sample>(
+                           [](auto&, const Sample&) { return Sample{}; }))
+                      .value();
+  Sample crowded;
+  for (int key = 0; key < 1'000; ++key)
+    (*crowded.mutable_children())[key].set_text("a");
+  EXPECT_TRUE(host.request("k", crowded));
+  EXPECT_GT(codec<Sample>::decoded_bytes(crowded.SerializeAsString()), 1'000 * sizeof(Sample));
+  EXPECT_EQ(codec<Sample>::decoded_bytes("\xff\xff"), 0U);
+
+  // Each child has a chain of nested messages, which take three bytes each.
+  for (int key = 0; key < 10'000; ++key) {
+    auto* next = &(*crowded.mutable_children())[key];
+    for (int depth = 0; depth < 25; ++depth)
+      next = next->mutable_next();
+  }
+  EXPECT_THAT(failure_of(host.request("k", crowded)), HasSubstr("limited to 64 MiB"));
+}
+
 TEST_F(protobuf_entities, do_not_store_what_protobuf_cannot_parse) {
   const auto host = join(account_behavior()).value();
   Deposit invalid;

@@ -16,6 +16,7 @@
 #include <future>
 #include <stdexcept>
 #include <thread>
+#include <utility>
 #include <vector>
 
 namespace quorate::service::entity_server_test {
@@ -49,6 +50,8 @@ result<total> add_amount(durable_entity<total>& self, const add& x) {
     throw std::runtime_error{"broken"};
   if (x.amount == -3)
     return make_error(errc::overloaded);
+  if (x.amount == -5)
+    return std::exchange(self.state(), {std::string(std::size_t{2} << 20, 'x')});
   if (x.amount == -4)
     return not_found("no_such_total");
   return self.state() = {self.key(), self->value + x.amount};
@@ -328,6 +331,7 @@ TEST_F(entity_http, accepts_a_message_up_to_its_limit) {
 
 TEST_F(entity_http, says_whether_a_retry_can_help) {
   EXPECT_EQ(post("k/add", R"({"amount": -1})"), "409 refused never too_low");
+  EXPECT_THAT(post("k/add", R"({"amount": -5})"), testing::StartsWith("500 "));
   EXPECT_THAT(post("k/add", R"({"amount": -2})"), HasSubstr("500 handler_failed never"));
   EXPECT_THAT(post("k/add", R"({"amount": -3})"), HasSubstr("409 overloaded never"));
   EXPECT_EQ(post("k/add", R"({"amount": -4})"), "404 not_found never no_such_total");

@@ -172,6 +172,13 @@ std::string trim_line_end(std::string line) {
 
 result<void> parse_txn_line(txn& into, std::size_t part, const std::string& line,
                             const verb_table& table) {
+  constexpr std::size_t steps_max = 128; // The store's limit, which would apply only after parsing.
+  if ((part == 0   ? into.when.size()
+       : part == 1 ? into.then.size()
+                   : into.otherwise.size())
+      >= steps_max)
+    return txn_syntax_error(
+      "a transaction is limited to 128 comparisons, and to 128 steps in each branch.");
   if (part == 0) {
     auto read = parse_comparison(line_reader{line});
     if (!read)

@@ -297,9 +297,12 @@ private:
     handlers_.emplace_back(
       [function = std::move(handler)](self_type& self, std::string_view bytes) {
         Message message{};
-        return fields::read_tagged(bytes, message)
-                 ? encoded_reply{invoke<Message>(function, self, message)}
-                 : encoded_reply{};
+        // Nobody could repair another message, which has been accepted and stored.
+        const auto is_read = self.is_request() ? fields::read_tagged_request(bytes, message)
+                                               : result<bool>{fields::read_tagged(bytes, message)};
+        if (!is_read)
+          return encoded_reply{is_read.error()};
+        return *is_read ? encoded_reply{invoke<Message>(function, self, message)} : encoded_reply{};
       });
     return *this;
   }
@@ -388,7 +391,7 @@ private:
     const bool creates = self.is_state_used_ && !self.exists_ && !self.is_erased_;
     auto after = fields::write_tagged(self.state_);
     if (!after)
-      out.reply.emplace(after.error());
+      self.fail_call(after.error());
     else if (self.is_saved_ || creates || *after != self.unchanged_)
       out.state = std::move(*after);
     else if (self.is_erased_)

@@ -239,6 +239,9 @@ public:
 protected:
   ~durable_context() = default;
   void cancel_all_reminders() noexcept;
+  bool is_request() const noexcept;
+  /// Fails the call like an invalid action.
+  void fail_call(const error& mistake) const;
 
 private:
   friend class detail::table_access;

@@ -242,4 +242,23 @@ bool read_tagged(std::string_view in, T& value) {
   return in.substr(0, tag.size()) == tag && fields::read(in.substr(tag.size()), value);
 }
 
+/// The memory that the containers and the nested protobuf messages of a request may take.
+inline constexpr std::size_t decoded_request_bytes_max = std::size_t{64} << 20;
+
+/// Like `read_tagged`, for a message from a caller. Errors: `invalid_argument` beyond the limit.
+template <class T>
+result<bool> read_tagged_request(std::string_view in, T& value) {
+  const auto tag = tag_of<T>();
+  if (in.substr(0, tag.size()) != tag)
+    return false;
+  reader f{in.substr(tag.size())};
+  f.memory_left = decoded_request_bytes_max;
+  const bool is_valid = fields::visit(f, value) && f.left() == 0;
+  if (f.lacks_memory)
+    return make_error(
+      errc::invalid_argument,
+      "The message has too many elements. A decoded request is limited to 64 MiB of memory.");
+  return is_valid;
+}
+
 } // namespace quorate::fields

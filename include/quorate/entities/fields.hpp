@@ -123,7 +123,7 @@ bool visit_container(Inspector& f, T& container) {
   if (!f.number(count))
     return false;
   if constexpr (Inspector::is_loading) {
-    if (count > f.left())
+    if (count > f.left() || !f.allocate(count, sizeof(typename T::value_type)))
       return false;
     container.clear();
     if constexpr (is_ring_buffer<T>::value)
@@ -172,6 +172,9 @@ bool visit_stored(Inspector& f, T& value) {
     auto stored = stored_as<T>();
     if (!fields::visit(f, stored))
       return false;
+    if constexpr (has_sized_codec<T>)
+      if (f.memory_left && !f.allocate(1, codec<T>::decoded_bytes(stored)))
+        return false;
     result<T> decoded = codec<T>::decode(std::move(stored));
     if (!decoded)
       return f.refuse(decoded.error().message);

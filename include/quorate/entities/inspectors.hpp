@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <cstring>
 #include <exception>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -244,7 +245,17 @@ public:
   std::size_t left() const noexcept {
     return input_.size();
   }
+  /// Returns whether `count` more objects of `size` bytes fit into `memory_left`, and counts them.
+  bool allocate(std::size_t count, std::size_t size) noexcept {
+    if (!memory_left)
+      return true;
+    lacks_memory = lacks_memory || (size != 0 && count > *memory_left / size);
+    *memory_left -= lacks_memory ? 0 : count * size;
+    return !lacks_memory;
+  }
   std::size_t depth = 0;
+  std::optional<std::size_t> memory_left; ///< Empty: unlimited.
+  bool lacks_memory = false;
 
 private:
   std::string_view input_;
