@@ -63,7 +63,6 @@ entity_server::entity_server(json_api api, const client& store, const port_reach
                              const access_hooks& hooks)
   : waits_(std::make_shared<open_waits>(
     open_waits_max, api.serving != nullptr ? &api.serving->open_waits : nullptr)),
-    request_timeout_(api.request_timeout),
     directory_(store, sets),
     router_(std::move(api), access_source_of(store, hooks), entity_thread_limits) {
   for (const auto* set : sets.hosted)
@@ -83,6 +82,10 @@ result<std::unique_ptr<entity_server>> entity_server::start(
   const platform::signal_blocker held;
   auto api = make_json_api("entities", repetition::needs_key, port);
   api.has_streams = true;
+  api.chosen_timeout = [](const web::request& request) -> std::chrono::milliseconds {
+    return read_preferences(request.joined_field("Prefer"))
+      .timeout.value_or(std::chrono::seconds{0});
+  };
   auto out = std::make_unique<entity_server>(std::move(api), store, sets, hooks);
   for (const auto& [path, page] : pages)
     out->router_.add(json_route::document(path, page.content_type, page.body));
@@ -112,8 +115,7 @@ void entity_server::send(const json_call_ptr& call, served_set set, const std::s
   const auto wait = std::make_shared<wait_state>();
   auto options = set.options_for(*call);
   options.idempotency_key = request.field("Idempotency-Key");
-  const bool has_own_timeout = preferred.timeout > std::chrono::seconds{0};
-  options.timeout = call->remainder_of(has_own_timeout ? *preferred.timeout : request_timeout_);
+  options.timeout = call->time_left();
   if (options.timeout.count() <= 0)
     return call->respond(unavailable_response(
       make_error(errc::overloaded, "The request's access check has used up its timeout.")));

@@ -55,7 +55,6 @@ private:
 
   const std::shared_ptr<open_waits> waits_;
   const std::shared_ptr<shared_reads> shared_reads_ = std::make_shared<shared_reads>();
-  const std::chrono::milliseconds request_timeout_;
   set_directory directory_;
   json_router router_;
   json_port port_; ///< Declared last, because its requests use the other members.

@@ -57,8 +57,11 @@ void event_stream::read() {
                          position_.cursor, options.caller, options.port.source,
                          position_.fields};
   auto done = [self = shared_from_this()](const stream_reply_ptr& reply) {
-    self->gate_->pass(
-      [&] { self->router_.authorize(self->call_, [self, reply] { self->on_reply(*reply); }); });
+    self->gate_->pass([&] {
+      if (!reply->reply && self->slot_->is_stopped()) // A stopping port wouldn't wait for a hook.
+        return self->read();
+      self->router_.authorize(self->call_, [self, reply] { self->on_reply(*reply); });
+    });
   };
   if (call_->is_streaming())
     return reads_->read(next, std::move(options), *slot_, std::move(done));

@@ -20,35 +20,44 @@ std::uint64_t queue_clock_ms() {
 } // namespace
 
 void blocking_queue::submit(const std::string& lane, request next) {
-  const auto queued = std::make_shared<const request>(std::move(next));
   const auto now_ms = queue_clock_ms();
-  platform::task_pool::task task; // Destroyed after the lock is released.
-  {
-    const platform::mutex_lock lock{mutex_};
-    const auto [entry, is_new] = lanes_.try_emplace(lane);
-    auto& [forecast, unfinished] = entry->second;
-    if (is_new)
-      forecast.on_busy(now_ms);
-    task = [this, entry, queued, now_ms] { serve(entry, *queued, now_ms); };
-    if (forecast.admits(unfinished++, {count_of_ms(queued->timeout)}, now_ms)
-        && threads_.try_run(lane, task))
-      return;
+  const calls::call_allowance allowed{count_of_ms(next.timeout)};
+  const auto queued = std::make_shared<queued_request>(std::move(next), now_ms);
+  platform::mutex_lock lock{mutex_};
+  const auto [entry, is_new] = lanes_.try_emplace(lane);
+  auto& [forecast, unfinished] = entry->second;
+  if (is_new)
+    forecast.on_busy(now_ms);
+  const bool may_wait = ++unfinished_ > unqueued_max_;
+  platform::task_pool::task task = [this, entry, queued] { serve(entry, *queued); };
+  if (!forecast.admits(unfinished++, allowed, now_ms) || !threads_.try_run(lane, task)) {
     release(entry);
+    lock.unlock();
+    return queued->content.refuse();
   }
-  queued->refuse();
+  lock.unlock();
+  if (may_wait)
+    timer_.run_after(queued->content.timeout, [weak = std::weak_ptr{queued}] {
+      if (const auto late = weak.lock(); late != nullptr && !late->is_taken.exchange(true))
+        late->content.refuse();
+    });
 }
 
-void blocking_queue::serve(lane_iterator lane, const request& next, std::uint64_t queued_ms) {
+void blocking_queue::serve(lane_iterator lane, queued_request& queued) {
+  const auto& next = queued.content;
   const auto started_ms = queue_clock_ms();
-  const auto wait_ms = started_ms - queued_ms;
+  const auto wait_ms = started_ms - queued.queued_ms;
+  const bool is_refused = queued.is_taken.exchange(true);
   auto& forecast = lane->second.forecast;
   platform::mutex_lock lock{mutex_};
-  if (next.left_after().count() != 0
+  if (is_refused || next.left_after().count() != 0
       || wait_ms > forecast.wait_limit_ms({count_of_ms(next.timeout)}, started_ms)) {
     forecast.on_waited(wait_ms, started_ms);
     release(lane);
     lock.unlock();
-    return next.refuse();
+    if (!is_refused)
+      next.refuse();
+    return;
   }
   lock.unlock();
   next.run();
@@ -60,6 +69,7 @@ void blocking_queue::serve(lane_iterator lane, const request& next, std::uint64_
 }
 
 void blocking_queue::release(lane_iterator lane) {
+  --unfinished_;
   if (--lane->second.unfinished == 0)
     lanes_.erase(lane);
 }

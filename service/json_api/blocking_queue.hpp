@@ -5,6 +5,8 @@
 #include "platform/task_pool.hpp"
 #include "runtime/sharding/calls/queue_forecast.hpp"
 
+#include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -26,7 +28,9 @@ public:
     std::function<void()> refuse;
   };
 
-  explicit blocking_queue(const platform::pool_settings& threads) : threads_(threads) {
+  explicit blocking_queue(const platform::pool_settings& threads)
+    : unqueued_max_(std::min(threads.threads_max, threads.lane_threads_max)),
+      threads_(threads) {
     // nop
   }
 
@@ -35,6 +39,7 @@ public:
   void submit(const std::string& lane, request next);
   /// Waits for the running requests, and discards the others.
   void stop() {
+    timer_.stop();
     threads_.stop();
   }
 
@@ -45,11 +50,20 @@ private:
   };
   using lane_iterator = std::map<std::string, lane_state>::iterator;
 
-  void serve(lane_iterator lane, const request& next, std::uint64_t queued_ms);
+  struct queued_request {
+    request content;
+    std::uint64_t queued_ms = 0;
+    std::atomic<bool> is_taken{false}; ///< By its thread, or by the timer that refuses it.
+  };
+
+  void serve(lane_iterator lane, queued_request& queued);
   void release(lane_iterator lane) QUORATE_REQUIRES(mutex_);
 
+  const std::size_t unqueued_max_; ///< This many requests always have a thread.
   platform::mutex mutex_;
+  std::size_t unfinished_ QUORATE_GUARDED_BY(mutex_) = 0;
   std::map<std::string, lane_state> lanes_ QUORATE_GUARDED_BY(mutex_); ///< Only the busy lanes.
+  platform::task_pool timer_{"q.admission"}; ///< Refuses requests while all threads hang.
   platform::task_pool threads_; ///< Declared last, because its tasks use the other members.
 };
 

@@ -73,6 +73,13 @@ json_call::~json_call() {
     respond_as_event(protocol_error_response(500, "The request was abandoned.", api_->retry_rule));
 }
 
+std::chrono::milliseconds json_call::time_left() const {
+  const auto chosen = api_->chosen_timeout != nullptr ? api_->chosen_timeout(request())
+                                                      : std::chrono::milliseconds{};
+  return (chosen.count() > 0 ? chosen : api_->request_timeout)
+         - std::chrono::floor<std::chrono::milliseconds>(age());
+}
+
 void json_call::on_caller_left(std::function<void(std::chrono::milliseconds)> callback) const {
   exchange_->on_disconnect_at(
     [start = start_, callback = std::move(callback)](std::chrono::steady_clock::time_point closed) {

@@ -70,6 +70,8 @@ struct json_api {
   std::shared_ptr<callback_gate> gate = std::make_shared<callback_gate>();
   bool has_streams = false;
   std::chrono::milliseconds request_timeout = node_options{}.deadline; ///< Counts from the arrival.
+  /// Returns the timeout that a request has chosen instead, or zero. May be null.
+  std::chrono::milliseconds (*chosen_timeout)(const web::request&) = nullptr;
 
   bool is_event_source(const web::request& request) const;
   /// Adds the headers for browsers.
@@ -106,10 +108,8 @@ public:
     return std::chrono::steady_clock::now() - start_;
   }
 
-  /// Returns what the request's age leaves of `timeout`, which may be negative.
-  std::chrono::milliseconds remainder_of(std::chrono::milliseconds timeout) const {
-    return timeout - std::chrono::floor<std::chrono::milliseconds>(age());
-  }
+  /// Returns what the request's age leaves of its timeout, which may be negative.
+  std::chrono::milliseconds time_left() const;
   /// Calls `callback` with the request's age if its caller gives up before the response. A client
   /// that closes at once hasn't given up: it wants no reply, or has only half-closed.
   void on_caller_left(std::function<void(std::chrono::milliseconds age)> callback) const;

@@ -243,11 +243,7 @@ void json_router::run_blocking(const json_call_ptr& call, std::function<void()> 
 void json_router::admit_blocking(const json_call_ptr& call, std::function<void()> task) {
   const auto left_after = std::make_shared<std::atomic<std::chrono::milliseconds>>();
   call->on_caller_left([left_after](std::chrono::milliseconds age) { *left_after = age; });
-  submit(call,
-         {call->remainder_of(api_->request_timeout),
-          [left_after] { return left_after->load(); },
-          {},
-          {}},
+  submit(call, {call->time_left(), [left_after] { return left_after->load(); }, {}, {}},
          std::move(task));
 }
 

@@ -89,9 +89,11 @@ def streams_share_a_read_only_with_the_same_caller_and_query(cluster: HttpCluste
     streams.pop(0)[0].connection.close()
     await_waits(4, 3)
     visit_and_expect(streams)
-    for stream, _, _ in streams:
-        stream.connection.close()
-    await_waits(0, 0)
+    streams.pop()[0].connection.close()
+    await_waits(3, 2)
+    time.sleep(1)  # The hook's consent expires, which must not cost the streams their last event.
+    cluster.stop(1, signal.SIGTERM)
+    assert {stream.next_text() for stream, _, _ in streams} == {("failure", "shutting_down")}
 
 
 def counted(status: int) -> int:

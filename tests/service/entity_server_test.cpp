@@ -258,12 +258,12 @@ TEST_F(entity_http, lets_the_service_authorize_a_request) {
   EXPECT_EQ(totals.request("a/b", add{}).value().value, 1);
 }
 
+constexpr int lane_threads = 32;
 constexpr std::string_view raw_addition =
   "POST /totals/a/add HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
   "Content-Length: 12\r\n\r\n{\"amount\":1}";
 
 TEST_F(entity_http, drops_a_request_whose_caller_leaves_while_it_waits_for_the_hook) {
-  constexpr int lane_threads = 32;
   std::atomic<int> hook_calls{0};
   const auto slow = [&, is_released = released.get_future().share()](const entity_request&) {
     ++hook_calls;
@@ -302,6 +302,27 @@ TEST_F(entity_http, drops_a_request_whose_caller_leaves_while_it_waits_for_the_h
   const bool is_served = half_closed.read_response()->status == 200;
   EXPECT_TRUE(is_served || !was_prompt);
   EXPECT_EQ(totals.request("a", add{}).value().value, lane_threads + (is_served ? 1 : 0));
+}
+
+TEST_F(entity_http, refuses_a_request_at_its_own_timeout_while_all_hooks_hang) {
+  std::atomic<int> hook_calls{0};
+  const auto hung = [&, is_released = released.get_future().share()](const entity_request&) {
+    ++hook_calls;
+    is_released.wait();
+    return result<void>{};
+  };
+  json_port_options port{"127.0.0.1:0"};
+  port.request_timeout = std::chrono::minutes{5};
+  const auto guarded = entity_server::start(port, cluster.client(), {{&totals}}, {{}, hung})
+                         .value();
+  std::vector<web::http_client> held;
+  for (int i = 0; i < lane_threads; ++i)
+    held.emplace_back(guarded->address()).send(raw_addition);
+  EXPECT_TRUE(wait_until([&] { return hook_calls == lane_threads; }));
+  const auto refusal = web::http_client{guarded->address()}.send_request(
+    "POST", "/totals/a/add", "{}", {{"Content-Type", "application/json"}, {"Prefer", "wait=1"}});
+  EXPECT_EQ(refusal.value_or(web::received_response{}).status, 503);
+  released.set_value();
 }
 
 TEST_F(entity_http, counts_the_timeout_from_the_arrival) {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <google/protobuf/descriptor.h>
+#include <google/protobuf/descriptor.pb.h>
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/message.h>
 
@@ -61,12 +62,19 @@ private:
     if (type != nullptr) {
       const auto [known, is_new] = object_bytes_.try_emplace(type);
       if (is_new)
-        known->second = factory_.GetPrototype(type)->SpaceUsedLong();
+        known->second = bytes_of_object(*type);
       total_ += known->second;
     }
     const bool is_valid = in_.IncrementRecursionDepth() && read_fields(type);
     in_.DecrementRecursionDepth();
     return is_valid;
+  }
+
+  /// A map's entry is a node of a hash table, and has no usable prototype.
+  std::size_t bytes_of_object(const google::protobuf::Descriptor& type) const {
+    constexpr std::size_t node_bytes = 96;
+    const auto* empty = type.options().map_entry() ? nullptr : factory_.GetPrototype(&type);
+    return empty != nullptr ? empty->SpaceUsedLong() : node_bytes;
   }
 
   static const google::protobuf::Descriptor* nested_type_of(
