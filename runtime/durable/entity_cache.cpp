@@ -178,9 +178,11 @@ std::size_t entity_cache::row_pages_max() const {
 std::size_t entity_cache::state_loads_max() const {
   if (const auto limit = share_bytes_ / load_window_divisor; window_bytes_ <= limit)
     return std::max<std::size_t>(1, (limit - window_bytes_) / expected_state_bytes_);
-  return std::ranges::any_of(window_, [](const auto& x) { return is_completing(*x.second.entity); })
-           ? 0
-           : 1;
+  // After a rollback, an entity in the window needs a load itself.
+  const auto will_leave = [](const auto& x) {
+    return x.second.entity->is_loaded && is_completing(*x.second.entity);
+  };
+  return std::ranges::any_of(window_, will_leave) ? 0 : 1;
 }
 
 } // namespace quorate::durable
