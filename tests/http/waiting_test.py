@@ -133,7 +133,9 @@ def idle_streams_need_no_threads_and_delay_no_shutdown(cluster: HttpCluster) -> 
     streams = [Stream(f"/rooms/room{number % 100}/follow") for number in range(2_000)]
     posts = OpenRequests()
     posts.add(ENTITIES, "/rooms/quiet/follow", {}, {"Prefer": "wait=60"})
-    await_waiters(cluster, len(streams) + 1)
+    # A room's streams share one request once they have renewed their waits.
+    wait_until(lambda: cluster.metric("http_open_waits") == len(streams) + 1
+               and cluster.metric("durable_waiting_requests") > 100, "all streams and the request wait")
     assert process_status(cluster, "Threads") <= threads_max
     say("hello", "room7")
     assert {x.next_text() for x in streams[7::100]} == {("1", "hello")}
