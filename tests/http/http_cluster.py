@@ -161,6 +161,10 @@ class HttpCluster(Cluster):
     def metric(self, name: str, node: int = 1) -> float:
         return observing.metric_in(call(MONITOR_PORT + node, "/metrics").text, f"quorate_{name}")
 
+    def thread_count(self) -> int:
+        self.metric("is_leader")  # The monitoring's threads start with its first request.
+        return len(list(Path(f"/proc/{self.process(1).pid}/task").iterdir()))
+
     def enable_tls(self, *clients: str) -> None:
         """Creates the certificates of one node, the operator and the clients. Call it before `launch`."""
         for each in ("ca --cluster quorate", "node n1 --host 127.0.0.1", "operator operator",

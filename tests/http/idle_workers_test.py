@@ -1,6 +1,5 @@
 """Tests many HTTP workers that wait for jobs at one process."""
 
-import os
 import signal
 from typing import Any
 
@@ -52,15 +51,12 @@ def start(cluster: HttpCluster) -> Workers:
 
 
 def idle_workers_are_served_until_the_shutdown(cluster: HttpCluster, count: int = 100) -> None:
-    def thread_count() -> int:
-        return len(os.listdir(f"/proc/{cluster.process(1).pid}/task"))
-
     workers = start(cluster)
-    threads_max = thread_count() + EXTRA_THREADS_MAX
+    threads_max = cluster.thread_count() + EXTRA_THREADS_MAX
     workers.start(count)
-    assert thread_count() <= threads_max, (thread_count(), threads_max)
+    assert cluster.thread_count() <= threads_max, (cluster.thread_count(), threads_max)
     workers.check_each_job_is_claimed_once(count // 10)
-    assert thread_count() <= threads_max, (thread_count(), threads_max)
+    assert cluster.thread_count() <= threads_max, (cluster.thread_count(), threads_max)
     cluster.stop(1, signal.SIGTERM)  # The drain would close these polls before they time out.
     assert [response.json() for response in workers.polls.await_responses()] == [{"job": None}] * (count - count // 10)
 

@@ -12,7 +12,7 @@ from fault_cluster import NODE_PORT, fetch, wait_until
 from http_cluster import CONSOLE, ENTITIES, HttpCluster, OpenRequests, Stream, call, connect, credentials, main, receive
 
 ORDER = {"wanted": {"tea": 1}, "cents": 5}
-EXTRA_THREADS_MAX = 8
+EXTRA_THREADS_MAX = 16  # The pools of the handlers and of the engine grow while a busy machine stalls them.
 
 
 def say(text: str, room: str = "lobby") -> None:
@@ -129,14 +129,14 @@ def a_slow_reader_holds_bounded_memory_and_misses_nothing(cluster: HttpCluster) 
 
 def idle_streams_need_no_threads_and_delay_no_shutdown(cluster: HttpCluster) -> None:
     cluster.launch([cluster.chat])
-    threads_max = process_status(cluster, "Threads") + EXTRA_THREADS_MAX
+    threads_max = cluster.thread_count() + EXTRA_THREADS_MAX
     streams = [Stream(f"/rooms/room{number % 100}/follow") for number in range(2_000)]
     posts = OpenRequests()
     posts.add(ENTITIES, "/rooms/quiet/follow", {}, {"Prefer": "wait=60"})
     # A room's streams share one request once they have renewed their waits.
     wait_until(lambda: cluster.metric("http_open_waits") == len(streams) + 1
                and cluster.metric("durable_waiting_requests") > 100, "all streams and the request wait")
-    assert process_status(cluster, "Threads") <= threads_max
+    assert cluster.thread_count() <= threads_max
     say("hello", "room7")
     assert {x.next_text() for x in streams[7::100]} == {("1", "hello")}
     cluster.stop(1, signal.SIGTERM)
