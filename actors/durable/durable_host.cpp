@@ -75,15 +75,14 @@ result<void> durable_host::register_types(const client& store) {
   return handlers_.register_types(store);
 }
 
-/// Calls `event` under the lock, and performs the effects.
-template <class Event>
-void durable_host::update(Event event) {
-  if (actors::process_exit::is_exiting()) // Callbacks then run inline, and would lock twice.
-    return;
-  std::unique_lock lock{mutex_};
+/// During the exit, callbacks run inline, and would lock twice.
+bool durable_host::accepts_events() {
+  return !actors::process_exit::is_exiting();
+}
+
+std::uint64_t durable_host::start_event() {
   set_engine_time();
-  event();
-  perform_effects(lock, engine_.now().steady_ms);
+  return engine_.now().steady_ms;
 }
 
 /// Returns a callback that passes its arguments to `event` within `update`, if the host exists.
@@ -134,19 +133,20 @@ void durable_host::close() {
 
 // -- effects --------------------------------------------------------------------------------------
 
-void durable_host::perform_effects(std::unique_lock<std::mutex>& lock, std::uint64_t now_ms) {
+durable_host::deferred_effects durable_host::take_effects(std::uint64_t now_ms) {
   memory_.update(engine_);
-  auto effects = engine_.take_effects();
-  update_watches(effects);
-  set_timer(now_ms);
-  std::vector<std::string> new_backlogs;
-  const auto replies = take_replies(effects, new_backlogs);
-  const bool starts_thread = engine_.has_runnable() && may_start_handler()
-                             && !std::exchange(is_thread_starting_, true);
-  auto ended_turn = effects.ends_turn ? std::exchange(turn_, nullptr) : nullptr;
-  lock.unlock();
+  deferred_effects out{.of_engine = engine_.take_effects(), .now_ms = now_ms};
+  update_watches(out.of_engine);
+  out.replies = take_replies(out.of_engine, out.new_backlogs);
+  if (out.of_engine.ends_turn)
+    out.ended_turn = std::exchange(turn_, nullptr);
+  return out;
+}
 
-  ended_turn.reset();
+void durable_host::perform(deferred_effects deferred, bool needs_thread) {
+  auto& effects = deferred.of_engine;
+  const auto now_ms = deferred.now_ms;
+  deferred.ended_turn.reset();
   if (effects.requests_turn)
     store_->sharding().suspect_turns().request(updater([this](turn_queue::turn granted) {
       turn_ = std::move(granted);
@@ -161,11 +161,11 @@ void durable_host::perform_effects(std::unique_lock<std::mutex>& lock, std::uint
       }));
   for (auto& [id, request] : effects.database_requests)
     submit_to_database(id, std::move(request));
-  if (starts_thread)
-    callbacks_->run_concurrently([self = shared_from_this()] { self->run_handlers(); });
-  for (const auto& reply : replies)
+  if (needs_thread)
+    start_handlers(*callbacks_);
+  for (const auto& reply : deferred.replies)
     send_reply(reply);
-  for (const auto& key : new_backlogs)
+  for (const auto& key : deferred.new_backlogs)
     callbacks_->run_concurrently([self = shared_from_this(), key] { self->send_backlog(key); });
   publish(std::move(effects.committed_calls), now_ms);
   if (!effects.logged_calls.empty())
@@ -251,18 +251,8 @@ void durable_host::update_watches(durable::effects& effects) {
     store_->handle().close_watch(watches_.extract(id).mapped());
 }
 
-void durable_host::set_timer(std::uint64_t now_ms) {
-  // Timers can't be cancelled, so a distant timer would pile up with each earlier one that fires.
-  constexpr std::uint64_t delay_ms_max = 10'000;
-  const auto due_ms = std::min(engine_.due_ms(), memory_.due_ms(engine_));
-  if (due_ms >= timer_ms_)
-    return;
-  timer_ms_ = std::clamp(due_ms, now_ms, now_ms + delay_ms_max);
-  store_->sharding().shard_call_host()->run_after(std::chrono::milliseconds{timer_ms_ - now_ms},
-                                                  updater([this, fired_ms = timer_ms_] {
-                                                    if (timer_ms_ == fired_ms)
-                                                      timer_ms_ = durable::never;
-                                                  }));
+void durable_host::run_after(std::chrono::milliseconds delay, std::function<void()> callback) {
+  store_->sharding().shard_call_host()->run_after(delay, std::move(callback));
 }
 
 void durable_host::publish(std::vector<std::shared_ptr<committed_call>> calls,
@@ -380,7 +370,7 @@ void durable_host::start_request(incoming_call call, durable::incoming_request r
   request.start_by_ms = details.start_by_ms;
   const bool may_wait = static_cast<bool>(request.waiter);
   const auto pending = std::make_shared<incoming_call>(std::move(call));
-  std::optional<durable::invocation> started;
+  std::optional<ready_handler> started;
   bool accepts_more = false;
   update([&] {
     const durable::call_id id{details.id.value};
@@ -389,61 +379,40 @@ void durable_host::start_request(incoming_call call, durable::incoming_request r
     accepts_more = engine_.request(id, std::string{pending->key()}, std::move(request),
                                    details.deadline_ms);
     if (!are_others_ready)
-      started = take_invocation();
+      started = take_handler(engine_.now().steady_ms);
   });
   if (may_wait) // The engine knows the call by now, and so notices if its caller has left.
     incoming_call::state::declare_waiting(*pending);
   if (started) {
-    auto outcome = run_handler(*started);
-    update([&] { on_handler_returned(started->activation, outcome); });
+    run_handler(*started);
+    update([&] { on_handler_returned(*started); });
   }
   if (accepts_more)
     pending->allow_next_call();
 }
 
-/// A thread that takes a handler while more handlers are ready requests one more thread. So short
-/// handlers share a thread, and a slow handler delays no other entity.
-void durable_host::run_handlers() {
-  std::optional<durable::invocation> current;
-  std::optional<durable::handler_result> outcome;
-  for (;;) {
-    const auto previous = std::exchange(current, std::nullopt);
-    update([&] {
-      if (previous)
-        on_handler_returned(previous->activation, outcome);
-      else
-        is_thread_starting_ = false;
-      current = take_invocation();
-    });
-    if (!current)
-      return;
-    outcome = run_handler(*current);
-  }
+std::optional<durable_host::ready_handler> durable_host::take_handler(std::uint64_t now_ms) {
+  auto input = has_ready_handler() ? engine_.next_invocation() : std::nullopt;
+  if (!input)
+    return std::nullopt;
+  ++handler_threads_;
+  if (input->call)
+    incoming_call::state::set_handler_start(*calls_.at(input->call).call, now_ms);
+  return ready_handler{std::move(*input)};
 }
 
-/// Runs within `update`.
-std::optional<durable::invocation> durable_host::take_invocation() {
-  auto out = may_start_handler() ? engine_.next_invocation() : std::nullopt;
-  handler_threads_ += out ? 1 : 0;
-  if (out && out->call)
-    incoming_call::state::set_handler_start(*calls_.at(out->call).call, engine_.now().steady_ms);
-  return out;
-}
-
-/// Runs within `update`.
-void durable_host::on_handler_returned(durable::activation_id id,
-                                       std::optional<durable::handler_result>& outcome) {
+void durable_host::on_handler_returned(ready_handler& handler) {
   --handler_threads_;
-  if (outcome)
-    return engine_.finished(id, std::move(*outcome));
+  if (handler.outcome)
+    return engine_.finished(handler.input.activation, std::move(*handler.outcome));
   --crashing_count_;
   engine_.report(
     {}, errc::handler_failed,
     "A request has failed with a fatal signal that the service has handled. If such signals are normal, call quorate::disable_fatal_signal_handlers.");
 }
 
-/// Returns nothing if the request has already failed as a crash, which the process has survived.
-std::optional<durable::handler_result> durable_host::run_handler(durable::invocation& input) {
+void durable_host::run_handler(ready_handler& handler) {
+  auto& input = handler.input;
   struct {
     const durable::invocation& input;
     bool has_crashed;
@@ -460,9 +429,9 @@ std::optional<durable::handler_result> durable_host::run_handler(durable::invoca
     out = tracer_ != nullptr ? call_tracer::trace(handlers_.set(), input, run) : run();
   });
   on_crash.reset();
-  if (running.has_crashed)
-    return std::nullopt;
-  return out ? std::move(*out) : durable::handler_result{make_error(errc::handler_failed)};
+  if (!running.has_crashed)
+    handler.outcome = out ? std::move(*out)
+                          : durable::handler_result{make_error(errc::handler_failed)};
 }
 
 /// Fails the request as if its handler had thrown. The failure is stored under the idempotency key,

@@ -12,6 +12,7 @@
 #include "actors/durable/turn_queue.hpp"
 #include "actors/process/callbacks/callback_queue.hpp"
 #include "actors/process/facade.hpp"
+#include "actors/sharding/calls/host_loop.hpp"
 #include "runtime/client/corrected_clock.hpp"
 #include "runtime/durable/engine.hpp"
 #include "runtime/sharding/calls/started_call.hpp"
@@ -22,7 +23,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
-#include <mutex>
+#include <optional>
 #include <unordered_map>
 #include <vector>
 
@@ -34,7 +35,7 @@ durable::engine_options engine_options_of(const std::string& set, const durable_
 
 /// Thread safety: all methods may be called from any thread. No user code runs under the lock, and
 /// the node's thread never takes the lock.
-class durable_host : public std::enable_shared_from_this<durable_host> {
+class durable_host : public host_loop<durable_host> {
 public:
   /// `cluster` is needed only with a database.
   durable_host(std::shared_ptr<client::state> store, const std::string& set,
@@ -69,6 +70,8 @@ public:
   void close();
 
 private:
+  friend host_loop;
+
   struct pending_call {
     std::shared_ptr<incoming_call> call;
     durable::reply_form form;
@@ -81,9 +84,45 @@ private:
       return content ? content->size() : 0;
     }
   };
+  /// Effects that are collected under the lock, and performed after it is released.
+  struct deferred_effects {
+    durable::effects of_engine;
+    std::vector<unsent_reply> replies{};
+    std::vector<std::string> new_backlogs{};
+    turn_queue::turn ended_turn{};
+    std::uint64_t now_ms = 0;
+  };
+  struct ready_handler {
+    durable::invocation input;
+    /// Stays unset if the request has already failed as a crash, which the process has survived.
+    std::optional<durable::handler_result> outcome{};
+  };
 
+  // -- for `host_loop`
+  static bool accepts_events();
+  std::uint64_t start_event();
+  deferred_effects take_effects(std::uint64_t now_ms);
+  std::uint64_t due_ms() const {
+    return std::min(engine_.due_ms(), memory_.due_ms(engine_));
+  }
+  static void on_timer(std::uint64_t) noexcept {
+    // `take_effects` does what is due.
+  }
+  bool has_ready_handler() const noexcept {
+    return engine_.has_runnable() && handler_threads_ < handler_threads_max_
+           && backlog_bytes_ < backlog_bytes_max_ && crashing_count_ == 0;
+  }
+  std::optional<ready_handler> take_handler(std::uint64_t now_ms);
+  void on_handler_returned(ready_handler& handler);
+  void perform(deferred_effects deferred, bool needs_thread);
+  void run_handler(ready_handler& handler);
+  void run_after(std::chrono::milliseconds delay, std::function<void()> callback);
+
+  /// Calls `event()` under the lock, and performs the effects.
   template <class Event>
-  void update(Event event);
+  void update(Event event) {
+    host_loop::update([&](std::uint64_t) { event(); });
+  }
   template <class Event>
   auto updater(Event event);
   template <class Event>
@@ -95,14 +134,12 @@ private:
   /// Returns whether the host knows the time.
   bool on_time_reply(const result<kv::queue_list_reply>& reply);
   void refresh_cluster_time();
-  void perform_effects(std::unique_lock<std::mutex>& lock, std::uint64_t now_ms);
   std::vector<unsent_reply> take_replies(durable::effects& effects,
                                          std::vector<std::string>& new_backlogs);
   void send_reply(const unsent_reply& reply) const;
   void send_backlog(const std::string& key);
   void update_watches(durable::effects& effects);
   void submit_to_database(durable::request_id id, durable::database_request request);
-  void set_timer(std::uint64_t now_ms);
   void on_call(incoming_call call);
   bool serve_operator(incoming_call& call, std::string_view message, durable::caller_info& from);
   /// Decides who the caller is, and whether it may send the message. May block.
@@ -111,15 +148,6 @@ private:
   result<entity_history> find_history(const durable::history_request& request);
   void start_request(incoming_call call, durable::incoming_request request,
                      durable::reply_form form);
-  std::optional<durable::invocation> take_invocation();
-  std::optional<durable::handler_result> run_handler(durable::invocation& input);
-  void on_handler_returned(durable::activation_id id,
-                           std::optional<durable::handler_result>& outcome);
-  void run_handlers();
-  bool may_start_handler() const noexcept {
-    return handler_threads_ < handler_threads_max_ && backlog_bytes_ < backlog_bytes_max_
-           && crashing_count_ == 0;
-  }
   void fail_crashed_request(const durable::invocation& input);
   void publish(std::vector<std::shared_ptr<committed_call>> calls, std::uint64_t now_ms);
   void log_calls(const std::vector<durable::shared_call_record>& calls, std::uint64_t now_ms);
@@ -141,7 +169,7 @@ private:
   std::atomic<std::size_t> queued_problems_{0};
   operator_guard operators_;
 
-  std::mutex mutex_; ///< Guards the members below.
+  // The lock guards the members below.
   client_side::corrected_clock clock_;
   durable::engine engine_;
   memory_account memory_;
@@ -152,9 +180,7 @@ private:
                                                            ///< client's.
   turn_queue::turn turn_;
   std::size_t handler_threads_ = 0;
-  bool is_thread_starting_ = false;
   std::size_t crashing_count_ = 0; ///< The handlers that have raised a fatal signal.
-  std::uint64_t timer_ms_ = durable::never;
 };
 
 } // namespace quorate::api

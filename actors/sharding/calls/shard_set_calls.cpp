@@ -74,23 +74,15 @@ shard_set_calls::shard_set_calls(settings options, std::shared_ptr<call_host> ho
 
 // -- effects --------------------------------------------------------------------------------------
 
-void shard_set_calls::perform_effects_and_unlock(std::unique_lock<std::mutex>& lock,
-                                                 std::uint64_t now_ms) {
+shard_set_calls::deferred_effects shard_set_calls::take_effects(std::uint64_t now_ms) {
   deferred_effects deferred;
   while (apply_effects_locked(state_machine_.take_effects(now_ms), deferred, now_ms)) {
     // nop
   }
-  set_timer(now_ms);
-  const auto& inbound = state_machine_.inbound();
-  const bool needs_handler = options().has_entities
-                               ? inbound.has_entity_input(entities_await_replies_)
-                               : inbound.has_ready_calls();
-  deferred.should_wake_handler = needs_handler && !std::exchange(is_wakeup_pending_, true);
   deferred.should_delay_flush = std::max(pending_calls_.size() - waiting_count_,
-                                         inbound.in_flight_count())
+                                         state_machine_.inbound().in_flight_count())
                                 >= batching_in_flight_min;
-  lock.unlock();
-  run_deferred(std::move(deferred));
+  return deferred;
 }
 
 /// Sends messages under the lock, to preserve their order. Returns whether sending may have
@@ -141,7 +133,7 @@ void shard_set_calls::send_reply(calls::caller_id to, const Answer& x, deferred_
     add_once(deferred.connections_to_flush, std::move(back));
 }
 
-void shard_set_calls::run_deferred(deferred_effects deferred) {
+void shard_set_calls::perform(deferred_effects deferred, bool needs_thread) {
   for (const auto& each : deferred.connections_to_flush)
     if (deferred.should_delay_flush)
       each->flush_soon();
@@ -157,28 +149,16 @@ void shard_set_calls::run_deferred(deferred_effects deferred) {
                                 std::chrono::duration_cast<std::chrono::microseconds>(took));
     deliver_reply(call.done, std::move(answer));
   }
-  if (deferred.should_wake_handler && options().has_entities)
+  if (needs_thread && options().has_entities)
     callback_queue_->invoke_unless_closed(callback_kind::must_not_block, wake_entities_);
-  else if (deferred.should_wake_handler)
-    callback_queue_->run_concurrently([self = shared_from_this()] { self->run_handlers(); });
+  else if (needs_thread)
+    start_handlers(*callback_queue_);
   for (const auto& each : deferred.notifications)
     each();
 }
 
-void shard_set_calls::set_timer(std::uint64_t now_ms) {
-  const auto due_ms = state_machine_.due_ms();
-  if (due_ms >= timer_due_ms_)
-    return;
-  timer_due_ms_ = due_ms;
-  host_->run_after(std::chrono::milliseconds{due_ms - std::min(due_ms, now_ms)},
-                   [weak = weak_from_this(), due_ms] {
-                     if (const auto self = weak.lock())
-                       self->update_state_machine([&](auto& state, std::uint64_t now) {
-                         if (self->timer_due_ms_ == due_ms)
-                           self->timer_due_ms_ = calls::never;
-                         state.tick(now);
-                       });
-                   });
+void shard_set_calls::run_after(std::chrono::milliseconds delay, std::function<void()> callback) {
+  host_->run_after(delay, std::move(callback));
 }
 
 // -- outbound calls -------------------------------------------------------------------------------
@@ -260,35 +240,31 @@ void shard_set_calls::drain_shard(std::uint32_t number, stop_reason reason,
   });
 }
 
-/// Runs `on_call` for ready calls until none are left. Taking a call while others are ready wakes
-/// one more thread, so short calls share a thread and a slow call doesn't delay other keys.
-void shard_set_calls::run_handlers() {
-  for (calls::started_call_id previous{};;) {
-    std::optional<calls::started_call> next;
-    shard owned;
-    update_state_machine([&](auto& state, std::uint64_t now) {
-      if (previous)
-        state.inbound().on_handler_returned(previous);
-      else
-        is_wakeup_pending_ = false;
-      next = state.inbound().next_call(now);
-      if (next)
-        owned = shards_.at(next->content.shard_number);
-    });
-    if (!next)
-      return;
-    previous = next->id;
-    const call_origin origin{
-      weak_from_this(), {options().shard_set_name, owned.number}, next->content.depth, next->id};
-    auto caller = host_->find_caller(next->caller).name;
-    incoming_call call{std::make_shared<incoming_call::state>(shared_from_this(), std::move(*next),
-                                                              std::move(caller), std::move(owned))};
-    callback_queue_->invoke_unless_closed(callback_kind::may_block, [&] {
-      const call_origin_scope scope{&origin};
-      report_ownership_check("receipt of a shard call");
-      settings_.on_call(std::move(call));
-    });
-  }
+bool shard_set_calls::has_ready_handler() {
+  const auto& inbound = state_machine_.inbound();
+  return options().has_entities ? inbound.has_entity_input(entities_await_replies_)
+                                : inbound.has_ready_calls();
+}
+
+std::optional<shard_set_calls::ready_handler> shard_set_calls::take_handler(std::uint64_t now_ms) {
+  return state_machine_.inbound().next_call(now_ms).transform([this](calls::started_call&& call) {
+    const auto& owned = shards_.at(call.content.shard_number);
+    return ready_handler{std::move(call), owned};
+  });
+}
+
+void shard_set_calls::run_handler(ready_handler& handler) {
+  auto& [started, owned, id] = handler;
+  const call_origin origin{
+    weak_from_this(), {options().shard_set_name, owned.number}, started.content.depth, id};
+  auto caller = host_->find_caller(started.caller).name;
+  incoming_call call{std::make_shared<incoming_call::state>(shared_from_this(), std::move(started),
+                                                            std::move(caller), std::move(owned))};
+  callback_queue_->invoke_unless_closed(callback_kind::may_block, [&] {
+    const call_origin_scope scope{&origin};
+    report_ownership_check("receipt of a shard call");
+    settings_.on_call(std::move(call));
+  });
 }
 
 void shard_set_calls::complete_call(calls::started_call_id id, result<std::string> reply,

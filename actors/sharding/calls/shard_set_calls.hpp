@@ -10,6 +10,7 @@
 #include "actors/process/callbacks/wait_group.hpp"
 #include "actors/sharding/calls/call_attributes.hpp"
 #include "actors/sharding/calls/call_origin.hpp"
+#include "actors/sharding/calls/host_loop.hpp"
 #include "runtime/sharding/calls/shard_calls.hpp"
 #include "runtime/sharding/entities/entity_table.hpp"
 #include "runtime/sharding/host_monitor.hpp"
@@ -35,7 +36,7 @@ class call_host;
 shard make_shard(const std::string& set_name, std::uint32_t number, revision token);
 
 /// Thread safety: all methods may be called from any thread.
-class shard_set_calls : public std::enable_shared_from_this<shard_set_calls> {
+class shard_set_calls : public host_loop<shard_set_calls> {
 public:
   using reply_callback = std::function<void(result<std::string>)>;
 
@@ -55,10 +56,7 @@ public:
   /// Calls `event(state_machine, now_ms)` under the lock, and performs the effects.
   template <class Event>
   void update_state_machine(Event event) {
-    std::unique_lock lock{mutex_};
-    const auto now_ms = actors::boottime_ms();
-    event(state_machine_, now_ms);
-    perform_effects_and_unlock(lock, now_ms);
+    update([&](std::uint64_t now_ms) { event(state_machine_, now_ms); });
   }
 
   std::uint32_t shard_of(std::string_view key) const noexcept {
@@ -132,6 +130,8 @@ public:
   void close();
 
 private:
+  friend host_loop;
+
   struct pending_call {
     reply_callback done;
     std::chrono::steady_clock::time_point started_at;
@@ -143,20 +143,43 @@ private:
     std::vector<std::shared_ptr<network::call_connection>> connections_to_flush;
     std::vector<std::pair<pending_call, result<shared_bytes>>> completed_calls;
     std::vector<std::function<void()>> notifications;
-    bool should_wake_handler = false;
     bool should_delay_flush = false; ///< True if more messages are likely to follow soon.
   };
+  struct ready_handler {
+    calls::started_call call;
+    shard owned;
+    calls::started_call_id id = call.id;
+  };
 
-  void perform_effects_and_unlock(std::unique_lock<std::mutex>& lock, std::uint64_t now_ms);
+  // -- for `host_loop`
+  static constexpr bool accepts_events() noexcept {
+    return true;
+  }
+  static std::uint64_t start_event() {
+    return actors::boottime_ms();
+  }
+  deferred_effects take_effects(std::uint64_t now_ms);
+  std::uint64_t due_ms() const {
+    return state_machine_.due_ms();
+  }
+  void on_timer(std::uint64_t now_ms) {
+    state_machine_.tick(now_ms);
+  }
+  bool has_ready_handler();
+  std::optional<ready_handler> take_handler(std::uint64_t now_ms);
+  void on_handler_returned(const ready_handler& handler) {
+    state_machine_.inbound().on_handler_returned(handler.id);
+  }
+  void perform(deferred_effects deferred, bool needs_thread);
+  void run_handler(ready_handler& handler);
+  void run_after(std::chrono::milliseconds delay, std::function<void()> callback);
+
   bool apply_effects_locked(calls::shard_calls::effects todo, deferred_effects& deferred,
                             std::uint64_t now_ms);
   void send(calls::outbound_calls::outgoing_call& request, deferred_effects& deferred,
             std::uint64_t now_ms);
   template <class Answer>
   void send_reply(calls::caller_id to, const Answer& x, deferred_effects& deferred);
-  void run_deferred(deferred_effects deferred);
-  void run_handlers();
-  void set_timer(std::uint64_t now_ms);
 
   const settings settings_;
   const std::shared_ptr<call_host> host_;
@@ -166,7 +189,7 @@ private:
   std::atomic<std::uint64_t> lost_message_count_{0};
   std::atomic<std::uint32_t> shard_count_{settings_.inbound.layout.count};
 
-  std::mutex mutex_; ///< Guards the members below.
+  // The lock guards the members below.
   calls::shard_calls state_machine_;
   connection_observer connection_observer_;
   std::function<void(std::vector<counter>&)> counter_source_;
@@ -175,12 +198,9 @@ private:
   std::size_t waiting_count_ = 0;                                 ///< Among the `pending_calls_`.
   std::map<std::uint32_t, shard> shards_;
   std::map<std::uint32_t, std::function<void(bool)>> drain_callbacks_;
-  /// True if a handler thread or the entity host has been woken and is about to take calls.
-  bool is_wakeup_pending_ = false;
   bool entities_await_replies_ = false;
   sharding::entity_counts entity_counts_;
   bool is_closed_ = false;
-  std::uint64_t timer_due_ms_ = calls::never;
 };
 
 } // namespace quorate::api
