@@ -205,10 +205,11 @@ void handler_table::run_import(durable_context::call& current) const {
   if (!request->total) // The digest of several parts doesn't depend on the entity.
     keep_equal_values(input, added);
   const auto& rows = input.rows != nullptr ? input.rows->rows() : no_rows;
-  auto [reply, timer_changes] = durable::plan_import(
-    *request,
-    {durable::entity_digest(input.state.view(), rows), durable::timers_among(*input.reminders)},
-    added, input.wall_ms);
+  auto [reply,
+        timer_changes] = durable::plan_import(*request,
+                                              {durable::entity_digest(input.state.view(), rows),
+                                               durable::timers_among(input.reminders->to_list())},
+                                              added, input.wall_ms);
   output.reply = durable::write_record(reply);
   output.passivates = !request->total; // An import of many entities would fill the cache.
   if (reply.verdict != durable::import_verdict::accepted || request->is_dry_run)

@@ -53,6 +53,7 @@ quorate_runtime_sources(
   questions.cpp
   read_fence.cpp
   records.cpp
+  reminder_table.cpp
   row_set.cpp
   shard_scanner.cpp
   waiters.cpp

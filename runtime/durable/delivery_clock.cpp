@@ -48,11 +48,4 @@ std::uint64_t delivery_clock::due_ms(const delivery& next) const {
   return now_.wall_ms - std::min(now_.wall_ms, now_.steady_ms - trusted_since_ms_) + delay_ms;
 }
 
-std::uint64_t delivery_clock::due_ms(const reminder_list& reminders) const {
-  auto out = sharding::never;
-  for (const auto& each : reminders)
-    out = std::min(out, due_ms(each));
-  return out;
-}
-
 } // namespace quorate::durable

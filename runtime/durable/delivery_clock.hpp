@@ -13,6 +13,7 @@
 #include "runtime/durable/effects.hpp"
 #include "runtime/durable/records.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 
@@ -44,8 +45,17 @@ public:
   std::uint64_t due_ms(const delivery& next) const;
   /// Returns the latest wall time at which any of the reminders was set, by the clock that set it.
   std::uint64_t last_set_ms(const reminder_list& reminders) const;
-  /// Returns the earliest `due_ms`, or `never`.
-  std::uint64_t due_ms(const reminder_list& reminders) const;
+  /// Returns the earliest `due_ms`, or `never`. Reads no further than the first due reminder.
+  template <class Reminders>
+  std::uint64_t due_ms(const Reminders& earliest_first) const {
+    auto out = never;
+    for (const delivery& each : earliest_first) {
+      out = std::min(out, due_ms(each));
+      if (each.due_ms != 0 && each.due_ms <= now_.wall_ms)
+        break;
+    }
+    return out;
+  }
 
 private:
   /// Returns nothing for a reminder of release 0.4.0.

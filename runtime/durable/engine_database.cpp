@@ -49,9 +49,9 @@ void engine::on_evicted_state(const state_load& load, result<row_value> row) {
   if (load.store_revision < database_->context.attached_at) {
     reader_.load(*entity);
   } else if (row) {
-    entity_record record{*entity->reminders, {entity->rows.status().has_rows}};
+    entity_record record{entity->reminders->to_list(), {entity->rows.status().has_rows}};
     entity->has_evicted_reminders = add_evicted_reminders(*row, record);
-    entity->reminders = share_reminders(std::move(record.reminders));
+    entity->reminders = share_reminders(reminder_table{std::move(record.reminders)});
     entity->state = std::move(row->state);
     reader_.load_rest(*entity);
   } else {
@@ -91,10 +91,12 @@ void engine::pair_state_with_record(activation& entity, change_set& changes) con
   if (!changes.has_state && !entity.state.empty()
       && !mutated(mutant::database_reminder_change_unexported))
     changes.writes.push_back({keys_.key(folder::state, entity.location.second), entity.state});
-  const bool may_lack_record = std::exchange(entity.has_evicted_reminders, false)
-                               || (!entity.reminders->empty() && !entity.rows.status().has_rows
-                                   && fits_into_row(*entity.reminders));
-  if (!changes.has_record && may_lack_record && !mutated(mutant::database_reminders_not_restored))
+  const bool was_evicted = std::exchange(entity.has_evicted_reminders, false);
+  if (changes.has_record || mutated(mutant::database_reminders_not_restored))
+    return;
+  if (was_evicted
+      || (!entity.reminders->empty() && !entity.rows.status().has_rows
+          && fits_into_row(*entity.reminders)))
     write_reminders(entity, changes);
 }
 

@@ -24,32 +24,34 @@ bool have_same_rule(const delivery& a, const delivery& b) {
 
 /// Sets a reminder, or cancels it if `change` has no message. Returns whether the list changed.
 /// `keeps_times`: a reminder that is replaced with the same rule only gets the new message.
-bool replace_reminder(reminder_list& reminders, const delivery& change, bool keeps_times = false) {
-  const auto previous = find_reminder(reminders, change.reminder);
-  const bool existed = previous != reminders.end();
+bool replace_reminder(reminder_table& reminders, const delivery& change, bool keeps_times = false) {
+  const auto* previous = reminders.find(change.reminder);
+  const bool existed = previous != nullptr;
   if (existed && keeps_times && have_same_rule(*previous, change)) {
-    previous->message = change.message;
+    auto changed = *previous;
+    changed.message = change.message;
+    reminders.update(changed);
     return true;
   }
   if (existed)
-    reminders.erase(previous);
+    reminders.erase(change.reminder);
   if (change.message.empty())
     return existed;
-  insert_reminder(reminders, change);
+  reminders.insert(change);
   return true;
 }
 
-shared_reminders with_reminder(reminder_list reminders, const delivery& change) {
+shared_reminders with_reminder(reminder_table reminders, const delivery& change) {
   replace_reminder(reminders, change);
   return share_reminders(std::move(reminders));
 }
 
 /// Returns a delivery with the cause of its failure.
-delivery with_cause(delivery failed, const error& reason, const reminder_list& reminders) {
+delivery with_cause(delivery failed, const error& reason, const reminder_table& reminders) {
   constexpr std::size_t cause_bytes_max = 512;
   const bool is_reminder = !failed.reminder.empty();
   const bool has_space = !is_reminder
-                         || write_record(reminders).size() < limits::durable_reminder_bytes_max / 4;
+                         || reminders.record_bytes({}) < limits::durable_reminder_bytes_max / 4;
   failed.cause = base::truncate_utf8(to_string(reason), has_space ? cause_bytes_max : 0);
   if (is_reminder)
     failed.phase_ms = failed.phase_ms.value_or(failed.due_ms);
@@ -114,9 +116,9 @@ result<void> engine::change_record(activation& entity, const handler_result& out
                      || (outcome.erases && !entity.reminders->empty());
   if (!has_changed && outcome.reminders.empty())
     return {};
-  auto reminders = outcome.erases ? reminder_list{} : *entity.reminders;
+  auto reminders = outcome.erases ? reminder_table{} : *entity.reminders;
   if (has_fired)
-    replace_reminder(reminders, reminder_cancellation(handled.content.reminder));
+    reminders.erase(handled.content.reminder);
   for (const auto& change : outcome.reminders) {
     if (!change.message.empty()
         && (change.reminder.empty() || change.reminder.size() > limits::durable_key_bytes_max))
@@ -127,17 +129,15 @@ result<void> engine::change_record(activation& entity, const handler_result& out
   }
   if (!has_changed)
     return {};
-  auto encoded = write_entity_record(reminders, rows.status);
-  if (encoded.size() > limits::durable_reminder_bytes_max)
+  if (reminders.record_bytes(rows.status) > limits::durable_reminder_bytes_max)
     return make_error(errc::value_too_large,
                       "An entity's reminders are limited to 1 MiB together.");
-  changes.writes.push_back(
-    {keys_.key(folder::reminders, entity.location.second), std::move(encoded)});
-  changes.has_record = true;
   // A wake-up takes the entity off the agenda's list of backlogs.
-  if (!has_fired && has_failing_reminder(*entity.reminders) && !has_failing_reminder(reminders))
+  if (!has_fired && entity.reminders->has_failing() && !reminders.has_failing())
     agenda_.hint_deliveries(entity.location, now().steady_ms, now().steady_ms);
   entity.reminders = share_reminders(std::move(reminders));
+  changes.add_record(keys_.key(folder::reminders, entity.location.second), entity.reminders,
+                     rows.status, outcome.reminders.size() + (has_fired ? 1 : 0));
   entity.stalled_reminders.erase(handled.content.reminder);
   for (const auto& change : outcome.reminders)
     entity.stalled_reminders.erase(change.reminder);
@@ -171,9 +171,8 @@ result<void> engine::cancel_dead_letters(const activation& entity, const handler
 }
 
 void engine::write_reminders(activation& entity, change_set& changes) const {
-  changes.writes.push_back({keys_.key(folder::reminders, entity.location.second),
-                            write_entity_record(*entity.reminders, entity.rows.status())});
-  changes.has_record = true;
+  changes.add_record(keys_.key(folder::reminders, entity.location.second), entity.reminders,
+                     entity.rows.status(), 1);
 }
 
 /// Gives a deferred timeout its reminder, if that timeout has become the earliest.

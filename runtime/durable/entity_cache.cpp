@@ -59,9 +59,7 @@ void entity_cache::add_idle(activation& entity, std::uint64_t now_ms) {
   // Decoding an entity is cheaper than loading it, so decoded states must not displace many.
   if (decoded_bytes_ + entity.decoded_bytes() > std::min(idle_bytes_max_, share_bytes_) / 4)
     entity.decoded = nullptr;
-  entity.reminder_bytes = 0;
-  for (const auto& each : *entity.reminders)
-    entity.reminder_bytes += sizeof(delivery) + each.reminder.size() + each.message.size();
+  entity.reminder_bytes = entity.reminders->memory_bytes();
   for (const auto& [name, letter] : entity.dead_reminders)
     entity.reminder_bytes += activation_index_bytes + name.size() + letter.size();
   measure(entity);

@@ -41,7 +41,7 @@ public:
   void on_loaded(activation& entity);
   /// Returns whether a loaded entity may run its next task. If not, it is yielding.
   bool take_turn(activation& entity);
-  /// O(reminders).
+  /// O(dead-lettered reminders).
   void add_idle(activation& entity, std::uint64_t now_ms);
   /// Does nothing unless the entity is idle.
   void remove_idle(activation& entity);

@@ -41,7 +41,7 @@ result<void> load_from(const std::vector<kv::txn_step_result>& steps, activation
   if (!record)
     return record.error();
   entity.state = state_in(first_value(range_at(0)));
-  entity.reminders = share_reminders(std::move(record->reminders));
+  entity.reminders = share_reminders(reminder_table{std::move(record->reminders)});
   entity.has_evicted_reminders = false;
   entity.unread_folders.clear();
   for (std::size_t index = 0; index < paged_folders.size(); ++index)

@@ -86,8 +86,10 @@ public:
       erased_ranges_.push_back(&range);
     }
     for (const auto& write : changes.writes) {
+      if (write.record != nullptr)
+        bytes_ = bytes_ + write.record->encoded_bytes - write.record->memory_bytes;
       if (const auto* replaced = std::exchange(writes_[write.key], &write))
-        bytes_ -= replaced->key.size() + replaced->value.size();
+        bytes_ -= replaced->stored_bytes();
       expiring_keys_ += write.expires ? 1 : 0;
     }
     for (const auto& job : changes.jobs) {
@@ -113,10 +115,10 @@ public:
     };
     for (const auto& [key, write] : writes_) {
       const auto block = open_block();
-      blocks[block].then.push_back(
-        write->value.empty()
-          ? txns::erase(key)
-          : txns::put(write->key, write->value, write->expires ? lease : lease_id{}));
+      auto value = write->stored_value();
+      blocks[block].then.push_back(value.empty() ? txns::erase(key)
+                                                 : txns::put(write->key, std::move(value),
+                                                             write->expires ? lease : lease_id{}));
     }
     for (const auto* range : erased_ranges_) {
       const auto block = open_block();
@@ -154,12 +156,32 @@ kv::record record_read_by(const kv::txn_step_result& step) {
 
 } // namespace
 
+shared_bytes key_write::stored_value() const {
+  return record != nullptr ? write_entity_record(record->reminders->to_list(), record->rows)
+                           : value;
+}
+
+void change_set::add_record(std::string key, shared_reminders reminders, row_status rows,
+                            std::size_t change_count) {
+  const auto encoded_bytes = reminders->record_bytes(rows);
+  auto memory_bytes = reminders->unshared_bytes(change_count);
+  for (const auto& range : rows.dropped)
+    memory_bytes += range.from.size() + range.to.size();
+  writes.push_back({std::move(key),
+                    {},
+                    false,
+                    std::make_shared<const staged_record>(std::move(reminders), std::move(rows),
+                                                          encoded_bytes, memory_bytes)});
+  has_record = true;
+}
+
 std::size_t change_set::bytes() const noexcept {
   std::size_t out = sizeof(change_set);
   for (const auto& range : erased_ranges)
     out += range.from.size() + range.to.size();
   for (const auto& write : writes)
-    out += sizeof(key_write) + write.key.size() + write.value.size();
+    out += sizeof(key_write) + write.key.size()
+           + (write.record != nullptr ? write.record->memory_bytes : write.value.size());
   for (const auto& job : jobs)
     for (const auto& step : job.then)
       if (const auto* put = std::get_if<kv::put_step>(&step))

@@ -21,6 +21,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -35,10 +36,25 @@ inline constexpr std::size_t batch_erased_rows_max = 5'000;
 /// A shard's number and fencing token.
 using ownership = std::pair<std::uint32_t, revision>;
 
+/// An `entity_record` that is encoded only if no later change in its transaction replaces it. So
+/// reminders that fire together share one encoding.
+struct staged_record {
+  shared_reminders reminders;
+  row_status rows;
+  std::size_t encoded_bytes = 0;
+  std::size_t memory_bytes = 0;
+};
+
 struct key_write {
   std::string key;
   shared_bytes value;   ///< Empty: the key is deleted.
   bool expires = false; ///< The key is deleted after the retention of replies.
+  std::shared_ptr<const staged_record> record{}; ///< If set, it takes the place of `value`.
+
+  shared_bytes stored_value() const;
+  std::size_t stored_bytes() const noexcept {
+    return key.size() + (record != nullptr ? record->encoded_bytes : value.size());
+  }
 };
 
 /// The atomic changes of one handler call.
@@ -57,6 +73,10 @@ struct change_set {
   bool is_visible = false; ///< A handler can see the changes: in state, rows or open questions.
   bool has_state = false;  ///< The `writes` include the entity's state.
   bool has_record = false; ///< The `writes` include the `entity_record`.
+
+  /// Writes the `entity_record`, in which `change_count` reminders have changed.
+  void add_record(std::string key, shared_reminders reminders, row_status rows,
+                  std::size_t change_count);
 
   bool empty() const noexcept {
     return writes.empty() && jobs.empty() && erased_ranges.empty();

@@ -7,6 +7,7 @@
 #include "messages/txn.hpp"
 #include "runtime/durable/callers.hpp"
 #include "runtime/durable/records.hpp"
+#include "runtime/durable/reminder_table.hpp"
 #include "runtime/durable/row_set.hpp"
 
 #include <cstddef>
@@ -40,15 +41,6 @@ struct incoming_request {
   caller_name caller{};
   bool allows_stale = false; ///< The reply needs no `read_fence`.
 };
-
-/// An entity's reminders, which its running handler shares. Never null.
-using shared_reminders = std::shared_ptr<const reminder_list>;
-
-inline shared_reminders share_reminders(reminder_list list) {
-  static const reminder_list none;
-  return list.empty() ? shared_reminders{shared_reminders{}, &none}
-                      : std::make_shared<const reminder_list>(std::move(list));
-}
 
 /// The ids of an entity's open questions, by their names.
 using question_names = std::map<std::string, std::string>;
@@ -160,6 +152,7 @@ struct handler_result {
   row_changes rows{};
   /// With `not_ready`, the delay after which the handler runs again even without a change.
   std::optional<std::uint64_t> wait_delay_ms{};
+  std::string line{}; ///< With `not_ready`, the line that the waiter joins, if any.
   std::shared_ptr<const decoded_state> decoded{}; ///< For the entity's next invocation.
   bool cancels_questions = false; ///< All open questions of earlier calls are cancelled.
   call_payload received{};        ///< The message, or the reply to a question.

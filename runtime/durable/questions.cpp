@@ -165,13 +165,13 @@ void question_table::on_dead_letter(const std::string& prefix, const question_vi
 }
 
 std::optional<delivery> question_table::take_next_timeout(const std::string& prefix,
-                                                          const reminder_list& reminders,
+                                                          const reminder_table& reminders,
                                                           change_set& changes) {
   QUORATE_CHECK(has_deferred_timeouts(), "prefix", prefix);
   const auto comes_first = [time_ms = deferred_.begin()->first.first](const delivery& x) {
     return x.is_timeout() && x.attempts == 0 && x.due_ms <= time_ms;
   };
-  if (std::any_of(reminders.begin(), reminders.end(), comes_first))
+  if (std::ranges::any_of(reminders, comes_first))
     return std::nullopt;
   const auto id = deferred_.begin()->second;
   auto question = records_.at(id);

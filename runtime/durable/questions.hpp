@@ -53,7 +53,7 @@ public:
   /// Returns the reminder of the earliest deferred timeout, which the caller has to set, unless a
   /// timeout in `reminders` comes first.
   std::optional<delivery> take_next_timeout(const std::string& prefix,
-                                            const reminder_list& reminders, change_set& changes);
+                                            const reminder_table& reminders, change_set& changes);
 
   bool has_orphans() const noexcept {
     return !orphans_.empty();

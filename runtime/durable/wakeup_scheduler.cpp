@@ -149,10 +149,9 @@ void wakeup_scheduler::begin(activation& entity, std::uint64_t waiting_since_ms)
 bool wakeup_scheduler::is_expired(const activation& entity) const {
   if (!entity.is_loaded || mutated(mutant::durable_expired_state_served))
     return false;
-  for (const auto& reminder : *entity.reminders)
-    if (reminder.is_expiry() || reminder.due_ms > now().wall_ms)
-      return reminder.due_ms <= now().wall_ms;
-  return false;
+  const auto* expiry = entity.reminders->empty() ? nullptr
+                                                 : entity.reminders->find(expiry_reminder);
+  return expiry != nullptr && expiry->due_ms <= now().wall_ms;
 }
 
 bool wakeup_scheduler::holds_request(const activation& entity, bool is_paused) const {
@@ -256,7 +255,7 @@ void wakeup_scheduler::add_timeout(activation& entity, const delivery& reminder)
 /// Keeps an entity with a failing reminder among the backlogs, which health reports.
 void wakeup_scheduler::schedule_failing_reminders(activation& entity) const {
   auto& wakeup = *entity.wakeup;
-  if (!entity.is_loaded || !has_failing_reminder(*entity.reminders)) {
+  if (!entity.is_loaded || !entity.reminders->has_failing()) {
     if (wakeup.holds_expiry)
       wakeup.retry_ms = now().steady_ms;
     return;
@@ -355,8 +354,8 @@ void wakeup_scheduler::abort(activation& entity, std::uint64_t retry_ms) {
 bool wakeup_scheduler::may_run_reminder(activation& entity, task& next) {
   auto& wakeup = *entity.wakeup;
   // An earlier handler may have changed the reminder.
-  const auto current = find_reminder(*entity.reminders, next.content.reminder);
-  if (current == entity.reminders->end())
+  const auto* current = entity.reminders->find(next.content.reminder);
+  if (current == nullptr)
     return false;
   if (current->due_ms != next.content.due_ms || clock_.due_ms(*current) > now().wall_ms) {
     wakeup.is_complete &= !is_inherited(entity, *current);
@@ -365,7 +364,7 @@ bool wakeup_scheduler::may_run_reminder(activation& entity, task& next) {
   next.content = *current;
   if (next.refusal || current->is_failing()) // It has had its turn before.
     return true;
-  const bool awaits_failing = current->is_expiry() && has_failing_reminder(*entity.reminders)
+  const bool awaits_failing = current->is_expiry() && entity.reminders->has_failing()
                               && !mutated(mutant::durable_expiry_overtakes_failure);
   const bool waits = wakeup.is_inbox_blocked
                        ? wakeup.holds_reminders || current->is_expiry() || current->is_timeout()

@@ -28,16 +28,6 @@ std::string_view reminders_in_row(std::string_view bytes) noexcept {
 
 } // namespace
 
-bool fits_into_row(const reminder_list& reminders) noexcept {
-  constexpr std::size_t bytes_max = std::size_t{16} << 10;
-  constexpr std::size_t bytes_per_reminder = 32;
-  std::size_t bytes = 0;
-  return std::all_of(reminders.begin(), reminders.end(), [&bytes](const delivery& x) {
-    bytes += bytes_per_reminder + x.reminder.size() + x.message.size();
-    return bytes <= bytes_max;
-  });
-}
-
 shared_bytes write_row_value(std::string_view state, const entity_record& record) {
   auto due_ms = sharding::never;
   for (const auto& each : record.reminders)

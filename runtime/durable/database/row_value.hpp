@@ -26,7 +26,16 @@ struct row_value {
 
 /// Returns whether a row may hold these reminders. Each change of the state rewrites such a list,
 /// so a larger list stays in the store.
-bool fits_into_row(const reminder_list& reminders) noexcept;
+template <class Reminders>
+bool fits_into_row(const Reminders& reminders) noexcept {
+  constexpr std::size_t bytes_max = std::size_t{16} << 10;
+  constexpr std::size_t bytes_per_reminder = 32;
+  std::size_t bytes = 0;
+  for (const delivery& each : reminders)
+    if (bytes += bytes_per_reminder + each.reminder.size() + each.message.size(); bytes > bytes_max)
+      return false;
+  return true;
+}
 
 shared_bytes write_row_value(std::string_view state, const entity_record& record);
 /// Accepts any input. Errors: `malformed`.
