@@ -6,6 +6,7 @@
 #include "actors/queues/zones.hpp"
 #include "runtime/base/text/hex.hpp"
 #include "runtime/base/text/utf8.hpp"
+#include "runtime/durable/handler_monitor.hpp"
 #include "runtime/durable/keys.hpp"
 #include "runtime/queues/schedule_rule.hpp"
 #include "runtime/queues/transitions.hpp"
@@ -81,6 +82,7 @@ void durable_context::fail_call(const error& mistake) const {
 
 error durable_context::wait() const {
   call_.output.wait_delay_ms.reset();
+  call_.output.line.clear();
   return {errc::not_ready, {}};
 }
 
@@ -92,7 +94,13 @@ error durable_context::wait_for(std::chrono::milliseconds delay) const {
     return passed.error();
   }
   call_.output.wait_delay_ms = std::max<std::uint64_t>(api::clamp_job_duration_ms(delay), 1);
+  call_.output.line.clear();
   return {errc::not_ready, {}};
+}
+
+error durable_context::in_line(error waiting) const {
+  call_.output.line = durable::message_name_of(call_.input);
+  return waiting;
 }
 
 void durable_context::add_cron_reminder(std::string name, std::string_view rule,

@@ -124,6 +124,28 @@ TEST(semaphore_pattern, waiters_get_released_and_expired_permits_in_their_order)
   EXPECT_EQ(subject.state("db")->expiries.count("a"), 0U);
 }
 
+TEST(semaphore_pattern, a_release_runs_only_the_first_waiters) {
+  int runs = 0;
+  const auto counts_runs = [&runs](entity& self, const acquire& request) {
+    ++runs;
+    return on_acquire(self, request);
+  };
+  quorate::testing::durable_set subject{
+    semaphores,
+    quorate::durable_behavior<permits>{}.on<acquire>(counts_runs).on<release>(on_release)};
+  ASSERT_TRUE(subject.request("db", acquire{"holder"}));
+  ASSERT_TRUE(subject.request("db", acquire{"0"}));
+  constexpr int count = 100;
+  for (int number = 1; number <= count; ++number) {
+    subject.advance(1ms);
+    subject.start_question("db", acquire{std::to_string(number)}, std::to_string(number));
+  }
+  for (int number = 0; number < count; ++number)
+    ASSERT_TRUE(subject.request("db", release{std::to_string(number)}));
+  EXPECT_EQ(subject.state("db")->expiries.count(std::to_string(count)), 1U);
+  EXPECT_LE(runs, 4 * count);
+}
+
 TEST(semaphore_pattern, a_task_returns_a_permit_that_arrives_after_its_stop) {
   quorate::testing::durable_set subject{tasks, task_behavior()};
   ASSERT_TRUE(subject.request("t1", start{}));

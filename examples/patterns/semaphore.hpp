@@ -39,18 +39,19 @@ inline quorate::result<void> on_acquire(entity& self, const acquire& request) {
     const auto is_earlier = [](const auto& a, const auto& b) { return a.second < b.second; };
     const auto oldest = std::min_element(held.begin(), held.end(), is_earlier);
     if (oldest->second > self.now())
-      return self.wait_until(oldest->second);
+      return self.wait_in_line_until(oldest->second);
     held.erase(oldest);
   }
   held[request.holder] = self.now() + permit_ttl;
   return {};
 }
 
+inline void on_release(entity& self, const release& request) {
+  self->expiries.erase(request.holder);
+}
+
 inline quorate::durable_behavior<permits> behavior() {
-  return quorate::durable_behavior<permits>{}
-    .on<acquire>(on_acquire)
-    .on<release>(
-      [](entity& self, const release& request) { self->expiries.erase(request.holder); });
+  return quorate::durable_behavior<permits>{}.on<acquire>(on_acquire).on<release>(on_release);
 }
 
 // -- the asking side ------------------------------------------------------------------------------

@@ -198,6 +198,7 @@ enum class mutant : std::uint16_t {
   durable_retention_restarts,
   durable_request_not_woken,
   durable_question_not_woken,
+  durable_line_stalls,
   durable_row_outlives_entity,
   durable_dropped_row_returns,
   durable_refused_row_stays,

@@ -200,6 +200,7 @@ activation& engine::activate(address location) {
 void engine::advance(activation& entity) {
   if (entity.is_loaded && entity.rows.needs_purge() && entity.staged.empty() && !entity.is_running)
     stage_purge(entity);
+  waiters_.advance_lines(entity);
   if (entity.wakeup)
     wakeups_.collect_reminders(entity);
   bool can_start = next_turn(entity) != turn::none;
@@ -335,12 +336,14 @@ void engine::wake_for_request(activation& entity, bool is_stalled) {
     entity.wakeup->is_for_request = true;
     return;
   }
-  for (; !entity.mailbox.empty(); ++counts_.refused_total)
+  for (; !entity.mailbox.empty(); ++counts_.refused_total) {
     mailboxes_.complete(
       entity, entity.mailbox,
       make_error(
         errc::overloaded,
         "A reminder of the entity is due, but waits for the store; or its expiry waits for an earlier delivery that is paused or failing. See 'quorate entity show'."));
+    waiters_.advance_lines(entity);
+  }
 }
 
 /// Starts or schedules a wake-up for the due parked questions. Returns whether it has started.

@@ -6,6 +6,7 @@
 #include "runtime/kv/txn_builder.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace quorate::durable {
 
@@ -50,17 +51,41 @@ void parked_questions::load(const kv::record& stored) {
 }
 
 void parked_questions::park(const std::string& key, delivery content, std::uint64_t order,
-                            std::uint64_t until_ms) {
+                            std::uint64_t until_ms, const std::string& line) {
   auto& added = add(key, std::move(content), order);
   added.stored_at = {};
   due_.erase({added.age, key});
+  if (added.line != line)
+    leave_line(key, added);
+  if (!line.empty()) {
+    added.line = line;
+    auto& members = lines_[line];
+    if (const auto position = members.emplace(added.age, key).first; position != members.begin())
+      return void(sleeping_.erase(key));
+  }
   sleeping_[key] = until_ms;
+}
+
+void parked_questions::leave_line(const std::string& key, question& leaving) {
+  const auto line = lines_.find(std::exchange(leaving.line, {}));
+  if (line == lines_.end())
+    return;
+  auto& members = line->second;
+  const bool was_first = members.begin()->second == key;
+  members.erase({leaving.age, key});
+  if (members.empty()) {
+    lines_.erase(line);
+  } else if (was_first && !mutated(mutant::durable_line_stalls)) {
+    sleeping_.erase(members.begin()->second);
+    due_.insert(*members.begin());
+  }
 }
 
 void parked_questions::erase(const std::string& key) {
   const auto erased = questions_.extract(key);
   if (!erased)
     return;
+  leave_line(key, erased.mapped());
   bytes_ -= memory_of(key, erased.mapped());
   due_.erase({erased.mapped().age, key});
   sleeping_.erase(key);

@@ -4,6 +4,9 @@
 // its handler has run again. The store doesn't record which questions are due, so a crash loses no
 // wake-up. An `erasure_notice` is kept like the youngest question.
 //
+// Of the questions in a *line*, only the oldest becomes due by a change or by its time. The next
+// becomes due when the oldest leaves the line.
+//
 // Thread safety: not thread-safe. Complexity: O(log questions) per question that changes.
 #pragma once
 
@@ -30,15 +33,17 @@ public:
     delivery content;
     waiter_age age{};
     revision stored_at{}; ///< Zero if the handler has run since the load.
+    std::string line{};   ///< Empty outside a line.
   };
   using due_question = std::pair<waiter_age, std::string>;
 
   void load(const kv::record& stored);
   /// Adds a question, which becomes due at the steady time `until_ms` at the latest. A question
   /// that is parked again keeps its age.
-  void park(const std::string& key, delivery content, std::uint64_t order, std::uint64_t until_ms);
+  void park(const std::string& key, delivery content, std::uint64_t order, std::uint64_t until_ms,
+            const std::string& line = {});
   void erase(const std::string& key);
-  /// Makes the questions due whose time has come; with `never`, all questions.
+  /// Makes the questions due whose time has come; with `never`, all that a change wakes.
   void wake(std::uint64_t now_ms);
 
   const question* find(const std::string& key) const;
@@ -60,10 +65,13 @@ public:
 
 private:
   question& add(const std::string& key, delivery content, std::uint64_t order);
+  void leave_line(const std::string& key, question& leaving);
 
   std::map<std::string, question> questions_;
   std::set<due_question> due_;
-  std::map<std::string, std::uint64_t> sleeping_; ///< The other keys, with their `until_ms`.
+  /// The keys that a change makes due, with their `until_ms`.
+  std::map<std::string, std::uint64_t> sleeping_;
+  std::map<std::string, std::set<due_question>> lines_; ///< No line is empty.
   std::size_t bytes_ = 0;
 };
 

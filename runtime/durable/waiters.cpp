@@ -79,8 +79,9 @@ void waiters::park_request(activation& entity, const handler_result& outcome, re
   }
   request.start_by_ms = never;
   request.is_fenced = false;
-  const auto due_ms = std::min(wait_end_ms(request), rerun_ms(entity, outcome));
-  sleeping_.add(entity.location, std::move(request), due_ms);
+  const auto end_ms = wait_end_ms(request);
+  sleeping_.add(entity.location, std::move(request), end_ms, rerun_ms(entity, outcome),
+                outcome.line);
 }
 
 bool waiters::is_request_next(const activation& entity,
@@ -101,12 +102,24 @@ void waiters::resume(activation& entity, std::list<task> woken) {
   }
 }
 
+void waiters::advance_lines(activation& entity) {
+  const auto* stale = entity.is_running ? nullptr : sleeping_.first_stale(entity.location);
+  if (stale == nullptr)
+    return;
+  if (const auto& next = entity.mailbox;
+      !next.empty() && next.front().wait.has_waited() && next.front().wait.id < *stale)
+    return;
+  resume(entity, {sleeping_.take(entity.location, waiter_id{*stale}).value()});
+}
+
 void waiters::on_staged(activation& entity, const task& staged, bool is_visible) {
   QUORATE_DEBUG_CHECK(!entity.is_running && staged.has_changes, "key", entity.location.second);
   QUORATE_DEBUG_CHECK(is_visible || !staged.erases, "key", entity.location.second);
+  auto woken = staged.erases ? sleeping_.take_all(entity.location)
+               : is_visible  ? sleeping_.take_for_change(entity.location)
+                             : std::list<task>{};
   // The other attempts of a request get its stored reply.
-  auto woken = is_visible ? sleeping_.take_all(entity.location)
-                          : sleeping_.take_attempts(entity.location, staged.idempotency_key);
+  woken.merge(sleeping_.take_attempts(entity.location, staged.idempotency_key), has_waited_longer);
   for (auto& each : woken)
     each.is_fenced = true;
   resume(entity, std::move(woken));
@@ -190,7 +203,10 @@ void waiters::end(const address& location, task request) {
   auto* entity = host_.find(location);
   if (entity == nullptr || entity->lookups.count(request.idempotency_key) == 0) {
     effects_.replies.emplace_back(request.call, make_error(errc::not_ready));
-    return end_sleeping_attempts(location, request.idempotency_key);
+    end_sleeping_attempts(location, request.idempotency_key);
+    if (sleeping_.first_stale(location) != nullptr && !mutated(mutant::durable_line_stalls))
+      host_.advance(host_.activate(location));
+    return;
   }
   request.wait.is_ending = true;
   resume(*entity, {std::move(request)});

@@ -4,6 +4,9 @@
 // everything that hasn't waited. Woken requests are at the front of the mailbox, and woken
 // questions are due in `parked_questions`.
 //
+// A handler may put its waiter in a *line*. A change then wakes only the line's oldest request and
+// its oldest question. When such a waiter leaves the line, the next is woken.
+//
 // | A wait ends by                                      | A request gets | A question gets |
 // |-----------------------------------------------------|----------------|-----------------|
 // | A timeout, a stop, a lost caller, or a hand-off     | `not_ready`    |                 |
@@ -62,6 +65,9 @@ public:
 
   /// Adds the `erasure_notice` to a handler's erasure, if any question has to be ended.
   void add_erasure_notice(activation& entity, change_set& changes);
+  /// Wakes the first request of a line, if it is stale, and is the next request to run. Must
+  /// precede each choice of the entity's next task.
+  void advance_lines(activation& entity);
   /// Follows the staging of a task with changes. `is_visible`: a handler can see them.
   void on_staged(activation& entity, const task& staged, bool is_visible);
   /// Follows the return of the staged requests to the mailbox.

@@ -22,7 +22,7 @@ void waiters::park_question(activation& entity, const handler_result& outcome) {
                         || mutated(mutant::durable_question_not_woken),
                       "key", receiver);
   if (handled.is_parked_question()) { // A rollback wakes the question again, so it isn't staged.
-    entity.parked.park(handled.inbox_key, {}, 0, rerun_ms(entity, outcome));
+    entity.parked.park(handled.inbox_key, {}, 0, rerun_ms(entity, outcome), outcome.line);
     return mailboxes_.complete(entity, entity.mailbox, shared_bytes{});
   }
   const auto question = handled.content.open();
@@ -42,7 +42,8 @@ void waiters::park_question(activation& entity, const handler_result& outcome) {
   changes.writes.push_back({key, write_record(content)});
   if (!question.question_id.empty())
     changes.withdrawals.push_back(withdraw_if_closed(question, options_.set, receiver, id));
-  entity.parked.park(key, std::move(content), ++last_order_, rerun_ms(entity, outcome));
+  entity.parked.park(key, std::move(content), ++last_order_, rerun_ms(entity, outcome),
+                     outcome.line);
   host_.stage(entity, std::move(changes));
 }
 

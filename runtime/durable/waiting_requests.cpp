@@ -2,6 +2,9 @@
 
 #include "runtime/base/debug_check.hpp"
 
+#include <algorithm>
+#include <utility>
+
 namespace quorate::durable {
 
 namespace {
@@ -18,7 +21,8 @@ std::size_t waiting_size(const address& entity, const task& request) {
 
 } // namespace
 
-void waiting_requests::add(const address& entity, task request, std::uint64_t due_ms) {
+void waiting_requests::add(const address& entity, task request, std::uint64_t end_ms,
+                           std::uint64_t rerun_ms, const std::string& line) {
   bytes_ += waiting_size(entity, request);
   auto& [location, requests] = *by_entity_.try_emplace(entity).first;
   const auto waiter = request.wait.id;
@@ -26,8 +30,41 @@ void waiting_requests::add(const address& entity, task request, std::uint64_t du
   by_call_.emplace(request.call, waiter);
   if (!request.idempotency_key.empty())
     requests.by_idempotency_key.emplace(request.idempotency_key, waiter);
-  const auto timer = timers_.emplace(due_ms, std::pair{&location, waiter});
-  requests.by_age.emplace(waiter, entry{std::move(request), timer});
+  if (line.empty()) {
+    requests.outside_lines.insert(waiter);
+  } else if (auto& [members, current] = requests.lines[line];
+             members.empty() || waiter < *members.begin()) {
+    members.insert(current = waiter);
+  } else {
+    members.insert(waiter);
+    rerun_ms = never;
+  }
+  const auto timer = timers_.emplace(std::min(end_ms, rerun_ms), std::pair{&location, waiter});
+  requests.by_age.emplace(waiter, entry{std::move(request), timer, line});
+}
+
+std::list<task> waiting_requests::take_for_change(const address& entity) {
+  const auto requests = by_entity_.find(entity);
+  if (requests == by_entity_.end())
+    return {};
+  if (requests->second.lines.empty())
+    return take_all(entity);
+  for (auto& [name, line] : requests->second.lines)
+    line.current = {};
+  std::list<task> out;
+  for (const auto& waiter : std::exchange(requests->second.outside_lines, {}))
+    out.push_back(take(entity, waiter).value());
+  return out;
+}
+
+const waiter_id* waiting_requests::first_stale(const address& entity) const {
+  const waiter_id* out = nullptr;
+  if (const auto requests = by_entity_.find(entity); requests != by_entity_.end())
+    for (const auto& [name, line] : requests->second.lines)
+      if (const auto& first = *line.members.begin();
+          first != line.current && (out == nullptr || first < *out))
+        out = &first;
+  return out;
 }
 
 task waiting_requests::release(const address& entity, entry& removed) {
@@ -54,6 +91,15 @@ std::optional<task> waiting_requests::take(const address& entity, const waiter_i
     return std::nullopt;
   auto out = release(entity, found.mapped());
   requests->second.by_idempotency_key.erase({out.idempotency_key, waiter});
+  requests->second.outside_lines.erase(waiter);
+  if (auto& lines = requests->second.lines; !found.mapped().line.empty()) {
+    const auto line = lines.find(found.mapped().line);
+    line->second.members.erase(waiter);
+    if (line->second.current == waiter)
+      line->second.current = {};
+    if (line->second.members.empty())
+      lines.erase(line);
+  }
   if (requests->second.by_age.empty())
     by_entity_.erase(requests);
   return out;

@@ -1,6 +1,9 @@
 // The requests that wait for a change of their entities (ADR 51). They are apart from the
 // activations, so an entity may be passivated while requests wait for it.
 //
+// The oldest request of a *line* is *stale* unless it has been parked as the oldest, and after the
+// entity's last change.
+//
 // Thread safety: not thread-safe. Complexity: O(log requests) per request.
 #pragma once
 
@@ -21,9 +24,16 @@ namespace quorate::durable {
 class waiting_requests {
 public:
   /// The entity must have no waiting request with the same `wait_state::id`. `take_due` returns the
-  /// request from the steady time `due_ms` on.
-  void add(const address& entity, task request, std::uint64_t due_ms);
+  /// request from the steady time `end_ms` on, or from `rerun_ms` on unless it is behind another
+  /// request of its `line`. An empty name is no line.
+  void add(const address& entity, task request, std::uint64_t end_ms, std::uint64_t rerun_ms,
+           const std::string& line);
 
+  /// Follows a change of the entity. Removes the requests that are in no line, and returns them,
+  /// the oldest first.
+  std::list<task> take_for_change(const address& entity);
+  /// Returns the oldest of the entity's stale requests, or null. O(lines).
+  const waiter_id* first_stale(const address& entity) const;
   /// Removes the entity's requests, and returns them, the oldest first.
   std::list<task> take_all(const address& entity);
   std::optional<task> take(const address& entity, const waiter_id& waiter);
@@ -52,11 +62,18 @@ private:
   struct entry {
     task request;
     timer_map::iterator timer;
+    std::string line;
+  };
+  struct request_line {
+    std::set<waiter_id> members; ///< Never empty.
+    waiter_id current{};         ///< The oldest member, unless that is stale.
   };
 
   struct entity_requests {
     std::map<waiter_id, entry> by_age;
     std::set<std::pair<std::string, waiter_id>> by_idempotency_key;
+    std::set<waiter_id> outside_lines;
+    std::map<std::string, request_line> lines;
   };
 
   task release(const address& entity, entry& removed);

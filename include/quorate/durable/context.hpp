@@ -89,6 +89,18 @@ public:
     std::chrono::time_point<std::chrono::system_clock, Duration> time) const {
     return wait_for(delay_until(time));
   }
+  /// Like `wait`, for waiters that need the same thing, such as a permit. The waiters with this
+  /// type of message form a line, and only the first runs again. When it stops waiting, the next
+  /// runs.
+  [[nodiscard]] error wait_in_line() const {
+    return in_line(wait());
+  }
+  /// Like `wait_in_line`, but the first of the line also runs again at its `time`.
+  template <class Duration>
+  [[nodiscard]] error wait_in_line_until(
+    std::chrono::time_point<std::chrono::system_clock, Duration> time) const {
+    return in_line(wait_until(time));
+  }
 
   /// Returns the entity's rows in a table that the behavior uses.
   template <class Key, class Row>
@@ -256,6 +268,7 @@ private:
   }
 
   error wait_for(std::chrono::milliseconds delay) const;
+  error in_line(error waiting) const;
   void add_cron_reminder(std::string name, std::string_view rule,
                          const detail::type_description& type, result<std::string> message);
   void add_reminder(std::string name, std::chrono::milliseconds delay, bool is_periodic,

@@ -200,6 +200,7 @@ constexpr planted_bug mutant_table[] = {
   PLANTED(durable_retention_restarts, "Each leader restarts the retention of stored replies."),
   PLANTED(durable_request_not_woken, "A rollback or an operator's edit wakes no waiting request."),
   PLANTED(durable_question_not_woken, "A shard's new owner doesn't repeat the waiting questions."),
+  PLANTED(durable_line_stalls, "A waiter that leaves a line doesn't wake the next waiter."),
   PLANTED(durable_row_outlives_entity, "An entity's erasure leaves its rows."),
   PLANTED(durable_dropped_row_returns, "A shard's new owner doesn't finish a deletion of rows."),
   PLANTED(durable_refused_row_stays, "A row, such as a permit, survives the refusal of its commit."),

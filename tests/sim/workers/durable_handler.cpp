@@ -166,6 +166,8 @@ std::optional<durable::handler_result> durable_handler::wait(const durable::invo
   durable::handler_result out{make_error(errc::not_ready)};
   if (command.wait_ends_ms != 0)
     out.wait_delay_ms = command.wait_ends_ms - now_ms;
+  if (is_pool(input.key) && index % 4 != 0)
+    out.line = "permit";
   return out;
 }
 

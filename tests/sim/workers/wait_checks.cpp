@@ -2,9 +2,20 @@
 
 #include "tests/sim/checks/violation.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace quorate::sim {
+
+bool process_wait_checks::is_behind(const waiter_key& key, const std::string& state) const {
+  const auto& later = waiters_.at(key);
+  return later.is_in_line && std::ranges::any_of(waiters_, [&](const auto& entry) {
+           const auto& [other_key, other] = entry;
+           return other.is_in_line && other.entity == later.entity && other.token == later.token
+                  && static_cast<bool>(other_key.first) == static_cast<bool>(key.first)
+                  && other.since_ms <= later.since_ms && other.seen_state == state;
+         });
+}
 
 void process_wait_checks::on_call(const durable::invocation& input, const call_facts& facts) {
   const auto command = command_in(input);
@@ -30,7 +41,7 @@ void process_wait_checks::on_call(const durable::invocation& input, const call_f
     const bool is_request = static_cast<bool>(other_key.first);
     const bool has_missed_state = *other.seen_state != state && !other.is_erased;
     other.is_erased |= facts.erases && is_request; // `key_absent` needs no handler.
-    if (!has_missed_state)
+    if (!has_missed_state || is_behind(other_key, state))
       continue;
     other.is_overtaken |= (!has_waited || other.since_ms < facts.since_ms)
                           && (input.call || !is_request || !facts.may_be_expired);
@@ -38,9 +49,13 @@ void process_wait_checks::on_call(const durable::invocation& input, const call_f
     other.is_overtaken_by_new_request |= is_new_request && is_request && !other.has_key
                                          && other_key < key && !input.state.empty();
   }
-  current = {input.key,      input.token,
-             facts.since_ms, facts.waits ? std::optional{state} : std::nullopt,
-             true,           !input.idempotency_key.empty()};
+  current = {input.key,
+             input.token,
+             facts.since_ms,
+             facts.waits ? std::optional{state} : std::nullopt,
+             true,
+             !input.idempotency_key.empty(),
+             facts.waits_in_line};
   if (!input.call && !facts.waits)
     waiters_.erase(key);
 }

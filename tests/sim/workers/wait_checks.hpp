@@ -19,7 +19,8 @@
 namespace quorate::sim {
 
 /// In one process: a waiter sees each state of its entity before a younger waiter or anything that
-/// hasn't waited does, and a request doesn't run again after its wait has ended.
+/// hasn't waited does, unless an older waiter of its line has seen that state. A request doesn't
+/// run again after its wait has ended.
 class process_wait_checks {
 public:
   /// The facts about a handler call that its invocation lacks.
@@ -30,6 +31,7 @@ public:
     /// A former owner may load changes of its successor, which wake none of its own waiters.
     bool is_owner = false;
     bool may_be_expired = false; ///< Requests then let deliveries pass.
+    bool waits_in_line = false;
   };
 
   /// Takes each handler call of the process.
@@ -65,12 +67,16 @@ private:
     std::optional<std::string> seen_state; ///< Set while it waits.
     bool has_run = false;
     bool has_key = false; ///< A stored reply needs no handler.
+    bool is_in_line = false;
     bool is_overtaken = false;
     bool is_overtaken_by_new_request = false;
     bool is_erased = false;
     bool has_left = false;
     bool is_denied = false;
   };
+
+  /// Returns whether another waiter of the same line, and no younger, has seen `state`.
+  bool is_behind(const waiter_key& key, const std::string& state) const;
 
   std::map<waiter_key, waiter> waiters_;
   bool is_disturbed_ = false;

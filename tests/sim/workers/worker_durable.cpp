@@ -272,7 +272,8 @@ void worker_durable::run_handler(const durable::invocation& input) {
     waits_.on_disturbance();
   check_due_reminders(input);
   waits_.on_call(input, {input.call ? command.since_ms : input.envelope.period_ms, waits, erases,
-                         checks_.is_owner(shard, input.token), workload_.expiry_percent != 0});
+                         checks_.is_owner(shard, input.token), workload_.expiry_percent != 0,
+                         waits && !outcome->line.empty()});
   if (command.kind != durable_command::action::read || waits)
     log(command.is_delivery() ? " delivers " : " hands request ", index, " ", command.reminder,
         " to entity ", input.key, " of shard ", shard,
