@@ -1,8 +1,8 @@
 # Finds RocksDB: an existing target, then its own package, and then its header and library.
 #
 # Defines RocksDB_FOUND, the imported target quorate::rocksdb, RocksDB_PKG_LIBS for pkg-config, and RocksDB_VERSION, which an
-# existing target may lack. RocksDB_SKIP_PACKAGE omits the second step. With QUORATE_STATIC_LIBRARIES, RocksDB_IS_STATIC says
-# whether RocksDB and its dependencies are linked as archives.
+# existing target may lack. RocksDB_SKIP_PACKAGE omits the second step. With QUORATE_STATIC_LIBRARIES, RocksDB and its
+# dependencies are linked as archives where those are installed.
 
 include(CheckCXXSourceCompiles)
 include(FindPackageHandleStandardArgs)
@@ -10,7 +10,6 @@ include(FindPackageHandleStandardArgs)
 set(_rocksdb_optional_libraries snappy gflags z bz2 lz4 zstd uring)
 set(RocksDB_PKG_LIBS -lrocksdb)
 set(RocksDB_PARTS "")
-set(RocksDB_IS_STATIC FALSE)
 
 # An archive doesn't name its dependencies, so this adds each installed candidate to RocksDB_PARTS and RocksDB_PKG_LIBS.
 macro(_rocksdb_find_parts)
@@ -87,7 +86,6 @@ elseif(QUORATE_STATIC_LIBRARIES AND RocksDB_LIBRARY)
   _rocksdb_find_archives(RocksDB_PARTS)
   if(RocksDB_PARTS)
     list(POP_FRONT RocksDB_PARTS _rocksdb_location)
-    set(RocksDB_IS_STATIC TRUE)
   endif()
 endif()
 

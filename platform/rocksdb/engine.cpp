@@ -1,5 +1,6 @@
 #include "platform/rocksdb/engine.hpp"
 
+#include "platform/rocksdb/crc32c.hpp"
 #include "platform/rocksdb/engine_parts.hpp"
 #include "platform/rocksdb/host_files.hpp"
 #include "platform/rocksdb/log_check.hpp"
@@ -280,3 +281,29 @@ result<void> rocksdb_engine::commit() {
 }
 
 } // namespace quorate::storage
+
+#ifdef __x86_64__
+// Debian's RocksDB computes its checksums by table, so these definitions replace all functions of
+// its util/crc32c.cc (docs/internals/adr/0019). They precede those of a shared RocksDB, and keep
+// the linker from taking that file from a static one. If it takes the file anyway, they yield,
+// because they are weak. They are here because every program with a database links this file.
+namespace rocksdb::crc32c {
+
+[[gnu::weak, gnu::visibility("default")]] std::uint32_t Extend(std::uint32_t crc, const char* bytes,
+                                                               std::size_t size) {
+  return quorate::storage::extend_crc32c(crc, {bytes, size});
+}
+
+[[gnu::weak, gnu::visibility("default")]] std::uint32_t Crc32cCombine(std::uint32_t first,
+                                                                      std::uint32_t second,
+                                                                      std::size_t second_size) {
+  return quorate::storage::combine_crc32c(first, second, second_size);
+}
+
+/// RocksDB only writes this to its info log.
+[[gnu::weak, gnu::visibility("default")]] std::string IsFastCrc32Supported() {
+  return __builtin_cpu_supports("sse4.2") ? "Supported on x86" : "Not supported on x86";
+}
+
+} // namespace rocksdb::crc32c
+#endif

@@ -21,7 +21,7 @@ set_tests_properties(repository.pin_has_the_headers_of_the_manual PROPERTIES TIM
 
 # Never built: gives scripts/check compile commands for the sources that only other projects or presets compile.
 if(QUORATE_BUILD_ACTORS)
-  set(sources apps/quorate/rocksdb_checksum.cpp examples/embedding/named_options.cpp
+  set(sources examples/embedding/named_options.cpp
               examples/simulation/counter_test.cpp tests/entities/no_handles.cpp tests/simulation/held_out_bugs.cpp
               tests/simulation/targets/main.cpp tests/simulation/targets/tools.cpp)
   get_target_property(kind_of_caf CAF::core TYPE)

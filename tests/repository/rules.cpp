@@ -173,6 +173,7 @@ bool may_include_library(const std::string& path, std::string_view header) {
     // The engine doesn't always ask the system in the right way.
     return (starts_with(header, "rocksdb/")
             && std::any_of(behind_store.begin(), behind_store.end(), knows_rocksdb))
+           || (path == "platform/rocksdb/crc32c.cpp" && header == "nmmintrin.h")
            || (path == "platform/rocksdb/host_files.cpp"
                && host_file_headers.count(std::string{header}) != 0);
   }

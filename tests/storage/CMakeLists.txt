@@ -1,6 +1,6 @@
 set(rocksdb_sources)
 if(QUORATE_BUILD_ROCKSDB)
-  set(rocksdb_sources format_test.cpp host_files_test.cpp lost_files_test.cpp paged_disk_test.cpp
+  set(rocksdb_sources crc32c_test.cpp format_test.cpp host_files_test.cpp lost_files_test.cpp paged_disk_test.cpp
                       rocksdb_snapshots_test.cpp rocksdb_store_test.cpp)
 endif()
 
@@ -18,4 +18,10 @@ if(QUORATE_BUILD_ROCKSDB)
     SOURCES disk_faults_test.cpp few_files_test.cpp rate_limiter_test.cpp simulated_disk.cpp simulated_files.cpp small_disk_test.cpp
     LABEL slow
     TIMEOUT 600)
+endif()
+
+if(QUORATE_BUILD_ROCKSDB AND TARGET quorate_app)
+  quorate_add_test(NAME storage.rocksdb_calls_the_fast_checksum
+                   COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/fast_checksum_test" $<TARGET_FILE:quorate_app>)
+  set_tests_properties(storage.rocksdb_calls_the_fast_checksum PROPERTIES TIMEOUT 60 SKIP_RETURN_CODE 77)
 endif()
