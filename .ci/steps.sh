@@ -212,6 +212,8 @@ step_released() {
 }
 
 step_benchmarks() {
+  scripts/install-packages wrk
+  require_node
   cmake --build --preset unity --target benchmarks
   unity_tests --label-regex long-benchmarks
 }

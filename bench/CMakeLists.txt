@@ -79,6 +79,18 @@ quorate_executable(
 
 if(TARGET quorate_with_service)
   quorate_executable(NAME quorate_durable_http OUTPUT durable_http SOURCES durable_http/main.cpp LIBRARIES quorate::service)
+  if(TARGET protobuf::protoc)
+    set(generated "${CMAKE_CURRENT_BINARY_DIR}/generated")
+    file(MAKE_DIRECTORY "${generated}")
+    add_custom_command(
+      OUTPUT "${generated}/document.pb.cc" "${generated}/document.pb.h" DEPENDS durable_http/document.proto VERBATIM
+      COMMAND protobuf::protoc -I "${CMAKE_CURRENT_SOURCE_DIR}/durable_http" --cpp_out "${generated}" document.proto)
+    target_sources(quorate_durable_http PRIVATE "${generated}/document.pb.cc")
+    set_source_files_properties("${generated}/document.pb.cc" PROPERTIES COMPILE_OPTIONS -w)
+    target_include_directories(quorate_durable_http SYSTEM PRIVATE "${generated}")
+    target_compile_definitions(quorate_durable_http PRIVATE WITH_PROTOBUF)
+    target_link_libraries(quorate_durable_http PRIVATE quorate::protobuf)
+  endif()
   quorate_executable(NAME overload_service SOURCES availability/overload_service.cpp LIBRARIES quorate::service)
   target_include_directories(overload_service PRIVATE "${PROJECT_SOURCE_DIR}")
 endif()

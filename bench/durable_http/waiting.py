@@ -9,35 +9,11 @@ import time
 from contextlib import ExitStack
 from pathlib import Path
 from statistics import median
-from typing import Any
 
-from processes import API_PORT, LOG_BYTES, NODES, Cluster, metric, wait_until, wrk
+from processes import (API_PORT, LOG_BYTES, NODES, Cluster, allow_many_files, connect, metric, open_stream, read,
+                       wait_until, write_post, wrk)
 
 ROW_TEXT = "x" * 100
-
-
-def write_post(connection: socket.socket, path: str, body: Any) -> None:
-    text = json.dumps(body)
-    connection.sendall(f"POST {path} HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\n"
-                       f"Content-Length: {len(text)}\r\n\r\n{text}".encode())
-
-
-def read(connection: socket.socket, expected: bytes = b"HTTP/1.1 200") -> None:
-    """Each response and each event of the benchmark arrives in one piece, but a stream may have comments."""
-    while expected not in (received := connection.recv(65_536)):
-        if not received or received.startswith(b"HTTP/"):
-            raise RuntimeError(f"unexpected response: {received!r}")
-
-
-def connect() -> socket.socket:
-    return socket.create_connection(("127.0.0.1", API_PORT + 1))
-
-
-def open_stream(key: str, cursor: int = 0) -> socket.socket:
-    connection = connect()
-    connection.sendall(f"GET /counters/{key}/follow?cursor={cursor} HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n".encode())
-    read(connection)
-    return connection
 
 
 def measure_wake_up(seconds: float) -> str:
@@ -45,18 +21,18 @@ def measure_wake_up(seconds: float) -> str:
     ordinary: list[float] = []
     woken: list[float] = []
     end = time.monotonic() + 2 * seconds
-    with connect() as requests:
+    with connect(API_PORT + 1) as requests:
         def time_change(key: str, receiver: socket.socket, expected: bytes) -> float:
             time.sleep(0.002)  # The stream's next read reaches the owner.
             start = time.perf_counter()
-            write_post(requests, f"/counters/{key}/add", {"amount": 1})
+            write_post(requests, f"/counters/{key}/add", b'{"amount":1}')
             read(receiver, expected)
             return time.perf_counter() - start
 
         while time.monotonic() < end:
             key = f"woken{len(woken)}"
             ordinary += [time_change(key, requests, b"HTTP/1.1 200") for _ in range(11)][1:]
-            with open_stream(key, cursor=11) as stream:
+            with open_stream(API_PORT + 1, key, cursor=11) as stream:
                 for _ in range(10):
                     woken.append(time_change(key, stream, b"data:"))
                     read(requests)
@@ -83,7 +59,7 @@ def measure_idle_streams(pids: list[int], seconds: int, count: int) -> str:
         with ExitStack() as streams:
             before = resident_kb()
             for number in range(count):
-                streams.enter_context(open_stream(f"idle{number}"))
+                streams.enter_context(open_stream(API_PORT + 1, f"idle{number}"))
             wait_until(lambda: waiting() == count, "all streams wait", 0.2)
             grown_kb.append([now - then for now, then in zip(resident_kb(), before)])
             beside += rates_after_pause()
@@ -108,10 +84,10 @@ def measure_rows(cluster: Cluster, seconds: float) -> str:
         return (cpu_seconds() - cpu) * 1e6 / count, (metric(1, LOG_BYTES) - log) / count
 
     def append(key: str, count: int) -> None:
-        write_post(requests, f"/logs/{key}/append", {"text": ROW_TEXT, "count": count})
+        write_post(requests, f"/logs/{key}/append", json.dumps({"text": ROW_TEXT, "count": count}).encode())
         read(requests)
 
-    with connect() as requests:
+    with connect(API_PORT + 1) as requests:
         for _ in range(50_000_000 // len(ROW_TEXT) // 500):
             append("large", 500)
         rounds = [(*cost_of_appending("large"), *cost_of_appending(f"new{number:02}")) for number in range(7)]
@@ -127,8 +103,7 @@ def main() -> None:
     parser.add_argument("--seconds", type=int, default=5, help="the duration of a measurement; default: %(default)s")
     parser.add_argument("--streams", type=int, default=10_000, help="default: %(default)s")
     arguments = parser.parse_args()
-    files_max = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
+    allow_many_files()
     with Cluster(arguments.program) as cluster:
         pids = [process.pid for process in cluster.processes.values()]
         print(measure_wake_up(arguments.seconds), flush=True)

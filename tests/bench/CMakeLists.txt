@@ -74,6 +74,14 @@ if(Python3_FOUND)
   endif()
 endif()
 
+# Omits the rows behind Node's `pg`, which npm can't fetch in a test's network namespace.
+if(Python3_FOUND AND TARGET quorate_durable_http AND TARGET quorate_app AND TARGET protobuf::protoc AND QUORATE_BUILD_ROCKSDB)
+  quorate_add_test(NAME replicated.prints_ratios_with_their_targets FIXED_PORTS
+                   COMMAND "${Python3_EXECUTABLE}" -B "${PROJECT_SOURCE_DIR}/bench/durable_http/replicated.py"
+                           --build "${PROJECT_BINARY_DIR}" --only "pgbench,cpu-*" --seconds 1 --rounds 1)
+  set_tests_properties(replicated.prints_ratios_with_their_targets PROPERTIES TIMEOUT 600 RUN_SERIAL TRUE LABELS long-benchmarks)
+endif()
+
 quorate_add_test(NAME bench_regress.tells_what_costs_more
                  COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/bench_regress_test"
                          "${PROJECT_SOURCE_DIR}/scripts/bench-regress")
