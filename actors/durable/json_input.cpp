@@ -42,6 +42,15 @@ const durable::layout* find_enumerator(const durable::layout& type, json_text va
   return nullptr;
 }
 
+/// Returns true if `key` is certainly the name of that field. Most objects have their fields in the
+/// order of the declaration, so this saves decoding both names.
+bool is_key_of(const durable::layout& type, std::size_t field, json_text key) {
+  if (field >= type.members.size() || type.members[field].names.empty())
+    return false;
+  const auto name = key.substr(1, key.size() - 2);
+  return name == type.members[field].names.back() && !name.contains('%');
+}
+
 // NOLINTBEGIN(misc-no-recursion): up to `layout_depth_max`.
 
 class json_encoder {
@@ -61,7 +70,7 @@ public:
   }
 
   result<std::string> encode_all(const durable::layout& fields, std::string_view body) {
-    const auto value = base::read_json_body(body);
+    const auto value = base::read_json_body(body, &index_);
     if (!value)
       return value.error();
     if (encode(layout_cursor{fields}, *value) && out_.size() <= bytes_max_)
@@ -207,6 +216,9 @@ private:
   bool encode_string(json_text value) {
     if (is_json_string(value) && is_import_ && !base::is_utf8(base::decode_json_string(value)))
       return fail("has half of a surrogate pair");
+    if (is_json_string(value) && !value.contains('\\')) // Saves a copy.
+      return write(std::uint64_t{value.size() - 2})
+             && out_.append(value, 1, value.size() - 2).size() <= bytes_max_;
     if (is_json_string(value))
       return write(string_in(value));
     return value.find_first_not_of("-0123456789") == value.npos ? write(std::string{value})
@@ -221,8 +233,8 @@ private:
   // -- arrays and objects
 
   bool encode_variant(const layout_cursor& type, json_text value) {
-    if (value.front() == '{' && json_parts{value}.count() == 2) {
-      json_parts parts{value};
+    if (value.front() == '{' && json_parts{value, &index_}.count() == 2) {
+      json_parts parts{value, &index_};
       const auto name = string_in(parts.next());
       if (const auto index = find_member(type, name))
         return write(std::uint64_t{*index})
@@ -234,7 +246,7 @@ private:
   bool encode_map(const layout_cursor& pair, json_text value) {
     if (value.front() != '{')
       return fail("must be an object");
-    json_parts parts{value};
+    json_parts parts{value, &index_};
     const auto start = out_.size();
     std::uint64_t size = 0;
     for (auto key = parts.next(); !key.empty(); key = parts.next(), ++size)
@@ -245,11 +257,12 @@ private:
 
   bool encode_array(const layout_cursor& type, json_text value) {
     const bool is_tuple = type->kind == layout_kind::tuple;
-    if (value.front() != '[' || (is_tuple && json_parts{value}.count() != type->members.size()))
+    if (value.front() != '['
+        || (is_tuple && json_parts{value, &index_}.count() != type->members.size()))
       return fail(is_tuple
                     ? "must be an array of " + std::to_string(type->members.size()) + " elements"
                     : "must be an array");
-    json_parts parts{value};
+    json_parts parts{value, &index_};
     const auto start = out_.size();
     std::size_t size = 0;
     for (auto element = parts.next(); !element.empty(); element = parts.next(), ++size)
@@ -300,19 +313,20 @@ private:
       return fail("must be an object");
     std::optional<std::string> unknown;
     std::size_t expected = 0;
-    json_parts parts{object};
+    json_parts parts{object, &index_};
     for (auto key = parts.next(); !key.empty(); key = parts.next()) {
-      const auto name = string_in(key);
       const auto value = parts.next();
-      const auto index = find_member(type, name, expected);
+      const auto index = is_key_of(*type, expected, key)
+                           ? expected
+                           : find_member(type, string_in(key), expected);
       expected = index.value_or(expected) + 1;
       if (!index && !unknown && (value != "null" || is_import_)
           && source_ != json_source::lenient_request)
-        unknown = name;
+        unknown = string_in(key);
       if (!index || (value == "null" && is_null_absent(type->members[*index])))
         continue;
       if (!given[*index].empty() && given[*index] != value)
-        return fail("occurs twice, with different values") || problem_.within(name);
+        return fail("occurs twice, with different values") || problem_.within(string_in(key));
       given[*index] = value;
     }
     // Next to a missing field, an unknown field may be that field under another name.
@@ -406,6 +420,7 @@ private:
   const bool writes_frames_;
   const std::size_t bytes_max_;
   std::map<std::string, std::vector<std::string>> defaults_; ///< By `layout::detail`.
+  base::json_index index_;
   std::string out_;
   json_problem problem_; ///< Empty after a failure: the value is too large.
 };

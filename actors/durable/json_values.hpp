@@ -55,7 +55,8 @@ std::optional<Integer> parse_integer(std::string_view text) {
 template <class Integer>
 std::optional<Integer> integer_in(json_text value, bool rounds_up = false) {
   constexpr double exact_max = 9'007'199'254'740'991.0;
-  if (const auto exact = parse_integer<Integer>(is_json_string(value) ? string_in(value) : value))
+  if (const auto exact = is_json_string(value) ? parse_integer<Integer>(string_in(value))
+                                               : parse_integer<Integer>(value))
     return exact;
   const auto real = base::json_number_in(value);
   if (!real || std::abs(*real) > exact_max || (!rounds_up && *real != std::ceil(*real)))

@@ -76,6 +76,45 @@ TEST(json_syntax, agrees_with_the_library) {
   EXPECT_GT(valid_count, 10'000);
 }
 
+nlohmann::json draw_json(random& rng, int depth) {
+  if (depth == 0 || rng.chance(20))
+    return rng.chance(30) ? nlohmann::json(rng.below(100))
+                          : nlohmann::json(draw_bytes(rng, "a \\\",:[]{}"));
+  auto out = rng.chance(50) ? nlohmann::json::array() : nlohmann::json::object();
+  for (auto left = rng.below(6); left > 0; --left)
+    (out.is_array() ? out[out.size()] : out[draw_bytes(rng, "k\":}")]) = draw_json(rng, depth - 1);
+  return out;
+}
+
+/// Builds the value from its parts.
+nlohmann::json reassemble(std::string_view value, const json_index* index) {
+  if (value.front() != '[' && value.front() != '{')
+    return nlohmann::json::parse(value);
+  auto out = value.front() == '[' ? nlohmann::json::array() : nlohmann::json::object();
+  json_parts parts{value, index};
+  for (auto part = parts.next(); !part.empty(); part = parts.next())
+    if (out.is_array())
+      out.push_back(reassemble(part, index));
+    else
+      out[decode_json_string(part)] = reassemble(parts.next(), index);
+  return out;
+}
+
+TEST(json_parts, are_the_same_with_and_without_an_index) {
+  random rng{1};
+  std::size_t indexed_count = 0;
+  for (int round = 0; round < 100; ++round) {
+    const auto value = draw_json(rng, 5);
+    const auto text = value.dump(rng.chance(50) ? -1 : 2);
+    json_index index;
+    ASSERT_TRUE(check_json_text(text, &index));
+    indexed_count += index.containers.size();
+    ASSERT_EQ(reassemble(text, &index), value);
+    ASSERT_EQ(reassemble(text, nullptr), value);
+  }
+  EXPECT_GT(indexed_count, 100U);
+}
+
 TEST(json_syntax, leaves_huge_numbers_and_deep_nesting_to_the_full_check) {
   const auto nested = [](std::size_t depth) {
     return std::string(depth, '[') + std::string(depth, ']');

@@ -2,6 +2,8 @@
 
 #include "runtime/base/text/utf8.hpp"
 
+#include <algorithm>
+#include <array>
 #include <cstddef>
 
 namespace quorate::base {
@@ -13,13 +15,14 @@ namespace {
 /// Each method consumes what it accepts.
 class json_acceptor {
 public:
-  explicit json_acceptor(std::string_view text) noexcept
+  json_acceptor(std::string_view text, json_index* index) noexcept
     : next_(text.data()),
-      end_(text.data() + text.size()) {
+      end_(text.data() + text.size()),
+      index_(index) {
     // nop
   }
 
-  bool accept_document() noexcept {
+  bool accept_document() {
     return accept_value(0) && next_ == end_;
   }
 
@@ -56,7 +59,7 @@ private:
   }
 
   /// Includes the whitespace around the value.
-  bool accept_value(int depth) noexcept {
+  bool accept_value(int depth) {
     skip_whitespace();
     const char first = peek();
     const bool is_valid = first == '"'   ? accept_string()
@@ -69,7 +72,16 @@ private:
     return is_valid;
   }
 
-  bool accept_container(int depth, char closing) noexcept {
+  bool accept_container(int depth, char closing) {
+    const auto* const first = next_;
+    if (!accept_parts(depth, closing))
+      return false;
+    if (index_ != nullptr && next_ - first >= json_index::container_bytes_min)
+      index_->containers.emplace_back(first, next_);
+    return true;
+  }
+
+  bool accept_parts(int depth, char closing) {
     if (depth > json_depth_max)
       return false;
     ++next_;
@@ -90,10 +102,21 @@ private:
     return accept(':');
   }
 
+  /// Skips the ASCII characters that stand for themselves in a string.
+  void skip_plain_characters() noexcept {
+    static constexpr auto is_plain = [] {
+      std::array<bool, 256> out{};
+      for (std::size_t code = ' '; code < 0x80; ++code)
+        out[code] = code != '"' && code != '\\';
+      return out;
+    }();
+    next_ = std::find_if_not(next_, end_, [](unsigned char x) { return is_plain[x]; });
+  }
+
   bool accept_string() noexcept {
     if (!accept('"'))
       return false;
-    while (!accept('"')) {
+    for (skip_plain_characters(); !accept('"'); skip_plain_characters()) {
       const auto character = first_utf8_character(rest());
       if (character.code_point < 0x20) // Also at the end, and for invalid bytes.
         return false;
@@ -133,14 +156,18 @@ private:
 
   const char* next_;
   const char* const end_;
+  json_index* const index_;
 };
 
 // NOLINTEND(misc-no-recursion)
 
 } // namespace
 
-bool is_ordinary_json(std::string_view text) noexcept {
-  return json_acceptor{text}.accept_document();
+bool is_ordinary_json(std::string_view text, json_index* index) {
+  const bool is_valid = json_acceptor{text, index}.accept_document();
+  if (index != nullptr)
+    std::ranges::sort(index->containers, {}, &std::string_view::data);
+  return is_valid;
 }
 
 } // namespace quorate::base

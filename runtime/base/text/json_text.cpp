@@ -1,6 +1,5 @@
 #include "runtime/base/text/json_text.hpp"
 
-#include "runtime/base/text/json_syntax.hpp"
 #include "runtime/base/text/utf8.hpp"
 
 #include <nlohmann/json.hpp>
@@ -102,8 +101,8 @@ std::string_view without_body_padding(std::string_view body) {
 
 } // namespace
 
-result<void> check_json_text(std::string_view text) {
-  if (is_ordinary_json(text))
+result<void> check_json_text(std::string_view text, json_index* index) {
+  if (is_ordinary_json(text, index))
     return {};
   // The library decides about huge numbers, and explains errors.
   auto masked = mask_lone_surrogates(text, 'e');
@@ -133,11 +132,11 @@ result<void> check_json_text(std::string_view text) {
   return {};
 }
 
-result<std::string_view> read_json_body(std::string_view body) {
+result<std::string_view> read_json_body(std::string_view body, json_index* index) {
   body = without_body_padding(body);
   if (body.empty())
     return std::string_view{"{}"};
-  if (const auto valid = check_json_text(body); !valid)
+  if (const auto valid = check_json_text(body, index); !valid)
     return valid.error();
   return trim_json_text(body);
 }
@@ -146,16 +145,38 @@ bool is_empty_json_body(std::string_view body) {
   return without_body_padding(body).empty();
 }
 
-std::string_view json_parts::next() noexcept {
-  auto end = rest_.size();
+std::size_t json_parts::size_of_next() const noexcept {
+  const char first = rest_.front();
+  if (first == '"')
+    return closing_quote_of(rest_, 0) + 1;
+  if (first != '{' && first != '[') {
+    const auto is_end = [](char c) {
+      return c == ',' || c == ']' || c == '}' || is_json_whitespace(c);
+    };
+    return static_cast<std::size_t>(std::ranges::find_if(rest_, is_end) - rest_.begin());
+  }
+  if (index_ != nullptr && std::ssize(rest_) >= json_index::container_bytes_min)
+    if (const auto known = std::ranges::lower_bound(index_->containers, rest_.data(), {},
+                                                    &std::string_view::data);
+        known != index_->containers.end() && known->data() == rest_.data())
+      return known->size();
+  auto size = rest_.size();
   visit_json_structure(rest_, [&](std::size_t i, int depth) {
-    const char c = rest_[i];
-    if (depth == 0 && (c == ',' || c == ':' || c == ']' || c == '}'))
-      end = i;
-    return end != i;
+    const bool is_last = depth == 1 && (rest_[i] == ']' || rest_[i] == '}');
+    size = i + 1;
+    return !is_last;
   });
-  const auto part = trim_json_text(rest_.substr(0, end));
-  rest_.remove_prefix(std::min(end + 1, rest_.size()));
+  return size;
+}
+
+std::string_view json_parts::next() noexcept {
+  while (!rest_.empty()
+         && (rest_.front() == ',' || rest_.front() == ':' || is_json_whitespace(rest_.front())))
+    rest_.remove_prefix(1);
+  if (rest_.empty())
+    return {};
+  const auto part = rest_.substr(0, size_of_next()); // Empty at the closing bracket.
+  rest_.remove_prefix(part.size());
   return part;
 }
 

@@ -7,6 +7,7 @@
 
 #include "quorate/export.hpp"
 #include "quorate/result.hpp"
+#include "runtime/base/text/json_syntax.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -23,11 +24,12 @@ inline constexpr std::size_t shown_field_name_bytes_max = 100;
 
 /// Checks that `text` is one JSON value in UTF-8, with at most 128 levels of nesting. Strings may
 /// contain lone surrogates. Errors: `invalid_argument`, with the line and the column.
-QUORATE_EXPORT result<void> check_json_text(std::string_view text);
+QUORATE_EXPORT result<void> check_json_text(std::string_view text, json_index* index = nullptr);
 
 /// Checks a request's body, and returns its value. Ignores a byte order mark, and trailing zero
 /// bytes, which C programs may send. An empty body counts as `{}`. Errors: as above.
-QUORATE_EXPORT result<std::string_view> read_json_body(std::string_view body);
+QUORATE_EXPORT result<std::string_view> read_json_body(std::string_view body,
+                                                       json_index* index = nullptr);
 /// Returns whether a body has nothing but what `read_json_body` ignores.
 QUORATE_EXPORT bool is_empty_json_body(std::string_view body);
 
@@ -36,17 +38,24 @@ QUORATE_EXPORT bool is_empty_json_body(std::string_view body);
 /// Iterates over the elements of an array, or over the keys and values of an object in turn.
 class QUORATE_EXPORT json_parts {
 public:
-  explicit json_parts(std::string_view container) noexcept : rest_(container.substr(1)) {
+  /// `index` may be null, or that of a text which includes `container`.
+  explicit json_parts(std::string_view container, const json_index* index = nullptr) noexcept
+    : rest_(container.substr(1)),
+      index_(index) {
     // nop
   }
 
-  /// Returns an empty text after the last part. O(size of the part).
+  /// Returns an empty text after the last part. O(size of the part), unless the index has it.
   std::string_view next() noexcept;
   /// Returns the number of remaining parts.
   std::size_t count() const noexcept;
 
 private:
+  /// Returns the size of the part with which `rest_` starts.
+  std::size_t size_of_next() const noexcept;
+
   std::string_view rest_;
+  const json_index* index_;
 };
 
 /// How to decode an escape such as `\ud83d`, which remains if JavaScript cuts an emoji.
