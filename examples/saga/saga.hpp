@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -43,10 +44,27 @@ struct order {
   QUORATE_SCHEMA("order", 1, status, wanted, cents, unreserved, receipt, payment)
 };
 
+/// A call writes the whole state, but only the rows that it changes. So each open order has a row.
+struct reservation {
+  std::uint16_t count = 0;
+  QUORATE_SCHEMA("reservation", 1, count)
+};
+inline constexpr quorate::table<std::string, reservation> reservations{"reservations"}; // By order.
+inline constexpr std::size_t order_key_bytes_max = 500; ///< Such a key always fits a row's key.
+
+/// A build with only version 1 would overlook the rows. It can't read version 2, so its messages
+/// wait for a newer owner.
 struct stock {
   int available = 0;
   int sold = 0;
-  items held{}; ///< Reserved counts, by order.
+  items held{}; ///< The reservations that version 1 has left open. Nothing is added here.
+  QUORATE_SCHEMA("stock", 2, available, sold, held)
+};
+/// Also the reply to `restock`, because a message keeps its reply type.
+struct stock_v1 {
+  int available = 0;
+  int sold = 0;
+  items held{};
   QUORATE_SCHEMA("stock", 1, available, sold, held)
 };
 
@@ -82,7 +100,7 @@ struct expire {
 };
 
 struct restock {
-  using reply = stock;
+  using reply = stock_v1;
   std::uint16_t count = 0;
   QUORATE_SCHEMA("restock", 1, count)
 };
@@ -168,7 +186,7 @@ inline bool is_valid(const place& request) {
 inline quorate::result<void> on_place(order_entity& self, const place& request) {
   if (self.exists())
     return quorate::refuse(self->wanted.empty() ? "cancelled" : "already_placed");
-  if (!is_valid(request))
+  if (!is_valid(request) || self.key().size() > order_key_bytes_max)
     return quorate::refuse("invalid_order");
   self->status = phase::reserving;
   self->wanted = request.wanted;
@@ -270,17 +288,27 @@ inline quorate::durable_behavior<order> order_behavior() {
 
 using stock_entity = quorate::durable_entity<stock>;
 
-inline stock on_restock(stock_entity& self, const restock& delivery) {
+inline stock_v1 on_restock(stock_entity& self, const restock& delivery) {
   self->available += delivery.count;
-  return self.state();
+  return {self->available, self->sold, self->held};
+}
+
+/// Removes the sender's reservation, and returns its count, or zero.
+inline int take_reservation(stock_entity& self) {
+  if (const auto old = self->held.extract(self.sender()))
+    return old.mapped();
+  const auto row = self[reservations].get(self.sender());
+  self[reservations].erase(self.sender());
+  return row ? row->count : 0;
 }
 
 inline quorate::result<void> on_reserve(stock_entity& self, const reserve& request) {
-  auto& held = self->held[self.sender()];
-  self->available += held; // A removed order of the same key may have left a reservation.
+  if (self.sender().size() > order_key_bytes_max) // A failing `put` would hold up all orders.
+    return quorate::refuse("invalid_order");
+  self->available += take_reservation(self); // A removed order of the same key may have left one.
   if (request.count > self->available)
     return quorate::refuse("sold_out"); // A refusal discards the changes above.
-  held = request.count;
+  self[reservations].put(self.sender(), reservation{request.count});
   self->available -= request.count;
   return {};
 }
@@ -288,17 +316,19 @@ inline quorate::result<void> on_reserve(stock_entity& self, const reserve& reque
 inline void on_settle(stock_entity& self, const settle& request) {
   if (!self.exists()) // Nobody has stocked the article.
     return;
-  const auto hold = self->held.extract(self.sender());
-  if (!hold) // The reservation was refused.
-    return;
+  const int count = take_reservation(self); // Zero if the reservation was refused.
   if (request.is_sold)
-    self->sold += hold.mapped();
+    self->sold += count;
   else
-    self->available += hold.mapped();
+    self->available += count;
 }
 
 inline quorate::durable_behavior<stock> stock_behavior() {
   return quorate::durable_behavior<stock>{}
+    .use(reservations)
+    .upgrade_from<stock_v1>([](const stock_v1& x) {
+      return stock{x.available, x.sold, x.held};
+    })
     .on<restock>(on_restock)
     .on<reserve>(on_reserve)
     .on<settle>(on_settle)

@@ -127,6 +127,8 @@ class Shop:
             expected = {"available": total - sold[sku], "sold": sold[sku], "held": {}}
             stock = request("stock", sku, "restock", {})
             require(stock == expected and stock["available"] >= 0, f"the stock of {sku} is {stock}, not {expected}")
+        rows = sum(x["rows"] for x in self.cluster.command("entity", "ls")["sets"])
+        require(rows == 0, f"{rows} reservations are left")
         with closing(sqlite3.connect(self.database)) as provider:
             charges = dict(provider.execute("SELECT * FROM charges WHERE cents != 0"))
         owed = {self.payment_id(key, order): self.placed[key]["cents"]

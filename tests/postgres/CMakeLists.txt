@@ -35,7 +35,7 @@ set_tests_properties(postgres.works_through_pgbouncer postgres.detects_a_failove
                      PROPERTIES LABELS long)
 quorate_add_test(NAME postgres.upgrades_and_rolls_back_a_loaded_saga FIXED_PORTS
                  COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/saga_upgrade.py" $<TARGET_FILE:quorate_app>
-                         $<TARGET_FILE:quorate_saga> "${PROJECT_SOURCE_DIR}/build/released/0.7.0")
+                         $<TARGET_FILE:quorate_saga> $<TARGET_FILE:released_saga> "${PROJECT_SOURCE_DIR}/build/released/0.7.0")
 set_tests_properties(postgres.upgrades_and_rolls_back_a_loaded_saga PROPERTIES TIMEOUT 1200 LABELS long-released)
 
 # The frozen tables and stores of tests/released/data.

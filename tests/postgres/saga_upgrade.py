@@ -1,6 +1,8 @@
 """Upgrades a loaded examples/saga with PostgreSQL, rolls it back at the release's feature level, and upgrades it again.
 
-Usage: saga_upgrade.py QUORATE SAGA RELEASE, where RELEASE is the output of `scripts/build-release 0.7.0`.
+Usage: saga_upgrade.py QUORATE SAGA REBUILT RELEASE, where RELEASE is the output of `scripts/build-release 0.7.0`.
+
+The release can't read the stock of SAGA, so the upgrade before the rollback uses REBUILT (tests/released/saga.cpp).
 """
 
 import sys
@@ -10,7 +12,7 @@ from fault_cluster import NODES, Cluster, deploy_under_load, require, wait_until
 from saga_faults import Shop
 from server import Postgres, postgres_server
 
-QUORATE, NEW_SAGA, RELEASE = sys.argv[1:]
+QUORATE, NEW_SAGA, REBUILT_SAGA, RELEASE = sys.argv[1:]
 OLD_SAGA = f"{RELEASE}/saga"
 OLD_LEVEL, NEW_LEVEL = 8, 9
 FINISHED_ORDERS = ("SELECT count(*) FROM quorate_entities WHERE entity_set = 'orders' "
@@ -43,7 +45,7 @@ def run(shop: UpgradedShop) -> None:
     shop.select(OLD_SAGA)
     shop.cluster.start(*NODES)
     shop.open()
-    shop.deploy(NEW_SAGA, f"--feature-level={OLD_LEVEL}", level=OLD_LEVEL)
+    shop.deploy(REBUILT_SAGA, f"--feature-level={OLD_LEVEL}", level=OLD_LEVEL)
     shop.deploy(OLD_SAGA, level=OLD_LEVEL)
     shop.deploy(NEW_SAGA, level=NEW_LEVEL)
     require(shop.server.sql("SELECT count(*) FROM quorate_superseded") != "0", "no evicted entity was changed")

@@ -91,6 +91,8 @@ public:
                 (json{{"available", restocked_[sku] - sold[sku]},
                       {"sold", sold[sku]},
                       {"held", json::object()}}));
+    for (const auto sets = list_durable_sets(world_.client()).value(); const auto& set : sets)
+      EXPECT_EQ(set.rows, 0U) << "Reservations are left.";
     // The provider keeps its refunds, because a cancelled job's handler can still try to charge.
     std::map<std::string, int> charged;
     for (const auto& [order, cents] : charges_)
