@@ -275,7 +275,6 @@ void node_actor::act() {
   auto todo = driver_->take_effects();
   publish_term();                              // Before any answer of that term.
   publish_witness(driver_->current_witness()); // Before any vote.
-  // Mail first, so that the other nodes' disks begin before this one's: theirs is the longer way.
   for (auto& mail : todo.messages)
     send_mail(std::move(mail));
   for (const auto& batch : todo.writes)
