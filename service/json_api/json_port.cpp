@@ -94,14 +94,14 @@ json_api make_json_api(std::string name, repetition retry_rule, const json_port_
 }
 
 result<void> json_port::listen(json_port_options port, json_router& router,
-                               std::size_t connections_max) {
+                               std::size_t connections_max, std::size_t body_bytes_max) {
   drain_timeout_ = port.request_timeout + drain_margin;
   auto options = std::move(port.server);
   options.listen = std::move(port.address);
   options.allows_anonymous = true;
   options.limits.connections_max = connections_max;
   options.limits.head_bytes_max = std::size_t{64} << 10; // Cookies and tokens may be large.
-  options.limits.body_bytes_max = std::size_t{7} << 20;  // 1 MiB, even if JSON escapes every byte.
+  options.limits.body_bytes_max = body_bytes_max;
   options.limits.request_timeout = std::chrono::seconds{30};
   options.on_request = [&router](const web::exchange_ptr& exchange) { router.accept(exchange); };
   options.make_error_response = [&router](int status, const std::string& message,

@@ -60,7 +60,8 @@ public:
 
   /// Call once. `router` must outlive the port. Errors: `invalid_argument`, `address_unusable`,
   /// `tls_unusable`.
-  result<void> listen(json_port_options port, json_router& router, std::size_t connections_max);
+  result<void> listen(json_port_options port, json_router& router, std::size_t connections_max,
+                      std::size_t body_bytes_max);
   /// Stops listening, and blocks until every admitted request has its response. Idempotent.
   void stop();
 

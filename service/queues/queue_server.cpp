@@ -11,6 +11,8 @@ namespace {
 
 /// Long polls can't crowd out the heartbeats and results of running jobs.
 constexpr std::size_t queue_connections_max = long_polls::count_max + 1'024;
+/// Fits a value of 1 MiB, even if JSON escapes every byte.
+constexpr std::size_t queue_body_bytes_max = std::size_t{7} << 20;
 constexpr platform::pool_settings queue_thread_limits{.name = "q.queue-api",
                                                       .threads_max = 128,
                                                       .lane_threads_max = 64,
@@ -40,7 +42,7 @@ public:
   }
 
   result<void> listen(json_port_options port) {
-    return port_.listen(std::move(port), router_, queue_connections_max);
+    return port_.listen(std::move(port), router_, queue_connections_max, queue_body_bytes_max);
   }
 
   const std::string& address() const noexcept {

@@ -59,7 +59,7 @@ def a_missing_or_repeated_host_is_refused(cluster: HttpCluster) -> None:
 
 def the_server_s_own_refusals_reach_pages_and_the_log(cluster: HttpCluster) -> None:
     cluster.launch([cluster.ledger], "--allowed-origins=https://shop.example", "--access-log")
-    response = call(*DEPOSIT, {"Origin": "https://shop.example", "Content-Length": str(8 << 20)})
+    response = call(*DEPOSIT, {"Origin": "https://shop.example", "Content-Length": str((4 << 20) + 1)})
     assert (response.status, response.headers["Access-Control-Allow-Origin"]) == (413, "https://shop.example")
     logged = wait_until(lambda: log_events("n1.log", "request"), "the refusal is logged")
     assert [(x["path"], x["status"], x["client"]) for x in logged] == [(DEPOSIT[1], "413", "127.0.0.1")]
