@@ -140,7 +140,7 @@ bool engine::prepare_request(activation& entity) {
   if (now().steady_ms >= next.deadline_ms)
     return fail(
       make_error(errc::deadline_exceeded, "The request expired in the entity's mailbox."));
-  if (now().steady_ms >= next.start_by_ms) {
+  if (now().steady_ms >= next.start_by_ms || monitor_.would_finish_late(next, now().steady_ms)) {
     ++counts_.refused_total;
     return fail(calls::waited_too_long_error());
   }

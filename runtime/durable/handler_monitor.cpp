@@ -67,8 +67,24 @@ void handler_monitor::on_late_start(const running_handler& handler, std::uint64_
 }
 
 void handler_monitor::on_returned(activation_id id, std::uint64_t now_ms) {
-  if (const auto handler = running_.extract(id))
-    handler.mapped().message->second.handler_ms += now_ms - handler.mapped().started_ms;
+  const auto handler = running_.extract(id);
+  if (!handler)
+    return;
+  auto& times = handler.mapped().message->second;
+  const auto handler_ms = now_ms - handler.mapped().started_ms;
+  times.handler_ms += handler_ms;
+  times.last_handler_ms = {handler_ms, times.last_handler_ms[0]};
+}
+
+bool handler_monitor::would_finish_late(const task& request, std::uint64_t now_ms) const {
+  if (request.start_by_ms == never
+      || now_ms < request.arrived_ms + (request.deadline_ms - request.arrived_ms) / 2)
+    return false;
+  const auto message = times_.find(split_tag(request.content.message.view()).type);
+  if (message == times_.end())
+    return false;
+  const auto [newer_ms, older_ms] = message->second.last_handler_ms;
+  return now_ms + std::min(newer_ms, older_ms) >= request.deadline_ms;
 }
 
 std::vector<activation_id> handler_monitor::take_hung_handlers(std::uint64_t now_ms) {

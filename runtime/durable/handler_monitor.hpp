@@ -7,6 +7,7 @@
 #include "quorate/health.hpp"
 #include "runtime/durable/activation.hpp"
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -19,6 +20,7 @@ struct message_times {
   std::uint64_t calls = 0;
   std::uint64_t handler_ms = 0;
   std::uint64_t queue_delay_ms = 0;
+  std::array<std::uint64_t, 2> last_handler_ms{}; ///< The newer time first.
 };
 
 /// Returns the name of the handled message, or of the question that a reply answers.
@@ -43,6 +45,9 @@ public:
 
   void on_started(const invocation& input, const task& handled, instant now);
   void on_returned(activation_id id, std::uint64_t now_ms);
+  /// Returns whether the request has waited for half of its timeout, and both of the last two
+  /// handlers of its message have needed more than the rest.
+  bool would_finish_late(const task& request, std::uint64_t now_ms) const;
 
   /// Reports and returns the handlers that have exceeded the timeout since the last call.
   std::vector<activation_id> take_hung_handlers(std::uint64_t now_ms);

@@ -62,9 +62,9 @@ TEST_F(durable_overload, refuses_a_request_behind_a_hung_handler_before_its_dead
   EXPECT_EQ(replies[held_up], "overloaded");
 }
 
-TEST_F(durable_overload, starts_no_handler_after_the_time_that_the_forecast_allows) {
+TEST_F(durable_overload, starts_no_handler_that_would_miss_the_deadline) {
   actions["slow"] = [&](handler_result&) {
-    subject->set_time(now = {now.steady_ms + 4'500, now.wall_ms + 4'500});
+    subject->set_time(now = {now.steady_ms + 4'000, now.wall_ms + 4'000});
   };
   request("k", "?");
   const std::vector calls{enqueue("slow"), enqueue("slow"), enqueue("slow")};
