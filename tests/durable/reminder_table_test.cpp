@@ -90,6 +90,41 @@ TEST_F(durable_many_reminders, that_fire_together_stage_no_copy_of_the_list_each
   EXPECT_EQ(keys_in(folder::reminders), 0U);
 }
 
+TEST_F(durable_many_reminders, share_their_transactions_if_the_handler_is_slower_than_a_commit) {
+  subject->set_time(now = {now.steady_ms + 1'000, now.wall_ms + 1'000});
+  const auto before = subject->counts().commits_total;
+  const auto serve_store = [this] {
+    for (const auto& [id, sent] : subject->take_effects().requests)
+      if (const auto* change = std::get_if<kv::change>(&sent.content))
+        subject->on_reply(id, kv::store_reply{execute(*change)});
+      else
+        subject->on_reply(id, read(std::get<kv::store_request>(sent.content)));
+  };
+  for (std::size_t step = 0; step < count + 200; ++step) {
+    const auto next = subject->next_invocation();
+    subject->set_time(now = {now.steady_ms + 1, now.wall_ms + 1});
+    serve_store();
+    if (next)
+      subject->finished(next->activation, {});
+  }
+  EXPECT_EQ(keys_in(folder::reminders), 0U);
+  // The last few reminders are cheap to write, and get a commit each.
+  EXPECT_LE(subject->counts().commits_total - before, count / 10);
+}
+
+TEST_F(durable_many_reminders, commit_the_earlier_calls_while_a_handler_hangs) {
+  std::size_t calls = 0;
+  actions["fire"] = [&](handler_result&) {
+    if (++calls != 2)
+      return;
+    EXPECT_LE(subject->due_ms(), now.steady_ms + held_changes::delay_ms_max);
+    pass(held_changes::delay_ms_max);
+    EXPECT_EQ(state_of("k"), "setfire");
+  };
+  pass(1'000);
+  EXPECT_EQ(calls, count);
+}
+
 TEST_F(durable_many_reminders, fire_once_each_if_the_owner_crashes_between_commits) {
   actions["fire"] = [](handler_result& out) { // Ends a transaction within the staged calls.
     out.state.reset();

@@ -20,6 +20,8 @@ void add_waiting_and_rows(base::random rng, bool has_memory_limit, durable_workl
     workload.pools = rng.between(1, 2);
   if (rng.chance(70))
     workload.engine.timers_max = rng.below(2);
+  if (workload.engine.timers_max == 1)
+    workload.engine.held_reminder_bytes_min = 0;
 }
 
 } // namespace
