@@ -175,6 +175,17 @@ TEST(explain, says_that_a_lone_candidate_waits_for_a_second) {
                "5 s");
 }
 
+TEST(explain, says_that_a_stopping_or_faulty_learner_is_not_promoted) {
+  const auto cluster = written_cluster{}.members({1, 2, 3, 4}).learners({5}).target(5);
+  ASSERT_TRUE(explained(cluster, 5).next.front().possible);
+  sight stopping;
+  stopping.stopping = {5};
+  expect_fails(explained(cluster, 5, stopping), "fit_to_vote", errc::none, "it is stopping");
+  sight full;
+  full.full_disks = {5};
+  EXPECT_FALSE(guard_of(explained(cluster, 5, full), "fit_to_vote").holds);
+}
+
 TEST(explain, says_that_an_in_memory_learner_is_no_second_candidate) {
   sight young;
   young.for_ms = 2'000;

@@ -405,10 +405,19 @@ transition_report make_proposal_report(const nodes_config& config, const observa
     report_admission_conditions(out, config, seen, proposed.target_nodes.front());
   if (proposed.event == lifecycle_event::promote)
     report_wait_for_second_learner(out, config, seen, proposed);
-  for (const auto& subject : *moves)
-    if (subject.to == position::member_voter && seen.needs_manual_promotion(subject.id))
+  for (const auto& subject : *moves) {
+    if (subject.to != position::member_voter)
+      continue;
+    if (seen.needs_manual_promotion(subject.id))
       add_guard_result(out, {"member_promote", false, errc::none, subject.id,
                              "it was added as a learner, and waits for `etcdctl member promote`"});
+    if (const bool is_stopping = seen.is_stopping(subject.id);
+        is_stopping || is_faulty_learner(seen, subject.id))
+      add_guard_result(out, {"fit_to_vote", false, errc::none, subject.id,
+                             is_stopping
+                               ? "it is stopping"
+                               : "its disk is full or slow, or its log has stalled or diverged"});
+  }
   if (out.possible && first && !is_same_proposal(proposed, *first))
     add_guard_result(out, {"turn",
                            false,
