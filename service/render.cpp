@@ -45,6 +45,8 @@ const char* error_code_of_status(int http_status) {
     return "not_found";
   case 405:
     return "method_not_allowed";
+  case 413:
+    return "value_too_large";
   case 431:
     return "request_too_long";
   case 500:
