@@ -35,7 +35,6 @@ quorate_runtime_sources(
   entity_rows.cpp
   group_commit.cpp
   handler_monitor.cpp
-  held_changes.cpp
   invariants.cpp
   keys.cpp
   mailboxes.cpp

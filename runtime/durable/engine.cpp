@@ -216,7 +216,7 @@ void engine::advance(activation& entity) {
     runnable_.push_back(entity.id);
   }
   if (!entity.is_scheduled && !entity.is_running)
-    held_.release(entity.id);
+    writer_.release(entity.id);
   if (needs_state || entity.wakeup || entity.load || entity.is_running || !entity.staged.empty()
       || entity.idle_position)
     return;
@@ -227,7 +227,6 @@ void engine::advance(activation& entity) {
 }
 
 void engine::passivate(activation& entity) {
-  held_.discard(entity.id);
   cache_.remove(entity);
   by_address_.erase(entity.location);
   activations_.erase(activations_.find(entity.id));
@@ -399,7 +398,6 @@ effects engine::take_effects() {
   while (readmit());
   take_guard_effects();
   trim_cache();
-  held_.release_due(now().steady_ms);
   if (auto commit = writer_.next_request(now().steady_ms))
     effects_.requests.emplace_back(commit_request_ = request_id{++last_request_},
                                    std::move(*commit));
@@ -416,8 +414,8 @@ effects engine::take_effects() {
 
 std::uint64_t engine::due_ms() const {
   auto out = std::min({writer_.due_ms(), scanner_.due_ms(), guard_.due_ms(),
-                       waiters_.sleeping().due_ms(), monitor_.due_ms(), sweep_ms_, cache_.due_ms(),
-                       held_.due_ms()});
+                       waiters_.sleeping().due_ms(), monitor_.due_ms(), sweep_ms_,
+                       cache_.due_ms()});
   if (database_)
     out = std::min(out, database_due_ms());
   if (const auto delay_ms = agenda_.due_in_ms(now()); delay_ms != never && can_wake())

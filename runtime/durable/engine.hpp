@@ -23,7 +23,6 @@
 #include "runtime/durable/entity_cache.hpp"
 #include "runtime/durable/group_commit.hpp"
 #include "runtime/durable/handler_monitor.hpp"
-#include "runtime/durable/held_changes.hpp"
 #include "runtime/durable/read_fence.hpp"
 #include "runtime/durable/shard_scanner.hpp"
 #include "runtime/durable/waiters.hpp"
@@ -65,7 +64,7 @@ struct engine_options {
   std::size_t timers_max = 8; ///< An entity's further timeouts are deferred. Tests lower it.
   std::size_t memory_share_bytes = SIZE_MAX; ///< Applies until `set_memory_share`.
   history_options history{};
-  /// From this memory of its reminders on, an entity uses `held_changes`. Tests lower it.
+  /// From this memory of its reminders on, an entity uses `group_commit::hold`. Tests lower it.
   std::size_t held_reminder_bytes_min = std::size_t{32} << 10;
 };
 
@@ -289,7 +288,6 @@ private:
   agenda agenda_;
   shard_scanner scanner_;
   group_commit writer_;
-  held_changes held_{writer_};
   read_fence fence_;
   crash_guard guard_;
   control_state control_;

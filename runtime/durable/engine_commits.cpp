@@ -119,7 +119,6 @@ void engine::on_commit_failed(activation& entity, const error& reason) {
 /// Reloads the entity, and repeats the handler calls that have built on the discarded changes.
 /// `keeps_rows`: the store has exactly the rows from before those changes.
 void engine::roll_back(activation& entity, bool keeps_rows) {
-  held_.discard(entity.id);
   if (entity.is_running && !std::exchange(entity.is_result_stale, true))
     entity.staged.splice(entity.staged.end(), entity.mailbox, entity.mailbox.begin());
   while (!entity.staged.empty()) {

@@ -404,12 +404,10 @@ void engine::stage(activation& entity, change_set changes) {
     changes.is_inbox_delivery = handled.origin == task::source::inbox
                                 || (handled.erases && entity.parked.has_erasure_notice());
     if (handled.origin == task::source::reminder
-        && entity.reminders->memory_bytes() >= options_.held_reminder_bytes_min) {
-      held_.add(std::move(changes), now().steady_ms);
-    } else {
-      held_.release(entity.id);
+        && entity.reminders->memory_bytes() >= options_.held_reminder_bytes_min)
+      writer_.hold(std::move(changes), now().steady_ms);
+    else
       writer_.stage(std::move(changes));
-    }
   }
   entity.staged.splice(entity.staged.end(), entity.mailbox, entity.mailbox.begin());
   if (handled.has_changes)

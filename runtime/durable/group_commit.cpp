@@ -9,6 +9,7 @@
 #include "runtime/kv/txn_builder.hpp"
 #include "runtime/queues/transitions.hpp"
 
+#include <iterator>
 #include <map>
 #include <string_view>
 
@@ -201,8 +202,37 @@ group_commit::group_commit(const std::string& set, std::uint64_t retention_ms, b
 }
 
 void group_commit::stage(change_set changes) {
+  release(changes.activation);
   staged_bytes_ += changes.bytes();
   staged_.push_back(std::move(changes));
+}
+
+void group_commit::hold(change_set changes, std::uint64_t now_ms) {
+  const auto id = changes.activation;
+  const auto bytes = changes.bytes();
+  auto& burst = held_.try_emplace(id, held_burst{now_ms + hold_ms_max}).first->second;
+  held_due_ms_ = std::min(held_due_ms_, burst.due_ms);
+  staged_bytes_ += bytes;
+  burst.bytes += bytes;
+  burst.changes.push_back(std::move(changes));
+  if (burst.bytes >= limits::durable_reminder_bytes_max)
+    release(id);
+}
+
+void group_commit::release(activation_id id) {
+  if (const auto burst = held_.extract(id))
+    std::ranges::move(burst.mapped().changes, std::back_inserter(staged_));
+}
+
+void group_commit::release_due(std::uint64_t now_ms) {
+  if (now_ms < held_due_ms_)
+    return;
+  held_due_ms_ = never;
+  for (auto next = held_.begin(); next != held_.end();)
+    if (const auto current = next++; current->second.due_ms <= now_ms)
+      release(current->first);
+    else
+      held_due_ms_ = std::min(held_due_ms_, current->second.due_ms);
 }
 
 void group_commit::discard(const ownership& shard) {
@@ -218,28 +248,36 @@ void group_commit::accept_control(revision modified, const std::set<activation_i
 }
 
 void group_commit::discard_if(const std::function<bool(const change_set&)>& matches) {
-  const auto release = [&](const change_set& changes) {
+  const auto forget = [&](const change_set& changes) {
     const bool is_discarded = matches(changes);
     staged_bytes_ -= is_discarded ? changes.bytes() : 0;
     return is_discarded;
   };
   staged_.erase(std::remove_if(staged_.begin() + static_cast<std::ptrdiff_t>(batch_size_),
-                               staged_.end(), release),
+                               staged_.end(), forget),
                 staged_.end());
+  for (auto next = held_.begin(); next != held_.end();) {
+    std::erase_if(next->second.changes, forget);
+    next = next->second.changes.empty() ? held_.erase(next) : std::next(next);
+  }
 }
 
 // -- requests -------------------------------------------------------------------------------------
 
 std::uint64_t group_commit::due_ms() const noexcept {
+  const auto held_ms = held_.empty() ? never : held_due_ms_;
   if (backoff_.not_before_ms() != 0)
-    return backoff_.not_before_ms();
-  return is_in_flight_ || lease_expiries_.empty() ? sharding::never : lease_expiries_.front().first;
+    return std::min(held_ms, backoff_.not_before_ms());
+  return std::min(held_ms,
+                  is_in_flight_ || lease_expiries_.empty() ? never : lease_expiries_.front().first);
 }
 
 std::optional<sharding::request> group_commit::next_request(std::uint64_t now_ms) {
+  release_due(now_ms);
   if (!backoff_.may_send(now_ms) || is_in_flight_)
     return std::nullopt;
-  if (phase_ == phase::idle && due_ms() <= now_ms) {
+  if (phase_ == phase::idle && !lease_expiries_.empty()
+      && lease_expiries_.front().first <= now_ms) {
     is_in_flight_ = true;
     phase_ = phase::revoking;
     return sharding::request{kv::change{kv::lease_revocation{lease_expiries_.front().second}}};

@@ -21,6 +21,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -98,6 +99,8 @@ struct commit_result {
 
 class group_commit {
 public:
+  static constexpr std::uint64_t hold_ms_max = 100;
+
   /// A retention of zero selects elastic leases for the replies (runtime/kv/reply_leases.hpp).
   group_commit(const std::string& set, std::uint64_t retention_ms, base::random rng);
 
@@ -118,6 +121,11 @@ public:
   }
 
   void stage(change_set changes);
+  /// Delays the changes of a reminder. A transaction writes all of an entity's reminders, so it
+  /// should contain many calls of a burst, even if their handler is slow.
+  void hold(change_set changes, std::uint64_t now_ms);
+  /// Ends the delay of the activation's changes, if it has any.
+  void release(activation_id id);
   /// Discards the shard's change sets. Those in flight are still decided, but never sent again.
   void discard(const ownership& shard);
   /// Returns whether no change set is in flight or in doubt.
@@ -130,9 +138,9 @@ public:
 
   std::optional<sharding::request> next_request(std::uint64_t now_ms);
   commit_result on_reply(store_response reply, std::uint64_t now_ms);
-  /// Returns when a backoff ends, or a lease has to be revoked.
+  /// Returns when a backoff or a delay ends, or a lease has to be revoked.
   std::uint64_t due_ms() const noexcept;
-  /// Includes the change sets in flight.
+  /// Includes the change sets that are held, and those in flight.
   std::size_t staged_bytes() const noexcept {
     return staged_bytes_;
   }
@@ -154,7 +162,13 @@ private:
     std::size_t keys = 0;
     std::uint64_t requested_ms = 0;
   };
+  struct held_burst {
+    std::uint64_t due_ms = 0;
+    std::size_t bytes = 0;
+    std::vector<change_set> changes{};
+  };
 
+  void release_due(std::uint64_t now_ms);
   std::uint64_t lease_ttl_ms() const noexcept;
   bool lease_accepts(std::size_t key_count, std::uint64_t now_ms) const noexcept;
   kv::change start_batch(std::uint64_t now_ms);
@@ -174,6 +188,8 @@ private:
   revision clock_{}; ///< The highest revision seen. No marker of an owned shard is newer.
 
   std::deque<change_set> staged_; ///< Starts with the current batch.
+  std::map<activation_id, held_burst> held_;
+  std::uint64_t held_due_ms_ = never; ///< No burst is due earlier.
   std::size_t staged_bytes_ = 0;
   phase phase_ = phase::idle;
   bool is_in_flight_ = false;

@@ -99,7 +99,7 @@ void engine::check_invariants() const {
 }
 
 void group_commit::check_invariants() const {
-  if (!base::should_scan_invariants(staged_.size()))
+  if (!base::should_scan_invariants(staged_.size() + held_.size()))
     return;
   const bool has_batch = phase_ != phase::idle && phase_ != phase::revoking;
   QUORATE_CHECK(has_batch == (batch_size_ > 0), "batch", batch_size_);
@@ -112,6 +112,8 @@ void group_commit::check_invariants() const {
     if (index < batch_size_)
       shards.insert(staged_[index].shard);
   }
+  for (const auto& [id, burst] : held_)
+    bytes += burst.bytes;
   QUORATE_CHECK(bytes == staged_bytes_, bytes, "counted", staged_bytes_);
   // The transaction is fenced by the token of every shard that it writes to.
   QUORATE_CHECK(shards == batch_shards_, "batch", batch_size_);

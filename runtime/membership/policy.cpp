@@ -331,12 +331,20 @@ proposal make_exchange_proposal(const nodes_config& config, node_id member, node
   return proposed;
 }
 
+std::string_view why_unfit_to_vote(const observations& observed, node_id learner) {
+  if (observed.is_stopping(learner))
+    return "it is stopping";
+  if (is_faulty_learner(observed, learner))
+    return "its disk is full or slow, or its log has stalled or diverged";
+  return {};
+}
+
 std::vector<node_id> promotion_candidates(const nodes_config& config,
                                           const observations& observed) {
   std::vector<node_id> ready;
   for (auto id : config.learners())
     if (observed.is_caught_up(id) && !observed.needs_manual_promotion(id)
-        && !is_faulty_learner(observed, id) && !observed.is_stopping(id))
+        && why_unfit_to_vote(observed, id).empty())
       ready.push_back(id);
   std::stable_sort(ready.begin(), ready.end(), [&observed](node_id a, node_id b) {
     return observed.caught_up_for_ms(a) > observed.caught_up_for_ms(b);

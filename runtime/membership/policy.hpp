@@ -8,6 +8,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace quorate::membership {
@@ -21,6 +22,9 @@ std::optional<proposal> next_transition(const nodes_config& config, const observ
 /// if the feature level allows that.
 proposal make_exchange_proposal(const nodes_config& config, node_id member, node_id learner,
                                 std::string reason);
+
+/// Returns why the learner must not get a vote now, or nothing.
+std::string_view why_unfit_to_vote(const observations& observed, node_id learner);
 
 /// Returns the caught-up learners that automation may promote, in `sort_for_promotion`. Among
 /// equals, the one that has waited longest is first.

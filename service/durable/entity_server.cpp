@@ -1,6 +1,7 @@
 #include "service/durable/entity_server.hpp"
 
 #include "platform/signal_blocker.hpp"
+#include "runtime/base/limits.hpp"
 #include "service/durable/event_stream.hpp"
 #include "service/durable/event_text.hpp"
 #include "service/durable/openapi.hpp"
@@ -13,7 +14,6 @@ namespace quorate::service {
 namespace {
 
 constexpr std::size_t entity_connections_max = 16'384;
-constexpr std::size_t entity_body_bytes_max = std::size_t{4} << 20; ///< That of a shard call.
 /// The server reserves an eighth of its connections for short requests.
 constexpr std::size_t open_waits_max = entity_connections_max / 8 * 7;
 /// Only the service's hooks, unknown paths and refused requests need a thread.
@@ -90,8 +90,8 @@ result<std::unique_ptr<entity_server>> entity_server::start(
   auto out = std::make_unique<entity_server>(std::move(api), store, sets, hooks);
   for (const auto& [path, page] : pages)
     out->router_.add(json_route::document(path, page.content_type, page.body));
-  if (const auto listening = out->port_.listen(std::move(port), out->router_,
-                                               entity_connections_max, entity_body_bytes_max);
+  if (const auto listening = out->port_.listen(
+        std::move(port), out->router_, entity_connections_max, limits::shard_call_bytes_max);
       !listening)
     return listening.error();
   return out;

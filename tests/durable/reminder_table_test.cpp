@@ -117,8 +117,8 @@ TEST_F(durable_many_reminders, commit_the_earlier_calls_while_a_handler_hangs) {
   actions["fire"] = [&](handler_result&) {
     if (++calls != 2)
       return;
-    EXPECT_LE(subject->due_ms(), now.steady_ms + held_changes::delay_ms_max);
-    pass(held_changes::delay_ms_max);
+    EXPECT_LE(subject->due_ms(), now.steady_ms + group_commit::hold_ms_max);
+    pass(group_commit::hold_ms_max);
     EXPECT_EQ(state_of("k"), "setfire");
   };
   pass(1'000);

@@ -79,9 +79,9 @@ std::string path_of(const std::string& header) {
 /// Returns whether a shared library hides what the header declares. It exports the text formats,
 /// and the other archives have their own copy of the top level of platform/.
 bool is_hidden_in_library(const std::string& header) {
-  static const names visible{"runtime/base/backoff.hpp", "runtime/base/private_boost.hpp",
-                             "runtime/sharding/calls/queue_forecast.hpp",
-                             "actors/process/simulation_hooks.hpp"};
+  static const names visible{
+    "runtime/base/backoff.hpp", "runtime/base/limits.hpp", "runtime/base/private_boost.hpp",
+    "runtime/sharding/calls/queue_forecast.hpp", "actors/process/simulation_hooks.hpp"};
   const auto folder = first_folder(header);
   if (folder == "platform")
     return std::ranges::count(header, '/') > 1;

@@ -411,12 +411,8 @@ transition_report make_proposal_report(const nodes_config& config, const observa
     if (seen.needs_manual_promotion(subject.id))
       add_guard_result(out, {"member_promote", false, errc::none, subject.id,
                              "it was added as a learner, and waits for `etcdctl member promote`"});
-    if (const bool is_stopping = seen.is_stopping(subject.id);
-        is_stopping || is_faulty_learner(seen, subject.id))
-      add_guard_result(out, {"fit_to_vote", false, errc::none, subject.id,
-                             is_stopping
-                               ? "it is stopping"
-                               : "its disk is full or slow, or its log has stalled or diverged"});
+    if (const auto reason = why_unfit_to_vote(seen, subject.id); !reason.empty())
+      add_guard_result(out, {"fit_to_vote", false, errc::none, subject.id, std::string{reason}});
   }
   if (out.possible && first && !is_same_proposal(proposed, *first))
     add_guard_result(out, {"turn",
