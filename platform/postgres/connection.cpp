@@ -17,6 +17,7 @@ constexpr int binary_format = 1;
 /// The statements rely on seeing each commit that they have waited for. This must precede the first
 /// query, and lasts for the transaction. SET TRANSACTION would log a warning without BEGIN.
 constexpr const char* isolation_sql = "SET transaction_isolation = 'read committed'";
+constexpr const char* snapshot_sql = "SET transaction_isolation = 'repeatable read'";
 
 /// The settings last for the transaction. A stricter `synchronous_commit` than `off` stays. Without
 /// `row_security`, a policy raises an error instead of hiding rows. The server times out too, or
@@ -164,11 +165,16 @@ bool connection::send(const statement& next) {
   const std::vector<int> formats(types.size(), binary_format);
   const auto count = static_cast<int>(types.size());
   const auto* name = next.prepared_name;
-  if (name == nullptr || !is_direct_)
+  const bool is_prepared = name != nullptr && is_direct_;
+  const bool is_new = is_prepared && prepared_names_.insert(name).second;
+  if (is_new)
+    commands_.emplace_back(name);
+  commands_.emplace_back();
+  if (!is_prepared)
     return libpq().PQsendQueryParams(handle_.get(), next.sql.c_str(), count, types.data(),
                                      values.data(), sizes.data(), formats.data(), binary_format)
            == 1;
-  if (prepared_names_.insert(name).second
+  if (is_new
       && libpq().PQsendPrepare(handle_.get(), name, next.sql.c_str(), count, types.data()) != 1)
     return false;
   return libpq().PQsendQueryPrepared(handle_.get(), name, count, values.data(), sizes.data(),
@@ -177,16 +183,17 @@ bool connection::send(const statement& next) {
 }
 
 result<std::vector<row_set>> connection::run(std::vector<statement> statements, work kind) {
-  const std::chrono::seconds timeout{kind == work::lookup ? 10 : 3'600};
+  const std::chrono::seconds timeout{kind == work::scan ? 3'600 : 10};
   deadline_ = clock::now() + timeout;
   const bool is_prepared = statements.back().prepared_name != nullptr;
   statements.insert(statements.begin(),
                     statement{settings_sql,
                               {text(std::to_string(timeout.count()) + 's'),
                                text(is_prepared ? "force_generic_plan" : "auto"),
-                               text(kind == work::lookup ? "off" : "on")},
+                               text(kind == work::scan ? "on" : "off")},
                               "quorate_settings"});
-  statements.insert(statements.begin(), statement{isolation_sql});
+  statements.insert(statements.begin(),
+                    statement{kind == work::snapshot ? snapshot_sql : isolation_sql});
   auto out = resume(statements);
   if (!out)
     return out;
@@ -212,6 +219,11 @@ result<std::vector<row_set>> connection::resume(const std::vector<statement>& st
     const auto status = libpq().PQresultStatus(next.get());
     if (status == PGRES_PIPELINE_SYNC)
       break;
+    if (!commands_.empty()) {         // The commit may fail too.
+      if (status != PGRES_COMMAND_OK) // After an error, the server skips all commands.
+        prepared_names_.erase(commands_.front());
+      commands_.pop_front();
+    }
     if (status == PGRES_TUPLES_OK)
       out->push_back(std::move(next));
     else if (status != PGRES_COMMAND_OK && status != PGRES_PIPELINE_ABORTED)

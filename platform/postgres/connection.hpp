@@ -10,6 +10,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <set>
@@ -92,7 +93,8 @@ result<void> check_url(const std::string& url);
 
 enum class work : std::uint8_t {
   lookup, ///< Up to 10 seconds, and by index scans, whatever the statistics of a growing table say.
-  scan,   ///< Up to an hour.
+  snapshot, ///< Likewise, and all statements see the same snapshot.
+  scan,     ///< Up to an hour.
 };
 
 class connection {
@@ -128,6 +130,8 @@ private:
   bool is_terminated_ = false;
   bool is_direct_ = false; ///< Each transaction runs in the same server process.
   std::set<std::string_view> prepared_names_;
+  /// For each command without a result yet, the name of the statement that it prepares, if any.
+  std::deque<std::string_view> commands_;
 };
 
 } // namespace quorate::postgres
