@@ -20,6 +20,7 @@ scripts            background  .           .           lint of shell, Python and
 api-reference      background  .           build       Doxygen finds no error
 more-seeds         long        simulator   build       30,000 seeds of the simulator
 durable-seeds      long        simulator   build       20,000 seeds of the simulator's durable workload
+sql-seeds          long        simulator   build       20,000 seeds of that workload with a set in SQL
 database-seeds     long        simulator   build       20,000 seeds of entities with a database, with restores and failovers
 soak               long        code        build       20 minutes of load and kills under caps on memory and disk
 simulated-stack    long        code        build       quorate::simulation: many seeds of the API's tests
@@ -220,6 +221,7 @@ step_benchmarks() {
 
 step_more_seeds() { simulate 1500 30000; }
 step_durable_seeds() { simulate 0 20000 --workload durable; }
+step_sql_seeds() { simulate 0 20000 --workload sql; }
 
 step_database_seeds() {
   local checksum

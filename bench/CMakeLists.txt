@@ -79,6 +79,10 @@ quorate_executable(
 
 if(TARGET quorate_with_service)
   quorate_executable(NAME quorate_durable_http OUTPUT durable_http SOURCES durable_http/main.cpp LIBRARIES quorate::service)
+  if(TARGET quorate::postgres)
+    target_compile_definitions(quorate_durable_http PRIVATE WITH_POSTGRES)
+    target_link_libraries(quorate_durable_http PRIVATE quorate::postgres)
+  endif()
   if(TARGET protobuf::protoc)
     set(generated "${CMAKE_CURRENT_BINARY_DIR}/generated")
     file(MAKE_DIRECTORY "${generated}")

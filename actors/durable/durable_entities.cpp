@@ -101,9 +101,13 @@ public:
 namespace {
 
 /// Returns the cluster of a host with a database, unless that host must not join.
-result<fingerprint> check_database_host(const client& store, const std::string& set) {
+result<fingerprint> check_database_host(const client& store, const std::string& set,
+                                        std::uint32_t shard_count) {
   const auto cluster = api::read_cluster_fingerprint(store);
   const auto control = cluster ? api::read_control_record(store, set) : cluster.error();
+  if (control && api::uses_sql_storage()
+      && (control->database.uses_database() || shard_count != durable::partition_count))
+    return make_error(errc::invalid_argument, "A set in SQL must be new, and have 64 shards.");
   const auto allowed = control ? durable::check_may_host(set, control->database, *cluster)
                                : control.error();
   return allowed ? cluster : allowed.error();
@@ -252,7 +256,7 @@ result<durable_entities> durable_entities::join_program(const client& store,
   }
   auto layout = options.shards;
   layout.hash = shard_hash::mixed;
-  const auto cluster = options.database != nullptr ? check_database_host(store, name)
+  const auto cluster = options.database != nullptr ? check_database_host(store, name, layout.count)
                                                    : fingerprint{};
   if (!cluster)
     return cluster.error();

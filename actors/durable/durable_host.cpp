@@ -12,6 +12,7 @@
 #include "actors/sharding/sharding_host.hpp"
 #include "runtime/durable/database/row_json.hpp"
 
+#include <cstdlib>
 #include <utility>
 
 namespace quorate::api {
@@ -23,13 +24,19 @@ durable::engine_options host_options_of(const std::string& set, const durable_op
   auto out = engine_options_of(set, options);
   if (active_simulation != nullptr && active_simulation->on_call)
     out.history.is_logged = out.history.has_payloads = true;
-  if (options.database != nullptr)
+  if (options.database != nullptr && uses_sql_storage())
+    out.sql.emplace().cluster = cluster;
+  else if (options.database != nullptr)
     out.database = {cluster, clamp_job_duration_ms(options.evict_after),
                     clamp_job_duration_ms(options.database_retention)};
   return out;
 }
 
 } // namespace
+
+bool uses_sql_storage() {
+  return std::getenv("QUORATE_INTERNAL_SQL_STORAGE") != nullptr;
+}
 
 durable::engine_options engine_options_of(const std::string& set, const durable_options& options) {
   durable::engine_options out;
@@ -161,6 +168,8 @@ void durable_host::perform(deferred_effects deferred, bool needs_thread) {
       }));
   for (auto& [id, request] : effects.database_requests)
     submit_to_database(id, std::move(request));
+  for (auto& [id, request] : effects.item_requests)
+    submit_to_database(id, std::move(request));
   if (needs_thread)
     start_handlers(*callbacks_);
   for (const auto& reply : deferred.replies)
@@ -231,6 +240,18 @@ void durable_host::submit_to_database(durable::request_id id, durable::database_
         durable::add_json(*rows);
       on_reply(database->execute(set, sent));
     });
+}
+
+void durable_host::submit_to_database(durable::request_id id, durable::sql::item_request request) {
+  const auto on_reply = updater([this, id](result<durable::sql::item_reply> reply) {
+    engine_.on_item_reply(id, std::move(reply));
+  });
+  database_threads_->run([database = database_, json = item_json_, set = handlers_.set(),
+                          sent = std::move(request), on_reply]() mutable {
+    if (auto* records = std::get_if<durable::sql::apply_request>(&sent))
+      json->add_to(*records);
+    on_reply(database->execute(set, sent));
+  });
 }
 
 /// Runs under the lock, so that no watch is closed before it is opened.

@@ -7,6 +7,7 @@
 #include "actors/durable/call_tracer.hpp"
 #include "actors/durable/crash_reporter.hpp"
 #include "actors/durable/handler_table.hpp"
+#include "actors/durable/item_json.hpp"
 #include "actors/durable/memory_account.hpp"
 #include "actors/durable/operator_guard.hpp"
 #include "actors/durable/turn_queue.hpp"
@@ -32,6 +33,10 @@ namespace quorate::api {
 class shard_set_listener;
 
 durable::engine_options engine_options_of(const std::string& set, const durable_options& options);
+
+/// Returns whether a set with a database keeps its data only there (ADR 64). Until operators can
+/// convert and repair such a set, only the project's tests and benchmarks turn this on.
+bool uses_sql_storage();
 
 /// Thread safety: all methods may be called from any thread. No user code runs under the lock, and
 /// the node's thread never takes the lock.
@@ -140,6 +145,7 @@ private:
   void send_backlog(const std::string& key);
   void update_watches(durable::effects& effects);
   void submit_to_database(durable::request_id id, durable::database_request request);
+  void submit_to_database(durable::request_id id, durable::sql::item_request request);
   void on_call(incoming_call call);
   bool serve_operator(incoming_call& call, std::string_view message, durable::caller_info& from);
   /// Decides who the caller is, and whether it may send the message. May block.
@@ -166,6 +172,7 @@ private:
   const std::shared_ptr<crash_reporter> crash_reporter_;
   const std::shared_ptr<entity_database> database_;
   const std::shared_ptr<transient_threads> database_threads_;
+  const std::shared_ptr<item_json> item_json_ = std::make_shared<item_json>();
   std::atomic<std::size_t> queued_problems_{0};
   operator_guard operators_;
 

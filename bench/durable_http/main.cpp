@@ -1,10 +1,15 @@
 // The service that the scripts of this folder load. With IDLE_SETS in its environment, it hosts
-// that many further sets. With DOCUMENTS, it also hosts two sets for large states.
+// that many further sets. With DOCUMENTS, it also hosts two sets for large states. With
+// POSTGRES_URL, the counters have that database.
 #include <quorate/application.hpp>
 
 #ifdef WITH_PROTOBUF
 #include <document.pb.h>
 #include <quorate/protobuf.hpp>
+#endif
+
+#ifdef WITH_POSTGRES
+#include <quorate/postgres.hpp>
 #endif
 
 #include <cstdlib>
@@ -166,7 +171,12 @@ int main(int argc, char** argv) {
   one_owner.shards.count = 1;
   std::list<std::string> idle_names;
   quorate::service::durable_service service;
-  service.host(counters, behavior).host(logs, log_behavior, one_owner);
+  quorate::durable_options counter_options;
+#ifdef WITH_POSTGRES
+  if (const char* url = std::getenv("POSTGRES_URL"))
+    counter_options.database = quorate::postgres::open(url).value();
+#endif
+  service.host(counters, behavior, counter_options).host(logs, log_behavior, one_owner);
   const char* idle_sets = std::getenv("IDLE_SETS");
   for (int left = idle_sets != nullptr ? std::stoi(idle_sets) : 0; left > 0; --left)
     service.host(decltype(counters){idle_names.emplace_back("idle" + std::to_string(left))},

@@ -1,5 +1,6 @@
 // Implements `entity_database` with a pool of connections.
 #include "quorate/postgres.hpp"
+#include "platform/postgres/items.hpp"
 #include "platform/postgres/refusals.hpp"
 #include "platform/postgres/schema.hpp"
 #include "platform/postgres/statements.hpp"
@@ -21,6 +22,7 @@ struct pooled_connection {
   connection link;
   bool is_writable = true;
   table_format format = table_format::none;
+  bool has_items_table = false;
   std::chrono::steady_clock::time_point opened = std::chrono::steady_clock::now();
   /// An export with refusals is never repeated, because its mark would stand for two sets of rows.
   bool may_repeat_request = true;
@@ -92,7 +94,28 @@ result<database_reply> run_request(pooled_connection& pooled, const std::string&
   return reply;
 }
 
-/// Has as many connections as it has had concurrent requests: up to three for each set.
+bool needs_primary(const sql::item_request&) {
+  return true;
+}
+
+bool is_confirmation(const sql::item_request&, const sql::item_reply& reply) {
+  return reply.is_applied || !reply.positions.empty();
+}
+
+/// Only a binding creates the table. Without the table, there are no positions.
+result<sql::item_reply> run_request(pooled_connection& pooled, const std::string& set,
+                                    const sql::item_request& request) {
+  if (!pooled.has_items_table && !std::holds_alternative<sql::bind_request>(request)) {
+    const auto found = has_items_table(pooled.link);
+    if (!found || !*found)
+      return found ? result<sql::item_reply>{sql::item_reply{}} : found.error();
+    pooled.has_items_table = true;
+  }
+  return std::visit([&](const auto& x) { return run_items(pooled.link, set, x); }, request);
+}
+
+/// Has as many connections as it has had concurrent requests: up to three for each set, or five for
+/// a set in SQL.
 class pooled_database final : public entity_database {
 public:
   explicit pooled_database(std::string url) : url_(std::move(url)) {
@@ -100,6 +123,16 @@ public:
   }
 
   result<database_reply> execute(const std::string& set, const database_request& request) override {
+    return execute_pooled<database_reply>(set, request);
+  }
+  result<sql::item_reply> execute(const std::string& set,
+                                  const sql::item_request& request) override {
+    return execute_pooled<sql::item_reply>(set, request);
+  }
+
+private:
+  template <class Reply, class Request>
+  result<Reply> execute_pooled(const std::string& set, const Request& request) {
     for (;;) {
       auto idle = take_idle_connection(needs_primary(request));
       const bool is_reused = idle.has_value();
@@ -122,7 +155,6 @@ public:
     }
   }
 
-private:
   result<pooled_connection> connect(bool must_be_writable) const {
     auto writable = connection::open(url_);
     if (writable)

@@ -8,6 +8,7 @@
 #pragma once
 
 #include "platform/postgres/connection.hpp"
+#include "runtime/base/text/utf8.hpp"
 #include "runtime/durable/database/entity_database.hpp"
 
 #include <set>
@@ -120,6 +121,11 @@ inline std::vector<parameter> mark_parameters(const std::string& set,
 inline statement select_foreign_witnesses(const std::string& set, const durable::timeline& owner) {
   return {"SELECT 'foreign', " QUORATE_FOREIGN_WITNESSES_SQL,
           {text(set), text(to_string(owner.cluster)), number(owner.generation)}};
+}
+
+/// Returns an empty value, for NULL, unless a column of the type `text` can hold the value.
+inline std::string_view text_or_null(std::string_view value) {
+  return base::is_utf8(value) && value.find('\0') == value.npos ? value : std::string_view{};
 }
 
 inline parameter partition_array(const std::set<std::uint32_t>& partitions) {

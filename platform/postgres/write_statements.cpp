@@ -5,7 +5,6 @@
 // calls `now()` in a conflict clause.
 #include "platform/postgres/sql_fragments.hpp"
 #include "platform/postgres/statements.hpp"
-#include "runtime/base/text/utf8.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -220,11 +219,6 @@ SET baseline_count = $3, baseline_checksum = $4, audited_from = $5, newest_revis
 QUORATE_ACCEPTED_ROWS_SQL " AND partition = $2";
 // clang-format on
 
-/// Returns an empty string, which becomes NULL, unless the type `text` can hold the bytes.
-std::string_view as_text(std::string_view value) {
-  return base::is_utf8(value) && value.find('\0') == value.npos ? value : std::string_view{};
-}
-
 void append(std::vector<statement>& out, std::vector<statement> more) {
   std::move(more.begin(), more.end(), std::back_inserter(out));
 }
@@ -278,11 +272,11 @@ std::vector<statement> export_steps::write(const std::vector<state_row>& rows) c
   for (const auto& row : rows) {
     auto column = columns.begin();
     (column++)->add(row.key);
-    (column++)->add(as_text(row.key));
+    (column++)->add(text_or_null(row.key));
     (column++)->add(partition_of(row.key));
     (column++)->add(row.modified.value);
     (column++)->add(row.created.value);
-    (column++)->add(as_text(row.type));
+    (column++)->add(text_or_null(row.type));
     (column++)->add(row.state.view());
     column->add(row.json);
   }

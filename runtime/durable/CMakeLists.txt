@@ -29,6 +29,7 @@ quorate_runtime_sources(
   engine_handlers.cpp
   engine_overload.cpp
   engine_reminders.cpp
+  engine_sql.cpp
   entity_cache.cpp
   entity_reader.cpp
   entity_reports.cpp
@@ -56,6 +57,15 @@ quorate_runtime_sources(
   reminder_table.cpp
   row_set.cpp
   shard_scanner.cpp
+  sql/context.cpp
+  sql/item_reader.cpp
+  sql/items.cpp
+  sql/journal.cpp
+  sql/journal_pruner.cpp
+  sql/journal_writer.cpp
+  sql/memory_items.cpp
+  sql/recovery.cpp
+  sql/reminder_lister.cpp
   waiters.cpp
   waiters_questions.cpp
   waiting_requests.cpp

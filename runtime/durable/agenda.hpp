@@ -48,6 +48,8 @@ public:
 
   /// Returns the time until the next entry is due: zero if it is due, or `never`.
   std::uint64_t due_in_ms(instant now) const noexcept;
+  /// Returns a wall time, or `never`.
+  std::uint64_t earliest_reminder_ms() const noexcept;
   /// Removes and returns a due entry, which must exist. Reminders and inboxes take turns, so that
   /// reminders that are due together delay no message.
   wakeup pop(instant now);
@@ -128,7 +130,6 @@ private:
 
   reminder* find_reminder(const address& entity) const;
   void move_reminder(const address& entity, reminder* known, std::uint64_t wall_ms);
-  std::uint64_t earliest_reminder_ms() const noexcept;
   address earliest_reminder() const;
   entry erase_inbox(entry erased);
   wakeup remove(address entity, instant now);

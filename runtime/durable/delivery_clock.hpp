@@ -43,6 +43,8 @@ public:
 
   /// Returns the wall time at which to attempt a reminder or message.
   std::uint64_t due_ms(const delivery& next) const;
+  /// Returns the delay with which it was set or postponed; nothing for a reminder of release 0.4.0.
+  std::optional<std::uint64_t> delay_of(const delivery& next) const;
   /// Returns the latest wall time at which any of the reminders was set, by the clock that set it.
   std::uint64_t last_set_ms(const reminder_list& reminders) const;
   /// Returns the earliest `due_ms`, or `never`. Reads no further than the first due reminder.
@@ -58,9 +60,6 @@ public:
   }
 
 private:
-  /// Returns nothing for a reminder of release 0.4.0.
-  std::optional<std::uint64_t> delay_of(const delivery& next) const;
-
   const base::backoff retry_backoff_;
   instant now_;
   std::optional<std::uint64_t> ahead_since_ms_;

@@ -52,6 +52,8 @@ struct effects {
   std::vector<std::pair<request_id, sharding::request>> requests;
   /// The host calls `add_json` on an export, and answers with `engine::on_database_reply`.
   std::vector<std::pair<request_id, database_request>> database_requests;
+  /// The host adds the JSON to an `apply_request`, and answers with `engine::on_item_reply`.
+  std::vector<std::pair<request_id, sql::item_request>> item_requests;
   std::vector<kv::watch_begin> opened_watches; ///< To be opened before any watch is closed.
   std::vector<kv::watch_id> closed_watches;
   /// An encoded `reply_record`, or an error that didn't come from a handler.

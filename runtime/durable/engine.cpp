@@ -30,14 +30,16 @@ engine::engine(engine_options options, base::random rng)
   : options_(std::move(options)),
     keys_(options_.set),
     clock_(options_.retry_backoff),
-    scanner_(keys_, options_.shard_count, clock_, agenda_, effects_),
-    writer_(options_.set, options_.reply_retention_ms, rng),
+    sql_(make_sql_storage(rng.fork(2))),
+    scanner_(keys_, options_.shard_count, sql_ == nullptr, clock_, agenda_, effects_),
+    writer_(options_.set, options_.reply_retention_ms, sql_ ? &sql_->writer : nullptr, rng),
     fence_(options_.set, effects_),
     guard_(keys_, options_.crashes_max),
     history_(options_.history, effects_),
     monitor_(options_.handler_timeout_ms, effects_),
     cache_(options_.cache_bytes_max, options_.idle_timeout_ms, options_.memory_share_bytes),
-    reader_(keys_, activations_, effects_, last_request_, reader_callbacks()),
+    reader_(keys_, activations_, effects_, last_request_, sql_ ? &sql_->reader : nullptr,
+            reader_callbacks()),
     wakeups_(clock_, agenda_, guard_, reader_, options_.store_retry_ms),
     mailboxes_(reader_, fence_, history_, effects_),
     outbox_(options_.set, clock_, writer_),
@@ -60,6 +62,9 @@ void engine::set_time(instant measured) {
     scanner_.rescan(false);
     if (database_)
       database_->reminders.restart();
+    if (sql_)
+      for (const auto& [shard, owned] : shards_)
+        sql_->reminders.restart(shard);
     for (const auto& [id, entity] : activations_) // The scan misses staged reminders.
       agenda_.hint_reminder(entity.location, clock_.due_ms(*entity.reminders));
   }
@@ -78,6 +83,8 @@ void engine::acquire(std::uint32_t shard, revision token) {
   writer_.observe(token);
   guard_.add_shard(shard, token);
   scanner_.add_shard(shard);
+  if (sql_)
+    sql_->shared.acquire(shard, token);
   if (database_) {
     database_->exports.add_shard(shard, token);
     database_->reminders.restart();
@@ -93,6 +100,8 @@ void engine::release(std::uint32_t shard) {
   scanner_.remove_shard(shard);
   fence_.remove_shard(shard);
   agenda_.remove_shard(shard);
+  if (sql_)
+    sql_->release(shard);
   if (database_)
     database_->exports.remove_shard(shard);
   for (auto next = by_address_.lower_bound({shard, {}});
@@ -227,6 +236,8 @@ void engine::advance(activation& entity) {
 }
 
 void engine::passivate(activation& entity) {
+  if (sql_ && entity.is_loaded && sql_->reminders.is_distant(clock_.due_ms(*entity.reminders)))
+    agenda_.set_reminder(entity.location, never);
   cache_.remove(entity);
   by_address_.erase(entity.location);
   activations_.erase(activations_.find(entity.id));
@@ -371,7 +382,8 @@ void engine::on_reply(request_id id, store_response reply) {
     on_scanned(scanner_.on_reply(reply));
   else if (id == fence_request_)
     fence_.on_reply(reply);
-  else if (!database_ || !database_->context.on_reply(id, reply))
+  else if (!(database_ && database_->context.on_reply(id, reply))
+           && !(sql_ && sql_->shared.on_reply(id, reply)))
     reader_.on_reply(id, std::move(reply));
 }
 
@@ -386,6 +398,8 @@ void engine::report(const activation& entity, const std::string& context, const 
 }
 
 effects engine::take_effects() {
+  if (sql_)
+    take_sql_decisions();
   if (control_.is_pending && writer_.is_idle())
     apply_control();
   if (database_)
@@ -407,6 +421,8 @@ effects engine::take_effects() {
     effects_.requests.emplace_back(fence_request_ = request_id{++last_request_},
                                    std::move(*confirmation));
   reader_.send(cache_.state_loads_max(), cache_.row_pages_max());
+  if (sql_)
+    sql_->send();
   counts_.problems_total += effects_.problems.size();
   check_invariants();
   return std::exchange(effects_, {});
@@ -418,6 +434,8 @@ std::uint64_t engine::due_ms() const {
                        cache_.due_ms()});
   if (database_)
     out = std::min(out, database_due_ms());
+  if (sql_)
+    out = std::min(out, sql_->due_ms());
   if (const auto delay_ms = agenda_.due_in_ms(now()); delay_ms != never && can_wake())
     out = std::min(out, now().steady_ms + std::min(delay_ms, clock_check_ms));
   return out;

@@ -25,6 +25,7 @@
 #include "runtime/durable/handler_monitor.hpp"
 #include "runtime/durable/read_fence.hpp"
 #include "runtime/durable/shard_scanner.hpp"
+#include "runtime/durable/sql/storage.hpp"
 #include "runtime/durable/waiters.hpp"
 #include "runtime/durable/wakeup_scheduler.hpp"
 #include "runtime/queues/schedule_rule.hpp"
@@ -33,6 +34,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -66,6 +68,7 @@ struct engine_options {
   history_options history{};
   /// From this memory of its reminders on, an entity uses `group_commit::hold`. Tests lower it.
   std::size_t held_reminder_bytes_min = std::size_t{32} << 10;
+  std::optional<sql::storage_options> sql{}; ///< Set if the set is in SQL. Excludes `database`.
 };
 
 struct engine_counts {
@@ -134,6 +137,9 @@ public:
 
   void on_reply(request_id id, store_response reply);
   void on_database_reply(request_id id, result<database_reply> reply);
+  void on_item_reply(request_id id, result<sql::item_reply> reply) {
+    sql_->shared.on_reply(id, std::move(reply));
+  }
   void on_watch(kv::watch_id id, const client_side::watch_notification& update) {
     on_records(scanner_.on_watch(id, update));
   }
@@ -277,6 +283,12 @@ private:
   void advance_database();
   std::uint64_t database_due_ms() const;
 
+  // -- engine_sql.cpp
+  std::unique_ptr<sql::storage> make_sql_storage(base::random rng);
+  void take_sql_decisions();
+  void claim_reserve(const activation& entity, change_set& changes) const;
+  bool refuse_early(activation& entity, const handler_result& outcome);
+
   // -- invariants.cpp
   void check_invariants() const;
 
@@ -286,6 +298,8 @@ private:
   effects effects_;
   engine_counts counts_;
   agenda agenda_;
+  std::uint64_t last_request_ = 0;
+  const std::unique_ptr<sql::storage> sql_; ///< Null if the set is in the store.
   shard_scanner scanner_;
   group_commit writer_;
   read_fence fence_;
@@ -301,7 +315,6 @@ private:
   std::uint64_t sweep_ms_ = never;
   entity_cache cache_;
 
-  std::uint64_t last_request_ = 0;
   request_id commit_request_{};
   request_id scan_request_{};
   request_id fence_request_{};

@@ -42,6 +42,8 @@ void engine::on_commit(commit_result outcome) {
     }
   if (database_ && base::has_trait(failure.code, base::out_of_space))
     database_->exports.on_memory_full();
+  if (sql_ && base::has_trait(failure.code, base::out_of_space))
+    sql_->pruner.on_memory_full();
   if (failure.code == errc::none) {
     counts_.commits_total += decided.empty() ? 0 : 1;
     counts_.changes_total += decided.size();
@@ -88,29 +90,29 @@ void engine::on_committed(activation& entity) {
   advance(entity);
 }
 
-/// Handles the first staged task that has changes. A refusal always concerns a single task.
+/// Handles the first staged task that has changes. A refusal by the store concerns a single task.
 void engine::on_commit_failed(activation& entity, const error& reason) {
   while (!entity.staged.front().has_changes)
     mailboxes_.complete(entity, entity.staged, reason);
-  if (reason.code != errc::outcome_unknown) {
-    ++counts_.refused_total;
+  const bool is_outage = reason.code == errc::outcome_unknown
+                         || reason.code == errc::database_unavailable;
+  counts_.refused_total += reason.code != errc::outcome_unknown ? 1 : 0;
+  if (!is_outage)
     report(entity, "The store refused a write", reason);
-  }
   auto& failed = entity.staged.front();
   if (failed.origin == task::source::purge) { // The next load resumes the purge.
     end_load(entity,
              make_error(errc::unreachable, "Erased rows can't be deleted: " + reason.message));
     agenda_.hint_reminder(entity.location, now().wall_ms + options_.store_retry_ms);
   } else if (failed.origin != task::source::request) {
-    const bool is_store_at_fault = reason.code == errc::outcome_unknown
-                                   || base::has_trait(reason.code, base::out_of_space);
+    const bool is_store_at_fault = is_outage || base::has_trait(reason.code, base::out_of_space);
     if (!is_store_at_fault && !failed.failure && !failed.content.is_expiry()
         && !failed.is_settled) {
       failed.refusal = reason;
       return;
     }
     // In a full store, a reminder may free the memory that the message needs.
-    entity.wakeup->holds_reminders |= reason.code == errc::outcome_unknown;
+    entity.wakeup->holds_reminders |= is_outage;
     wakeups_.postpone(entity, failed, options_.store_retry_ms);
   }
   mailboxes_.complete(entity, entity.staged, reason);

@@ -2,6 +2,9 @@
 #include "runtime/durable/engine.hpp"
 #include "runtime/kv/txn_builder.hpp"
 
+#include <algorithm>
+#include <ranges>
+
 namespace quorate::durable {
 
 /// The control record is read again only after its watch has failed, which may hide a removal.
@@ -76,6 +79,10 @@ void engine::apply_control() {
     if (shards_.count(location.first) != 0)
       agenda_.hint_deliveries(location, now().steady_ms, now().steady_ms);
   }
+  if (sql_) // An operator may have appended to the journals.
+    for (const auto& [shard, owned] : shards_)
+      if (control_.has_edited_all || std::ranges::contains(edited | std::views::keys, shard))
+        sql_->shared.invalidate(shard);
   control_.edited.clear();
   control_.has_edited_all = control_.is_pending = false;
   writer_.accept_control(control_.modified, affected);

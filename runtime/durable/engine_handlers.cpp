@@ -208,6 +208,8 @@ void engine::finished(activation_id id, handler_result outcome) {
     park(*entity, outcome);
     return advance(*entity);
   }
+  if (sql_ && refuse_early(*entity, outcome))
+    return advance(*entity);
   auto changes = apply(*entity, outcome);
   if (!changes) {
     if (outcome.failure.code == errc::none)
@@ -403,6 +405,8 @@ void engine::stage(activation& entity, change_set changes) {
     changes.shard = {entity.location.first, entity.token};
     changes.is_inbox_delivery = handled.origin == task::source::inbox
                                 || (handled.erases && entity.parked.has_erasure_notice());
+    if (sql_)
+      claim_reserve(entity, changes);
     if (handled.origin == task::source::reminder
         && entity.reminders->memory_bytes() >= options_.held_reminder_bytes_min)
       writer_.hold(std::move(changes), now().steady_ms);

@@ -18,6 +18,7 @@ constexpr std::size_t row_pages_in_flight_max = 4;
 constexpr std::uint64_t row_page_keys_max = 4'096;
 
 /// The first read of a load asks whether the entity has keys to load in each of these folders.
+/// A set in SQL omits the last question, because no removal leaves rows there.
 constexpr std::array paged_folders{folder::dead, folder::open, folder::inbox, folder::rows};
 
 /// Copies the value, which would otherwise keep a whole network buffer alive.
@@ -45,7 +46,7 @@ result<void> load_from(const std::vector<kv::txn_step_result>& steps, activation
   entity.has_evicted_reminders = false;
   entity.unread_folders.clear();
   for (std::size_t index = 0; index < paged_folders.size(); ++index)
-    if (!range_at(2 + index).records.empty())
+    if (2 + index < steps.size() ? !range_at(2 + index).records.empty() : record->rows.has_rows)
       entity.unread_folders.insert(paged_folders[index]);
   entity.dead_reminders.clear();
   entity.questions = {};
@@ -93,9 +94,10 @@ kv::store_request entity_reader::to_request(const pending_read& query,
   for (const auto kind : {folder::state, folder::reminders})
     all.then.emplace_back(txns::key_value_query(kv::single_key(keys_.key(kind, key))));
   for (const auto kind : paged_folders)
-    all.then.emplace_back(txns::first_key_query(kind == folder::dead
-                                                  ? kv::prefix_range(keys_.key(kind, key, {}))
-                                                  : range_to_load(kind, key)));
+    if (kind != folder::rows || items_ == nullptr)
+      all.then.emplace_back(txns::first_key_query(kind == folder::dead
+                                                    ? kv::prefix_range(keys_.key(kind, key, {}))
+                                                    : range_to_load(kind, key)));
   if (host_.on_state_absent)
     all.then.emplace_back(txns::key_value_query(mark_range(keys_, partition_of(key))));
   return kv::txn_read_request{txns::single_block_txn(std::move(all))};
@@ -105,8 +107,12 @@ void entity_reader::send_read(request_id id, pending_read query) {
   const auto* entity = find_activation(activations_, query.activation);
   if (entity == nullptr && query.kind != folder::layout)
     return;
-  effects_.requests.emplace_back(
-    id, sharding::request{to_request(query, entity != nullptr ? entity->location.second : "")});
+  auto request = to_request(query, entity != nullptr ? entity->location.second : "");
+  if (items_ != nullptr
+      && (query.kind == folder::state || query.kind == folder::rows || query.kind == folder::reply))
+    items_->read(id, entity->location.first, std::move(request));
+  else
+    effects_.requests.emplace_back(id, sharding::request{std::move(request)});
   sent_state_count_ += query.kind == folder::state ? 1 : 0;
   sent_reads_.emplace(id, std::move(query));
 }
@@ -187,6 +193,8 @@ void entity_reader::on_reply(request_id id, store_response reply) {
 /// Many probes share one read of any replica. Only the entity's owner stores replies, so the read
 /// needs no quorum.
 request_id entity_reader::probe(const activation& entity, std::string idempotency_key) {
+  if (items_ != nullptr)
+    return read_reply(entity, std::move(idempotency_key));
   const request_id id{++last_request_};
   queued_probes_.emplace_back(
     id, pending_read{entity.id, folder::reply, std::move(idempotency_key), entity.written_by});
@@ -260,8 +268,9 @@ void entity_reader::on_entity(activation& entity, const store_response& reply) {
 
 void entity_reader::load(activation& entity) {
   entity.load = read({entity.id, folder::state});
+  // In SQL, the shard's next owner may have committed a change without having applied it.
   for (auto& waiting : entity.mailbox)
-    waiting.is_fenced = true;
+    waiting.is_fenced = items_ == nullptr || mutated(mutant::sql_load_fenced);
 }
 
 void entity_reader::load_rest(activation& entity) {

@@ -6,6 +6,7 @@
 
 #include "runtime/durable/activation.hpp"
 #include "runtime/durable/database/marks.hpp"
+#include "runtime/durable/sql/item_reader.hpp"
 
 #include <cstdint>
 #include <deque>
@@ -35,11 +36,12 @@ public:
 
   /// All references must outlive the reader.
   entity_reader(const set_keys& keys, activation_map& activations, effects& output,
-                std::uint64_t& last_request, callbacks host)
+                std::uint64_t& last_request, sql::item_reader* items, callbacks host)
     : keys_(keys),
       activations_(activations),
       effects_(output),
       last_request_(last_request),
+      items_(items),
       host_(std::move(host)) {
     // nop
   }
@@ -97,6 +99,7 @@ private:
   activation_map& activations_;
   effects& effects_;
   std::uint64_t& last_request_;
+  sql::item_reader* const items_; ///< Null unless the set is in SQL.
   const callbacks host_;
   std::map<request_id, pending_read> queued_reads_;
   std::map<request_id, pending_read> sent_reads_;

@@ -3,6 +3,7 @@
 #include "runtime/base/debug_check.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
+#include "runtime/durable/sql/journal_writer.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/lease_ids.hpp"
 #include "runtime/kv/reply_leases.hpp"
@@ -11,6 +12,7 @@
 
 #include <iterator>
 #include <map>
+#include <ranges>
 #include <string_view>
 
 namespace quorate::durable {
@@ -106,7 +108,22 @@ public:
     return expiring_keys_;
   }
 
-  kv::txn to_txn(kv::txn_block root, lease_id lease) const {
+  std::vector<kv::txn_step> to_steps(lease_id lease) const {
+    std::vector<kv::txn_step> out;
+    out.reserve(writes_.size() + erased_ranges_.size());
+    for (const auto& [key, write] : writes_) {
+      auto value = write->stored_value();
+      out.push_back(value.empty() ? txns::erase(key)
+                                  : txns::put(write->key, std::move(value),
+                                              write->expires ? lease : lease_id{}));
+    }
+    for (const auto* range : erased_ranges_)
+      out.emplace_back(kv::erase_step{*range});
+    return out;
+  }
+
+  /// Adds the `steps` and the jobs to `root`.
+  kv::txn to_txn(kv::txn_block root, std::vector<kv::txn_step> steps) const {
     auto out = txns::single_block_txn(std::move(root));
     auto& blocks = out.blocks;
     auto open_block = [&, current = std::size_t{0}]() mutable {
@@ -114,16 +131,9 @@ public:
         current = txns::nest_block(out, 0, {});
       return current;
     };
-    for (const auto& [key, write] : writes_) {
+    for (auto& step : steps) {
       const auto block = open_block();
-      auto value = write->stored_value();
-      blocks[block].then.push_back(value.empty() ? txns::erase(key)
-                                                 : txns::put(write->key, std::move(value),
-                                                             write->expires ? lease : lease_id{}));
-    }
-    for (const auto* range : erased_ranges_) {
-      const auto block = open_block();
-      blocks[block].then.emplace_back(kv::erase_step{*range});
+      blocks[block].then.push_back(std::move(step));
     }
     for (const auto& [key, job] : jobs_)
       txns::nest_block(out, open_block(), *job);
@@ -191,10 +201,12 @@ std::size_t change_set::bytes() const noexcept {
   return out;
 }
 
-group_commit::group_commit(const std::string& set, std::uint64_t retention_ms, base::random rng)
+group_commit::group_commit(const std::string& set, std::uint64_t retention_ms,
+                           sql::journal_writer* journal, base::random rng)
   : keys_(set),
     shard_keys_(set),
     retention_ms_(retention_ms),
+    journal_(journal),
     rng_(rng),
     writer_id_(rng_.next()),
     batch_size_max_(batch_change_sets_max) {
@@ -264,17 +276,27 @@ void group_commit::discard_if(const std::function<bool(const change_set&)>& matc
 
 // -- requests -------------------------------------------------------------------------------------
 
-std::uint64_t group_commit::due_ms() const noexcept {
+std::uint64_t group_commit::batch_due_ms() const {
+  if (staged_.empty() || (journal_ != nullptr && !journal_->accepts(staged_.front())))
+    return never;
+  return journal_ != nullptr ? journal_->start_ms(staged_.size()) : 0;
+}
+
+std::uint64_t group_commit::due_ms() const {
+  if (has_decision())
+    return 0;
   const auto held_ms = held_.empty() ? never : held_due_ms_;
   if (backoff_.not_before_ms() != 0)
     return std::min(held_ms, backoff_.not_before_ms());
-  return std::min(held_ms,
-                  is_in_flight_ || lease_expiries_.empty() ? never : lease_expiries_.front().first);
+  if (phase_ != phase::idle)
+    return held_ms;
+  return std::min(
+    {held_ms, batch_due_ms(), lease_expiries_.empty() ? never : lease_expiries_.front().first});
 }
 
 std::optional<sharding::request> group_commit::next_request(std::uint64_t now_ms) {
   release_due(now_ms);
-  if (!backoff_.may_send(now_ms) || is_in_flight_)
+  if (!backoff_.may_send(now_ms) || is_in_flight_ || phase_ == phase::applying)
     return std::nullopt;
   if (phase_ == phase::idle && !lease_expiries_.empty()
       && lease_expiries_.front().first <= now_ms) {
@@ -282,7 +304,7 @@ std::optional<sharding::request> group_commit::next_request(std::uint64_t now_ms
     phase_ = phase::revoking;
     return sharding::request{kv::change{kv::lease_revocation{lease_expiries_.front().second}}};
   }
-  if (staged_.empty())
+  if (phase_ == phase::idle && batch_due_ms() > now_ms)
     return std::nullopt;
   is_in_flight_ = true;
   if (phase_ == phase::idle)
@@ -307,7 +329,8 @@ kv::change group_commit::start_batch(std::uint64_t now_ms) {
   merged_changes merged;
   for (const auto& changes : staged_) {
     if (batch_size_ == batch_size_max_ || batch_shards_.size() == batch_shards_max
-        || (batch_size_ != 0 && !merged.has_capacity_for(changes)))
+        || (batch_size_ != 0 && !merged.has_capacity_for(changes))
+        || (journal_ != nullptr && !journal_->accepts(changes)))
       break;
     // After a refusal, no other change may use the memory that is reserved for deliveries.
     if (batch_size_max_ < batch_change_sets_max
@@ -317,7 +340,8 @@ kv::change group_commit::start_batch(std::uint64_t now_ms) {
     batch_shards_.insert(changes.shard);
     ++batch_size_;
   }
-  if (merged.expiring_keys() > 0 && !lease_accepts(merged.expiring_keys(), now_ms)) {
+  if (journal_ == nullptr && merged.expiring_keys() > 0
+      && !lease_accepts(merged.expiring_keys(), now_ms)) {
     phase_ = phase::granting;
     const auto bits = rng_.next();
     const auto id = retention_ms_ != 0
@@ -329,7 +353,10 @@ kv::change group_commit::start_batch(std::uint64_t now_ms) {
   phase_ = phase::committing;
   lease_.keys += merged.expiring_keys();
   batch_clock_ = clock_;
-  return merged.to_txn(fenced_block(marker_committed), lease_.id);
+  auto steps = merged.to_steps(lease_.id);
+  if (journal_ != nullptr)
+    journal_->encode(steps);
+  return merged.to_txn(fenced_block(marker_committed), std::move(steps));
 }
 
 kv::txn_block group_commit::fenced_block(const char* marker_value) const {
@@ -382,7 +409,7 @@ commit_result group_commit::on_reply(store_response reply, std::uint64_t now_ms)
   } else if (const auto& root = changed->results.blocks.at(0); !root.succeeded) {
     return on_conflict(root);
   } else if (phase_ == phase::committing) {
-    return decide({});
+    return on_committed(changed->at_revision);
   }
   end_batch();
   return {};
@@ -431,13 +458,16 @@ commit_result group_commit::on_conflict(const kv::block_result& reads) {
   const auto marker = record_read_by(reads.steps.front());
   const bool is_marked = phase_ == phase::resolving && marker.mod_revision > batch_clock_;
   commit_result out;
-  if (is_marked && !lost.empty() && lost.front() == *batch_shards_.begin())
+  if (is_marked && !lost.empty() && lost.front() == *batch_shards_.begin()) {
     // The shard's next owner may have written the marker.
+    if (journal_ != nullptr)
+      journal_->on_outcome_unknown();
     out = decide(make_error(errc::outcome_unknown, "A shard moved while the write was in doubt."));
-  else if (is_marked && marker.value.view() == marker_committed)
-    out = decide({});
-  else
+  } else if (is_marked && marker.value.view() == marker_committed) {
+    out = on_committed(marker.mod_revision);
+  } else {
     end_batch();
+  }
   for (const auto& shard : lost)
     discard(shard);
   out.lost = std::move(lost);
@@ -446,14 +476,60 @@ commit_result group_commit::on_conflict(const kv::block_result& reads) {
   return out;
 }
 
-commit_result group_commit::decide(error failure) {
-  commit_result out{{}, std::move(failure)};
-  out.decided.reserve(batch_size_);
-  for (; batch_size_ > 0; --batch_size_) {
+commit_result group_commit::on_committed(revision committed) {
+  if (journal_ == nullptr)
+    return decide({});
+  phase_ = phase::applying;
+  journal_->on_committed(committed);
+  return {};
+}
+
+// -- decisions ------------------------------------------------------------------------------------
+
+bool group_commit::has_decision() const {
+  if (phase_ == phase::applying)
+    return !journal_->is_applying();
+  return journal_ != nullptr && phase_ == phase::idle && !staged_.empty()
+         && journal_->refusal(staged_.front()) != nullptr;
+}
+
+/// The shards of a batch have separate outcomes. The applied change sets are decided first.
+std::optional<commit_result> group_commit::take_decision() {
+  if (!has_decision())
+    return std::nullopt;
+  if (phase_ == phase::idle) {
+    auto reason = *journal_->refusal(staged_.front());
+    while (batch_size_ < staged_.size() && journal_->refusal(staged_[batch_size_]) != nullptr)
+      ++batch_size_;
+    return decide(std::move(reason));
+  }
+  const auto batch = std::views::take(staged_, static_cast<std::ptrdiff_t>(batch_size_));
+  const auto is_applied = [this](const change_set& x) {
+    return journal_->has_applied(x.shard.first);
+  };
+  if (std::ranges::all_of(batch, is_applied))
+    return decide({});
+  const auto unapplied = std::ranges::stable_partition(batch, is_applied);
+  if (unapplied.size() < batch_size_)
+    return take_decided(batch_size_ - unapplied.size());
+  return decide(
+    make_error(errc::outcome_unknown, "The database failed before it had confirmed the write."));
+}
+
+commit_result group_commit::take_decided(std::size_t count) {
+  commit_result out;
+  out.decided.reserve(count);
+  for (; count > 0; --count, --batch_size_) {
     out.decided.push_back(staged_.front().activation);
     staged_bytes_ -= staged_.front().bytes();
     staged_.pop_front();
   }
+  return out;
+}
+
+commit_result group_commit::decide(error failure) {
+  auto out = take_decided(batch_size_);
+  out.failure = std::move(failure);
   end_batch();
   if (out.failure.code == errc::none) {
     batch_size_max_ = std::min(2 * batch_size_max_, batch_change_sets_max);

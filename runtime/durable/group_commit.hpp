@@ -7,6 +7,8 @@
 // two transactions can succeed, however late either arrives, and the marker's value shows which
 // (ADR 39).
 //
+// In a set in SQL, a committed batch stays undecided until the database has applied it.
+//
 // Thread safety: not thread-safe. Complexity: O(log batch) per write.
 #pragma once
 
@@ -30,6 +32,10 @@
 #include <vector>
 
 namespace quorate::durable {
+
+namespace sql {
+class journal_writer;
+} // namespace sql
 
 /// A transaction deletes this many rows at most, which is half of a step's work budget (ADR 41).
 inline constexpr std::size_t batch_erased_rows_max = 5'000;
@@ -102,7 +108,9 @@ public:
   static constexpr std::uint64_t hold_ms_max = 100;
 
   /// A retention of zero selects elastic leases for the replies (runtime/kv/reply_leases.hpp).
-  group_commit(const std::string& set, std::uint64_t retention_ms, base::random rng);
+  /// `journal` is null unless the set is in SQL, and must outlive this object.
+  group_commit(const std::string& set, std::uint64_t retention_ms, sql::journal_writer* journal,
+               base::random rng);
 
   /// Must be called with the token of each acquired shard.
   void observe(revision seen) noexcept {
@@ -138,8 +146,10 @@ public:
 
   std::optional<sharding::request> next_request(std::uint64_t now_ms);
   commit_result on_reply(store_response reply, std::uint64_t now_ms);
+  /// Returns the next decision that depends on the database, if there is one.
+  std::optional<commit_result> take_decision();
   /// Returns when a backoff or a delay ends, or a lease has to be revoked.
-  std::uint64_t due_ms() const noexcept;
+  std::uint64_t due_ms() const;
   /// Includes the change sets that are held, and those in flight.
   std::size_t staged_bytes() const noexcept {
     return staged_bytes_;
@@ -153,6 +163,7 @@ private:
     committing,
     resolving, ///< The batch is in doubt.
     marking,   ///< The store is full, so the marker is created alone, from the store's reserve.
+    applying,  ///< The store has the batch, but the database may not have it yet.
     revoking,
   };
   struct reply_lease {
@@ -169,12 +180,16 @@ private:
   };
 
   void release_due(std::uint64_t now_ms);
+  std::uint64_t batch_due_ms() const;
   std::uint64_t lease_ttl_ms() const noexcept;
   bool lease_accepts(std::size_t key_count, std::uint64_t now_ms) const noexcept;
   kv::change start_batch(std::uint64_t now_ms);
   kv::txn_block fenced_block(const char* marker_value) const;
   commit_result on_error(const error& reason, std::uint64_t now_ms);
   commit_result on_conflict(const kv::block_result& reads);
+  commit_result on_committed(revision committed);
+  bool has_decision() const;
+  commit_result take_decided(std::size_t count);
   commit_result decide(error failure);
   void discard_if(const std::function<bool(const change_set&)>& matches);
   void end_batch();
@@ -182,6 +197,7 @@ private:
   const set_keys keys_;
   const sharding::shard_keys shard_keys_;
   const std::uint64_t retention_ms_;
+  sql::journal_writer* const journal_;
   base::random rng_;
   const std::uint64_t writer_id_;
   std::uint64_t last_message_ = 0;

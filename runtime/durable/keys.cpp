@@ -17,6 +17,12 @@ constexpr std::size_t position_digits = 8;
 constexpr char parked_mark = '~';
 constexpr char withdrawal_mark = 'w';
 
+const char* folder_name(folder kind) noexcept {
+  constexpr const char* names[]{"state/", "reminders/", "inbox/", "dead/",
+                                "reply/", "layout/",    "open/",  "rows/"};
+  return names[static_cast<std::size_t>(kind)];
+}
+
 bool has_position(folder kind) {
   return kind == folder::reminders || kind == folder::inbox;
 }
@@ -30,9 +36,12 @@ set_keys::set_keys(std::string_view set)
 }
 
 std::string set_keys::prefix(folder kind) const {
-  constexpr const char* names[]{"state/", "reminders/", "inbox/", "dead/",
-                                "reply/", "layout/",    "open/",  "rows/"};
-  return prefix_ + names[static_cast<std::size_t>(kind)];
+  return prefix_ + folder_name(kind);
+}
+
+bool set_keys::is_in(folder kind, std::string_view store_key) const noexcept {
+  return store_key.starts_with(prefix_)
+         && store_key.substr(prefix_.size()).starts_with(folder_name(kind));
 }
 
 std::string set_keys::key(folder kind, std::string_view entity) const {

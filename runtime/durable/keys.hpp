@@ -27,6 +27,7 @@ public:
     return prefix_;
   }
   std::string prefix(folder kind) const;
+  bool is_in(folder kind, std::string_view store_key) const noexcept;
   /// Returns the key of an entity's state or reminders.
   std::string key(folder kind, std::string_view entity) const;
   /// Returns the key of one of an entity's messages, dead letters or replies. With an empty `id`,
@@ -41,7 +42,7 @@ public:
     return key(folder::rows, entity, {});
   }
   /// Returns a key that never exists. A transaction deletes it to tell the leader that it holds one
-  /// of the entity's reminders, which a full store accepts.
+  /// of the entity's reminders, or makes room in a set in SQL. A full store accepts both.
   std::string hold_marker(std::string_view entity) const {
     return prefix_ + "held/" + kv::escape_name(entity);
   }

@@ -40,6 +40,8 @@ void shard_scanner::rescan(bool includes_inboxes) {
 }
 
 void shard_scanner::add_scan(subject kind, std::uint32_t shard, bool opens_watch) {
+  if (kind == subject::reminders && !scans_reminders_)
+    return;
   const auto folder_of_kind = kind == subject::inbox ? folder::inbox : folder::reminders;
   enqueue({kind, shard,
            kind == subject::control ? kv::single_key(keys_.control())

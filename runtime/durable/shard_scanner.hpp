@@ -30,11 +30,12 @@ public:
     std::optional<std::pair<std::uint32_t, shared_bytes>> owner{};
   };
 
-  /// All references must outlive the scanner.
-  shard_scanner(const set_keys& keys, std::uint32_t shard_count, const delivery_clock& clock,
-                agenda& wakeups, effects& output)
+  /// All references must outlive the scanner. A set in SQL has no reminders in the store.
+  shard_scanner(const set_keys& keys, std::uint32_t shard_count, bool scans_reminders,
+                const delivery_clock& clock, agenda& wakeups, effects& output)
     : keys_(keys),
       shard_count_(shard_count),
+      scans_reminders_(scans_reminders),
       clock_(clock),
       agenda_(wakeups),
       effects_(output) {
@@ -83,6 +84,7 @@ private:
 
   const set_keys& keys_;
   const std::uint32_t shard_count_;
+  const bool scans_reminders_;
   const delivery_clock& clock_;
   agenda& agenda_;
   effects& effects_;

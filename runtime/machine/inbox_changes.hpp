@@ -5,6 +5,7 @@
 #include "runtime/base/work_budget.hpp"
 #include "runtime/kv/store.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -40,7 +41,8 @@ public:
   /// Returns true if the steps delete or overwrite exactly one existing message, or else add the
   /// notice of an erasure, or hold or dead-letter a reminder, which a full store must not prevent.
   bool is_delivery() const noexcept {
-    return handled_messages_ == 1 || (handled_messages_ == 0 && notices_ + dead_letters_ == 1);
+    return handled_messages_ == 1
+           || (handled_messages_ == 0 && std::max(notices_, dead_letters_) == 1);
   }
   /// Returns true if the steps create more messages than they delete messages and dead letters.
   bool adds_messages() const noexcept {
@@ -61,7 +63,7 @@ public:
 private:
   std::uint64_t handled_messages_ = 0;
   std::uint64_t notices_ = 0;
-  std::uint64_t dead_letters_ = 0; ///< Includes the reminders that become held.
+  std::uint64_t dead_letters_ = 0; ///< Includes the deletions of a hold marker.
   std::int64_t added_messages_ = 0;
   std::int64_t added_bytes_ = 0;
   std::set<std::string_view> receiving_sets_; ///< Escaped names.

@@ -82,6 +82,10 @@ std::shared_ptr<entity_database> make_database() {
       const std::lock_guard guard{mutex};
       return tables.execute(request, 0);
     }
+    result<durable::sql::item_reply> execute(const std::string&,
+                                             const durable::sql::item_request&) override {
+      return make_error(errc::database_unavailable);
+    }
 
     std::mutex mutex;
     durable::memory_tables tables;

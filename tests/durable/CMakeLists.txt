@@ -1,8 +1,8 @@
 quorate_test(NAME durable_tests SOURCES callers_test.cpp crash_test.cpp database_decisions_test.cpp delivery_test.cpp
                                         edits_test.cpp engine_test.cpp evolution_test.cpp format_test.cpp history_test.cpp
                                         import_plan_test.cpp lines_test.cpp memory_test.cpp ordering_test.cpp overload_test.cpp
-                                        reminder_table_test.cpp
-                                        rewriter_test.cpp rows_test.cpp timeouts_test.cpp unknown_fields_test.cpp waiting_test.cpp)
+                                        reminder_table_test.cpp rewriter_test.cpp rows_test.cpp sql_set_test.cpp
+                                        timeouts_test.cpp unknown_fields_test.cpp waiting_test.cpp)
 quorate_test(NAME durable_api_tests SOURCES backlog_test.cpp changed_types_test.cpp connect_test.cpp
                                             durable_api_test.cpp operations_test.cpp questions_test.cpp replies_test.cpp
                                             retry_api_test.cpp rows_api_test.cpp trace_test.cpp waiting_api_test.cpp ACTORS)

@@ -163,6 +163,10 @@ public:
     const std::lock_guard guard{mutex_};
     return tables_.execute(request, 0);
   }
+  quorate::result<quorate::durable::sql::item_reply> execute(
+    const std::string&, const quorate::durable::sql::item_request&) override {
+    return quorate::make_error(quorate::errc::database_unavailable);
+  }
 
   std::atomic<bool> is_picky{true};
 

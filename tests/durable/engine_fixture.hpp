@@ -50,6 +50,7 @@ protected:
     subject->set_time(now);
     write.reset();
     watches.clear();
+    item_requests.clear();
     for (std::uint32_t shard = 0; shard < options.shard_count; ++shard)
       subject->acquire(shard, change_owner(shard));
     run();
@@ -105,22 +106,43 @@ protected:
       for (const auto& [id, sent] : output.requests)
         if (const auto* change = std::get_if<kv::change>(&sent.content); change == nullptr)
           subject->on_reply(id, read(std::get<kv::store_request>(sent.content)));
-        else if (is_release(*change))
-          execute(*change);
+        else if (is_housekeeping(*change))
+          subject->on_reply(id, kv::store_reply{execute(*change)});
         else
           write.emplace(id, *change);
       for (const auto& each : output.problems)
         problems += each.key + ": " + each.reason.message + '\n';
       if (output.requests_turn)
         subject->grant_turn();
-      is_busy = !output.requests.empty() || output.requests_turn || subject->has_runnable();
+      item_requests.insert(output.item_requests.begin(), output.item_requests.end());
+      is_busy = serve_items() || !output.requests.empty() || output.requests_turn
+                || subject->has_runnable();
     }
   }
-  static bool is_release(const kv::change& change) {
+  /// Returns whether any request was answered.
+  bool serve_items() {
+    return std::erase_if(item_requests,
+                         [this](const auto& sent) {
+                           auto reply = execute_items(sent.second);
+                           if (reply)
+                             subject->on_item_reply(sent.first, std::move(*reply));
+                           return reply.has_value();
+                         })
+           != 0;
+  }
+  /// A batch reads several keys if it fails. Other transactions are executed at once.
+  static bool is_housekeeping(const kv::change& change) {
     const auto* transaction = std::get_if<kv::txn>(&change);
-    return transaction != nullptr && transaction->blocks.front().otherwise.empty();
+    return transaction != nullptr && transaction->blocks.front().otherwise.size() <= 1;
   }
   kv::store_reply read(const kv::store_request& query) {
+    if (std::holds_alternative<kv::store_status_request>(query)) {
+      const auto used = store.key_value_bytes() + 150 * store.size();
+      return kv::store_state{
+        .key_count = store.size(),
+        .key_value_bytes = store.key_value_bytes(),
+        .memory_percent = static_cast<std::uint32_t>(100 * used / memory_limit_bytes)};
+    }
     ++reads;
     const bool is_local = kv::consistency_of(query) == kv::consistency::local;
     quorum_reads += is_local ? 0 : 1;
@@ -191,6 +213,10 @@ protected:
   /// What the handler does in addition, by message.
   std::map<std::string, std::function<void(handler_result&)>> actions;
   std::optional<std::pair<request_id, kv::change>> write;
+  /// The database of a set in SQL. If it returns nothing, the request stays in flight.
+  std::function<std::optional<result<sql::item_reply>>(const sql::item_request&)> execute_items;
+  std::map<request_id, sql::item_request> item_requests;
+  std::uint64_t memory_limit_bytes = std::uint64_t{1} << 30;
   std::vector<kv::watch_begin> watches;
   std::map<call_id, std::string> replies; ///< The reply, or the name of the error.
   std::string problems;

@@ -86,7 +86,7 @@ TEST(durable_agenda, gets_no_reminder_that_was_evicted_while_its_page_was_in_fli
   const delivery_clock clock{{1, 1}};
   agenda wakeups;
   effects output;
-  shard_scanner scanner{keys, 1, clock, wakeups, output};
+  shard_scanner scanner{keys, 1, true, clock, wakeups, output};
   scanner.add_shard(0);
   for (int empty_pages = 3; empty_pages > 0; --empty_pages) { // Control, owner and inboxes.
     ASSERT_TRUE(scanner.next_request());

@@ -117,6 +117,7 @@ TEST_F(durable_many_reminders, commit_the_earlier_calls_while_a_handler_hangs) {
   actions["fire"] = [&](handler_result&) {
     if (++calls != 2)
       return;
+    EXPECT_GT(subject->counts().staged_bytes, 0U);
     EXPECT_LE(subject->due_ms(), now.steady_ms + group_commit::hold_ms_max);
     pass(group_commit::hold_ms_max);
     EXPECT_EQ(state_of("k"), "setfire");

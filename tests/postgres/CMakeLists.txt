@@ -5,7 +5,7 @@ if(NOT TARGET quorate_postgres OR NOT Python3_FOUND)
 endif()
 set(python env "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/durable" "${Python3_EXECUTABLE}" -B)
 
-add_executable(postgres_tests administration_test.cpp connection_test.cpp postgres_test.cpp)
+add_executable(postgres_tests administration_test.cpp connection_test.cpp items_test.cpp postgres_test.cpp)
 quorate_compile_settings(postgres_tests)
 target_include_directories(postgres_tests SYSTEM PRIVATE "${QUORATE_LIBPQ_INCLUDE_DIR}")
 target_link_libraries(postgres_tests PRIVATE quorate_postgres quorate_runtime_checked GTest::gtest_main GTest::gmock)

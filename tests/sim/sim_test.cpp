@@ -45,17 +45,27 @@ TEST(simulator, finds_nothing_in_the_seeds_of_shard_1) {
   run_shard(1);
 }
 
-TEST(simulator, reaches_every_situation_of_the_durable_workload) {
+void expect_situations(std::uint64_t first_seed, std::size_t first, situation end) {
   farm_order order;
-  order.first = to_durable_seed(1'000'001);
+  order.first = first_seed;
   order.replay_every = 10;
   order.count = 100;
   const auto result = run_farm(order);
   if (result.failure)
     FAIL() << "seed " << result.failure->seed << ": " << result.failure->what;
-  for (auto i = first_durable_situation; i < static_cast<std::size_t>(situation::count); ++i)
+  for (auto i = first; i < static_cast<std::size_t>(end); ++i)
     EXPECT_GT(result.situations.of(static_cast<situation>(i)), 0U)
       << to_string(static_cast<situation>(i));
+}
+
+TEST(simulator, reaches_every_situation_of_the_durable_workload) {
+  expect_situations(to_durable_seed(1'000'001), first_durable_situation,
+                    situation::sql_record_replayed);
+}
+
+TEST(simulator, reaches_every_situation_of_the_sql_workload) {
+  expect_situations(to_sql_seed(1'000'001),
+                    static_cast<std::size_t>(situation::sql_record_replayed), situation::count);
 }
 
 TEST(simulator, finds_nothing_in_seeds_that_were_false_alarms) {

@@ -6,6 +6,7 @@
 #include "quorate/result.hpp"
 #include "quorate/types.hpp"
 #include "runtime/base/shard_of.hpp"
+#include "runtime/durable/sql/item_database.hpp"
 
 #include <cstdint>
 #include <map>
@@ -258,6 +259,9 @@ public:
   /// effect. Errors: `database_unavailable`.
   virtual result<durable::database_reply> execute(const std::string& set,
                                                   const durable::database_request& request) = 0;
+  /// Likewise for a set in SQL.
+  virtual result<durable::sql::item_reply> execute(const std::string& set,
+                                                   const durable::sql::item_request& request) = 0;
 };
 
 } // namespace quorate

@@ -26,15 +26,18 @@ void add_json(export_request& request) {
         is_new && layout != request.layouts.end())
       converter->second.emplace(layout->second);
     if (converter->second)
-      row.json = converter->second->convert(state, json_form::api).value_or("");
-    if (row.json.size() > row_json_bytes_max)
-      row.json = {};
-    // Every backslash starts an escape of the form \uXXXX.
-    constexpr std::string_view null_escape = "\\u0000";
-    for (auto at = row.json.find(null_escape); at != row.json.npos;
-         at = row.json.find(null_escape, at))
-      row.json.replace(at, null_escape.size(), "\\ufffd");
+      row.json = to_database_json(converter->second->convert(state, json_form::api).value_or(""));
   }
+}
+
+std::string to_database_json(std::string json) {
+  if (json.size() > row_json_bytes_max)
+    return {};
+  // Every backslash starts an escape of the form \uXXXX.
+  constexpr std::string_view null_escape = "\\u0000";
+  for (auto at = json.find(null_escape); at != json.npos; at = json.find(null_escape, at))
+    json.replace(at, null_escape.size(), "\\ufffd");
+  return json;
 }
 
 } // namespace quorate::durable

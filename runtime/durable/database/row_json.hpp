@@ -8,8 +8,11 @@
 namespace quorate::durable {
 
 /// Sets `type` and `json` of the rows. This takes long, so a host calls it outside the engine's
-/// lock. The JSON is that of the HTTP API, except that U+FFFD replaces U+0000, which databases
-/// refuse.
+/// lock.
 void add_json(export_request& request);
+
+/// Takes the JSON of the HTTP API. U+FFFD replaces U+0000, which databases refuse. Returns nothing
+/// for more than 8 MiB.
+std::string to_database_json(std::string json);
 
 } // namespace quorate::durable

@@ -320,6 +320,7 @@ swarm draw_swarm(std::uint64_t seed) {
     out.stream_users = 1;
   draw_additions(seed, out);
   out.is_durable_workload = is_durable_seed(seed);
+  out.is_sql_workload = seed >= first_sql_seed;
   out.is_calls_workload = is_calls_seed(seed);
   if (seed >= first_calls_seed)
     focus_on_workers(base::random{seed}.fork(2'801), out);

@@ -46,6 +46,7 @@ struct swarm {
   bool large_values = false; ///< some of which have 400 KiB.
   std::size_t workers = 0;   ///< Processes that share shards; one in twelve seeds has them.
   bool is_durable_workload = false; ///< The workers have durable entities with all their faults.
+  bool is_sql_workload = false;     ///< Those entities are in SQL.
   bool is_calls_workload = false;   ///< The workers make many nested calls.
   bool has_shard_calls = true;      ///< The workers call each other.
   bool procedures = false;          ///< Users call them in one of eight seeds;
@@ -69,6 +70,13 @@ constexpr bool is_durable_seed(std::uint64_t seed) noexcept {
 
 constexpr std::uint64_t to_durable_seed(std::uint64_t seed) noexcept {
   return is_durable_seed(seed) ? seed : first_durable_seed + seed;
+}
+
+/// The seeds from here on run the durable workload with a set in SQL.
+inline constexpr std::uint64_t first_sql_seed = 2 * first_durable_seed;
+
+constexpr std::uint64_t to_sql_seed(std::uint64_t seed) noexcept {
+  return first_sql_seed + seed % first_durable_seed;
 }
 
 /// Within each workload, the seeds below this one have no paged disks. They include the seeds of

@@ -90,9 +90,11 @@ result<void> read_mutant(const std::string& text, arguments& out) {
 }
 
 result<void> read_workload(const std::string& text, arguments& out) {
-  if (text != "durable" && text != "calls")
+  if (text != "durable" && text != "sql" && text != "calls")
     return bad("there is no workload \"" + text + "\".");
-  out.to_workload_seed = text == "durable" ? to_durable_seed : to_calls_seed;
+  out.to_workload_seed = text == "durable" ? to_durable_seed
+                         : text == "sql"   ? to_sql_seed
+                                           : to_calls_seed;
   return {};
 }
 
@@ -209,6 +211,7 @@ std::string usage() {
   --jobs N           processes that share the seeds (1)
   --mutant M         with a planted bug, by name or number
   --workload durable every seed has durable entities; adds 10^18 to a smaller seed
+  --workload sql     likewise, with a set in SQL; adds 2 * 10^18 to a smaller seed
   --workload calls   every seed has nested shard calls; adds 5 * 10^17 to a smaller seed
   --trace            every line of one seed; a lane for each node
   --trace-json       the same as JSON lines

@@ -211,6 +211,14 @@ constexpr std::string_view situation_names[] = {
   "durable_question_erased",
   "durable_asker_erased",
   "durable_permit_handed_over",
+  "sql_record_replayed",
+  "sql_shard_refused",
+  "sql_failover_lost_changes",
+  "sql_dump_restored",
+  "sql_journal_pruned",
+  "sql_reply_expired",
+  "sql_reminder_listed",
+  "sql_edit_appended",
 };
 
 static_assert(std::size(situation_names) == static_cast<std::size_t>(situation::count));

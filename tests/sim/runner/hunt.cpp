@@ -66,6 +66,7 @@ void work(const hunt_order& order, std::atomic<std::size_t>& next, int to) {
 hunted hunt(base::mutant planted, std::uint64_t first_seed, double cpu_seconds) {
   farm_order order;
   order.first = needs_durable_workload(planted) ? to_durable_seed(first_seed)
+                : needs_sql_workload(planted)   ? to_sql_seed(first_seed)
                 : needs_calls_workload(planted) ? to_calls_seed(first_seed)
                                                 : first_seed;
   order.count = ~std::uint64_t{0} - order.first;

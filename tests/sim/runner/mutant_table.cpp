@@ -215,6 +215,10 @@ constexpr planted_bug mutant_table[] = {
   PLANTED(durable_message_passes_failure, "A failing message doesn't hold up the later messages."),
   PLANTED(durable_refused_message_dropped, "A refused one-way message leaves no dead letter."),
   PLANTED(durable_stale_inbox_delivered, "An inbox is read from a replica that lags."),
+  PLANTED(sql_reply_before_apply, "A caller gets its reply before the database has the change."),
+  PLANTED(sql_position_unchecked, "A load trusts a database that has lost changes."),
+  PLANTED(sql_pruned_early, "The journal drops records that a replication slot hasn't received."),
+  PLANTED(sql_load_fenced, "A load from the database counts as a proof of the shard's ownership."),
   PLANTED(database_older_export_wins, "A late export replaces a newer row."),
   PLANTED(database_changed_state_evicted, "An eviction deletes a state that has changed since its export."),
   PLANTED(database_error_means_absent, "An entity starts empty if its load from the database fails."),
@@ -375,6 +379,10 @@ std::vector<base::mutant> quickly_found_mutants() {
 
 bool needs_durable_workload(base::mutant m) {
   return m >= mutant::durable_reply_before_commit && m <= mutant::durable_stale_inbox_delivered;
+}
+
+bool needs_sql_workload(base::mutant m) {
+  return m >= mutant::sql_reply_before_apply && m <= mutant::sql_load_fenced;
 }
 
 bool needs_calls_workload(base::mutant m) {

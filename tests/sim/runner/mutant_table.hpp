@@ -19,6 +19,8 @@ std::vector<base::mutant> quickly_found_mutants();
 
 /// Returns whether the mutant is hunted with seeds of the durable workload.
 bool needs_durable_workload(base::mutant m);
+/// Returns whether the mutant is hunted with seeds of the SQL workload.
+bool needs_sql_workload(base::mutant m);
 /// Returns whether the mutant is hunted with seeds of the calls workload.
 bool needs_calls_workload(base::mutant m);
 

@@ -30,6 +30,11 @@ void durable_checks::check_log() {
       const auto& key = events[checked_events_].key;
       changes[key] = store.find(key, written).value_or(kv::record{}).value;
     }
+    const auto key_count = changes.size();
+    if (sql)
+      sql->on_revision(changes, written);
+    if (changes.size() > key_count && changes.contains(keys_.control()))
+      situations_.hit(situation::sql_edit_appended);
     on_revision(changes, written);
   }
 }
@@ -48,10 +53,9 @@ void durable_checks::on_revision(const changed_keys& changes, revision written) 
       on_removed(*entity);
   }
   std::vector<std::size_t> pool_calls;
-  for (const auto& [changed_key, value] : changes) {
-    if (changed_key.rfind(keys_.prefix(), 0) != 0)
+  for (const auto& [key, value] : changes) {
+    if (key.rfind(keys_.prefix(), 0) != 0)
       continue;
-    const std::string key{changed_key};
     for (const auto kind : {folder::inbox, folder::dead})
       if (keys_.entity_of(kind, key))
         deliveries.on_record(kind, key, value.view());
@@ -176,8 +180,9 @@ void durable_checks::on_call(const durable_call& call, revision written) {
   const auto previous = std::exchange(command.applied_at, written);
   if (command.is_idempotent) { // The request may run again after its stored reply has expired.
     const auto reply = store.find(reply_key(call.command), written);
-    require(reply && reply->create_revision == written && previous != written,
-            "an idempotent request takes effect once", call.command);
+    const bool is_new = sql ? sql->is_new_reply(reply_key(call.command), written)
+                            : reply && reply->create_revision == written;
+    require(is_new && previous != written, "an idempotent request takes effect once", call.command);
   } else {
     require(!previous, "a request or delivery takes effect once", call.command);
   }
@@ -211,6 +216,9 @@ void durable_checks::on_reply(std::size_t request, const durable::caller_name& c
     require(!command.is_denied || !command.applied_at, "a failed request changes nothing", request);
     return;
   }
+  if (sql && command.applied_at && !command.is_idempotent && !is_pool(command.entity))
+    require(sql->was_applied(shard_of(command.entity), command.applied_at),
+            "the database has a change before its caller has the reply", request);
   const auto record = durable::read_record<durable::reply_record>(reply->view()).value();
   const auto has_reply = [&record](const std::string& journal) {
     return journal.rfind(record.content.view(), 0) == 0;

@@ -12,6 +12,7 @@
 #include "tests/sim/models/ledger.hpp"
 #include "tests/sim/workers/crash_checks.hpp"
 #include "tests/sim/workers/delivery_checks.hpp"
+#include "tests/sim/workers/journal_checks.hpp"
 #include "tests/sim/workers/reply_checks.hpp"
 #include "tests/sim/workers/row_checks.hpp"
 #include "tests/sim/workers/wait_checks.hpp"
@@ -19,6 +20,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -44,7 +46,8 @@ public:
       layout_{options.shard_count, shard_hash::mixed},
       rows_(history, keys_, situations),
       waits_(history, keys_, situations) {
-    // nop
+    if (options.sql)
+      sql.emplace(keys_, situations);
   }
 
   std::uint32_t shard_of(const std::string& entity) const noexcept {
@@ -84,10 +87,10 @@ public:
   delivery_checks deliveries;
   crash_checks crashes;
   durable::memory_tables database;
+  std::optional<journal_checks> sql; ///< Set if the set is in SQL.
 
 private:
-  /// A key and its new value, which is empty after a deletion.
-  using changed_keys = std::map<std::string_view, shared_bytes>;
+  using changed_keys = journal_checks::changed_keys;
 
   void on_revision(const changed_keys& changes, revision written);
   void on_reminders(const changed_keys& changes);

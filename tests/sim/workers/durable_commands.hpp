@@ -93,7 +93,7 @@ struct durable_history {
 
 /// A *pool* is a semaphore without a state: each of its rows is a permit. Its handler writes the
 /// index of each call to a key with this infix.
-inline constexpr std::string_view pool_journal_folder = "journal/";
+inline constexpr std::string_view pool_journal_folder = "pooling/";
 
 inline bool is_pool(const std::string& entity) {
   return entity.front() == 'p';

@@ -40,7 +40,9 @@ void durable_operator::read() {
       for (const auto& record : std::get<kv::range_result>(step).records)
         records.push_back(record);
     const auto delay_ms = rng_.chance(70) ? 0 : rng_.below(300);
-    host_.post_after(delay_ms, [this, change = choose_edit(records)] { write(change); });
+    host_.post_after(delay_ms,
+                     [this, change = checks_.sql ? choose_sql_edit(std::move(records))
+                                                 : choose_edit(records)] { write(change); });
   };
   host_.submit({kv::store_request{kv::txn_read_request{txns::single_block_txn(std::move(all))}}},
                on_reply);
@@ -56,6 +58,20 @@ void durable_operator::write(const durable::edit& change) {
       host_.submit({kv::change{txns::single_block_txn(announcement)}},
                    [](const durable::store_response&) {});
   });
+}
+
+/// The items are those of a database that has applied the whole journal.
+durable::edit durable_operator::choose_sql_edit(record_list records) {
+  checks_.check_log();
+  const auto ends = checks_.sql->ends();
+  if (ends.empty())
+    return {};
+  for (const auto& [key, value] : checks_.sql->items())
+    records.push_back({key, value});
+  auto out = choose_edit(records);
+  out.transaction = durable::sql::journaled(std::move(out.transaction), keys_,
+                                            workload_.engine.shard_count, ends);
+  return out;
 }
 
 durable::edit durable_operator::choose_edit(const record_list& records) {
@@ -112,9 +128,9 @@ durable::edit durable_operator::choose_edit(const record_list& records) {
                records);
   }
   return settle_before(
-    roll < 98 || editor.database().uses_database()
+    roll < 98 || editor.database().uses_database() || checks_.sql
         || workload_.question_percent + workload_.pools > 0
-      ? editor.remove_entity(entity, workload_.row_percent > 0 && rng_.chance(50))
+      ? editor.remove_entity(entity, workload_.row_percent > 0 && !checks_.sql && rng_.chance(50))
       : editor.erase({}, durable::entity_ranges(keys_, {})),
     editor, records);
 }

@@ -25,7 +25,7 @@ public:
   };
 
   /// All references must outlive the operator.
-  durable_operator(base::random rng, const durable_workload& workload, const durable_checks& checks,
+  durable_operator(base::random rng, const durable_workload& workload, durable_checks& checks,
                    host process)
     : rng_(rng),
       workload_(workload),
@@ -49,6 +49,7 @@ private:
 
   void read();
   void write(const durable::edit& change);
+  durable::edit choose_sql_edit(record_list records);
   durable::edit choose_edit(const record_list& records);
   durable::edit settle_before(durable::edit removal, const durable::set_editor& editor,
                               const record_list& records) const;
@@ -61,7 +62,7 @@ private:
 
   base::random rng_;
   const durable_workload& workload_;
-  const durable_checks& checks_;
+  durable_checks& checks_;
   const host host_;
   const durable::set_keys keys_;
   bool is_quiescing_ = false;

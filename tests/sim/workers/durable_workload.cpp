@@ -103,4 +103,22 @@ void add_durable_faults(base::random rng, bool has_memory_limit, durable_workloa
   database.poll_interval_ms = rng.between(100, 1'000);
 }
 
+void use_sql_storage(base::random rng, durable_workload& workload) {
+  workload.engine.database.reset();
+  auto& storage = workload.engine.sql.emplace();
+  storage.cluster = {1, 1};
+  storage.journal_retention_ms = rng.below(rng.chance(50) ? 100 : 5'000);
+  storage.check_interval_ms = rng.between(200, 2'000);
+  storage.poll_interval_ms = rng.between(200, 1'500);
+  storage.page_keys_max = rng.between(1, rng.chance(50) ? 4 : 100);
+  workload.database_failure_percent = rng.chance(70) ? rng.below(15) : 0;
+  workload.failover_pause_ms_max = rng.chance(75) ? rng.between(1'000, 8'000) : 0;
+  workload.standby_lag_ms_max = rng.between(200, 5'000);
+  if (rng.chance(25)) { // A former owner loads what its successor is about to change.
+    workload.late_release_ms_max = 3'000;
+    workload.apply_delay_ms_max = 400;
+    workload.engine.idle_timeout_ms = 0;
+  }
+}
+
 } // namespace quorate::sim

@@ -37,10 +37,15 @@ struct durable_workload {
                                       ///< reused.
   std::uint64_t deployment_pause_ms_max = 0;  ///< Between restarts of hosts, with a change of
                                               ///< leader.
-  std::uint64_t database_failure_percent = 0; ///< With `engine.database`.
-  std::uint64_t wait_percent = 0;             ///< Requests and questions that wait for changes.
-  std::uint64_t row_percent = 0;              ///< Handler calls that change rows.
-  std::uint64_t pools = 0;                    ///< Further entities; see `is_pool`.
+  std::uint64_t database_failure_percent = 0; ///< With a database.
+  std::uint64_t failover_pause_ms_max = 0;    ///< Between the failovers and restores in SQL.
+  std::uint64_t standby_lag_ms_max = 0;
+  std::uint64_t apply_delay_ms_max = 0;
+  std::uint64_t late_release_ms_max = 0; ///< How long an engine keeps serving a shard that has
+                                         ///< moved.
+  std::uint64_t wait_percent = 0;        ///< Requests and questions that wait for changes.
+  std::uint64_t row_percent = 0;         ///< Handler calls that change rows.
+  std::uint64_t pools = 0;               ///< Further entities; see `is_pool`.
 
   std::string draw_entity(base::random& rng) const {
     if (pools != 0 && rng.chance(50))
@@ -55,5 +60,8 @@ durable_workload random_durable_workload(base::random rng, const std::string& se
 /// Adds a random subset of: two releases, lasting bugs, crashing handlers, operators, clock steps,
 /// questions, expiries, deployments, waiting, rows, pools, deferred timeouts and a database.
 void add_durable_faults(base::random rng, bool has_memory_limit, durable_workload& workload);
+
+/// Puts the set into SQL, with failures, failovers and restores of its database.
+void use_sql_storage(base::random rng, durable_workload& workload);
 
 } // namespace quorate::sim

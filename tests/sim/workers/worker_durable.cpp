@@ -80,9 +80,23 @@ void worker_durable::release(std::uint32_t shard) {
   deferred_shards_.erase(shard);
   if (!knows_time())
     return;
-  if (const auto owned = tokens_.extract(shard); owned && checks_.is_owner(shard, owned.mapped()))
+  const auto owned = tokens_.find(shard);
+  if (owned == tokens_.end())
+    return;
+  const auto token = owned->second;
+  if (checks_.is_owner(shard, token))
     checks_.crashes.on_interference(shard);
-  engine().release(shard);
+  const auto release_now = [this, shard, token] {
+    if (const auto found = tokens_.find(shard); found == tokens_.end() || found->second != token)
+      return;
+    tokens_.erase(shard);
+    engine().release(shard);
+  };
+  if (workload_.late_release_ms_max == 0 || is_quiescing_)
+    return release_now();
+  const auto delay_ms = rng_.below(workload_.late_release_ms_max);
+  read_only_for(ms(delay_ms)); // A write would show the engine that the shard has moved.
+  post_after(delay_ms, release_now);
 }
 
 // -- the clock ------------------------------------------------------------------------------------
@@ -145,7 +159,7 @@ void worker_durable::schedule_clock_step() {
 
 /// After healing, a host with a database is never behind, which would delay the evicted reminders.
 void worker_durable::set_clock_error(std::int64_t hours) {
-  if (hours < 0 && is_quiescing_ && workload_.engine.database)
+  if (hours < 0 && is_quiescing_ && (workload_.engine.database || workload_.engine.sql))
     hours = 0;
   log(" has a wall clock that is wrong by ",
       workload_.reads_cluster_time && hours > 0 ? "days " : "hours ", hours);
@@ -326,6 +340,8 @@ bool worker_durable::step() {
     submit_for_engine(id, request);
   for (const auto& [id, request] : effects.database_requests)
     submit_to_database(id, request);
+  for (const auto& [id, request] : effects.item_requests)
+    submit_to_database(id, request);
   for (auto& watch : effects.opened_watches) {
     watch.id.value += durable_watch_offset;
     host_.watches.start(watch, false, world_.now() / 1'000);
@@ -335,9 +351,16 @@ bool worker_durable::step() {
   on_replies(effects);
   for (const auto& call : effects.logged_calls)
     checks_.on_recorded_call(*call);
-  for (const auto& each : effects.problems)
+  for (const auto& each : effects.problems) {
     log(" reports for entity '", each.key, "': ", each.reason.message.substr(0, 120));
-  return !effects.requests.empty() || engine_.has_runnable();
+    if (each.reason.message.contains("the database lacks changes"))
+      world_.situations().hit(situation::sql_shard_refused);
+    if (workload_.engine.sql && each.reason.code == errc::database_unavailable)
+      waits_.on_disturbance();
+  }
+  // A set in SQL fails a refused read or write in the next step.
+  return !effects.requests.empty() || engine_.has_runnable()
+         || (workload_.engine.sql && engine_.due_ms() == 0);
 }
 
 /// Grants each turn after a delay, as if other sets of the process had their turns first.
@@ -365,26 +388,49 @@ void worker_durable::submit_for_engine(durable::request_id id, const sharding::r
   });
 }
 
-void worker_durable::submit_to_database(durable::request_id id,
-                                        const durable::database_request& request) {
+/// A request that fails may still take effect, also much later.
+template <class Execute, class Deliver>
+void worker_durable::call_database(std::uint64_t extra_ms, const Execute& execute,
+                                   const Deliver& deliver) {
   const bool fails = rng_.chance(workload_.database_failure_percent);
   const auto delay_ms = [&] { return rng_.below(fails && rng_.chance(50) ? 1'500 : 10); };
   if (fails)
-    post_after(delay_ms(), [this, id] {
-      engine().on_database_reply(id, make_error(errc::database_unavailable));
-    });
+    post_after(delay_ms(), [deliver] { deliver(make_error(errc::database_unavailable)); });
   if (fails && rng_.chance(50))
     return;
-  const auto request_ms = delay_ms();
-  world_.time().after(ms(request_ms), [this, id, request, fails, reply_ms = delay_ms()] {
+  const auto request_ms = extra_ms + delay_ms();
+  world_.time().after(ms(request_ms), [this, execute, deliver, fails, reply_ms = delay_ms()] {
     checks_.check_log(); // Evictions are checked against the rows of their time.
-    const auto reply = checks_.database.execute(request, first_wall_ms + host_epoch_ms
-                                                           + world_.now() / 1'000);
-    if (!reply.rows.empty())
-      world_.situations().hit(situation::durable_state_loaded);
+    const auto reply = execute(first_wall_ms + host_epoch_ms + world_.now() / 1'000);
     if (!fails)
-      post_after(reply_ms, [this, id, reply] { engine().on_database_reply(id, reply); });
+      post_after(reply_ms, [deliver, reply] { deliver(reply); });
   });
+}
+
+void worker_durable::submit_to_database(durable::request_id id,
+                                        const durable::database_request& request) {
+  call_database(
+    0,
+    [this, request](std::uint64_t now_ms) {
+      auto reply = checks_.database.execute(request, now_ms);
+      if (!reply.rows.empty())
+        world_.situations().hit(situation::durable_state_loaded);
+      return reply;
+    },
+    [this, id](result<durable::database_reply> reply) {
+      engine().on_database_reply(id, std::move(reply));
+    });
+}
+
+void worker_durable::submit_to_database(durable::request_id id,
+                                        const durable::sql::item_request& request) {
+  const bool is_apply = std::holds_alternative<durable::sql::apply_request>(request);
+  call_database(
+    is_apply ? rng_.below(workload_.apply_delay_ms_max + 1) : 0,
+    [this, request](std::uint64_t now_ms) { return checks_.sql->execute(request, now_ms); },
+    [this, id](result<durable::sql::item_reply> reply) {
+      engine().on_item_reply(id, std::move(reply));
+    });
 }
 
 void worker_durable::submit(const sharding::request& request, const store_callback& then) {

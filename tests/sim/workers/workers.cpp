@@ -149,6 +149,8 @@ worker_options random_worker_options(base::random& rng, const swarm& plan) {
     add_durable_faults(durable_rng.fork(1), plan.options.memory_limit_bytes != 0, *out.durable);
   else
     out.jobs = random_job_profile(rng.fork(6), plan.large_values);
+  if (plan.is_sql_workload)
+    use_sql_storage(durable_rng.fork(2), *out.durable);
   out.shards.is_qualified = out.durable && out.durable->engine.database;
   if (!plan.has_shard_calls)
     out.calls.call_interval_ms_max = 1'000'000'000;
@@ -190,6 +192,10 @@ void workers::begin() {
   schedule_fault();
   if (options_.durable && options_.durable->deployment_pause_ms_max > 0)
     schedule_deployment(0);
+  if (environment_.durable.sql) {
+    schedule_replication();
+    schedule_failover();
+  }
   if (auto draw = rng_.fork(63);
       options_.durable && options_.durable->reads_cluster_time && draw.chance(60)) {
     const auto node = draw.below(3);
@@ -245,6 +251,36 @@ void workers::schedule_deployment(std::size_t slot_index) {
       change_leader();
       schedule_deployment(slot_index + 1);
     });
+}
+
+void workers::schedule_replication() {
+  const bool is_attached = !environment_.durable.sql->ends().empty(); // It waits for the standby.
+  const auto lag_ms = rng_.between(1, is_attached ? options_.durable->standby_lag_ms_max : 100);
+  world_.time().after(ms(lag_ms), [this] {
+    environment_.durable.check_log(); // A pruning is checked against the standby of its time.
+    environment_.durable.sql->servers.replicate();
+    schedule_replication();
+  });
+}
+
+void workers::schedule_failover() {
+  const auto pause_ms_max = options_.durable->failover_pause_ms_max;
+  if (pause_ms_max == 0)
+    return;
+  world_.time().after(ms(rng_.below(pause_ms_max)), [this] {
+    auto& servers = environment_.durable.sql->servers;
+    if (servers.is_restored() || rng_.chance(50)) {
+      if (servers.fail_over())
+        world_.situations().hit(situation::sql_failover_lost_changes);
+    } else if (faults_stopped_ || rng_.chance(50)) {
+      servers.dump();
+    } else {
+      servers.restore_dump();
+      world_.situations().hit(situation::sql_dump_restored);
+    }
+    if (!faults_stopped_ || servers.is_restored())
+      schedule_failover();
+  });
 }
 
 void workers::change_leader() {
@@ -382,7 +418,10 @@ void workers::require_durable_convergence() {
                                                     && !running->is_paused())
         running->shut_down_gracefully();
     }
-    return are_durable_entities_idle();
+    const auto& sql = environment_.durable.sql;
+    return are_durable_entities_idle()
+           && (!sql
+               || (!sql->has_records() && !sql->has_stored_replies() && sql->is_primary_current()));
   };
   const auto& waiting = environment_.durable.deliveries.waiting();
   const bool has_converged = run_until(is_done, durable_timeout);
@@ -390,7 +429,7 @@ void workers::require_durable_convergence() {
                   "durable entities get all reminders and messages, and reply to all requests",
                   "waiting", waiting.size(), "first", waiting.empty() ? 0 : *waiting.begin());
   require_exit_of_all();
-  if (options_.durable->deployment_pause_ms_max > 0)
+  if (options_.durable->deployment_pause_ms_max > 0 && !environment_.durable.sql)
     require_retention_ends();
 }
 

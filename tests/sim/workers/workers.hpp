@@ -41,6 +41,8 @@ private:
   void start_worker_later(worker_slot& x, micros about);
   void schedule_fault();
   void schedule_deployment(std::size_t slot_index);
+  void schedule_replication();
+  void schedule_failover();
   void change_leader();
   void inject_fault(worker_slot& slot);
   void inject_lease_loss(worker_slot& slot);
