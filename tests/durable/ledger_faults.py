@@ -56,12 +56,13 @@ def run_client(client: int, orders: dict[str, Order], stop: threading.Event, pau
             require(book(order.account, "show", {})["entry"] >= order.reply["entry"], f"a read after {key} is stale")
 
 
-def run(cluster: Cluster, seconds: float, pause: float, more_faults: Sequence[Callable[[], None]] = ()) -> int:
+def run(cluster: Cluster, seconds: float, pause: float, more_faults: Sequence[Callable[[], None]] = (),
+        is_database_settled: Callable[[], bool] = lambda: True) -> int:
     """Returns the sum of the balances."""
     orders: dict[str, Order] = {}
     faults = run_under_faults([cluster.rolling_restart, cluster.pause, cluster.kill, *more_faults], seconds,
                               lambda client, stop: run_client(client, orders, stop, pause), lambda: len(orders))
-    wait_until(lambda: is_settled(cluster), "all transfers and reminders are delivered")
+    wait_until(lambda: is_database_settled() and is_settled(cluster), "all transfers and reminders are delivered")
     wait_until(lambda: 'quorate_durable_commits_total{shards="accounts"}' in fetch(MONITOR_PORT + 1, "/metrics")[1],
                "the metrics show the accounts")
     accounts = {account: book(account, "show", {}) for account in ACCOUNTS}

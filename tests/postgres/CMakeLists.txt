@@ -38,6 +38,17 @@ quorate_add_test(NAME postgres.upgrades_and_rolls_back_a_loaded_saga FIXED_PORTS
                          $<TARGET_FILE:quorate_saga> $<TARGET_FILE:released_saga> "${PROJECT_SOURCE_DIR}/build/released/0.7.0")
 set_tests_properties(postgres.upgrades_and_rolls_back_a_loaded_saga PROPERTIES TIMEOUT 1200 LABELS long-released)
 
+set(sql_set_faults ${python} "${CMAKE_CURRENT_SOURCE_DIR}/sql_set_faults.py" $<TARGET_FILE:quorate_app>)
+quorate_add_test(NAME postgres.saga_in_sql_survives_kills_and_a_failover FIXED_PORTS
+                 COMMAND ${sql_set_faults} $<TARGET_FILE:quorate_saga> saga)
+quorate_add_test(NAME postgres.saga_in_sql_survives_a_lag_of_a_minute FIXED_PORTS
+                 COMMAND ${sql_set_faults} $<TARGET_FILE:quorate_saga> saga --lag 60 --pgbouncer)
+quorate_add_test(NAME postgres.ledger_in_sql_survives_faults_through_pgbouncer FIXED_PORTS
+                 COMMAND ${sql_set_faults} $<TARGET_FILE:released_ledger> ledger --seconds 60 --pgbouncer)
+set_tests_properties(postgres.saga_in_sql_survives_kills_and_a_failover PROPERTIES TIMEOUT 600)
+set_tests_properties(postgres.saga_in_sql_survives_a_lag_of_a_minute postgres.ledger_in_sql_survives_faults_through_pgbouncer
+                     PROPERTIES TIMEOUT 900 LABELS long)
+
 # The frozen tables and stores of tests/released/data.
 foreach(release 0.5.0 0.6.0 0.7.0)
   quorate_add_test(NAME postgres.tables_of_${release}_open FIXED_PORTS

@@ -268,8 +268,9 @@ def moves_to_a_logical_replica(case: Case) -> None:
         new.stop()
 
 
-def works_through_pgbouncer(case: Case) -> None:
-    directory = case.server.directory
+def start_pgbouncer(cluster: Cluster, server: Postgres) -> str:
+    """Returns the URL of the database through PgBouncer."""
+    directory = server.directory
     (directory / "users.txt").write_text(f'"app" "{PASSWORD}"\n')
     (directory / "pgbouncer.ini").write_text(
         f"[databases]\npostgres = host=127.0.0.1 port={PORT}\n[pgbouncer]\nlisten_addr = 127.0.0.1\n"
@@ -277,8 +278,12 @@ def works_through_pgbouncer(case: Case) -> None:
         "pool_mode = transaction\ndefault_pool_size = 2\nserver_round_robin = 1\nserver_lifetime = 2\n"
         "client_idle_timeout = 3\n")
     program = shutil.which("pgbouncer", path=os.environ["PATH"] + ":/usr/sbin") or "pgbouncer"
-    case.cluster.start_process("pgbouncer", [program, "-q", "pgbouncer.ini"], cwd=directory, **USER)
-    case.use(case.server.url().replace(str(PORT), str(PORT + 2)))
+    cluster.start_process("pgbouncer", [program, "-q", "pgbouncer.ini"], cwd=directory, **USER)
+    return server.url().replace(str(PORT), str(PORT + 2))
+
+
+def works_through_pgbouncer(case: Case) -> None:
+    case.use(start_pgbouncer(case.cluster, case.server))
     case.cluster.start(*NODES)
     for balance in (1, 2, 3):
         case.deposit(1)
