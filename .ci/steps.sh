@@ -21,7 +21,6 @@ api-reference      background  .           build       Doxygen finds no error
 more-seeds         long        simulator   build       30,000 seeds of the simulator
 durable-seeds      long        simulator   build       20,000 seeds of the simulator's durable workload
 sql-seeds          long        simulator   build       20,000 seeds of that workload with a set in SQL
-database-seeds     long        simulator   build       20,000 seeds of entities with a database, with restores and failovers
 soak               long        code        build       20 minutes of load and kills under caps on memory and disk
 simulated-stack    long        code        build       quorate::simulation: many seeds of the API's tests
 simulated-examples long        code        build       quorate::simulation: many seeds of the examples
@@ -223,13 +222,6 @@ step_more_seeds() { simulate 1500 30000; }
 step_durable_seeds() { simulate 0 20000 --workload durable; }
 step_sql_seeds() { simulate 0 20000 --workload sql; }
 
-step_database_seeds() {
-  local checksum
-  checksum=$(git ls-files -z runtime messages tests/sim | xargs -0 cat | cksum | cut -d ' ' -f 1)
-  printf '%s,10000\n' $((checksum * 1000)) $((checksum * 1000 + 10000)) | xargs -P 2 -I {} \
-    env QUORATE_DATABASE_SEEDS={} build/unity/tests/sim/sim_database_tests '--gtest_filter=simulated_database.*'
-}
-
 step_mutants() {
   build/unity/tests/sim/quorate_mutants --cpu-seconds-each 600 --jobs 2 --known tests/sim/known_seeds.txt
 }
@@ -258,13 +250,7 @@ compare_traces() { # OPTION...
   gcc=$(build/gcc/tests/sim/quorate_sim "$@" --trace | tail -n 1)
   [[ $clang == "trace hash "* && $clang == "$gcc" ]] || fail "quorate_sim $* ends with '$clang', but with GCC with '$gcc'."
 }
-hash_database_traces() { # BUILD-DIRECTORY
-  "$1/tests/sim/sim_database_tests" --gtest_filter=database_seeds.replay_identically | grep '^trace hash ' >"$1/database-traces.txt"
-}
 step_gcc() {
   QUORATE_HOSTS_SECONDS=4 ctest --test-dir build/gcc --label-exclude long -j 4 --output-on-failure
-  hash_database_traces build/unity
-  hash_database_traces build/gcc
-  diff build/{unity,gcc}/database-traces.txt || fail "these seeds of sim_database_tests replay differently with GCC."
-  printf '%s\n' '--seed '{1..300} '--workload '{calls,durable}' --seed '{1..100} | two_at_a_time compare_traces
+  printf '%s\n' '--seed '{1..300} '--workload '{calls,durable,sql}' --seed '{1..100} | two_at_a_time compare_traces
 }

@@ -118,13 +118,8 @@ int durable_service::run(int argc, const char* const* argv) const {
     {"api-ca", "off",
      "PEM file with the CA certificates that verify the API's clients, whose common name is their user name; needs api-cert.",
      false}};
-  if (open_database_) {
+  if (open_database_)
     options.push_back({database_option_, "off", "The URL of the entities' database, or off."});
-    options.push_back({"evict-after", "auto",
-                       "The idle time after which a state is only in the database, or auto for "
-                       "each set's own time.",
-                       false});
-  }
   for (const auto& [declared, set] : options_)
     options.push_back(declared);
   auto configured = *this;
@@ -159,15 +154,8 @@ result<void> durable_service::apply_database_options(
   if (!database)
     return make_error(database.error().code,
                       "--" + database_option_ + ": " + database.error().message);
-  const auto& idle_time = values.at("evict-after");
-  for (auto& set : sets_) {
-    const auto evict_after = idle_time != "auto" ? parse_duration(idle_time)
-                                                 : set.options.evict_after;
-    if (!evict_after)
-      return make_error(errc::invalid_argument, "--evict-after: " + evict_after.error().message);
+  for (auto& set : sets_)
     set.options.database = *database;
-    set.options.evict_after = *evict_after;
-  }
   return {};
 }
 

@@ -13,9 +13,8 @@ struct renamed_metric {
   std::string_view help{}; ///< Empty: the text of the counter.
 };
 
-inline constexpr std::array<renamed_metric, 16> renamed_metrics{{
+inline constexpr std::array<renamed_metric, 15> renamed_metrics{{
   {"quorate_calls_us", "quorate_call_duration_seconds", 1e6, "Latency of shard calls."},
-  {"quorate_durable_export_lag_ms", "quorate_durable_export_lag_seconds", 1e3},
   {"quorate_durable_overdue_ms", "quorate_durable_overdue_seconds", 1e3},
   {"quorate_kv_erasures_total", "quorate_kv_deletes_total"},
   {"quorate_kv_read_us", "quorate_kv_read_duration_seconds", 1e6,

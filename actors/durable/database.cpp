@@ -1,9 +1,12 @@
 #include "quorate/durable/database.hpp"
 
+#include "quorate/internal/durable.hpp"
 #include "actors/durable/database.hpp"
-#include "actors/durable/items.hpp"
-#include "actors/durable/type_registry.hpp"
+#include "actors/durable/item_json.hpp"
+#include "actors/durable/operator_client.hpp"
+#include "actors/durable/operator_guard.hpp"
 #include "actors/process/real_clock.hpp"
+#include "actors/process/seed.hpp"
 #include "actors/queues/queue_requests.hpp"
 #include "runtime/durable/database/administration.hpp"
 #include "runtime/durable/engine.hpp"
@@ -11,66 +14,53 @@
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
 
+#include <ranges>
+
 namespace quorate {
 
 namespace {
 
-result<durable::database_administrator> administrator_of(const client& store,
-                                                         const std::string& set,
-                                                         entity_database& database) {
-  const auto cluster = api::read_cluster_fingerprint(store);
-  if (!cluster)
-    return cluster.error();
-  const auto submit = [store](const sharding::request& request) {
-    return api::call_and_wait<kv::store_reply>([&](const auto& done) {
-      client::state::handle_of(store).submit(
-        std::visit([](const auto& x) { return client_side::client_request{x}; }, request.content),
-        [done](client_side::client_reply reply) {
-          done(api::extract_store_reply(std::move(reply)));
-        });
-    });
-  };
-  const auto execute = [set, &database](const durable::database_request& request) {
-    return database.execute(set, request);
-  };
-  return durable::database_administrator{set, {submit, execute, *cluster, api::real_clock()}};
+/// Returns up to `limit` records of a range, as any replica has them.
+result<std::vector<kv::record>> read_locally(const client& store, kv::key_range keys,
+                                             std::uint64_t limit = 1) {
+  auto query = txns::key_value_query(std::move(keys));
+  query.limit = limit;
+  auto reply = api::request_and_wait<kv::range_reply>(
+    store, kv::store_request{kv::range_request{std::move(query), kv::consistency::local}});
+  return reply ? result<std::vector<kv::record>>{std::move(reply->range.records)} : reply.error();
 }
 
-/// Returns an entity's state or its reminders.
+result<bool> has_journal(const client& store, const std::string& set) {
+  const auto first = read_locally(
+    store, kv::prefix_range(durable::sql::journal_keys{durable::set_keys{set}}.prefix()));
+  return first ? result<bool>{!first->empty()} : first.error();
+}
+
+result<std::optional<std::uint64_t>> read_last_pruning(const client& store,
+                                                       const durable::set_keys& keys) {
+  const auto times = read_locally(
+    store, kv::prefix_range(durable::sql::journal_keys{keys}.pruning_prefix()),
+    durable::sql::set_shard_count);
+  if (!times)
+    return times.error();
+  std::optional<std::uint64_t> out;
+  for (const auto& each : *times)
+    out = std::max(out, sharding::parse_decimal(each.value.view()));
+  return out;
+}
+
 result<std::vector<durable_item>> read_entity_items(const client& store, const std::string& set,
                                                     const std::string& key,
                                                     entity_database& database,
-                                                    durable::folder kind) {
-  if (const auto valid = durable::check_request_keys(key, {}); !valid)
-    return valid.error();
-  const auto administrator = administrator_of(store, set, database);
-  const auto entity = administrator ? administrator->read_entity(key) : administrator.error();
-  const auto types = entity ? api::type_registry::read(store, set) : entity.error();
-  if (!types)
-    return types.error();
-  const auto value = kind == durable::folder::state
-                       ? entity->state
-                       : shared_bytes{durable::write_entity_record(entity->record->reminders, {})};
-  if (value.empty())
-    return std::vector<durable_item>{};
-  const durable::set_keys keys{set};
-  return api::items_in({{keys.key(kind, key), value}}, keys, kind,
-                       [&](std::string_view x) { return types->layout_of(x); });
-}
-
-/// Returns the first record of a range, as any replica has it.
-result<std::optional<kv::record>> read_first_locally(const client& store, kv::key_range keys) {
-  auto query = txns::key_value_query(std::move(keys));
-  query.limit = 1;
-  const auto reply = api::request_and_wait<kv::range_reply>(
-    store, kv::store_request{kv::range_request{std::move(query), kv::consistency::local}});
-  if (!reply)
-    return reply.error();
-  const auto& records = reply->range.records;
-  return records.empty() ? std::nullopt : std::optional{records.front()};
+                                                    durable_item_kind kind) {
+  const auto valid = durable::check_request_keys(key, {});
+  auto page = valid ? read_durable_page(store, set, kind, key, {}, &database) : valid.error();
+  return page ? result<std::vector<durable_item>>{std::move(page->items)} : page.error();
 }
 
 } // namespace
+
+// -- for the library ------------------------------------------------------------------------------
 
 result<durable::control_record> api::read_control_record(client store, const std::string& set) {
   const auto found = store.range(only(durable::set_keys{set}.control()));
@@ -81,62 +71,134 @@ result<durable::control_record> api::read_control_record(client store, const std
            : durable::read_record<durable::control_record>(found->entries.front().value);
 }
 
-result<fingerprint> api::read_cluster_fingerprint(const client& store) {
-  if (const auto allowed = check_may_block(); !allowed)
-    return allowed.error();
-  const auto nodes = query_nodes(client::state::handle_of(store)).get();
-  return nodes ? result<fingerprint>{nodes->cluster} : nodes.error();
+durable::set_access api::access_set(const client& store, const std::string& set,
+                                    entity_database& database, const fingerprint& cluster) {
+  const auto submit = [store](const sharding::request& request) {
+    return call_and_wait<kv::store_reply>([&](const auto& done) {
+      client::state::handle_of(store).submit(
+        std::visit([](const auto& x) { return client_side::client_request{x}; }, request.content),
+        [done](client_side::client_reply reply) { done(extract_store_reply(std::move(reply))); });
+    });
+  };
+  const auto add_json = [json = std::make_shared<item_json>()](
+                          durable::sql::apply_request& records) { json->add_to(records); };
+  return {set, {submit, database, add_json, cluster, real_clock(), actors::unix_time_ms}};
 }
 
-result<std::vector<std::string>> api::list_attached_sets(const client& store) {
-  std::vector<std::string> out;
+result<durable::set_access> api::access_set(const client& store, const std::string& set,
+                                            entity_database& database) {
+  const auto allowed = check_may_block();
+  const auto nodes = allowed ? query_nodes(client::state::handle_of(store)).get() : allowed.error();
+  return nodes ? result<durable::set_access>{access_set(store, set, database, nodes->cluster)}
+               : nodes.error();
+}
+
+result<fingerprint> api::prepare_hosting(const client& store, const std::string& set,
+                                         entity_database& database) {
+  const auto access = access_set(store, set, database);
+  const auto prepared = access ? durable::prepare_hosting(*access, draw_seed()) : access.error();
+  return prepared ? result<fingerprint>{access->io.cluster} : prepared.error();
+}
+
+/// The first check covers a client that acts on behalf of a user, which the host doesn't see.
+durable::folder_lister api::item_lister(const client& store, const std::string& set,
+                                        entity_database* database) {
+  if (database != nullptr)
+    return [access = access_set(store, set, *database)](const durable::folder_query& query) {
+      return access ? access->list(query) : access.error();
+    };
+  constexpr std::uint64_t retry_timeout_ms = 2'000;
+  return [store, set, hosts = std::make_shared<operator_client>(store, set)](
+           const durable::folder_query& query) -> result<durable::folder_page> {
+    const durable::bulk_steps steps{set, bulk_endpoints_of(store), retry_timeout_ms};
+    if (const auto allowed = check_operator_access(store, set, operator_access::read); !allowed)
+      return allowed.error();
+    if (const auto hosted = steps.require_host(); !hosted)
+      return hosted.error().code != errc::unreachable
+               ? hosted.error()
+               : make_error(
+                 errc::unreachable,
+                 "The set's data is in SQL, and no process hosts the set. Start a host.");
+    return steps.retry(
+      [&] { return hosts->send_to_owner(query.entity, durable::items_request{query}); });
+  };
+}
+
+/// A role that may read only the entities' keys sees the journal, but not the control record.
+result<bool> api::is_in_sql(const client& store, const std::string& set, durable::folder kind) {
+  if (!durable::sql::has_items(kind))
+    return false;
+  const auto control = read_control_record(store, set);
+  if (control && control->database.needs_conversion())
+    return make_error(errc::precondition_failed, durable::unconverted_error(set).message);
+  if (control
+      || (control.error().code != errc::permission_denied
+          && control.error().code != errc::malformed))
+    return control ? result<bool>{control->database.is_in_sql()} : control.error();
+  return has_journal(store, set);
+}
+
+result<std::map<std::string, std::optional<std::uint64_t>>> api::list_attached_sets(
+  const client& store) {
+  std::map<std::string, std::optional<std::uint64_t>> out;
   for (auto rest = kv::prefix_range(kv::commit_marker_keys);;) {
-    const auto first = read_first_locally(store, rest);
-    if (!first || !*first)
-      return first ? result<std::vector<std::string>>{std::move(out)} : first.error();
-    const auto& key = (*first)->key;
+    const auto first = read_locally(store, rest);
+    if (!first)
+      return first.error();
+    if (first->empty())
+      return out;
+    const auto& key = first->front().key;
     const auto folder = key.substr(0, key.find('/', kv::commit_marker_keys.size()));
     rest.from = folder != key ? kv::prefix_range(folder + '/').to : key + '\0';
     const auto set = kv::unescape_name(folder.substr(kv::commit_marker_keys.size())).value_or("");
-    const auto stored = read_first_locally(store, kv::single_key(durable::set_keys{set}.control()));
-    if (!stored)
-      return stored.error();
+    const durable::set_keys keys{set};
+    const auto stored = read_locally(store, kv::single_key(keys.control()));
+    const auto pruned_ms = stored ? read_last_pruning(store, keys) : stored.error();
+    if (!pruned_ms)
+      return pruned_ms.error();
     const auto control = durable::read_record<durable::control_record>(
-      stored->value_or(kv::record{}).value.view());
-    if (control && control->database.uses_database())
-      out.push_back(set);
+      stored->empty() ? "" : stored->front().value.view());
+    if (control && control->database.phase != durable::attachment_phase::in_store)
+      out[set] = *pruned_ms;
   }
 }
 
-result<durable::database_reply> api::read_database_page(const client& store, const std::string& set,
-                                                        entity_database& database,
-                                                        const std::string& cursor) {
-  const auto administrator = administrator_of(store, set, database);
-  return administrator ? administrator->read_page(cursor) : administrator.error();
-}
-
-result<durable::row_value> api::read_database_entity(const client& store, const std::string& set,
-                                                     entity_database& database,
-                                                     const std::string& key) {
-  const auto administrator = administrator_of(store, set, database);
-  return administrator ? administrator->read_entity(key) : administrator.error();
-}
+// -- for operators --------------------------------------------------------------------------------
 
 result<bool> has_durable_database(const client& store, const std::string& set) {
   const auto control = api::read_control_record(store, set);
-  return control ? result<bool>{control->database.uses_database()} : control.error();
+  return control ? result<bool>{control->database.phase != durable::attachment_phase::in_store}
+                 : control.error();
 }
 
-result<void> api::allow_evicted_reminders(const client& store, const std::string& set,
-                                          entity_database& database) {
-  const auto administrator = administrator_of(store, set, database);
-  return administrator ? administrator->evict_reminders() : administrator.error();
+result<void> check_durable_read_access(const client& store, const std::string& set) {
+  return api::check_operator_access(store, set, api::operator_access::read);
+}
+
+result<std::vector<std::string>> list_database_sets(const client& store,
+                                                    entity_database& database) {
+  const auto attached = api::list_attached_sets(store);
+  const auto stored = attached ? list_stored_durable_sets(store) : attached.error();
+  auto out = stored ? database.list_sets() : stored.error();
+  if (!out)
+    return out;
+  out->append_range(*attached | std::views::keys);
+  for (const auto& set : *stored) { // An unfinished detachment has left only the journal.
+    const auto is_listed = has_journal(store, set);
+    if (!is_listed)
+      return is_listed.error();
+    if (*is_listed)
+      out->push_back(set);
+  }
+  std::ranges::sort(*out);
+  out->erase(std::ranges::unique(*out).begin(), out->end());
+  return out;
 }
 
 result<std::optional<durable_item>> read_durable_state(const client& store, const std::string& set,
                                                        const std::string& key,
                                                        entity_database& database) {
-  const auto items = read_entity_items(store, set, key, database, durable::folder::state);
+  const auto items = read_entity_items(store, set, key, database, durable_item_kind::state);
   if (!items)
     return items.error();
   return items->empty() ? std::nullopt : std::optional{items->front()};
@@ -146,26 +208,51 @@ result<std::vector<durable_item>> read_durable_reminders(const client& store,
                                                          const std::string& set,
                                                          const std::string& key,
                                                          entity_database& database) {
-  return read_entity_items(store, set, key, database, durable::folder::reminders);
+  return read_entity_items(store, set, key, database, durable_item_kind::reminder);
 }
 
-result<reconcile_outcome> reconcile_durable_set(const client& store, const std::string& set,
-                                                entity_database& database,
-                                                const reconcile_options& options) {
-  const auto administrator = administrator_of(store, set, database);
-  return administrator ? administrator->reconcile(options) : administrator.error();
+result<void> check_durable_attachment(const client& store, const std::string& set,
+                                      entity_database& database, const attach_options& options) {
+  const auto access = api::access_set(store, set, database);
+  return access ? durable::check_attachment(*access, options) : access.error();
+}
+
+result<void> check_durable_reconciliation(const client& store, const std::string& set,
+                                          entity_database& database) {
+  const auto access = api::access_set(store, set, database);
+  return access ? durable::check_reconciliation(*access) : access.error();
+}
+
+result<move_outcome> attach_durable_set(const client& store, const std::string& set,
+                                        entity_database& database, const attach_options& options) {
+  const auto exists = durable::bulk_steps{set, api::bulk_endpoints_of(store), 0}.require_set();
+  // The tables of an earlier release may have the set of a lost store.
+  const auto former = exists || exists.error().code != errc::key_absent
+                        ? durable::former::reply{}
+                        : database.read_former_tables(set, durable::former::binding_query{});
+  if (!former || (!exists && !former->has_rows))
+    return former ? exists.error() : former.error();
+  const auto access = api::access_set(store, set, database);
+  return access ? durable::attach_set(*access, options, api::draw_seed()) : access.error();
+}
+
+result<move_outcome> detach_durable_set(const client& store, const std::string& set,
+                                        entity_database& database,
+                                        const std::function<void(const move_outcome&)>& progress) {
+  const auto access = api::access_set(store, set, database);
+  return access ? durable::detach_set(*access, progress, api::draw_seed()) : access.error();
+}
+
+result<void> reconcile_durable_set(const client& store, const std::string& set,
+                                   entity_database& database) {
+  const auto access = api::access_set(store, set, database);
+  return access ? durable::reconcile_set(*access) : access.error();
 }
 
 result<adoption_report> adopt_durable_set(const client& store, const std::string& set,
                                           entity_database& database, bool accept_loss) {
-  const auto administrator = administrator_of(store, set, database);
-  return administrator ? administrator->adopt(accept_loss) : administrator.error();
-}
-
-result<void> detach_durable_set(const client& store, const std::string& set,
-                                entity_database& database) {
-  const auto administrator = administrator_of(store, set, database);
-  return administrator ? administrator->detach() : administrator.error();
+  const auto access = api::access_set(store, set, database);
+  return access ? durable::adopt_set(*access, accept_loss, api::draw_seed()) : access.error();
 }
 
 } // namespace quorate

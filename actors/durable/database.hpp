@@ -1,39 +1,43 @@
-// Reads a set's relation to its database, for hosts and backups.
+// Connects hosts, operators and backups to the database of a set.
 //
 // Thread safety: functions without shared state. All of them block.
 #pragma once
 
 #include "quorate/client.hpp"
-#include "runtime/durable/database/entity_database.hpp"
-#include "runtime/durable/database/row_value.hpp"
-#include "runtime/durable/records.hpp"
+#include "runtime/durable/database/set_access.hpp"
 
+#include <cstdint>
+#include <map>
+#include <optional>
 #include <string>
-#include <vector>
 
 namespace quorate::api {
 
 /// Returns the set's control record; a default record if the set has none.
 result<durable::control_record> read_control_record(client store, const std::string& set);
 
-result<fingerprint> read_cluster_fingerprint(const client& store);
+/// The database must outlive the result.
+durable::set_access access_set(const client& store, const std::string& set,
+                               entity_database& database, const fingerprint& cluster);
+result<durable::set_access> access_set(const client& store, const std::string& set,
+                                       entity_database& database);
 
-/// Returns the sets that have a database. Reads any replica, so it needs no quorum.
-result<std::vector<std::string>> list_attached_sets(const client& store);
+/// See `durable::prepare_hosting`. Returns the store's cluster.
+result<fingerprint> prepare_hosting(const client& store, const std::string& set,
+                                    entity_database& database);
 
-/// See `database_administrator::read_page`.
-result<durable::database_reply> read_database_page(const client& store, const std::string& set,
-                                                   entity_database& database,
-                                                   const std::string& cursor);
-/// Returns an entity's state and reminders from the store or the database.
-result<durable::row_value> read_database_entity(const client& store, const std::string& set,
-                                                entity_database& database, const std::string& key);
-/// See `database_administrator::evict_reminders`.
-result<void> allow_evicted_reminders(const client& store, const std::string& set,
-                                     entity_database& database);
+/// Returns a function that lists the items of a set in SQL: in `database`, or through a host if
+/// that is null. The function may be used from one thread at a time.
+durable::folder_lister item_lister(const client& store, const std::string& set,
+                                   entity_database* database);
 
-/// Lets the entity's host write its state and its reminders to the store, where an operator can
-/// edit them. Returns whether the entity has a state.
-result<bool> bring_into_store(const client& store, const std::string& set, const std::string& key);
+/// Returns whether the keys of a folder are in SQL. Fails for the items of a set that needs a
+/// conversion.
+result<bool> is_in_sql(const client& store, const std::string& set, durable::folder kind);
+
+/// Returns the sets that have a database, with the Unix time of the oldest copy of that database
+/// that the journal can bring up to date. A set that needs a conversion has no such time. Reads any
+/// replica, so it needs no quorum.
+result<std::map<std::string, std::optional<std::uint64_t>>> list_attached_sets(const client& store);
 
 } // namespace quorate::api

@@ -100,19 +100,6 @@ public:
 
 namespace {
 
-/// Returns the cluster of a host with a database, unless that host must not join.
-result<fingerprint> check_database_host(const client& store, const std::string& set,
-                                        std::uint32_t shard_count) {
-  const auto cluster = api::read_cluster_fingerprint(store);
-  const auto control = cluster ? api::read_control_record(store, set) : cluster.error();
-  if (control && api::uses_sql_storage()
-      && (control->database.uses_database() || shard_count != durable::partition_count))
-    return make_error(errc::invalid_argument, "A set in SQL must be new, and have 64 shards.");
-  const auto allowed = control ? durable::check_may_host(set, control->database, *cluster)
-                               : control.error();
-  return allowed ? cluster : allowed.error();
-}
-
 result<durable::reply_record> to_reply_record(const result<std::string>& response) {
   if (!response)
     return response.error();
@@ -215,8 +202,6 @@ result<void> api::check_durable_options(const durable_options& options) {
     return refuse("first_backoff must be greater than zero, and at most longest_backoff.");
   if (options.history.bytes_max > history_options::bytes_limit)
     return refuse("history.bytes_max is limited to 1 GiB.");
-  if (options.evict_after.count() < 0 || options.database_retention.count() < 0)
-    return refuse("evict_after and database_retention must not be negative.");
   return {};
 }
 
@@ -256,8 +241,13 @@ result<durable_entities> durable_entities::join_program(const client& store,
   }
   auto layout = options.shards;
   layout.hash = shard_hash::mixed;
-  const auto cluster = options.database != nullptr ? check_database_host(store, name, layout.count)
-                                                   : fingerprint{};
+  if (options.database != nullptr)
+    layout.count = durable::sql::set_shard_count;
+  if (const auto valid = shards::state::check_options(name, layout); !valid)
+    return valid.error();
+  const auto cluster = options.database != nullptr
+                         ? api::prepare_hosting(store, name, *options.database)
+                         : fingerprint{};
   if (!cluster)
     return cluster.error();
   const auto host = std::make_shared<api::durable_host>(client::state::state_of(store), name,

@@ -10,9 +10,8 @@
 #include "actors/sharding/calls/call_host.hpp"
 #include "actors/sharding/calls/incoming_call.hpp"
 #include "actors/sharding/sharding_host.hpp"
-#include "runtime/durable/database/row_json.hpp"
+#include "runtime/durable/database/entity_database.hpp"
 
-#include <cstdlib>
 #include <utility>
 
 namespace quorate::api {
@@ -24,19 +23,14 @@ durable::engine_options host_options_of(const std::string& set, const durable_op
   auto out = engine_options_of(set, options);
   if (active_simulation != nullptr && active_simulation->on_call)
     out.history.is_logged = out.history.has_payloads = true;
-  if (options.database != nullptr && uses_sql_storage())
+  if (options.database != nullptr) {
     out.sql.emplace().cluster = cluster;
-  else if (options.database != nullptr)
-    out.database = {cluster, clamp_job_duration_ms(options.evict_after),
-                    clamp_job_duration_ms(options.database_retention)};
+    out.shard_count = durable::sql::set_shard_count;
+  }
   return out;
 }
 
 } // namespace
-
-bool uses_sql_storage() {
-  return std::getenv("QUORATE_INTERNAL_SQL_STORAGE") != nullptr;
-}
 
 durable::engine_options engine_options_of(const std::string& set, const durable_options& options) {
   durable::engine_options out;
@@ -73,6 +67,7 @@ durable_host::durable_host(std::shared_ptr<client::state> store, const std::stri
     posted_events_(store_->handle().make_callback_queue(work_kind::engine)),
     crash_reporter_(store_->sharding().shared_crash_reporter()),
     database_(options.database),
+    cluster_(cluster),
     database_threads_(std::make_shared<transient_threads>("q.database")),
     engine_(host_options_of(handlers_.set(), options, cluster), base::random{draw_seed()}) {
   // nop
@@ -166,8 +161,6 @@ void durable_host::perform(deferred_effects deferred, bool needs_thread) {
       posted_updater([this, sent = id](client_side::client_reply reply) {
         engine_.on_reply(sent, extract_store_reply(std::move(reply)));
       }));
-  for (auto& [id, request] : effects.database_requests)
-    submit_to_database(id, std::move(request));
   for (auto& [id, request] : effects.item_requests)
     submit_to_database(id, std::move(request));
   if (needs_thread)
@@ -228,18 +221,6 @@ void durable_host::send_backlog(const std::string& key) {
       return;
     send_reply(*next);
   }
-}
-
-void durable_host::submit_to_database(durable::request_id id, durable::database_request request) {
-  const auto on_reply = updater([this, id](result<durable::database_reply> reply) {
-    engine_.on_database_reply(id, std::move(reply));
-  });
-  database_threads_->run(
-    [database = database_, set = handlers_.set(), sent = std::move(request), on_reply]() mutable {
-      if (auto* rows = std::get_if<durable::export_request>(&sent))
-        durable::add_json(*rows);
-      on_reply(database->execute(set, sent));
-    });
 }
 
 void durable_host::submit_to_database(durable::request_id id, durable::sql::item_request request) {

@@ -34,10 +34,6 @@ class shard_set_listener;
 
 durable::engine_options engine_options_of(const std::string& set, const durable_options& options);
 
-/// Returns whether a set with a database keeps its data only there (ADR 64). Until operators can
-/// convert and repair such a set, only the project's tests and benchmarks turn this on.
-bool uses_sql_storage();
-
 /// Thread safety: all methods may be called from any thread. No user code runs under the lock, and
 /// the node's thread never takes the lock.
 class durable_host : public host_loop<durable_host> {
@@ -65,7 +61,7 @@ public:
     std::optional<std::string> troubled_entities;
     std::optional<std::string> refused_partitions;
   };
-  /// Keeps the troubled entities and the refused partitions published for the health check, as long
+  /// Keeps the troubled entities and the refused shards published for the health check, as long
   /// as this host and `set` exist. Call it once.
   void schedule_health_report(const std::weak_ptr<const shard_set_listener>& set,
                               health_reports published = {});
@@ -144,13 +140,13 @@ private:
   void send_reply(const unsent_reply& reply) const;
   void send_backlog(const std::string& key);
   void update_watches(durable::effects& effects);
-  void submit_to_database(durable::request_id id, durable::database_request request);
   void submit_to_database(durable::request_id id, durable::sql::item_request request);
   void on_call(incoming_call call);
   bool serve_operator(incoming_call& call, std::string_view message, durable::caller_info& from);
   /// Decides who the caller is, and whether it may send the message. May block.
   result<void> authorize(const incoming_call& call, std::string_view message,
                          durable::caller_info& from);
+  result<durable::folder_page> list_items(const durable::items_request& request) const;
   result<entity_history> find_history(const durable::history_request& request);
   void start_request(incoming_call call, durable::incoming_request request,
                      durable::reply_form form);
@@ -171,6 +167,7 @@ private:
   const std::shared_ptr<callback_queue> posted_events_;
   const std::shared_ptr<crash_reporter> crash_reporter_;
   const std::shared_ptr<entity_database> database_;
+  const fingerprint cluster_;
   const std::shared_ptr<transient_threads> database_threads_;
   const std::shared_ptr<item_json> item_json_ = std::make_shared<item_json>();
   std::atomic<std::size_t> queued_problems_{0};

@@ -95,9 +95,7 @@ result<std::string> entity_line_writer::to_lines(const durable::entity_content& 
     return added.error();
   out += "}\n";
   for (const auto& [key, row] : entity.rows) {
-    const auto prefix = durable::table_prefix_in(key);
-    const auto table = kv::unescape_name(prefix.substr(0, prefix.size() - 1)).value_or("");
-    const auto encoded_key = std::string_view{key}.substr(prefix.size());
+    const auto [table, encoded_key] = durable::split_row_key(key);
     const auto row_key = row_key_to_json(encoded_key, durable::json_form::job)
                            .value_or(
                              durable::escaped_json(durable::escaped_field_name, encoded_key));

@@ -385,7 +385,7 @@ void handler_table::run_rewrite(durable_context::call& current) const {
     const auto tag = durable::split_tag(*converted);
     type = durable::type_path(tag.type, tag.version);
     output.state = std::move(*converted);
-    output.forces_export = true;
+    output.renews_json = true;
   }
   for (const auto& name : program_.dropped_tables)
     current.rows.erase(kv::prefix_range(durable::table_prefix(name)));

@@ -32,8 +32,8 @@ void durable_host::schedule_health_report(const std::weak_ptr<const shard_set_li
     health_reports current{durable::write_entity_report(troubles), {}};
     const auto database = self->engine_.counts_of_database();
     lock.unlock();
-    if (database && database->refused_partitions != 0)
-      current.refused_partitions = std::to_string(database->refused_partitions);
+    if (database && database->refused_shards != 0)
+      current.refused_partitions = std::to_string(database->refused_shards);
     using kind = sharding::shard_key_kind;
     auto& process = self->store_->sharding();
     if (current.troubled_entities != before.troubled_entities)
@@ -88,13 +88,9 @@ void durable_host::add_counters(std::vector<counter>& counters) {
     return;
   add(metric::durable_database_errors_total, database->errors_total);
   add(metric::durable_database_loads_total, database->loads_total);
-  add(metric::durable_evicted_total, database->evicted_total);
-  add(metric::durable_export_lag_ms, database->export_lag_ms);
-  add(metric::durable_exported_total, database->exported_total);
-  add(metric::durable_failover_margin_seconds, database->failover_margin_ms / 1'000);
-  add(metric::durable_refused_partitions, database->refused_partitions);
-  add(metric::durable_refused_rows, database->refused_rows);
-  add(metric::durable_unexported, database->unexported);
+  add(metric::durable_journal_bytes, database->journal_bytes);
+  add(metric::durable_refused_partitions, database->refused_shards);
+  add(metric::durable_refused_rows_total, database->refused_rows_total);
 }
 
 } // namespace quorate::api

@@ -1,4 +1,5 @@
 // The part of `durable_host` that serves operators: their requests, and the log of calls.
+#include "actors/durable/database.hpp"
 #include "actors/durable/durable_host.hpp"
 #include "actors/process/simulation_hooks.hpp"
 #include "actors/sharding/calls/call_host.hpp"
@@ -26,15 +27,20 @@ bool durable_host::serve_operator(incoming_call& call, std::string_view message,
   using durable::history_request;
   const bool is_history = durable::is_request_of<history_request>(message);
   const bool is_import = durable::is_request_of<durable::import_request>(message);
-  if (!is_history && !is_import && !durable::is_request_of<check_import_request>(message))
+  const bool is_listing = durable::is_request_of<durable::items_request>(message);
+  if (!is_history && !is_listing && !is_import
+      && !durable::is_request_of<check_import_request>(message))
     return false;
   const auto allowed = operators_.authorize(client{store_}, handlers_.set(), call, from,
-                                            is_history ? operator_access::read
-                                                       : operator_access::write);
+                                            is_history || is_listing ? operator_access::read
+                                                                     : operator_access::write);
   if (!allowed)
     call.reply(allowed.error());
   else if (is_import)
     from.caller = call.caller();
+  else if (is_listing)
+    answer_operator<durable::items_request>(call, message,
+                                            [this](const auto& x) { return list_items(x); });
   else if (is_history)
     answer_operator<history_request>(call, message,
                                      [this](const auto& x) { return find_history(x); });
@@ -43,6 +49,12 @@ bool durable_host::serve_operator(incoming_call& call, std::string_view message,
       return result<durable::checked_parts>{handlers_.check_import(x)};
     });
   return !allowed || !is_import;
+}
+
+result<durable::folder_page> durable_host::list_items(const durable::items_request& request) const {
+  if (database_ == nullptr)
+    return make_error(errc::precondition_failed, "The set's database was detached meanwhile.");
+  return access_set(client{store_}, handlers_.set(), *database_, cluster_).list(request.query);
 }
 
 result<entity_history> durable_host::find_history(const durable::history_request& request) {

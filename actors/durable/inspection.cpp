@@ -28,8 +28,8 @@ constexpr std::size_t searched_bytes_target = std::size_t{1} << 20;
 constexpr std::size_t measured_keys_max = 256;
 
 /// Reads one response, which the store limits to about 1 MiB.
-result<kv::range_reply> read_durable_page(const client& store, kv::key_range keys,
-                                          std::uint64_t limit) {
+result<kv::range_reply> read_store_page(const client& store, kv::key_range keys,
+                                        std::uint64_t limit) {
   auto page = txns::key_value_query(std::move(keys));
   page.limit = limit;
   return api::request_and_wait<kv::range_reply>(
@@ -74,7 +74,7 @@ result<std::uint64_t> measure_folder(const client& store, durable::folder kind,
 result<std::vector<std::string>> list_set_folders(const client& store, std::string_view parent) {
   std::vector<std::string> out;
   for (auto rest = kv::prefix_range(parent);;) {
-    const auto first = read_durable_page(store, rest, 1);
+    const auto first = read_store_page(store, rest, 1);
     if (!first)
       return first.error();
     if (first->range.records.empty())
@@ -96,8 +96,8 @@ struct item_records {
 result<item_records> read_item_records(const client& store, kv::key_range range,
                                        const std::string& cursor, std::size_t limit) {
   range.from = std::max(range.from, cursor);
-  auto page = read_durable_page(store, std::move(range),
-                                std::clamp<std::size_t>(limit, 1, durable_page_keys_max));
+  auto page = read_store_page(store, std::move(range),
+                              std::clamp<std::size_t>(limit, 1, durable_page_keys_max));
   if (!page)
     return page.error();
   auto& records = page->range.records;
@@ -127,7 +127,7 @@ result<item_records> scan_item_records(const client& store, const durable::set_k
       out.next = each.key;
       return out;
     }
-    auto found = read_durable_page(store, kv::single_key(each.key), 1);
+    auto found = read_store_page(store, kv::single_key(each.key), 1);
     if (!found)
       return found.error();
     for (auto& record : found->range.records) {
@@ -147,7 +147,7 @@ result<durable_page> to_durable_page(client store, const std::string& set, durab
   // A page that starts within an entity's questions needs the record that precedes them.
   if (const auto entity = keys.entity_of(listed, cursor);
       entity && listed == durable::folder::open) {
-    const auto asker = read_durable_page(store, kv::single_key(keys.asker(*entity)), 1);
+    const auto asker = read_store_page(store, kv::single_key(keys.asker(*entity)), 1);
     if (!asker)
       return asker.error();
     records.insert(records.begin(), asker->range.records.begin(), asker->range.records.end());
@@ -160,6 +160,30 @@ result<durable_page> to_durable_page(client store, const std::string& set, durab
                         [&](std::string_view x) { return types->layout_of(x); },
                         [&](std::string_view x) { return types->resolve(x); }),
                       std::move(page.next)};
+}
+
+/// Returns nothing unless the items are in SQL.
+std::optional<result<durable_page>> read_sql_page(const client& store, const std::string& set,
+                                                  const durable::folder_query& query,
+                                                  entity_database* database) {
+  const auto is_in_sql = api::is_in_sql(store, set, query.kind);
+  if (!is_in_sql || !*is_in_sql)
+    return is_in_sql ? std::nullopt : std::optional<result<durable_page>>{is_in_sql.error()};
+  auto page = api::item_lister(store, set, database)(query);
+  return page ? to_durable_page(store, set, query.kind, query.cursor,
+                                {std::move(page->records), std::move(page->next)})
+              : page.error();
+}
+
+result<durable_page> read_item_page(const client& store, const std::string& set,
+                                    const durable::folder_query& query, entity_database* database) {
+  if (auto page = read_sql_page(store, set, query, database))
+    return std::move(*page);
+  auto page = read_item_records(store,
+                                durable::range_of(durable::set_keys{set}, query.kind, query.entity),
+                                query.cursor, query.limit);
+  return page ? to_durable_page(store, set, query.kind, query.cursor, std::move(*page))
+              : page.error();
 }
 
 } // namespace
@@ -193,7 +217,7 @@ result<durable_set_info> describe_durable_set(client store, const std::string& s
       && control.error().code != errc::malformed)
     return control.error();
   out.paused = control && control->is_paused;
-  out.has_database = control && control->database.uses_database();
+  out.has_database = control && control->database.phase != durable::attachment_phase::in_store;
   return out;
 }
 
@@ -226,20 +250,26 @@ result<durable_page> list_durable_items(client store, const std::string& set,
   return list_durable_items(std::move(store), set, kind, key, cursor, durable_page_keys_max);
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): a released signature.
 result<durable_page> list_durable_items(client store, const std::string& set,
                                         durable_item_kind kind, const std::string& key,
                                         const std::string& cursor, std::size_t limit) {
-  const auto listed = api::folder_of(kind);
-  auto range = durable::range_of(durable::set_keys{set}, listed, key);
-  auto page = read_item_records(store, std::move(range), cursor, limit);
-  return page ? to_durable_page(std::move(store), set, listed, cursor, std::move(*page))
-              : page.error();
+  return read_item_page(store, set, {api::folder_of(kind), key, key.empty(), cursor, limit},
+                        nullptr);
+}
+
+result<durable_page> read_durable_page(const client& store, const std::string& set,
+                                       durable_item_kind kind, const std::string& key,
+                                       const std::string& cursor, entity_database* database) {
+  return read_item_page(store, set, {api::folder_of(kind), key, key.empty(), cursor}, database);
 }
 
 result<durable_page> search_durable_items(const client& store, const std::string& set,
                                           durable_item_kind kind, const std::string& key_prefix,
                                           const std::string& cursor, std::size_t limit) {
   const auto listed = api::folder_of(kind);
+  if (auto page = read_sql_page(store, set, {listed, key_prefix, true, cursor, limit}, nullptr))
+    return std::move(*page);
   const durable::set_keys keys{set};
   const bool is_hashed = listed == durable::folder::reminders || listed == durable::folder::inbox;
   auto page = is_hashed && !key_prefix.empty()

@@ -1,7 +1,6 @@
 #include "actors/durable/item_json.hpp"
 
 #include "actors/durable/row_key_json.hpp"
-#include "runtime/durable/database/row_json.hpp"
 #include "runtime/durable/keys.hpp"
 #include "runtime/durable/row_set.hpp"
 #include "runtime/schema/stored_type.hpp"
@@ -22,15 +21,14 @@ void item_json::add_to(durable::sql::apply_request& request) {
     const auto tag = durable::split_tag(write.value.view());
     write.type = durable::type_path(tag.type, tag.version);
     if (const auto& converter = converter_of(write.type))
-      write.json = durable::to_database_json(
+      write.json = to_database_json(
         converter->convert(write.value.view(), durable::json_form::api).value_or(""));
     if (kind != item_kind::row)
       continue;
-    const auto prefix = durable::table_prefix_in(name);
-    write.table = kv::unescape_name(prefix.substr(0, prefix.size() - 1)).value_or("");
-    write.row_key_json = durable::to_database_json(
-      row_key_to_json(std::string_view{name}.substr(prefix.size()), durable::json_form::api)
-        .value_or(""));
+    const auto [table, encoded_key] = durable::split_row_key(name);
+    write.table = table;
+    write.row_key_json = to_database_json(
+      row_key_to_json(encoded_key, durable::json_form::api).value_or(""));
   }
 }
 

@@ -12,6 +12,19 @@
 
 namespace quorate::api {
 
+/// Takes the JSON of the HTTP API. U+FFFD replaces U+0000, which databases refuse. Returns nothing
+/// for more than 8 MiB.
+inline std::string to_database_json(std::string json) {
+  constexpr std::size_t bytes_max = std::size_t{8} << 20;
+  if (json.size() > bytes_max)
+    return {};
+  // Every backslash starts an escape of the form \uXXXX.
+  constexpr std::string_view null_escape = "\\u0000";
+  for (auto at = json.find(null_escape); at != json.npos; at = json.find(null_escape, at))
+    json.replace(at, null_escape.size(), "\\ufffd");
+  return json;
+}
+
 /// Thread safety: `add_to` may be called from any thread.
 class item_json {
 public:

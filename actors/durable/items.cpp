@@ -50,10 +50,9 @@ std::string note_of(const kv::envelope& x) {
 
 /// `row_key` lacks the entity's prefix.
 void locate_row(durable_item& item, std::string_view row_key) {
-  const auto prefix = durable::table_prefix_in(row_key);
-  item.table = kv::unescape_name(prefix.substr(0, prefix.size() - 1)).value_or("");
-  item.row_key = row_key_to_json(row_key.substr(prefix.size()), durable::json_form::inspection)
-                   .value_or("null");
+  const auto [table, encoded_key] = durable::split_row_key(row_key);
+  item.table = table;
+  item.row_key = row_key_to_json(encoded_key, durable::json_form::inspection).value_or("null");
 }
 
 std::vector<durable_item> questions_in(
@@ -126,7 +125,7 @@ std::vector<durable_item> items_in(const std::vector<kv::record>& records,
   std::vector<durable_item> out;
   for (const auto& record : records) {
     const auto entity_key = keys.entity_of(listed, record.key);
-    if (!entity_key || (listed == durable::folder::state && durable::is_tombstone(record.value)))
+    if (!entity_key)
       continue;
     const bool has_id = listed == durable::folder::inbox || listed == durable::folder::dead;
     for (const auto& each : deliveries_in(listed, record.value)) {

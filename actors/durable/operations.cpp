@@ -43,7 +43,7 @@ result<void> edit_entity(const client& store, const std::string& set, const std:
     return valid;
   std::vector<kv::range_query> queries(ranges.size());
   std::transform(ranges.begin(), ranges.end(), queries.begin(), txns::first_key_query);
-  bool has_database = false;
+  bool has_item = false; // The removal of an item in SQL deletes no key.
   set_operation operation{store, set};
   const auto in = [&](durable::folder kind) {
     const auto all = durable::range_of(durable::set_keys{set}, kind, key);
@@ -58,36 +58,33 @@ result<void> edit_entity(const client& store, const std::string& set, const std:
   const auto erased = operation.erase_messages(
     *in(durable::folder::inbox), queries,
     [&](const durable::set_editor& editor, const auto& found) {
-      has_database = editor.database().uses_database();
+      has_item = editor.database().is_in_sql()
+                 && std::ranges::any_of(found, [&](const kv::record& x) {
+                      return durable::sql::is_item(durable::set_keys{set}, x.key);
+                    });
       return plan(editor, found);
     });
   if (!erased)
     return erased.error();
-  // A tombstone deletes no key.
-  return *letters + erased->value_or(0) != 0 || (erased->has_value() && has_database)
+  return *letters + erased->value_or(0) != 0 || (erased->has_value() && has_item)
            ? result<void>{}
            : make_error(errc::key_absent, absent);
 }
 
 /// Reads the reminder lists that a retry of `letters` needs, up to the size of a transaction.
-result<std::map<std::string, durable::stored_reminders>> read_reminder_lists(
-  const set_operation& operation, const durable::set_keys& keys,
-  const std::vector<kv::record>& letters) {
-  std::map<std::string, durable::stored_reminders> out;
+result<std::map<std::string, kv::record>> read_reminder_lists(
+  set_operation& operation, const durable::set_keys& keys, const std::vector<kv::record>& letters) {
+  std::map<std::string, kv::record> out;
   std::size_t bytes = 0;
   for (const auto& letter : letters) {
     const auto entity = keys.entity_of(durable::folder::dead, letter.key);
     if (!entity || out.count(*entity) != 0 || durable::reminder_of(letter).empty())
       continue;
-    std::vector<kv::record> found;
-    for (const auto& query : durable::reminder_queries(keys, *entity)) {
-      const auto page = operation.read(query, 1);
-      if (!page)
-        return page.error();
-      found.insert(found.end(), page->records.begin(), page->records.end());
-    }
-    const auto& stored = out[*entity] = durable::reminders_among(found, keys, *entity);
-    bytes += stored.list.value.size() + stored.state.value.size();
+    const auto page = operation.read(
+      txns::key_value_query(durable::range_of(keys, durable::folder::reminders, *entity)), 1);
+    if (!page)
+      return page.error();
+    bytes += (out[*entity] = durable::reminders_among(page->records, keys, *entity)).value.size();
     if (bytes >= durable::set_editor::bytes_target)
       break;
   }
@@ -137,7 +134,7 @@ result<std::uint64_t> retry_failing_reminders(set_operation& operation,
   std::uint64_t retried = 0;
   for (const auto& each : failing) {
     const auto changed = operation.apply_to_reminders(
-      each.first, [&](const durable::set_editor& editor, const durable::stored_reminders& stored) {
+      each.first, [&](const durable::set_editor& editor, const kv::record& stored) {
         return editor.retry_failing_reminders(each.first, stored, actors::unix_time_ms());
       });
     if (!changed)
@@ -175,6 +172,30 @@ result<std::uint64_t> clear_folder(const client& store, const std::string& set,
     return {};
   });
   return done ? result<std::uint64_t>{removed} : done.error();
+}
+
+result<std::uint64_t> clear_replies_in_sql(const client& store, const std::string& set,
+                                           const std::string& key) {
+  set_operation operation{store, set};
+  std::uint64_t removed = 0;
+  durable::folder_query query{durable::folder::reply, key, key.empty()};
+  do {
+    result<durable::folder_page> page = durable::folder_page{};
+    const auto erased = operation.apply(
+      {}, [&](const durable::set_editor& editor, const auto&) -> result<durable::edit> {
+        if (page = operation.list_items(query); !page)
+          return page.error();
+        std::vector<kv::key_range> replies;
+        for (const auto& record : page->records)
+          replies.push_back(kv::single_key(record.key));
+        return editor.erase(key, replies);
+      });
+    if (!erased)
+      return erased.error();
+    removed += page->records.size();
+    query.cursor = page->next;
+  } while (!query.cursor.empty());
+  return removed;
 }
 
 /// Deletes the rows of a removed entity in batches. If its host has written its record meanwhile,
@@ -222,9 +243,7 @@ result<void> remove_durable_entity(const client& store, const std::string& set,
     return edit_entity(
       store, set, key, durable::entity_ranges(durable::set_keys{set}, key),
       [&](const durable::set_editor& editor, const auto& found) {
-        return found.empty() && !editor.database().uses_database()
-                 ? durable::edit{}
-                 : editor.remove_entity(key, leaves_rows);
+        return found.empty() ? durable::edit{} : editor.remove_entity(key, leaves_rows);
       },
       "Nothing is stored for that entity.");
   };
@@ -234,7 +253,10 @@ result<void> remove_durable_entity(const client& store, const std::string& set,
   const auto letters = messages ? discard_dead_letters(store, set, key) : messages;
   if (!letters)
     return letters.error();
-  auto rest = erase_all(true);
+  const auto is_in_sql = api::is_in_sql(store, set, durable::folder::rows);
+  if (!is_in_sql)
+    return is_in_sql.error();
+  auto rest = erase_all(!*is_in_sql); // The journal erases any number of rows at once.
   return rest || rest.error().code == errc::key_absent ? purge_removed_rows(store, set, key) : rest;
 }
 
@@ -248,7 +270,7 @@ result<void> remove_durable_reminder(const client& store, const std::string& set
   set_operation operation{store, set};
   std::vector<std::string> letter_keys;
   const auto plan = [&](const durable::set_editor& editor,
-                        const durable::stored_reminders& stored) -> result<durable::edit> {
+                        const kv::record& stored) -> result<durable::edit> {
     letter_keys.clear();
     const auto scanned = operation.for_each(
       durable::range_of(keys, durable::folder::dead, key), [&](const kv::record& letter) {
@@ -294,7 +316,7 @@ result<bool> remove_durable_item(const client& store, const std::string& set,
   set_operation operation{store, set};
   if (kind == durable_item_kind::reminder)
     return operation.apply_to_reminders(
-      item.key, [&](const durable::set_editor& editor, const durable::stored_reminders& stored) {
+      item.key, [&](const durable::set_editor& editor, const kv::record& stored) {
         return durable::erase_listed_reminder(editor, item.key, stored, item.reminder, item.stamp);
       });
   const auto listed = api::folder_of(kind);
@@ -312,7 +334,11 @@ result<std::uint64_t> remove_durable_messages(const client& store, const std::st
 
 result<std::uint64_t> remove_durable_replies(const client& store, const std::string& set,
                                              const std::string& key) {
-  return clear_folder(store, set, durable::folder::reply, key);
+  const auto is_in_sql = api::is_in_sql(store, set, durable::folder::reply);
+  if (!is_in_sql)
+    return is_in_sql.error();
+  return *is_in_sql ? clear_replies_in_sql(store, set, key)
+                    : clear_folder(store, set, durable::folder::reply, key);
 }
 
 result<std::uint64_t> remove_durable_questions(const client& store, const std::string& set,

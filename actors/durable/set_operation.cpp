@@ -4,6 +4,7 @@
 #include "actors/process/real_clock.hpp"
 #include "actors/queues/queue_requests.hpp"
 #include "runtime/durable/listed_items.hpp"
+#include "runtime/durable/sql/journal.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
 
@@ -22,11 +23,15 @@ result<std::optional<std::uint64_t>> set_operation::apply(
   int refusals = 0;
   const auto done = client_side::retry_conflicts(real_clock(), on_timeout, [&]() -> result<bool> {
     std::vector<kv::record> found;
+    ends_.clear();
     const auto editor = read_editor(std::exchange(announcement, {}), queries, found);
     auto edit = editor ? plan(*editor, found) : editor.error();
     if (!edit || edit->transaction.blocks.empty())
       return edit ? result<bool>{true} : edit.error();
     announcement = std::move(edit->announcement);
+    if (editor->database().is_in_sql())
+      edit->transaction = durable::sql::journaled(std::move(edit->transaction), keys_,
+                                                  durable::sql::set_shard_count, ends_);
     const auto written = write_and_wait(store_, std::move(edit->transaction));
     // Another operator may shrink the control record again after its announcement.
     if (!written && (!base::has_trait(written.error().code, base::out_of_space) || ++refusals > 5))
@@ -35,7 +40,44 @@ result<std::optional<std::uint64_t>> set_operation::apply(
       erased = take_results(*written);
     return erased.has_value();
   });
-  return done ? result<std::optional<std::uint64_t>>{erased} : done.error();
+  const auto applied = done && erased ? await_database() : done;
+  return applied ? result<std::optional<std::uint64_t>>{erased} : applied.error();
+}
+
+/// A listing applies the journals of the shards that it reads.
+result<void> set_operation::await_database() {
+  if (ends_.empty())
+    return {};
+  const auto listed = items_({.entity = last_entity_, .is_prefix = ends_.size() > 1, .limit = 1});
+  if (listed)
+    return {};
+  return make_error(errc::outcome_unknown,
+                    "The change is committed, but the database may not have it yet: "
+                      + listed.error().message);
+}
+
+result<std::optional<durable::folder_query>> set_operation::to_item_query(
+  const kv::key_range& keys) const {
+  for (const auto kind : durable::sql::item_folders)
+    if (keys_.is_in(kind, keys.from)) {
+      const auto in_sql = is_in_sql(store_, set_, kind);
+      if (!in_sql)
+        return in_sql.error();
+      const auto entity = keys_.entity_of(kind, keys.from);
+      return *in_sql ? std::optional{durable::folder_query{kind, entity.value_or(""), !entity}}
+                     : std::nullopt;
+    }
+  return std::optional<durable::folder_query>{};
+}
+
+result<durable::folder_page> set_operation::list_items(const durable::folder_query& query) {
+  if (!items_)
+    items_ = item_lister(store_, set_, nullptr);
+  last_entity_ = query.entity;
+  auto page = items_(query);
+  for (const auto& [shard, end] : page ? page->ends : decltype(page->ends){})
+    ends_.emplace(shard, end);
+  return page;
 }
 
 result<bool> set_operation::apply_to_listed(
@@ -53,27 +95,25 @@ result<bool> set_operation::apply_to_listed(
 
 result<bool> set_operation::apply_to_reminders(
   const std::string& key,
-  const std::function<result<durable::edit>(const durable::set_editor&,
-                                            const durable::stored_reminders&)>& plan) {
-  const durable::set_keys keys{set_};
-  bool needs_host = false;
-  for (bool may_have_state = true;;) {
-    const auto changed = apply(durable::reminder_queries(keys, key),
-                               [&](const durable::set_editor& editor, const auto& found) {
-                                 const auto stored = durable::reminders_among(found, keys, key);
-                                 needs_host = may_have_state && editor.may_lack_reminders(stored);
-                                 return needs_host ? durable::edit{} : plan(editor, stored);
-                               });
-    if (!changed || !needs_host)
-      return changed ? result<bool>{changed->has_value()} : changed.error();
-    const auto has_state = bring_into_store(store_, set_, key);
-    if (!has_state)
-      return has_state.error();
-    may_have_state = *has_state;
-  }
+  const std::function<result<durable::edit>(const durable::set_editor&, const kv::record&)>& plan) {
+  const auto changed = apply(
+    {txns::key_value_query(durable::range_of(keys_, durable::folder::reminders, key))},
+    [&](const durable::set_editor& editor, const auto& found) {
+      return plan(editor, durable::reminders_among(found, keys_, key));
+    });
+  return changed ? result<bool>{changed->has_value()} : changed.error();
 }
 
-result<kv::range_result> set_operation::read(kv::range_query query, std::uint64_t limit) const {
+result<kv::range_result> set_operation::read(kv::range_query query, std::uint64_t limit) {
+  auto items = to_item_query(query.keys);
+  if (!items)
+    return items.error();
+  if (*items) {
+    (*items)->limit = limit;
+    auto page = list_items(**items);
+    return page ? result<kv::range_result>{{std::move(page->records), !page->next.empty()}}
+                : page.error();
+  }
   query.limit = limit;
   auto reply = request_and_wait<kv::range_reply>(
     store_, kv::store_request{kv::range_request{std::move(query)}});
@@ -127,7 +167,16 @@ result<std::optional<std::uint64_t>> set_operation::erase_messages(
 }
 
 result<void> set_operation::for_each(kv::key_range keys,
-                                     const std::function<void(const kv::record&)>& visit) const {
+                                     const std::function<void(const kv::record&)>& visit) {
+  const auto items = to_item_query(keys);
+  if (!items)
+    return items.error();
+  if (*items)
+    return durable::for_each_page([this](const auto& query) { return list_items(query); }, **items,
+                                  [&](const durable::folder_page& page) {
+                                    std::ranges::for_each(page.records, visit);
+                                    return result<void>{};
+                                  });
   return for_each_page(std::move(keys), [&](const kv::range_reply& page) {
     std::for_each(page.range.records.begin(), page.range.records.end(), visit);
     return result<void>{};
@@ -190,7 +239,7 @@ result<kv::txn_result> set_operation::run_reads(kv::txn_block announcement,
 
 result<durable::set_editor> set_operation::read_editor(kv::txn_block announcement,
                                                        const std::vector<kv::range_query>& queries,
-                                                       std::vector<kv::record>& found) const {
+                                                       std::vector<kv::record>& found) {
   auto reads = durable::set_editor::queries(set_);
   reads.insert(reads.end(), queries.begin(), queries.end());
   const auto results = run_reads(std::move(announcement), reads);
@@ -203,7 +252,18 @@ result<durable::set_editor> set_operation::read_editor(kv::txn_block announcemen
       auto& out = step + queries.size() < steps.size() ? records : found;
       out.insert(out.end(), range->records.begin(), range->records.end());
     }
-  return durable::set_editor::from(set_, records);
+  auto editor = durable::set_editor::from(set_, records);
+  if (!editor || editor->database().phase == durable::attachment_phase::in_store)
+    return editor;
+  std::erase_if(found, [this](const kv::record& x) { return durable::sql::is_item(keys_, x.key); });
+  for (const auto& query : queries) {
+    const auto page = durable::sql::is_item(keys_, query.keys.from) ? read(query, 1)
+                                                                    : kv::range_result{};
+    if (!page)
+      return page.error();
+    found.append_range(page->records);
+  }
+  return editor;
 }
 
 } // namespace quorate::api

@@ -1,12 +1,15 @@
-// Runs an operator's edits of a set of durable entities against the store.
+// Runs an operator's edits of a set of durable entities against the store. In a set in SQL, it
+// reads the items through a host, and an edit appends their changes to the journal.
 #pragma once
 
 #include "quorate/client.hpp"
 #include "runtime/client/blocking_range.hpp"
+#include "runtime/durable/database/folder_page.hpp"
 #include "runtime/durable/edits.hpp"
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -35,15 +38,18 @@ public:
                                const std::function<result<durable::edit>(const durable::set_editor&,
                                                                          const kv::record&)>& plan);
 
-  /// Like `apply`, for an entity's reminders, which are first brought into the store if they may be
-  /// evicted. Returns false if there was nothing to change.
+  /// Like `apply`, for an entity's reminders. Returns false if there was nothing to change.
   result<bool> apply_to_reminders(
     const std::string& key,
-    const std::function<result<durable::edit>(const durable::set_editor&,
-                                              const durable::stored_reminders&)>& plan);
+    const std::function<result<durable::edit>(const durable::set_editor&, const kv::record&)>&
+      plan);
 
-  /// Reads one response, which the store limits to about 1 MiB.
-  result<kv::range_result> read(kv::range_query query, std::uint64_t limit) const;
+  /// Reads one response, which the store limits to about 1 MiB. A range of items must be from
+  /// `durable::range_of`.
+  result<kv::range_result> read(kv::range_query query, std::uint64_t limit);
+  /// Reads a page of the items of a set in SQL. An edit may change only items that its plan has
+  /// read.
+  result<durable::folder_page> list_items(const durable::folder_query& query);
 
   /// Settles the questions and replies in a range of messages or dead letters. Returns their
   /// number.
@@ -55,10 +61,13 @@ public:
                                                       const std::vector<kv::range_query>& queries,
                                                       const planner& plan);
 
-  result<void> for_each(kv::key_range keys,
-                        const std::function<void(const kv::record&)>& visit) const;
+  result<void> for_each(kv::key_range keys, const std::function<void(const kv::record&)>& visit);
 
 private:
+  /// Returns nothing unless the range has items, and those are in SQL.
+  result<std::optional<durable::folder_query>> to_item_query(const kv::key_range& keys) const;
+  result<void> await_database();
+
   result<void> for_each_page(kv::key_range keys, const client_side::page_visitor& visit) const;
 
   /// Returns the number of deleted keys. A nested block settles one key.
@@ -73,10 +82,15 @@ private:
 
   result<durable::set_editor> read_editor(kv::txn_block announcement,
                                           const std::vector<kv::range_query>& queries,
-                                          std::vector<kv::record>& found) const;
+                                          std::vector<kv::record>& found);
 
   const client& store_;
   const std::string& set_;
+  const durable::set_keys keys_{set_};
+  durable::folder_lister items_; ///< Set on first use.
+  /// The positions at which the current attempt has first read each shard.
+  std::map<std::uint32_t, durable::sql::position> ends_;
+  std::string last_entity_;              ///< That of the last listing.
   std::vector<kv::record> read_by_edit_; ///< The records that the last edit has read.
   revision scanned_{}; ///< The last `settle` has seen all keys up to this revision.
 };

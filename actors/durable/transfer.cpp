@@ -17,20 +17,11 @@ namespace quorate {
 
 namespace {
 
-durable::set_reader::endpoints export_endpoints(const client& store, const std::string& set,
-                                                entity_database* database) {
+durable::set_reader::endpoints export_endpoints(const client& store) {
   durable::set_reader::endpoints io{api::bulk_endpoints_of(store)};
   io.read_together = [&store](kv::txn reads) {
     return api::request_and_wait<kv::txn_read_reply>(
       store, kv::store_request{kv::txn_read_request{std::move(reads)}});
-  };
-  if (database == nullptr)
-    return io;
-  io.read_database_page = [&store, &set, database](const std::string& cursor) {
-    return api::read_database_page(store, set, *database, cursor);
-  };
-  io.read_evicted = [&store, &set, database](const std::string& key) {
-    return api::read_database_entity(store, set, *database, key);
   };
   return io;
 }
@@ -40,7 +31,14 @@ durable::set_reader::endpoints export_endpoints(const client& store, const std::
 result<export_outcome> export_durable_entities(const client& store, const std::string& set,
                                                std::ostream& out, const export_options& options) {
   const auto timeout_ms = api::clamp_job_duration_ms(options.retry_timeout);
-  auto io = export_endpoints(store, set, options.database.get());
+  auto io = export_endpoints(store);
+  std::optional<durable::set_access> database;
+  if (options.database != nullptr) {
+    auto access = api::access_set(store, set, *options.database);
+    if (!access)
+      return access.error();
+    io.database = &database.emplace(std::move(*access));
+  }
   const durable::bulk_steps steps{set, io, timeout_ms};
   api::entity_line_writer writer{[&](std::string_view stored) {
     const auto types = steps.retry([&] { return api::type_registry::read(store, set); });

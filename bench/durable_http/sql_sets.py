@@ -74,7 +74,7 @@ def compare(program: Path, name: str, rounds: int, seconds: int) -> None:
         database = systems.enter_context(Postgres(0))
         in_store = systems.enter_context(Cluster(program, **LIMIT))
         in_sql = systems.enter_context(Cluster(program, slot=1, POSTGRES_URL=database.url,
-                                               QUORATE_INTERNAL_SQL_STORAGE="1", **LIMIT))
+                                               **LIMIT))
         sent = 0.0
         while sent < WARM_UP_REQUESTS:
             sent += wrk(in_sql.port, seconds).operations

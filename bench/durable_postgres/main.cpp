@@ -1,8 +1,8 @@
 // durable_postgres ENTITIES SECONDS [expiring]: measures durable entities of 200 bytes with the
 // database of $POSTGRES_URL. Three processes with synced disks and a memory limit of 256 MiB host
 // the entities, and one of them also sends the requests. tests/postgres/server.py starts a database
-// for it. With `expiring`, each entity has an expiry, and a sample of reminders fires across a
-// SIGKILL.
+// for it. With `expiring`, each entity has an expiry and 24 rows, and a sample of reminders fires
+// across a SIGKILL.
 #include "bench/cluster_files.hpp"
 #include "bench/kv_load/histogram.hpp"
 #include "bench/own_process.hpp"
@@ -30,10 +30,16 @@ using std::chrono::steady_clock;
 
 struct timed_count {
   std::uint64_t count = 0;
-  std::uint64_t changed_ms = 0;
   std::string padding = std::string(200, 'x');
-  QUORATE_SCHEMA("count", 1, count, changed_ms, padding)
+  QUORATE_SCHEMA("count", 1, count, padding)
 };
+struct invoice {
+  std::uint32_t cents = 0;
+  QUORATE_SCHEMA("invoice", 1, cents)
+};
+constexpr table<std::uint32_t, invoice> invoices{"invoices"};
+constexpr std::uint32_t invoice_count = 24;
+
 struct add_amount {
   using reply = std::uint64_t;
   std::uint64_t amount = 0; ///< Zero only reads.
@@ -46,15 +52,15 @@ struct add_amount {
 std::uint64_t add_to_count(durable_entity<timed_count>& self, const add_amount& x) {
   if (x.passivates)
     self.passivate();
-  if (x.expires)
+  if (x.expires) {
     self.erase_after(std::chrono::hours{30 * 24});
+    for (std::uint32_t month = 1; month <= invoice_count; ++month)
+      self[invoices].put(month, invoice{month});
+  }
   if (x.repeats_after_ms != 0) {
     self.set_reminder("add", std::chrono::milliseconds{x.repeats_after_ms}, add_amount{x.amount});
     return self->count;
   }
-  if (x.amount != 0)
-    self->changed_ms = static_cast<std::uint64_t>(
-      std::chrono::system_clock::now().time_since_epoch() / 1ms);
   return self->count += x.amount;
 }
 
@@ -65,15 +71,14 @@ struct count_service {
     durable_options options;
     options.cache_bytes_max = std::size_t{32} << 20;
     const auto join = [&](const char* name) {
-      return durable_entities::join(local_node.client(), name,
-                                    durable_behavior<timed_count>{}.on<add_amount>(add_to_count),
-                                    options)
+      return durable_entities::join(
+               local_node.client(), name,
+               durable_behavior<timed_count>{}.use(invoices).on<add_amount>(add_to_count), options)
         .value();
     };
     plain = join("plain");
     options.database = postgres::open(url).value();
     hot = join("hot");
-    options.evict_after = 1s;
     large = join("large");
   }
 
@@ -126,30 +131,18 @@ void query(const std::string& sql, const std::function<void(std::uint64_t)>& vis
     throw std::runtime_error{"psql has failed"};
 }
 
-/// The lag is the age of the rows in the view, while each entity changes continuously.
-json measure_resident(const count_service& service, double seconds) {
+json measure_cached(const count_service& service, double seconds) {
   std::vector<double> plain;
   std::vector<double> attached;
   for (int round = 0; round < 5; ++round) {
     plain.push_back(hot_rate(*service.plain, seconds));
     attached.push_back(hot_rate(*service.hot, seconds));
-    std::this_thread::sleep_for(1'500ms); // The last export doesn't delay the other set.
   }
   std::sort(plain.begin(), plain.end());
   std::sort(attached.begin(), attached.end());
-  auto load = std::async(std::launch::async, [&] { hot_rate(*service.hot, 3 * seconds + 4); });
-  std::this_thread::sleep_for(3s);
-  histogram lag_ms;
-  for (const auto start = steady_clock::now(); elapsed_seconds(start) < 3 * seconds;
-       std::this_thread::sleep_for(170ms))
-    query("SELECT greatest(0, (extract(epoch FROM clock_timestamp()) * 1000)::bigint - "
-          "(state->>'changed_ms')::bigint) FROM quorate_entities WHERE entity_set = 'hot'",
-          [&](std::uint64_t x) { lag_ms.record(x); });
-  load.get();
   return {{"plain_per_second", std::llround(plain[2])},
           {"attached_per_second", std::llround(attached[2])},
-          {"ratio", attached[2] / plain[2]},
-          {"export_lag_p99_ms", lag_ms.percentile(99)}};
+          {"ratio", attached[2] / plain[2]}};
 }
 
 /// Creates or reads the entities, each of which has its number plus one. Retries a full store.
@@ -196,15 +189,13 @@ json measure_first_requests(const count_service& service, std::uint64_t entities
   for (std::uint64_t number = 0; number < entities / 2 && elapsed_seconds(start) < seconds;
        ++number) {
     measure("cached", *service.hot, std::to_string(number % 100), false);
-    measure("resident", *service.hot, std::to_string(100 + number % 100), true);
-    measure("evicted", *service.large, "order-" + std::to_string(number * 7'919 % (entities / 2)),
+    measure("loaded", *service.large, "order-" + std::to_string(number * 7'919 % (entities / 2)),
             true);
   }
   json out;
   for (const auto& [name, times] : times_us)
     out[name + "_p50_us"] = times.percentile(50);
-  out["evicted_to_cached"] = out["evicted_p50_us"].get<double>()
-                             / out["cached_p50_us"].get<double>();
+  out["loaded_to_cached"] = out["loaded_p50_us"].get<double>() / out["cached_p50_us"].get<double>();
   return out;
 }
 
@@ -224,12 +215,7 @@ json fire_across_a_kill(count_service& service, std::uint64_t entities,
     const auto elapsed_ms = static_cast<std::uint32_t>((steady_clock::now() - start) / 1ms);
     before.push_back(request(index, {1, true, false, first_ms + 10 * index - elapsed_ms}));
   }
-  std::this_thread::sleep_until(start + 40s);
   json out;
-  const auto sets = list_durable_sets(service.local_node.client()).value();
-  for (const auto& set : sets)
-    if (set.name == "large")
-      out["lists_in_the_store"] = set.with_reminders;
   std::this_thread::sleep_until(start + 50s);
   kill_host();
   std::this_thread::sleep_until(start + 80s);
@@ -269,12 +255,18 @@ void run_with_database(const std::string& url, std::uint64_t entities, double se
   const auto print = [](const char* name, const json& x) {
     std::cout << name << ' ' << x << std::endl;
   };
-  print("resident", measure_resident(service, seconds));
+  print("cached", measure_cached(service, seconds));
   print("created", visit_all(service, entities, true, expires));
   print("read", visit_all(service, entities, false));
   print("first_request", measure_first_requests(service, entities, 3 * seconds));
-  query("SELECT pg_total_relation_size('quorate_states') / count(*) FROM quorate_states",
+  query("SELECT pg_total_relation_size('quorate_items') / count(*) FROM quorate_entities",
         [&](std::uint64_t x) { print("table_bytes_per_entity", x); });
+  query("SELECT coalesce(sum((value->>'cents')::int), 0) FROM quorate_rows",
+        [&](std::uint64_t sum) {
+          print("sum_of_rows", sum);
+          if (sum != (expires ? entities * invoice_count * (invoice_count + 1) / 2 : 0))
+            abort_with(make_error(errc::malformed, "The sum of the rows is wrong."));
+        });
   if (expires)
     print("reminders", fire_across_a_kill(service, entities, [&] { first.reset(); }));
 }

@@ -178,14 +178,6 @@ groups:
         annotations:
           summary: Durable entities have new dead letters
           description: "Run `quorate entity ls SET dead`, fix the cause, and retry them."
-      - alert: QuorateExportLag
-        expr: max by (job, shards) (quorate_durable_export_lag_seconds) > 60
-        for: 1m
-        labels:
-          severity: warning
-        annotations:
-          summary: A set's changes haven't reached its database for a minute
-          description: "Read the hosts' logs (docs/postgres.md#when-the-database-fails)."
       - alert: QuorateDatabaseErrors
         expr: sum by (job, shards) (increase(quorate_durable_database_errors_total[2m])) > 0
         for: 5m
@@ -200,15 +192,14 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: A set's database lacks evicted states
-          description: "Check its URL, and restore its newest data (docs/postgres.md#when-the-database-fails)."
+          summary: A set's database fails, or doesn't match the store
+          description: "quorate entity reconcile names the cause (docs/postgres.md#when-the-database-fails)."
       - alert: QuorateRowsRefused
-        expr: sum by (job, shards) (quorate_durable_refused_rows) > 0
-        for: 5m
+        expr: sum by (job, shards) (increase(quorate_durable_refused_rows_total[1h])) > 0
         labels:
           severity: warning
         annotations:
-          summary: An index or constraint of a set's database refuses states
+          summary: An index or constraint of a set's database refuses the JSON of states
           description: "The hosts' logs name the keys (docs/troubleshooting.md#rows-are-refused)."
       - alert: QuorateShardsUnowned
         expr: max by (job, shards) (quorate_health_unowned_shards) > 0
@@ -258,14 +249,6 @@ groups:
         annotations:
           summary: Messages or reminders are overdue
           description: "quorate status names the entity (docs/troubleshooting.md#deliveries-are-overdue)."
-      - alert: QuorateEarlyEvictions
-        expr: max by (job, shards) (quorate_health_early_evictions) > 0
-        for: 5m
-        labels:
-          severity: warning
-        annotations:
-          summary: A failover of a set's database tolerates less lag
-          description: "Free memory, or use synchronous replication (docs/postgres.md#early-eviction)."
       - alert: QuorateHostCrashLoop
         expr: max by (job, shards) (quorate_health_crash_loops) > 0
         labels:

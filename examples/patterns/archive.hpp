@@ -1,5 +1,5 @@
 // A log that keeps only its newest entries in rows. Older entries become the states of pages, which
-// a database takes out of the store.
+// a host loads only on demand.
 #pragma once
 
 #include <quorate/durable.hpp>

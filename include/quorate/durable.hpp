@@ -73,13 +73,9 @@ struct durable_options {
   /// crashes, or one more (docs/durable-operations.md). At least 3, because it takes two crashes to
   /// find the suspects.
   std::uint32_t crashes_max = 4;
-  /// Attaches a database to the set once all hosts have one (docs/postgres.md). Every state is then
-  /// copied to the database, and idle states are evicted from the store.
+  /// Keeps the set's states, rows, reminders and stored replies only in this database
+  /// (docs/postgres.md). The set then has 64 shards, whatever `shards.count` says.
   std::shared_ptr<entity_database> database{};
-  /// A state is evicted when its entity has been idle for this long, or under memory pressure.
-  std::chrono::milliseconds evict_after = std::chrono::minutes{10};
-  /// The age of the oldest backup of the store to which the database can be rolled back.
-  std::chrono::milliseconds database_retention = std::chrono::hours{7 * 24};
   /// Called once for each handler call whose outcome is durable, for example to export a span.
   /// Each call then gets its own span id. May block, but calls beyond 10,000 waiting calls are
   /// dropped, which is reported as a problem.
@@ -168,7 +164,8 @@ public:
   /// Joins the set `name` as a host, which needs a process with a node. Errors: those of
   /// `shards::join`; `invalid_argument`, also if a type's fields conflict with those that the set
   /// has recorded for its name and version, or the host lacks the set's database;
-  /// `database_unavailable` after a restore, until `reconcile_durable_set`.
+  /// `database_unavailable` while a new set can't reach its database, or until an operator has run
+  /// the command that the message names.
   template <class State>
   static result<durable_entities> join(const client& store, const std::string& name,
                                        const durable_behavior<State>& behavior,

@@ -74,8 +74,7 @@ enum class errc : std::uint16_t {
   job_rejected = 69,      ///< A job handler's error that dead-letters the job without a retry.
   handler_failed = 70,    ///< A durable entity's handler threw; nothing was changed.
   refused = 71,           ///< A durable entity has refused the message for a reason of its service.
-  /// An entity's state may be evicted, and the set's database is down, slow, behind or the wrong
-  /// one.
+  /// The database of an entity's set is down, slow, behind or the wrong one.
   database_unavailable = 72,
   not_found = 73, ///< A durable entity's refusal: what the message names doesn't exist.
   not_ready = 74, ///< A durable entity's handler still makes the request wait. Safe to retry.

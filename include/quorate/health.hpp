@@ -36,14 +36,12 @@ enum class health_check : std::uint8_t {
   expiring_certificates, ///< Certificates that expire within `certificate_warning_s`.
   unreachable_owners,    ///< Hosts that a caller can't connect to, or that have been superseded.
   failing_requests,      ///< Processes whose requests to durable entities keep failing.
-  refused_partitions,    ///< Hosts whose database is behind, wrong, or newer than the store.
+  refused_partitions,    ///< Hosts that refuse shards, because the database fails or doesn't match.
   overloaded_entities, ///< Hosts whose requests wait for over half of the time that they may wait.
   hung_handlers,       ///< Hosts with a durable handler that has exceeded the set's `patience`.
   overdue_deliveries,  ///< Hosts with a message or reminder that is a minute overdue.
   crash_loops,         ///< Processes that keep dying while they own shards.
   postponed_jobs,      ///< Jobs that have kept failing, or being postponed, for over a minute.
-  lagging_exports,     ///< Hosts whose changes haven't reached the set's database for a minute.
-  early_evictions,     ///< Hosts that evict states before `evict_after`, because memory is scarce.
   paused_by_restore,   ///< Queues and sets of durable entities that wait for `backup::resume`.
   wrong_clocks, ///< Hosts whose wall clock differs from the cluster's time, which they use instead.
 };
@@ -56,7 +54,6 @@ inline constexpr std::array all_health_checks{
   health_check::refused_partitions, health_check::overloaded_entities,
   health_check::hung_handlers,      health_check::overdue_deliveries,
   health_check::crash_loops,        health_check::postponed_jobs,
-  health_check::lagging_exports,    health_check::early_evictions,
   health_check::paused_by_restore,  health_check::wrong_clocks};
 
 /// Returns the name of the enumerator.
@@ -77,8 +74,8 @@ struct failing_caller {
   std::string error_name{}; ///< The `errc` of its latest failure.
 };
 
-/// A host of durable entities that refuses partitions of their database, because the database
-/// doesn't match the store. Several hosts may share a partition.
+/// A host of durable entities that refuses shards, because the set's database fails, or doesn't
+/// match the store.
 struct refusing_host {
   std::string process{};
   std::uint64_t partition_count = 0;

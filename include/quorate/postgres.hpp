@@ -1,4 +1,4 @@
-// PostgreSQL for the states of durable entities (docs/postgres.md). Link `quorate::postgres`.
+// PostgreSQL for the data of durable entities (docs/postgres.md). Link `quorate::postgres`.
 //
 //   quorate::durable_options options;
 //   options.database = quorate::postgres::open("postgresql://app@db/shop").value();

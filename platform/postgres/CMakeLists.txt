@@ -1,7 +1,7 @@
 # quorate::postgres (docs/postgres.md). It links no quorate of its own, so that the tests can give it the checked one.
 # libpq is loaded on first use, because it would make every start of the command half as long again.
-add_library(quorate_postgres STATIC connection.cpp database.cpp item_writes.cpp items.cpp libpq.cpp read_statements.cpp
-                                    refusals.cpp schema.cpp write_statements.cpp)
+add_library(quorate_postgres STATIC connection.cpp database.cpp former_tables.cpp item_reads.cpp item_writes.cpp libpq.cpp
+                                    schema.cpp)
 quorate_compile_settings(quorate_postgres)
 target_include_directories(quorate_postgres PRIVATE "${PROJECT_SOURCE_DIR}/include" "${PROJECT_SOURCE_DIR}")
 target_include_directories(quorate_postgres SYSTEM PRIVATE "${QUORATE_LIBPQ_INCLUDE_DIR}")

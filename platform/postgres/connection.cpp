@@ -19,16 +19,16 @@ constexpr int binary_format = 1;
 constexpr const char* isolation_sql = "SET transaction_isolation = 'read committed'";
 constexpr const char* snapshot_sql = "SET transaction_isolation = 'repeatable read'";
 
-/// The settings last for the transaction. A stricter `synchronous_commit` than `off` stays. Without
-/// `row_security`, a policy raises an error instead of hiding rows. The server times out too, or
-/// abandoned transactions would keep their locks.
-constexpr const char* settings_sql = R"(
-SELECT current_setting('fsync') = 'on' OR current_setting('quorate.allow_fsync_off', true) = 'on',
-       set_config('statement_timeout', $1, true), set_config('idle_in_transaction_session_timeout', $1, true),
-       set_config('jit', 'off', true), set_config('row_security', 'off', true), set_config('plan_cache_mode', $2, true),
-       set_config('enable_seqscan', $3, true), set_config('enable_bitmapscan', $3, true),
-       CASE WHEN current_setting('transaction_timeout', true) IS NOT NULL THEN set_config('transaction_timeout', $1, true) END,
-       CASE WHEN current_setting('synchronous_commit') = 'off' THEN set_config('synchronous_commit', 'on', true) END)";
+/// The settings last for the session if $4 is 0, and otherwise for the transaction. A stricter
+/// `synchronous_commit` than `off` stays. Without `row_security`, a policy raises an error instead
+/// of hiding rows. The server times out too, or abandoned transactions would keep their locks.
+constexpr const char* settings_sql = "SELECT " QUORATE_HAS_FSYNC_SQL R"(,
+       set_config('statement_timeout', $1, $4 = 1), set_config('idle_in_transaction_session_timeout', $1, $4 = 1),
+       set_config('jit', 'off', $4 = 1), set_config('row_security', 'off', $4 = 1), set_config('plan_cache_mode', $2, $4 = 1),
+       set_config('enable_seqscan', $3, $4 = 1), set_config('enable_bitmapscan', $3, $4 = 1),
+       set_config('default_transaction_isolation', 'read committed', $4 = 1),
+       CASE WHEN current_setting('transaction_timeout', true) IS NOT NULL THEN set_config('transaction_timeout', $1, $4 = 1) END,
+       set_config('synchronous_commit', replace(current_setting('synchronous_commit'), 'off', 'on'), $4 = 1))";
 
 /// Before PostgreSQL 17, no timeout covers a server that waits for the rest of a pipeline.
 constexpr const char* keepalive_sql = R"(
@@ -54,6 +54,10 @@ parameter number(std::uint64_t value) {
   parameter out{sql_bigint.element, {}};
   base::append_big_endian(out.bytes, value, 8);
   return out;
+}
+
+parameter null_number() {
+  return {sql_bigint.element, {}, true};
 }
 
 parameter text(std::string value) {
@@ -114,21 +118,20 @@ result<void> check_url(const std::string& url) {
                     "special characters percent-encoded, or libpq's keywords.");
 }
 
-result<connection> connection::open(const std::string& url, bool must_be_writable) {
+result<connection> connection::open(const std::string& url) {
   // The URL overrides the options before `dbname`.
   const char* const names[]{"connect_timeout",           "target_session_attrs",
                             "fallback_application_name", "keepalives_idle",
                             "keepalives_interval",       "dbname",
                             "client_encoding",           nullptr};
-  const char* const values[]{
-    default_unless_set("PGCONNECT_TIMEOUT", "5"),
-    default_unless_set("PGTARGETSESSIONATTRS", must_be_writable ? "read-write" : "any"),
-    "quorate",
-    "10",
-    "2",
-    url.c_str(),
-    "UTF8",
-    nullptr};
+  const char* const values[]{default_unless_set("PGCONNECT_TIMEOUT", "5"),
+                             default_unless_set("PGTARGETSESSIONATTRS", "read-write"),
+                             "quorate",
+                             "10",
+                             "2",
+                             url.c_str(),
+                             "UTF8",
+                             nullptr};
   connection out{libpq().PQconnectdbParams(names, values, 1)};
   auto* handle = out.handle_.get();
   if (out.is_lost() || libpq().PQsetnonblocking(handle, 1) != 0
@@ -159,7 +162,7 @@ bool connection::send(const statement& next) {
   std::vector<int> sizes;
   for (const auto& each : next.parameters) {
     types.push_back(each.type);
-    values.push_back(each.bytes.data());
+    values.push_back(each.is_null ? nullptr : each.bytes.data());
     sizes.push_back(static_cast<int>(each.bytes.size()));
   }
   const std::vector<int> formats(types.size(), binary_format);
@@ -182,20 +185,35 @@ bool connection::send(const statement& next) {
          == 1;
 }
 
+/// A direct connection keeps its settings, but checks `fsync` every second.
+bool connection::needs_settings(const statement& settings) {
+  std::string wanted;
+  for (const auto& each : settings.parameters)
+    wanted += each.bytes;
+  if (is_direct_ && wanted == session_settings_ && clock::now() < settings_expiry_)
+    return false;
+  session_settings_ = is_direct_ ? wanted : "";
+  settings_expiry_ = clock::now() + std::chrono::seconds{1};
+  return true;
+}
+
 result<std::vector<row_set>> connection::run(std::vector<statement> statements, work kind) {
   const std::chrono::seconds timeout{kind == work::scan ? 3'600 : 10};
   deadline_ = clock::now() + timeout;
   const bool is_prepared = statements.back().prepared_name != nullptr;
-  statements.insert(statements.begin(),
-                    statement{settings_sql,
-                              {text(std::to_string(timeout.count()) + 's'),
-                               text(is_prepared ? "force_generic_plan" : "auto"),
-                               text(kind == work::scan ? "on" : "off")},
-                              "quorate_settings"});
-  statements.insert(statements.begin(),
-                    statement{kind == work::snapshot ? snapshot_sql : isolation_sql});
+  statement settings{settings_sql,
+                     {text(std::to_string(timeout.count()) + 's'),
+                      text(is_prepared ? "force_generic_plan" : "auto"),
+                      text(kind == work::scan ? "on" : "off"), number(is_direct_ ? 0 : 1)},
+                     "quorate_settings"};
+  const bool has_settings = needs_settings(settings);
+  if (has_settings)
+    statements.insert(statements.begin(), std::move(settings));
+  if (has_settings || kind == work::snapshot)
+    statements.insert(statements.begin(),
+                      statement{kind == work::snapshot ? snapshot_sql : isolation_sql});
   auto out = resume(statements);
-  if (!out)
+  if (!out || !has_settings)
     return out;
   if (out->front().number_at(0, 0) == 0)
     return unavailable(
@@ -229,6 +247,8 @@ result<std::vector<row_set>> connection::resume(const std::vector<statement>& st
     else if (status != PGRES_COMMAND_OK && status != PGRES_PIPELINE_ABORTED)
       out = error_in(next);
   }
+  if (!out) // A rollback also undoes the settings of the session.
+    session_settings_.clear();
   return out;
 }
 

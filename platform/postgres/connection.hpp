@@ -18,6 +18,10 @@
 #include <string_view>
 #include <vector>
 
+/// Holds if the server's commits are durable.
+#define QUORATE_HAS_FSYNC_SQL                                                                      \
+  "(current_setting('fsync') = 'on' OR current_setting('quorate.allow_fsync_off', true) = 'on')"
+
 namespace quorate::postgres {
 
 /// The type OIDs of a value and of its array.
@@ -33,9 +37,11 @@ inline constexpr sql_type sql_text{25, 1009};
 struct parameter {
   Oid type = 0;
   std::string bytes;
+  bool is_null = false;
 };
 
 parameter number(std::uint64_t value);
+parameter null_number();
 parameter text(std::string value);
 parameter bytes(std::string value);
 
@@ -100,7 +106,7 @@ enum class work : std::uint8_t {
 class connection {
 public:
   /// Blocks for `connect_timeout` per host, by default five seconds.
-  static result<connection> open(const std::string& url, bool must_be_writable = true);
+  static result<connection> open(const std::string& url);
 
   /// Runs the statements in one transaction with a durable commit, and returns the results of the
   /// queries among them. Errors: `invalid_argument` if the server refuses the content of a row;
@@ -120,6 +126,7 @@ private:
     // nop
   }
 
+  bool needs_settings(const statement& settings);
   bool send(const statement& next);
   result<void> await_result();
   error last_error() const;
@@ -128,7 +135,9 @@ private:
   std::unique_ptr<PGconn, void (*)(PGconn*)> handle_;
   clock::time_point deadline_;
   bool is_terminated_ = false;
-  bool is_direct_ = false; ///< Each transaction runs in the same server process.
+  bool is_direct_ = false;       ///< Each transaction runs in the same server process.
+  std::string session_settings_; ///< Of a direct connection; empty if they are unknown.
+  clock::time_point settings_expiry_;
   std::set<std::string_view> prepared_names_;
   /// For each command without a result yet, the name of the statement that it prepares, if any.
   std::deque<std::string_view> commands_;

@@ -1,10 +1,12 @@
 // Implements `entity_database` with a pool of connections.
 #include "quorate/postgres.hpp"
+#include "platform/postgres/former_tables.hpp"
 #include "platform/postgres/items.hpp"
-#include "platform/postgres/refusals.hpp"
 #include "platform/postgres/schema.hpp"
-#include "platform/postgres/statements.hpp"
+#include "runtime/durable/database/entity_database.hpp"
+#include "runtime/durable/sql/split_request.hpp"
 
+#include <future>
 #include <mutex>
 #include <utility>
 
@@ -12,177 +14,148 @@ namespace quorate::postgres {
 
 namespace {
 
-using namespace durable;
+using durable::sql::item_reply;
+using durable::sql::item_request;
+using pool_clock = std::chrono::steady_clock;
 
-/// After a refusal, a connection of this age is replaced, because a new session may reach another
-/// server or schema. The age limits the rate of new connections.
+/// After a reply without positions, a connection of this age is replaced, because a new session may
+/// reach another server or schema. The age limits the rate of new connections.
 constexpr std::chrono::seconds refused_connection_age{5};
+/// An operator may distribute the table, or move its shards, at any time.
+constexpr std::chrono::seconds layout_age_max{10};
 
 struct pooled_connection {
   connection link;
-  bool is_writable = true;
-  table_format format = table_format::none;
-  bool has_items_table = false;
-  std::chrono::steady_clock::time_point opened = std::chrono::steady_clock::now();
-  /// An export with refusals is never repeated, because its mark would stand for two sets of rows.
-  bool may_repeat_request = true;
+  pool_clock::time_point opened = pool_clock::now();
+  table_layout layout{};
+  pool_clock::time_point layout_read{};
+  bool is_in_doubt = false; ///< The last reply hasn't shown that the session reaches the right
+                            ///< table.
 };
 
-/// An audit needs the primary, because it would take a standby's lag for a loss.
-bool needs_primary(const database_request& request) {
-  return !std::holds_alternative<load_request>(request)
-         && !std::holds_alternative<binding_query>(request)
-         && !std::holds_alternative<reminder_query>(request);
-}
-
-/// Returns whether a reply shows that the connection leads to the right tables.
-bool is_confirmation(const database_request& request, const database_reply& reply) {
-  const auto* load = std::get_if<load_request>(&request);
-  if (load != nullptr)
-    return reply.marks.size() == load->marks.size();
-  // A listing proves nothing, but the exporter's checks use the same connections.
-  return !reply.accepted.empty() || std::holds_alternative<reminder_query>(request);
-}
-
-result<void> prepare_primary(pooled_connection& pooled, const database_request& request) {
-  const auto* bind = std::get_if<bind_request>(&request);
-  if (bind != nullptr && !bind->expected.cluster && pooled.format != table_format::none)
-    if (auto own = check_current_schema(pooled.link, to_string(bind->binding.owner.cluster)); !own)
-      return own;
-  if (pooled.format != table_format::current)
-    if (auto migrated = migrate(pooled.link, pooled.format); !migrated)
-      return migrated;
-  pooled.format = table_format::current;
-  if (auto allowed = check_no_subscription(pooled.link);
-      !allowed || !std::holds_alternative<index_request>(request))
-    return allowed;
-  return create_reminder_index(pooled.link);
-}
-
-result<database_reply> run_request(pooled_connection& pooled, const std::string& set,
-                                   const database_request& request) {
-  const auto* bind = std::get_if<bind_request>(&request);
-  if (pooled.format < (needs_primary(request) ? table_format::current : table_format::first)) {
-    const auto found = read_format(pooled.link);
-    if (!found)
-      return found.error();
-    pooled.format = *found;
+/// Only a binding creates the table, so that a wrong URL leaves no trace.
+result<void> update_layout(pooled_connection& pooled, bool creates_table) {
+  if (pooled.layout.exists && !creates_table
+      && pool_clock::now() < pooled.layout_read + layout_age_max)
+    return {};
+  auto found = read_table_layout(pooled.link);
+  if (found && creates_table) {
+    const auto prepared = prepare_schema(pooled.link, *found);
+    found = prepared ? read_table_layout(pooled.link) : prepared.error();
   }
-  database_reply out;
-  // Only a binding creates the tables, with their indexes, so a wrong URL leaves no trace.
-  out.has_reminder_index = pooled.format == table_format::none;
-  if (pooled.format == table_format::none && bind == nullptr)
-    return out;
-  if (needs_primary(request))
-    if (const auto prepared = prepare_primary(pooled, request); !prepared)
-      return prepared.error();
-  const bool scans = std::holds_alternative<audit_request>(request)
-                     || (bind != nullptr
-                         && (bind->change != row_change::none || !bind->baselines.empty()));
-  const auto results = pooled.link.run(
-    std::visit([&](const auto& x) { return statements_of(set, x); }, request),
-    scans ? work::scan : work::lookup);
-  if (results) {
-    read_results(*results, out);
-    return out;
-  }
-  const auto* batch = std::get_if<export_request>(&request);
-  if (batch == nullptr || results.error().code != errc::invalid_argument)
-    return results.error();
-  auto reply = export_with_refusals(pooled.link, {set, *batch});
-  pooled.may_repeat_request = reply.has_value();
-  return reply;
+  if (!found)
+    return found.error();
+  pooled.layout = std::move(*found);
+  pooled.layout_read = pool_clock::now();
+  return {};
 }
 
-bool needs_primary(const sql::item_request&) {
-  return true;
+/// Without the table, there are no positions.
+result<item_reply> run_request(pooled_connection& pooled, const std::string& set,
+                               const item_request& request) {
+  const item_table table{pooled.link, set, !pooled.layout.servers.empty()};
+  auto out = pooled.layout.exists
+               ? std::visit([&](const auto& x) { return run_items(table, x); }, request)
+             : std::holds_alternative<durable::sql::summary_request>(request)
+               ? summarize_database(pooled.link)
+               : item_reply{};
+  pooled.is_in_doubt = out && out->applied.empty() && out->positions.empty();
+  return out;
 }
 
-bool is_confirmation(const sql::item_request&, const sql::item_reply& reply) {
-  return reply.is_applied || !reply.positions.empty();
-}
-
-/// Only a binding creates the table. Without the table, there are no positions.
-result<sql::item_reply> run_request(pooled_connection& pooled, const std::string& set,
-                                    const sql::item_request& request) {
-  if (!pooled.has_items_table && !std::holds_alternative<sql::bind_request>(request)) {
-    const auto found = has_items_table(pooled.link);
-    if (!found || !*found)
-      return found ? result<sql::item_reply>{sql::item_reply{}} : found.error();
-    pooled.has_items_table = true;
-  }
-  return std::visit([&](const auto& x) { return run_items(pooled.link, set, x); }, request);
-}
-
-/// Has as many connections as it has had concurrent requests: up to three for each set, or five for
-/// a set in SQL.
+/// Has as many connections as it has had concurrent transactions: up to five for each set and
+/// server.
 class pooled_database final : public entity_database {
 public:
   explicit pooled_database(std::string url) : url_(std::move(url)) {
     // nop
   }
 
-  result<database_reply> execute(const std::string& set, const database_request& request) override {
-    return execute_pooled<database_reply>(set, request);
+  result<item_reply> execute(const std::string& set, const item_request& request) override {
+    table_layout layout;
+    auto out = with_connection([&](pooled_connection& pooled) -> result<item_reply> {
+      if (const auto updated = update_layout(
+            pooled, std::holds_alternative<durable::sql::bind_request>(request));
+          !updated)
+        return updated.error();
+      layout = pooled.layout;
+      return layout.servers.empty() ? run_request(pooled, set, request) : item_reply{};
+    });
+    return out && !layout.servers.empty() ? execute_on_workers(set, request, layout)
+                                          : std::move(out);
   }
-  result<sql::item_reply> execute(const std::string& set,
-                                  const sql::item_request& request) override {
-    return execute_pooled<sql::item_reply>(set, request);
+
+  result<std::vector<std::string>> list_sets() override {
+    return with_connection([](pooled_connection& pooled) -> result<std::vector<std::string>> {
+      if (const auto updated = update_layout(pooled, false); !updated)
+        return updated.error();
+      return pooled.layout.exists ? list_item_sets(pooled.link) : std::vector<std::string>{};
+    });
+  }
+
+  result<durable::former::reply> read_former_tables(
+    const std::string& set, const durable::former::request& request) override {
+    return with_connection([&](pooled_connection& pooled) {
+      return postgres::read_former_tables(pooled.link, set, request);
+    });
   }
 
 private:
-  template <class Reply, class Request>
-  result<Reply> execute_pooled(const std::string& set, const Request& request) {
+  /// Each worker gets its own transaction through the coordinator, so that it fails by itself.
+  result<item_reply> execute_on_workers(const std::string& set, const item_request& request,
+                                        const table_layout& layout) {
+    const auto server_of = [&layout](std::uint32_t shard) { return layout.servers.at(shard); };
+    const auto parts = durable::sql::split_request(request, server_of);
+    std::map<std::uint32_t, std::future<result<item_reply>>> running;
+    for (const auto& [server, part] : parts)
+      running[server] = std::async(running.empty() ? std::launch::deferred : std::launch::async,
+                                   [&] {
+                                     return with_connection([&](pooled_connection& pooled) {
+                                       pooled.layout = layout;
+                                       return run_request(pooled, set, part);
+                                     });
+                                   });
+    std::map<std::uint32_t, result<item_reply>> replies;
+    for (auto& [server, reply] : running)
+      replies.emplace(server, reply.get());
+    return durable::sql::join_replies(request, server_of, std::move(replies));
+  }
+
+  template <class Work>
+  std::invoke_result_t<Work, pooled_connection&> with_connection(const Work& work) {
     for (;;) {
-      auto idle = take_idle_connection(needs_primary(request));
-      const bool is_reused = idle.has_value();
-      auto pooled = is_reused ? result<pooled_connection>{std::move(*idle)}
-                              : connect(needs_primary(request));
-      if (!pooled)
-        return pooled.error();
-      auto reply = run_request(*pooled, set, request);
+      auto pooled = take_idle_connection();
+      const bool is_reused = pooled.has_value();
+      if (!is_reused) {
+        auto opened = connection::open(url_);
+        if (!opened)
+          return opened.error();
+        pooled.emplace(std::move(*opened));
+      }
+      auto reply = work(*pooled);
+      const std::lock_guard guard{mutex_};
       if (reply) {
-        if (is_confirmation(request, *reply)
-            || std::chrono::steady_clock::now() < pooled->opened + refused_connection_age)
-          release(std::move(*pooled));
+        if (!std::exchange(pooled->is_in_doubt, false)
+            || pool_clock::now() < pooled->opened + refused_connection_age)
+          idle_.push_back(std::move(*pooled));
         return reply;
       }
-      const std::lock_guard guard{mutex_};
-      idle_.clear(); // These connections lead to the same server, which may have been replaced.
+      // These connections lead to the same server, which may have been replaced.
+      if (pooled->layout.servers.empty() || pooled->link.is_lost())
+        idle_.clear();
       // The server may have closed an idle connection long ago.
-      if (!is_reused || !pooled->link.is_lost() || !pooled->may_repeat_request)
+      if (!is_reused || !pooled->link.is_lost())
         return make_error(errc::database_unavailable, reply.error().message);
     }
   }
 
-  result<pooled_connection> connect(bool must_be_writable) const {
-    auto writable = connection::open(url_);
-    if (writable)
-      return pooled_connection{std::move(*writable)};
-    auto any = must_be_writable ? writable.error() : connection::open(url_, false);
-    if (!any)
-      return any.error();
-    return pooled_connection{std::move(*any), false};
-  }
-
-  std::optional<pooled_connection> take_idle_connection(bool must_be_writable) {
+  std::optional<pooled_connection> take_idle_connection() {
     const std::lock_guard guard{mutex_};
-    if (idle_.empty() || (must_be_writable && !idle_.back().is_writable))
+    if (idle_.empty())
       return std::nullopt;
     auto out = std::move(idle_.back());
     idle_.pop_back();
     return out;
-  }
-
-  /// The pool keeps read-only connections only while it has no writable connection.
-  void release(pooled_connection pooled) {
-    const std::lock_guard guard{mutex_};
-    if (!idle_.empty() && idle_.back().is_writable != pooled.is_writable) {
-      if (!pooled.is_writable)
-        return;
-      idle_.clear();
-    }
-    idle_.push_back(std::move(pooled));
   }
 
   const std::string url_;

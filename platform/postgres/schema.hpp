@@ -1,4 +1,5 @@
-// Finds, creates and migrates the tables. docs/postgres-operations.md describes them.
+// Finds and creates the table of the items, and its views. docs/postgres-operations.md describes
+// them.
 //
 // Thread safety: functions without shared state.
 #pragma once
@@ -6,27 +7,20 @@
 #include "platform/postgres/connection.hpp"
 
 #include <cstdint>
-#include <string>
+#include <vector>
 
 namespace quorate::postgres {
 
-enum class table_format : std::uint8_t {
-  none,
-  first, ///< As release 0.5.0 creates the tables. Loads work; other requests need a migration.
-  current,
+struct table_layout {
+  bool exists = false;
+  /// If Citus distributes the table, the worker of each shard. Otherwise empty.
+  std::vector<std::uint32_t> servers{};
 };
 
-result<table_format> read_format(connection& link);
-/// Creates the tables, or migrates them from `found`.
-result<void> migrate(connection& link, table_format found);
-/// Builds the index for a `reminder_query`, unless it exists or the role doesn't own the table.
-/// Only a partitioned table blocks exports meanwhile.
-result<void> create_reminder_index(connection& link);
+result<table_layout> read_table_layout(connection& link);
 
-/// Fails if the tables are in a later schema of the search path, unless `cluster` already uses
-/// them.
-result<void> check_current_schema(connection& link, const std::string& cluster);
-/// Fails while a subscription writes to the states, because it could overwrite an evicted state.
-result<void> check_no_subscription(connection& link);
+/// Creates the table if it is missing. Otherwise lets the views drop the former tables when no set
+/// needs those, if the role may. Fails if the tables are in a later schema of the search path.
+result<void> prepare_schema(connection& link, const table_layout& found);
 
 } // namespace quorate::postgres

@@ -2,8 +2,8 @@
 //
 // The pauses are those of `quorate queue pause` and `quorate entity pause`, and are part of the new
 // cluster's first snapshot. Each has a record, by which `backup::resume` tells it from a pause of
-// the original. No other key of a set changes, because the rollback of an attached database derives
-// its target from their revisions.
+// the original. No other key of a set changes, because the conversion of a set of the releases
+// 0.5.0 to 0.7.0 derives the backup's moment from their revisions.
 //
 // Thread safety: pure functions.
 #pragma once

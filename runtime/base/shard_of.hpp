@@ -6,6 +6,7 @@
 
 #include "quorate/shard_hash.hpp"
 
+#include <array>
 #include <cstdint>
 #include <string_view>
 
@@ -40,9 +41,13 @@ constexpr std::uint32_t hash_position_of(std::string_view key) noexcept {
 /// restriction also qualifies for the lower restrictions.
 enum class restriction : std::uint8_t {
   none,
-  database,          ///< Since release 0.5.0.
-  evicted_reminders, ///< Since release 0.7.0.
+  database,          ///< Set by the releases 0.5.0 to 0.7.0.
+  evicted_reminders, ///< Set by release 0.7.0.
+  sql,
 };
+
+inline constexpr std::array all_restrictions{restriction::database, restriction::evicted_reminders,
+                                             restriction::sql};
 
 /// The settings on which all processes of a shard set must agree.
 struct shard_layout {

@@ -3,29 +3,18 @@ quorate_runtime_sources(
   agenda.cpp
   callers.cpp
   crash_guard.cpp
-  database/administration.cpp
-  database/administration_adopt.cpp
-  database/administration_detach.cpp
-  database/administration_reconcile.cpp
-  database/adoption.cpp
-  database/attacher.cpp
-  database/context.cpp
-  database/database_fit.cpp
-  database/exporter.cpp
-  database/exporter_eviction.cpp
-  database/exporter_rounds.cpp
-  database/loader.cpp
-  database/marks.cpp
-  database/memory_tables.cpp
-  database/reminder_poller.cpp
-  database/row_json.cpp
+  database/attachment.cpp
+  database/detachment.cpp
+  database/former_tables.cpp
+  database/item_source.cpp
+  database/reconciliation.cpp
   database/row_value.cpp
+  database/set_access.cpp
   delivery_clock.cpp
   edits.cpp
   engine.cpp
   engine_commits.cpp
   engine_control.cpp
-  engine_database.cpp
   engine_handlers.cpp
   engine_overload.cpp
   engine_reminders.cpp
@@ -66,6 +55,7 @@ quorate_runtime_sources(
   sql/memory_items.cpp
   sql/recovery.cpp
   sql/reminder_lister.cpp
+  sql/split_request.cpp
   waiters.cpp
   waiters_questions.cpp
   waiting_requests.cpp

@@ -152,7 +152,6 @@ struct activation {
   shared_bytes state;                               ///< Includes the staged changes.
   shared_reminders reminders = share_reminders({}); ///< Includes the staged changes.
   std::shared_ptr<const decoded_state> decoded;     ///< May be null, or of an earlier state.
-  bool has_evicted_reminders = false; ///< The store lacks `reminders` that the entity's row holds.
   question_table questions;
   parked_questions parked;
   std::uint64_t parked_retry_ms = 0; ///< Until this steady time, requests pass the due questions.

@@ -27,13 +27,6 @@ std::optional<std::uint64_t> delivery_clock::delay_of(const delivery& next) cons
   return next.attempts > 0 ? retry_backoff_.delay_after_failures(next.attempts) : next.delay_ms;
 }
 
-std::uint64_t delivery_clock::last_set_ms(const reminder_list& reminders) const {
-  std::uint64_t out = 0;
-  for (const auto& each : reminders)
-    out = std::max(out, each.due_ms - std::min(each.due_ms, delay_of(each).value_or(each.due_ms)));
-  return out;
-}
-
 std::uint64_t delivery_clock::due_ms(const delivery& next) const {
   if (next.due_ms == 0)
     return now_.wall_ms;

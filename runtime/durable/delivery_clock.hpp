@@ -45,8 +45,6 @@ public:
   std::uint64_t due_ms(const delivery& next) const;
   /// Returns the delay with which it was set or postponed; nothing for a reminder of release 0.4.0.
   std::optional<std::uint64_t> delay_of(const delivery& next) const;
-  /// Returns the latest wall time at which any of the reminders was set, by the clock that set it.
-  std::uint64_t last_set_ms(const reminder_list& reminders) const;
   /// Returns the earliest `due_ms`, or `never`. Reads no further than the first due reminder.
   template <class Reminders>
   std::uint64_t due_ms(const Reminders& earliest_first) const {

@@ -65,20 +65,11 @@ std::vector<kv::key_range> entity_ranges(const set_keys& keys, const std::string
           kv::single_key(keys.asker(entity)),    range_of(keys, folder::rows, entity)};
 }
 
-std::vector<kv::range_query> reminder_queries(const set_keys& keys, const std::string& entity) {
-  return {txns::key_value_query(range_of(keys, folder::reminders, entity)),
-          txns::key_value_query(range_of(keys, folder::state, entity))};
-}
-
-stored_reminders reminders_among(const std::vector<kv::record>& records, const set_keys& keys,
-                                 const std::string& entity) {
-  const auto find = [&](folder kind) {
-    const auto found = std::find_if(
-      records.begin(), records.end(),
-      [key = keys.key(kind, entity)](const kv::record& x) { return x.key == key; });
-    return found != records.end() ? *found : kv::record{};
-  };
-  return {find(folder::reminders), find(folder::state)};
+kv::record reminders_among(const std::vector<kv::record>& records, const set_keys& keys,
+                           const std::string& entity) {
+  const auto found = std::ranges::find(records, keys.key(folder::reminders, entity),
+                                       &kv::record::key);
+  return found != records.end() ? *found : kv::record{};
 }
 
 std::string reminder_of(const kv::record& letter) {
@@ -166,7 +157,8 @@ edit set_editor::make_edit(const std::set<std::string>& entities, const kv::txn_
   control_record control{is_paused_, {entities.begin(), entities.end()}, false};
   if (entities.count({}) != 0 || write_record(control).size() > edited_bytes_max)
     control = {is_paused_, {}, true};
-  const auto announcement = write_control(control);
+  const auto announcement = write_control(
+    {is_paused_, control.edited, control.has_edited_all, {}, true});
   if (is_removal)
     control.edited.push_back(*entities.begin());
   auto block = write_control(std::move(control));
@@ -188,23 +180,20 @@ edit set_editor::set_paused(bool is_paused) const {
   return {txns::single_block_txn(std::move(block)), {}};
 }
 
-kv::txn set_editor::set_database(attachment next, const kv::txn_block& changes) const {
+kv::txn set_editor::set_database(attachment next, const kv::txn_block& changes, bool pauses) const {
   next.epoch = database_.epoch + 1;
   auto block = changes;
   block.conditions.push_back(is_control_unchanged());
   block.then.push_back(
-    txns::put(keys_.control(), write_record(control_record{is_paused_, {}, true, next})));
+    txns::put(keys_.control(), write_record(control_record{is_paused_ || pauses, {}, true, next})));
   return txns::single_block_txn(std::move(block));
 }
 
 edit set_editor::remove_entity(const std::string& entity, bool leaves_rows) const {
-  const auto state_key = keys_.key(folder::state, entity);
   const auto notice_key = keys_.erasure_notice(entity);
   kv::txn_block changes;
   for (const auto& range : entity_ranges(keys_, entity))
-    if (range.from == state_key && database_.uses_database())
-      changes.then.push_back(txns::put(state_key, std::string{tombstone}));
-    else if (kv::in_range(range, notice_key))
+    if (kv::in_range(range, notice_key))
       changes.then.emplace_back(kv::erase_step{{range.from, notice_key}});
     else if (!leaves_rows || range.from != keys_.rows(entity))
       changes.then.emplace_back(kv::erase_step{range});
@@ -252,38 +241,23 @@ edit set_editor::settle(folder kind, const std::vector<kv::record>& records,
   return out;
 }
 
-/// A reminder that is due immediately may be a retried dead letter; see `add_evicted_reminders`.
-bool set_editor::may_lack_reminders(const stored_reminders& stored) const {
-  const auto record = read_entity_record(stored.list.value.view());
-  return database_.evicts_reminders() && !stored.state.mod_revision && record
-         && !record->rows.has_rows
-         && std::all_of(record->reminders.begin(), record->reminders.end(),
-                        [](const delivery& x) { return x.due_ms == 0; });
-}
-
-void set_editor::require_unchanged(const std::string& entity, const stored_reminders& stored,
+void set_editor::require_unchanged(const std::string& entity, const kv::record& stored,
                                    kv::txn_block& changes) const {
   changes.conditions.push_back(
-    txns::mod_revision_equals(keys_.key(folder::reminders, entity), stored.list.mod_revision));
-  if (database_.evicts_reminders())
-    changes.conditions.push_back(
-      txns::mod_revision_equals(keys_.key(folder::state, entity), stored.state.mod_revision));
+    txns::mod_revision_equals(keys_.key(folder::reminders, entity), stored.mod_revision));
 }
 
-/// Like a host, also writes a resident state whose row holds the reminders.
-void set_editor::write_reminders(const std::string& entity, const stored_reminders& stored,
-                                 const entity_record& next, kv::txn_block& changes) const {
+void set_editor::write_reminders(const std::string& entity, const entity_record& next,
+                                 kv::txn_block& changes) const {
   const auto key = keys_.key(folder::reminders, entity);
   auto value = write_entity_record(next.reminders, next.rows);
   changes.then.push_back(value.empty() ? txns::erase(key) : txns::put(key, std::move(value)));
-  if (database_.evicts_reminders() && stored.state.mod_revision)
-    changes.then.push_back(txns::put(stored.state.key, stored.state.value));
 }
 
 result<edit> set_editor::remove_reminder(const std::string& entity, const std::string& name,
-                                         const stored_reminders& stored,
+                                         const kv::record& stored,
                                          const std::vector<std::string>& letter_keys) const {
-  auto record = read_entity_record(stored.list.value.view());
+  auto record = read_entity_record(stored.value.view());
   if (!record)
     return record.error();
   kv::txn_block changes;
@@ -291,7 +265,7 @@ result<edit> set_editor::remove_reminder(const std::string& entity, const std::s
   auto& reminders = record->reminders;
   if (const auto found = find_reminder(reminders, name); found != reminders.end()) {
     reminders.erase(found);
-    write_reminders(entity, stored, *record, changes);
+    write_reminders(entity, *record, changes);
   }
   for (const auto& letter_key : letter_keys)
     changes.then.push_back(txns::erase(letter_key));
@@ -306,9 +280,9 @@ edit set_editor::retry_in_place(const kv::record& message) const {
 }
 
 /// The reminders keep their attempts, so an expiry still waits for them.
-edit set_editor::retry_failing_reminders(const std::string& entity, const stored_reminders& stored,
+edit set_editor::retry_failing_reminders(const std::string& entity, const kv::record& stored,
                                          std::uint64_t now_ms) const {
-  const auto record = read_entity_record(stored.list.value.view());
+  const auto record = read_entity_record(stored.value.view());
   if (!record || !has_failing_reminder(record->reminders))
     return {};
   entity_record next{{}, record->rows};
@@ -319,12 +293,12 @@ edit set_editor::retry_failing_reminders(const std::string& entity, const stored
   }
   kv::txn_block changes;
   require_unchanged(entity, stored, changes);
-  write_reminders(entity, stored, next, changes);
+  write_reminders(entity, next, changes);
   return make_edit({entity}, changes);
 }
 
 retry_edit set_editor::retry(const std::vector<kv::record>& letters,
-                             const std::map<std::string, stored_reminders>& lists,
+                             const std::map<std::string, kv::record>& lists,
                              const letter_index& index) const {
   retry_edit out;
   kv::txn_block changes;
@@ -348,9 +322,9 @@ retry_edit set_editor::retry(const std::vector<kv::record>& letters,
       if (list == lists.end())
         break;
       if (opened.count(*entity) == 0) {
-        opened.emplace(*entity, read_entity_record(list->second.list.value.view()));
+        opened.emplace(*entity, read_entity_record(list->second.value.view()));
         require_unchanged(*entity, list->second, changes);
-        bytes += list->second.list.value.size() + list->second.state.value.size();
+        bytes += list->second.value.size();
       }
       auto& record = opened.at(*entity);
       if (!record || find_reminder(record->reminders, letter.reminder) == record->reminders.end()) {
@@ -368,7 +342,7 @@ retry_edit set_editor::retry(const std::vector<kv::record>& letters,
     bytes += 10 * stored.key.size() + stored.value.size(); // Four ranges and two puts have keys.
   }
   for (const auto& entity : extended)
-    write_reminders(entity, lists.at(entity), *opened.at(entity), changes);
+    write_reminders(entity, *opened.at(entity), changes);
   static_cast<edit&>(out) = make_edit(entities, changes);
   return out;
 }

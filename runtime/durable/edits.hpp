@@ -48,7 +48,8 @@ struct edit {
   kv::txn transaction;
   /// Writes only the control record, and is useful after `transaction` has failed. It may use a
   /// full store's reserve, after which `transaction` adds no data. It also delays the commits of a
-  /// busy entity until its host has reloaded it. Empty if the edit changes no entity.
+  /// busy entity until its host has reloaded it, and in SQL those of its shard until the edit.
+  /// Empty if the edit changes no entity.
   kv::txn_block announcement;
 };
 
@@ -58,16 +59,9 @@ struct retry_edit : edit {
   std::size_t kept = 0;     ///< The letters that stay, because a list is full or unreadable.
 };
 
-/// The keys that an edit of an entity's reminders needs. An absent key is an empty record.
-struct stored_reminders {
-  kv::record list{};
-  kv::record state{}; ///< Only a set that evicts reminders needs the state.
-};
-
-/// Returns the reads for `reminders_among`.
-std::vector<kv::range_query> reminder_queries(const set_keys& keys, const std::string& entity);
-stored_reminders reminders_among(const std::vector<kv::record>& records, const set_keys& keys,
-                                 const std::string& entity);
+/// Returns the entity's key in `folder::reminders`, or an empty record.
+kv::record reminders_among(const std::vector<kv::record>& records, const set_keys& keys,
+                           const std::string& entity);
 
 /// Summarizes all dead letters of a retry, which may need several transactions.
 class letter_index {
@@ -105,6 +99,9 @@ public:
   const attachment& database() const noexcept {
     return database_;
   }
+  bool is_paused() const noexcept {
+    return is_paused_;
+  }
   revision control_revision() const noexcept {
     return control_revision_;
   }
@@ -112,9 +109,9 @@ public:
 
   edit set_paused(bool is_paused) const;
   /// Replaces the attachment and raises its epoch, with the conditions and steps of `changes`.
-  kv::txn set_database(attachment next, const kv::txn_block& changes) const;
-  /// Deletes the `entity_ranges`. In a set with a database, a tombstone replaces the state. If the
-  /// entity has open questions, an `erasure_notice` lets its host withdraw them.
+  kv::txn set_database(attachment next, const kv::txn_block& changes, bool pauses = false) const;
+  /// Deletes the `entity_ranges`. If the entity has open questions, an `erasure_notice` lets its
+  /// host withdraw them.
   /// No handler sees the rows that `leaves_rows` leaves, and the entity's next load purges them.
   edit remove_entity(const std::string& entity, bool leaves_rows = false) const;
   /// Deletes keys of `entity`, or of any entities if `entity` is empty. The store refuses more than
@@ -124,23 +121,20 @@ public:
   /// Answers each question with `key_absent`, and deletes the record of each reply's question.
   /// `are_deleted`: the caller has already deleted them.
   edit settle(folder kind, const std::vector<kv::record>& records, bool are_deleted = false) const;
-  /// Returns whether the entity may have further reminders in the database.
-  bool may_lack_reminders(const stored_reminders& stored) const;
-  /// Removes a reminder from the store, so an evicted reminder stays. Also deletes the reminder's
+  /// Removes a reminder from the entity's record `stored`. Also deletes the reminder's
   /// dead letters, of which `letter_keys` may name up to `letters_max`. They must be read after
   /// `stored`. Errors: `malformed` for an unreadable list.
   result<edit> remove_reminder(const std::string& entity, const std::string& name,
-                               const stored_reminders& stored,
+                               const kv::record& stored,
                                const std::vector<std::string>& letter_keys) const;
   /// Retries the first of the `letters`, which are in key order. Stops at
   /// a reminder's letter whose entity isn't in `lists`.
   retry_edit retry(const std::vector<kv::record>& letters,
-                   const std::map<std::string, stored_reminders>& lists,
-                   const letter_index& index) const;
+                   const std::map<std::string, kv::record>& lists, const letter_index& index) const;
   /// Lets a failing or held message run immediately, at its position in the inbox.
   edit retry_in_place(const kv::record& message) const;
   /// Lets the entity's failing reminders run by `now_ms`.
-  edit retry_failing_reminders(const std::string& entity, const stored_reminders& stored,
+  edit retry_failing_reminders(const std::string& entity, const kv::record& stored,
                                std::uint64_t now_ms) const;
 
 private:
@@ -150,10 +144,10 @@ private:
 
   kv::txn_block write_control(control_record control) const;
   kv::comparison no_new_owner() const;
-  void require_unchanged(const std::string& entity, const stored_reminders& stored,
+  void require_unchanged(const std::string& entity, const kv::record& stored,
                          kv::txn_block& changes) const;
-  void write_reminders(const std::string& entity, const stored_reminders& stored,
-                       const entity_record& next, kv::txn_block& changes) const;
+  void write_reminders(const std::string& entity, const entity_record& next,
+                       kv::txn_block& changes) const;
   edit make_edit(const std::set<std::string>& entities, const kv::txn_block& changes,
                  bool is_removal = false) const;
 

@@ -3,9 +3,9 @@
 
 #include "messages/watch.hpp"
 #include "runtime/client/store_request.hpp"
-#include "runtime/durable/database/entity_database.hpp"
 #include "runtime/durable/handler.hpp"
 #include "runtime/durable/operator/call_record.hpp"
+#include "runtime/durable/sql/item_database.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -50,8 +50,6 @@ struct problem {
 
 struct effects {
   std::vector<std::pair<request_id, sharding::request>> requests;
-  /// The host calls `add_json` on an export, and answers with `engine::on_database_reply`.
-  std::vector<std::pair<request_id, database_request>> database_requests;
   /// The host adds the JSON to an `apply_request`, and answers with `engine::on_item_reply`.
   std::vector<std::pair<request_id, sql::item_request>> item_requests;
   std::vector<kv::watch_begin> opened_watches; ///< To be opened before any watch is closed.

@@ -1,7 +1,6 @@
 #include "runtime/durable/engine.hpp"
 
 #include "runtime/base/limits.hpp"
-#include "runtime/base/shard_of.hpp"
 
 #include <algorithm>
 
@@ -30,7 +29,7 @@ engine::engine(engine_options options, base::random rng)
   : options_(std::move(options)),
     keys_(options_.set),
     clock_(options_.retry_backoff),
-    sql_(make_sql_storage(rng.fork(2))),
+    sql_(make_sql_storage()),
     scanner_(keys_, options_.shard_count, sql_ == nullptr, clock_, agenda_, effects_),
     writer_(options_.set, options_.reply_retention_ms, sql_ ? &sql_->writer : nullptr, rng),
     fence_(options_.set, effects_),
@@ -45,8 +44,7 @@ engine::engine(engine_options options, base::random rng)
     outbox_(options_.set, clock_, writer_),
     waiters_({options_.set, options_.waiters_max, options_.staged_bytes_max}, clock_, mailboxes_,
              outbox_, effects_, waiter_callbacks()) {
-  if (options_.database)
-    database_.emplace(*this, rng.fork(1));
+  // nop
 }
 
 void engine::set_time(instant measured) {
@@ -60,8 +58,6 @@ void engine::set_time(instant measured) {
       {}, errc::precondition_failed,
       "The wall clock has jumped back. Reminders that were set before wait for their whole delay at most.");
     scanner_.rescan(false);
-    if (database_)
-      database_->reminders.restart();
     if (sql_)
       for (const auto& [shard, owned] : shards_)
         sql_->reminders.restart(shard);
@@ -72,10 +68,6 @@ void engine::set_time(instant measured) {
 
 // -- shards ---------------------------------------------------------------------------------------
 
-std::uint32_t engine::shard_of(std::string_view key) const noexcept {
-  return sharding::shard_layout{options_.shard_count, shard_hash::mixed}.shard_of(key);
-}
-
 void engine::acquire(std::uint32_t shard, revision token) {
   release(shard);
   shards_.emplace(shard, owned_shard{token, now().steady_ms, now().wall_ms});
@@ -85,10 +77,6 @@ void engine::acquire(std::uint32_t shard, revision token) {
   scanner_.add_shard(shard);
   if (sql_)
     sql_->shared.acquire(shard, token);
-  if (database_) {
-    database_->exports.add_shard(shard, token);
-    database_->reminders.restart();
-  }
 }
 
 void engine::release(std::uint32_t shard) {
@@ -102,8 +90,6 @@ void engine::release(std::uint32_t shard) {
   agenda_.remove_shard(shard);
   if (sql_)
     sql_->release(shard);
-  if (database_)
-    database_->exports.remove_shard(shard);
   for (auto next = by_address_.lower_bound({shard, {}});
        next != by_address_.end() && next->first.first == shard;) {
     auto& entity = *(next++)->second;
@@ -229,7 +215,6 @@ void engine::advance(activation& entity) {
   if (needs_state || entity.wakeup || entity.load || entity.is_running || !entity.staged.empty()
       || entity.idle_position)
     return;
-  forget_distant_reminders(entity);
   if ((entity.passivates && entity.late_revisions.empty()) || !entity.is_loaded)
     return passivate(entity);
   cache_.add_idle(entity, now().steady_ms);
@@ -260,16 +245,10 @@ void engine::trim_cache() {
 // -- loads and wake-ups -----------------------------------------------------------------------------
 
 entity_reader::callbacks engine::reader_callbacks() {
-  entity_reader::callbacks out{
-    [this](activation& entity, const auto& outcome) { end_load(entity, outcome); },
-    [this](activation& entity, const auto& page) { on_inbox(entity, page); },
-    [this](activation& entity) { advance(entity); },
-    [this](const activation& entity) { return inbox_revision_min(entity); }};
-  if (options_.database)
-    out.on_state_absent = [this](activation& entity, export_marks marks, revision store_revision) {
-      load_evicted_state(entity, std::move(marks), store_revision);
-    };
-  return out;
+  return {[this](activation& entity, const auto& outcome) { end_load(entity, outcome); },
+          [this](activation& entity, const auto& page) { on_inbox(entity, page); },
+          [this](activation& entity) { advance(entity); },
+          [this](const activation& entity) { return inbox_revision_min(entity); }};
 }
 
 waiters::callbacks engine::waiter_callbacks() {
@@ -320,23 +299,12 @@ bool engine::can_wake() const noexcept {
          && !control_.is_pending;
 }
 
-/// The agenda and the evicted reminders take turns.
-std::optional<agenda::wakeup> engine::pop_wakeup() {
-  const bool is_agenda_due = agenda_.due_in_ms(now()) == 0;
-  if (database_ && (!std::exchange(database_->has_last_turn, false) || !is_agenda_due))
-    if (auto evicted = database_->reminders.pop()) {
-      database_->has_last_turn = true;
-      return evicted;
-    }
-  return is_agenda_due ? std::optional{agenda_.pop(now())} : std::nullopt;
-}
-
 void engine::start_wakeups() {
-  while (const auto due = can_wake() ? pop_wakeup() : std::nullopt)
-    if (auto& entity = activate(due->entity); wakeups_.start(entity, *due))
+  while (can_wake() && agenda_.due_in_ms(now()) == 0) {
+    const auto due = agenda_.pop(now());
+    if (auto& entity = activate(due.entity); wakeups_.start(entity, due))
       advance(entity);
-  if (database_)
-    database_->reminders.advance();
+  }
 }
 
 /// Starts a wake-up if a request waits for due reminders. If the last such wake-up `is_stalled`,
@@ -382,8 +350,7 @@ void engine::on_reply(request_id id, store_response reply) {
     on_scanned(scanner_.on_reply(reply));
   else if (id == fence_request_)
     fence_.on_reply(reply);
-  else if (!(database_ && database_->context.on_reply(id, reply))
-           && !(sql_ && sql_->shared.on_reply(id, reply)))
+  else if (!(sql_ && sql_->shared.on_reply(id, reply)))
     reader_.on_reply(id, std::move(reply));
 }
 
@@ -402,8 +369,6 @@ effects engine::take_effects() {
     take_sql_decisions();
   if (control_.is_pending && writer_.is_idle())
     apply_control();
-  if (database_)
-    advance_database();
   check_hung_handlers();
   waiters_.resume_due();
   sweep_mailboxes();
@@ -432,8 +397,6 @@ std::uint64_t engine::due_ms() const {
   auto out = std::min({writer_.due_ms(), scanner_.due_ms(), guard_.due_ms(),
                        waiters_.sleeping().due_ms(), monitor_.due_ms(), sweep_ms_,
                        cache_.due_ms()});
-  if (database_)
-    out = std::min(out, database_due_ms());
   if (sql_)
     out = std::min(out, sql_->due_ms());
   if (const auto delay_ms = agenda_.due_in_ms(now()); delay_ms != never && can_wake())

@@ -15,10 +15,6 @@
 #include "runtime/base/backoff.hpp"
 #include "runtime/durable/activation.hpp"
 #include "runtime/durable/crash_guard.hpp"
-#include "runtime/durable/database/attacher.hpp"
-#include "runtime/durable/database/exporter.hpp"
-#include "runtime/durable/database/loader.hpp"
-#include "runtime/durable/database/reminder_poller.hpp"
 #include "runtime/durable/delivery_clock.hpp"
 #include "runtime/durable/entity_cache.hpp"
 #include "runtime/durable/group_commit.hpp"
@@ -59,7 +55,6 @@ struct engine_options {
   /// The delay of a delivery that this process can't read. An operator's edit ends it early.
   std::uint64_t unknown_type_retry_ms = 60'000;
   std::uint32_t crashes_max = 4;
-  std::optional<database_options> database{}; ///< Set if the host has a database.
   std::size_t waiters_max = 16'384;
   std::size_t erased_rows_max = batch_erased_rows_max; ///< Per transaction. Tests lower it.
   queues::time_zone_lookup time_zones{};
@@ -68,7 +63,7 @@ struct engine_options {
   history_options history{};
   /// From this memory of its reminders on, an entity uses `group_commit::hold`. Tests lower it.
   std::size_t held_reminder_bytes_min = std::size_t{32} << 10;
-  std::optional<sql::storage_options> sql{}; ///< Set if the set is in SQL. Excludes `database`.
+  std::optional<sql::storage_options> sql{}; ///< Set if the set is in SQL.
 };
 
 struct engine_counts {
@@ -136,7 +131,6 @@ public:
   void finished(activation_id id, handler_result outcome);
 
   void on_reply(request_id id, store_response reply);
-  void on_database_reply(request_id id, result<database_reply> reply);
   void on_item_reply(request_id id, result<sql::item_reply> reply) {
     sql_->shared.on_reply(id, std::move(reply));
   }
@@ -155,7 +149,8 @@ public:
   /// Returns the steady time at which `take_effects` has to be called again.
   std::uint64_t due_ms() const;
   engine_counts counts() const;
-  std::optional<database_counts> counts_of_database() const;
+  /// Returns nothing unless the set is in SQL.
+  std::optional<sql::storage_counts> counts_of_database() const;
   const handler_monitor::times_by_message& times_by_message() const noexcept {
     return monitor_.times();
   }
@@ -177,7 +172,7 @@ private:
     revision modified{}; ///< Zero until the record has been read.
     std::uint64_t version = 0;
     bool is_paused = false;
-    attachment database{};
+    bool announces_edit = false;
     bool is_pending = false;
     bool has_edited_all = false;
     std::set<std::string> edited{};
@@ -185,19 +180,11 @@ private:
   };
   /// The kind of task that an entity's handler can take next.
   enum class turn : std::uint8_t { none, request, delivery };
-  struct database_parts {
-    database_parts(engine& host, base::random rng);
-
-    database_context context;
-    attacher attachment;
-    exporter exports;
-    loader loads;
-    reminder_poller reminders;
-    bool has_last_turn = false; ///< The last wake-up was for an evicted reminder.
-  };
 
   // -- engine.cpp: the lifecycle of activations
-  std::uint32_t shard_of(std::string_view key) const noexcept;
+  std::uint32_t shard_of(std::string_view key) const noexcept {
+    return durable::shard_of(key, options_.shard_count);
+  }
   activation* find(activation_id id);
   activation* find(const address& location) const;
   activation& activate(address location);
@@ -212,7 +199,6 @@ private:
   std::optional<revision> inbox_revision_min(const activation& entity) const;
   void on_inbox(activation& entity, const result<kv::range_reply>& page);
   bool can_wake() const noexcept;
-  std::optional<agenda::wakeup> pop_wakeup();
   void start_wakeups();
   void wake_for_request(activation& entity, bool is_stalled);
   bool wake_for_parked(activation& entity);
@@ -273,18 +259,8 @@ private:
   void take_guard_effects();
   void release_guard(const ownership& shard);
 
-  // -- engine_database.cpp
-  std::optional<std::uint64_t> last_use_ms(const address& location) const;
-  void load_evicted_state(activation& entity, export_marks marks, revision store_revision);
-  void on_evicted_state(const state_load& load, result<row_value> row);
-  void on_reminders_evicted(const address& location, std::uint64_t due_ms);
-  void forget_distant_reminders(const activation& entity);
-  void pair_state_with_record(activation& entity, change_set& changes) const;
-  void advance_database();
-  std::uint64_t database_due_ms() const;
-
   // -- engine_sql.cpp
-  std::unique_ptr<sql::storage> make_sql_storage(base::random rng);
+  std::unique_ptr<sql::storage> make_sql_storage();
   void take_sql_decisions();
   void claim_reserve(const activation& entity, change_set& changes) const;
   bool refuse_early(activation& entity, const handler_result& outcome);
@@ -323,7 +299,6 @@ private:
   mailboxes mailboxes_;
   outbox outbox_;
   waiters waiters_;
-  std::optional<database_parts> database_;
 };
 
 } // namespace quorate::durable

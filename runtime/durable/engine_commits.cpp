@@ -35,13 +35,8 @@ void engine::on_commit(commit_result outcome) {
   };
   decided.erase(std::remove_if(decided.begin(), decided.end(), belongs_to_guard), decided.end());
   for (const auto id : decided)
-    if (auto* entity = find(id)) {
+    if (auto* entity = find(id))
       entity->written_by = writer_.last_revision();
-      if (database_)
-        database_->exports.on_changed(entity->location);
-    }
-  if (database_ && base::has_trait(failure.code, base::out_of_space))
-    database_->exports.on_memory_full();
   if (sql_ && base::has_trait(failure.code, base::out_of_space))
     sql_->pruner.on_memory_full();
   if (failure.code == errc::none) {

@@ -47,21 +47,7 @@ void engine::on_control(const kv::record& stored) {
   control_.created = stored.create_revision;
   control_.modified = stored.mod_revision;
   control_.version = stored.version;
-  control_.database = record.database;
-  if (!database_)
-    return;
-  database_->exports.set_control_revision(stored.mod_revision);
-  if (auto& context = database_->context; context.attached.epoch != record.database.epoch) {
-    context.attached = record.database;
-    context.attached_at = stored.mod_revision;
-    context.access = database_access::unchecked;
-    database_->exports.restart();
-    database_->reminders.restart();
-  }
-  if (control_.has_edited_all)
-    database_->exports.rescan();
-  for (const auto& key : record.edited)
-    database_->exports.on_changed({shard_of(key), key});
+  control_.announces_edit = record.announces_edit;
 }
 
 /// Loads the edited entities again. No change set is in flight, so none of their staged changes has
@@ -82,7 +68,7 @@ void engine::apply_control() {
   if (sql_) // An operator may have appended to the journals.
     for (const auto& [shard, owned] : shards_)
       if (control_.has_edited_all || std::ranges::contains(edited | std::views::keys, shard))
-        sql_->shared.invalidate(shard);
+        sql_->shared.on_edited(shard, control_.announces_edit);
   control_.edited.clear();
   control_.has_edited_all = control_.is_pending = false;
   writer_.accept_control(control_.modified, affected);

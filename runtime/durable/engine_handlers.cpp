@@ -377,15 +377,12 @@ result<change_set> engine::apply(activation& entity, handler_result& outcome) {
 }
 
 void engine::write_state(activation& entity, handler_result& outcome, change_set& changes) {
-  const bool is_forced = outcome.forces_export && control_.database.uses_database();
+  const bool is_forced = outcome.renews_json && sql_;
   if (!outcome.state || (!is_forced && *outcome.state == entity.state))
     return;
   entity.state = std::move(*outcome.state);
-  const bool leaves_tombstone = entity.state.empty() && control_.database.uses_database()
-                                && !mutated(mutant::database_erase_leaves_no_tombstone);
-  changes.writes.push_back({keys_.key(folder::state, entity.location.second),
-                            leaves_tombstone ? shared_bytes::copy_of(tombstone) : entity.state});
-  changes.is_visible = changes.has_state = true;
+  changes.writes.push_back({keys_.key(folder::state, entity.location.second), entity.state});
+  changes.is_visible = true;
 }
 
 /// Moves the first task out of the mailbox. Even a task without changes waits for earlier commits,
@@ -400,11 +397,10 @@ void engine::stage(activation& entity, change_set changes) {
   const bool is_visible = changes.is_visible;
   if (handled.has_changes) {
     set_next_timeout(entity, changes);
-    pair_state_with_record(entity, changes);
     changes.activation = entity.id;
     changes.shard = {entity.location.first, entity.token};
-    changes.is_inbox_delivery = handled.origin == task::source::inbox
-                                || (handled.erases && entity.parked.has_erasure_notice());
+    changes.may_use_reserve = handled.origin == task::source::inbox
+                              || (handled.erases && entity.parked.has_erasure_notice());
     if (sql_)
       claim_reserve(entity, changes);
     if (handled.origin == task::source::reminder

@@ -78,9 +78,6 @@ void engine::check_hung_handlers() {
 
 agenda::wakeup engine::oldest_wakeup() const {
   auto out = agenda_.oldest(now());
-  if (auto evicted = database_ ? database_->reminders.oldest() : out;
-      evicted.waiting_since_ms < out.waiting_since_ms)
-    out = std::move(evicted);
   for (const auto id : wakeups_.active())
     if (const auto& entity = activations_.at(id);
         entity.wakeup->waiting_since_ms < out.waiting_since_ms)
@@ -93,13 +90,6 @@ std::vector<troubled_entity> engine::troubled_entities() const {
   if (const auto oldest = oldest_wakeup();
       !control_.is_paused && now().steady_ms >= oldest.waiting_since_ms + overdue_delivery_ms_min)
     out.push_back({health_check::overdue_deliveries, {}, oldest.entity.second, {}});
-  if (const auto database = counts_of_database()) {
-    constexpr std::uint64_t reported_export_lag_ms = 60'000;
-    if (database->export_lag_ms >= reported_export_lag_ms)
-      out.push_back({health_check::lagging_exports});
-    if (database->failover_margin_ms < options_.database->evict_after_ms)
-      out.push_back({health_check::early_evictions});
-  }
   return out;
 }
 

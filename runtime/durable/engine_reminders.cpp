@@ -232,7 +232,7 @@ void engine::stage_failed_attempt(activation& entity, error reason, failure_outc
       *entity.reminders, failed.is_dead() ? reminder_cancellation(retry.reminder) : retry);
     write_reminders(entity, changes);
     if (failed.after_failure == failure_outcome::hold)
-      changes.writes.push_back({keys_.hold_marker(entity.location.second), {}});
+      changes.writes.push_back({keys_.reserve_claim(entity.location.second), {}});
   } else if (failed.is_dead()) {
     remove_message(entity, failed.inbox_key, changes);
   } else {

@@ -41,9 +41,8 @@ result<void> load_from(const std::vector<kv::txn_step_result>& steps, activation
   auto record = read_entity_record(first_value(range_at(1)).view());
   if (!record)
     return record.error();
-  entity.state = state_in(first_value(range_at(0)));
+  entity.state = first_value(range_at(0));
   entity.reminders = share_reminders(reminder_table{std::move(record->reminders)});
-  entity.has_evicted_reminders = false;
   entity.unread_folders.clear();
   for (std::size_t index = 0; index < paged_folders.size(); ++index)
     if (2 + index < steps.size() ? !range_at(2 + index).records.empty() : record->rows.has_rows)
@@ -98,8 +97,6 @@ kv::store_request entity_reader::to_request(const pending_read& query,
       all.then.emplace_back(txns::first_key_query(kind == folder::dead
                                                     ? kv::prefix_range(keys_.key(kind, key, {}))
                                                     : range_to_load(kind, key)));
-  if (host_.on_state_absent)
-    all.then.emplace_back(txns::key_value_query(mark_range(keys_, partition_of(key))));
   return kv::txn_read_request{txns::single_block_txn(std::move(all))};
 }
 
@@ -259,10 +256,6 @@ void entity_reader::on_entity(activation& entity, const store_response& reply) {
   const auto& steps = found->results.blocks.at(0).steps;
   if (const auto loaded = load_from(steps, entity); !loaded)
     return host_.on_loaded(entity, loaded);
-  if (host_.on_state_absent && std::get<kv::range_result>(steps.front()).records.empty())
-    return host_.on_state_absent(
-      entity, read_marks(keys_, std::get<kv::range_result>(steps.back()).records),
-      found->store_revision);
   load_rest(entity);
 }
 

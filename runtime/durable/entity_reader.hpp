@@ -5,7 +5,6 @@
 #pragma once
 
 #include "runtime/durable/activation.hpp"
-#include "runtime/durable/database/marks.hpp"
 #include "runtime/durable/sql/item_reader.hpp"
 
 #include <cstdint>
@@ -30,8 +29,6 @@ public:
     /// Returns the revision from which on any replica may serve the inbox, or nothing if the read
     /// must be linearizable.
     std::function<std::optional<revision>(const activation&)> inbox_revision_min;
-    /// Set if the host has a database. Called if the store has no state, and takes over the load.
-    std::function<void(activation&, export_marks, revision)> on_state_absent{};
   };
 
   /// All references must outlive the reader.
@@ -47,8 +44,6 @@ public:
   }
 
   void load(activation& entity);
-  /// Continues a load whose state is known.
-  void load_rest(activation& entity);
   void read_inbox(activation& entity) {
     entity.wakeup->inbox_read = read(
       {entity.id, folder::inbox, {}, host_.inbox_revision_min(entity).value_or(revision{})});
@@ -92,6 +87,7 @@ private:
   void on_probes(const store_response& reply);
   void on_inbox(activation& entity, revision revision_min, const result<kv::range_reply>& page);
   void on_entity(activation& entity, const store_response& reply);
+  void load_rest(activation& entity);
   result<void> load_page(activation& entity, folder kind, const std::vector<kv::record>& records);
   void on_page(activation& entity, folder kind, const result<kv::range_reply>& page);
 

@@ -183,7 +183,6 @@ void change_set::add_record(std::string key, shared_reminders reminders, row_sta
                     false,
                     std::make_shared<const staged_record>(std::move(reminders), std::move(rows),
                                                           encoded_bytes, memory_bytes)});
-  has_record = true;
 }
 
 std::size_t change_set::bytes() const noexcept {
@@ -334,7 +333,7 @@ kv::change group_commit::start_batch(std::uint64_t now_ms) {
       break;
     // After a refusal, no other change may use the memory that is reserved for deliveries.
     if (batch_size_max_ < batch_change_sets_max
-        && changes.is_inbox_delivery != staged_.front().is_inbox_delivery)
+        && changes.may_use_reserve != staged_.front().may_use_reserve)
       break;
     merged.add(changes);
     batch_shards_.insert(changes.shard);
@@ -490,7 +489,7 @@ bool group_commit::has_decision() const {
   if (phase_ == phase::applying)
     return !journal_->is_applying();
   return journal_ != nullptr && phase_ == phase::idle && !staged_.empty()
-         && journal_->refusal(staged_.front()) != nullptr;
+         && journal_->refuses(staged_.front());
 }
 
 /// The shards of a batch have separate outcomes. The applied change sets are decided first.
@@ -498,10 +497,9 @@ std::optional<commit_result> group_commit::take_decision() {
   if (!has_decision())
     return std::nullopt;
   if (phase_ == phase::idle) {
-    auto reason = *journal_->refusal(staged_.front());
-    while (batch_size_ < staged_.size() && journal_->refusal(staged_[batch_size_]) != nullptr)
+    while (batch_size_ < staged_.size() && journal_->refuses(staged_[batch_size_]))
       ++batch_size_;
-    return decide(std::move(reason));
+    return decide(sql::unavailable_error());
   }
   const auto batch = std::views::take(staged_, static_cast<std::ptrdiff_t>(batch_size_));
   const auto is_applied = [this](const change_set& x) {

@@ -71,15 +71,14 @@ struct change_set {
   std::vector<key_write> writes{};
   std::vector<kv::txn_block> jobs{};
   std::vector<kv::key_range> erased_ranges{}; ///< They contain no key of `writes`.
-  /// The changes remove a message from its inbox, or record its failed attempt. A store that is
-  /// full accepts such changes if they are alone in their transaction.
-  bool is_inbox_delivery = false;
+  /// The changes remove a message from its inbox, record its failed attempt, or have a
+  /// `set_keys::reserve_claim`. A store that is full accepts such changes if they are alone in
+  /// their transaction.
+  bool may_use_reserve = false;
   /// Each block withdraws a job or a question, and its first condition has the key that decides.
   std::vector<kv::txn_block> withdrawals{};
   std::size_t erased_rows = 0;
   bool is_visible = false; ///< A handler can see the changes: in state, rows or open questions.
-  bool has_state = false;  ///< The `writes` include the entity's state.
-  bool has_record = false; ///< The `writes` include the `entity_record`.
 
   /// Writes the `entity_record`, in which `change_count` reminders have changed.
   void add_record(std::string key, shared_reminders reminders, row_status rows,

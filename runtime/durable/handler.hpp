@@ -143,7 +143,7 @@ struct handler_result {
   std::vector<error> problems{}; ///< Mistakes that don't fail the call.
   std::string reply_layout{};    ///< For a question, whose `reply` is a local value.
   /// In a set with a database, `state` is written even if it is unchanged, to renew its JSON.
-  bool forces_export = false;
+  bool renews_json = false;
   std::vector<outgoing_question> questions{};     ///< In call order.
   std::vector<std::string> cancelled_questions{}; ///< The ids of questions from earlier calls.
   std::string traceparent{};                      ///< For the call's messages and its reply.

@@ -116,6 +116,10 @@ std::optional<std::string> set_keys::entity_of(folder kind, std::string_view sto
   return entity && key(kind, *entity) == store_key ? entity : std::nullopt;
 }
 
+std::uint32_t shard_of(std::string_view entity, std::uint32_t shard_count) noexcept {
+  return sharding::shard_layout{shard_count, shard_hash::mixed}.shard_of(entity);
+}
+
 std::string_view id_in(std::string_view store_key) {
   return store_key.substr(store_key.rfind('/') + 1);
 }

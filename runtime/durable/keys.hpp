@@ -41,9 +41,9 @@ public:
   std::string rows(std::string_view entity) const {
     return key(folder::rows, entity, {});
   }
-  /// Returns a key that never exists. A transaction deletes it to tell the leader that it holds one
-  /// of the entity's reminders, or makes room in a set in SQL. A full store accepts both.
-  std::string hold_marker(std::string_view entity) const {
+  /// Returns a key that never exists. A transaction deletes it to claim the reserve of a full
+  /// store, if it holds one of the entity's reminders, or makes room in a set in SQL.
+  std::string reserve_claim(std::string_view entity) const {
     return prefix_ + "held/" + kv::escape_name(entity);
   }
   /// Returns the part of an entity's inbox that is to be delivered.
@@ -67,6 +67,9 @@ public:
   }
   std::string commit_marker(std::uint32_t shard) const {
     return markers_ + std::to_string(shard);
+  }
+  kv::key_range commit_markers() const {
+    return {markers_ + '0', markers_ + char{'9' + 1}};
   }
   /// Returns the prefix of the recorded layouts, which may be written in a full store.
   std::string types_prefix() const {
@@ -96,6 +99,10 @@ public:
   std::string question_defaults(std::string_view name, std::uint64_t version) const;
   /// Returns the key of the layout for which a reference stands.
   std::string schema(std::string_view reference) const;
+  /// Returns the key that has the progress of an attachment to a database.
+  std::string attachment_progress() const {
+    return markers_ + "attaching";
+  }
   /// Returns the key of the set's `control_record`.
   std::string control() const {
     return markers_ + "control";
@@ -112,6 +119,9 @@ private:
   std::string prefix_;
   std::string markers_;
 };
+
+/// Returns the shard of an entity.
+std::uint32_t shard_of(std::string_view entity, std::uint32_t shard_count) noexcept;
 
 /// Returns a type's name and version as in keys, such as `account/1`.
 inline std::string type_path(std::string_view name, std::uint64_t version) {

@@ -39,9 +39,9 @@ inline edit erase_listed_record(const set_editor& editor, folder kind, const std
 
 /// Removes a reminder from the store. The edit is empty unless the reminder has this stamp.
 inline result<edit> erase_listed_reminder(const set_editor& editor, const std::string& entity,
-                                          const stored_reminders& stored, const std::string& name,
+                                          const kv::record& stored, const std::string& name,
                                           std::uint64_t stamp) {
-  auto record = read_entity_record(stored.list.value.view());
+  auto record = read_entity_record(stored.value.view());
   if (!record)
     return record.error();
   const auto found = find_reminder(record->reminders, name);

@@ -176,6 +176,12 @@ struct entity_record {
   row_status rows{};
 };
 
+/// Returns whether the entity has work without a time: an unreadable record, a purge of rows, or
+/// the check of a held reminder.
+inline bool is_due_at_once(const result<entity_record>& stored) {
+  return !stored || !stored->rows.dropped.empty() || has_held_reminder(stored->reminders);
+}
+
 /// Returns an empty text for an empty record, whose key is deleted.
 std::string write_entity_record(const reminder_list& reminders, const row_status& rows);
 /// Accepts any input. Errors: `malformed`.
@@ -236,44 +242,25 @@ struct reply_record {
 /// Returns the code of an encoded `reply_record`, without decoding its content.
 errc error_in_reply(std::string_view record);
 
-/// The value of an erased entity's state key, until the eviction deletes that key.
-inline constexpr std::string_view tombstone = kv::entity_tombstone;
-
-inline bool is_tombstone(const shared_bytes& stored) noexcept {
-  return stored.view() == tombstone;
-}
-/// Returns the state in the value of a state key; empty for a tombstone.
-inline shared_bytes state_in(shared_bytes stored) {
-  return is_tombstone(stored) ? shared_bytes{} : std::move(stored);
-}
-
-enum class attachment_phase : std::uint8_t {
-  none,
-  attached,
-  detaching, ///< Hosts evict nothing, while an operator copies the evicted states into the store.
-  cleaning,  ///< All states are in the store. The operator deletes the tombstones.
-};
+/// Where a set's states, rows, reminders and stored replies are. The releases 0.5.0 to 0.7.0 have
+/// written the values from 1 to 7; see database/former_tables.hpp.
+enum class attachment_phase : std::uint8_t { in_store = 0, in_sql = 8 };
 
 /// The relation of a set to its database.
 struct attachment {
-  attachment_phase phase = attachment_phase::none;
+  attachment_phase phase = attachment_phase::in_store;
   fingerprint cluster{};        ///< Differs from the store's cluster after a restore.
-  std::uint64_t generation = 0; ///< Rises with a detachment, an adoption, and a rollback for the
-                                ///< same cluster.
-  std::uint64_t id = 0;         ///< A random number that the database has, too.
-  std::uint64_t epoch = 0;      ///< Rises with each change, which starts new export sessions.
-  bool has_reminders = false;   ///< The rows may hold reminders (row_value.hpp).
+  std::uint64_t generation = 0; ///< Rises with each attachment and detachment.
+  std::uint64_t id = 0;         ///< Before 0.8.0, a random number that the tables have too.
+  std::uint64_t epoch = 0;      ///< Rises with each change.
 
-  bool uses_database() const noexcept {
-    return phase == attachment_phase::attached || phase == attachment_phase::detaching;
+  bool is_in_sql() const noexcept {
+    return phase == attachment_phase::in_sql;
   }
-  bool evicts_reminders() const noexcept {
-    return has_reminders && uses_database();
+  bool needs_conversion() const noexcept {
+    return phase != attachment_phase::in_store && !is_in_sql();
   }
 };
-
-/// An `attachment_phase`, plus `with_reminders`.
-enum class stored_phase : std::uint8_t { first = 0, with_reminders = 4, last = 7 };
 
 /// An operator's latest action. Each commit requires that this record is unchanged since its host
 /// has read it. Therefore an operator may edit an entity's keys in a transaction that writes it.
@@ -284,6 +271,9 @@ struct control_record {
   std::vector<std::string> edited;
   bool has_edited_all = false;
   attachment database{};
+  /// An edit follows, so the hosts of a set in SQL leave the journals of `edited` alone for a
+  /// moment.
+  bool announces_edit = false;
 
   /// Returns the key of the entity that the action has removed, or null.
   const std::string* removed_entity() const noexcept {
@@ -306,23 +296,18 @@ struct owner_record {
 
 template <class Inspector>
 inspected<Inspector, attachment> inspect(Inspector& f, attachment& x) {
-  constexpr auto flag = static_cast<int>(stored_phase::with_reminders);
-  auto phase = static_cast<stored_phase>(static_cast<int>(x.phase) + (x.has_reminders ? flag : 0));
-  const bool done = f.object(x).fields(f.field("phase", phase), f.field("cluster", x.cluster),
-                                       f.field("generation", x.generation), f.field("id", x.id),
-                                       f.field("epoch", x.epoch));
-  if constexpr (std::is_same_v<Inspector, base::decoder>) {
-    x.phase = static_cast<attachment_phase>(static_cast<int>(phase) % flag);
-    x.has_reminders = phase >= stored_phase::with_reminders;
-  }
-  return done;
+  return f.object(x).fields(f.field("phase", x.phase), f.field("cluster", x.cluster),
+                            f.field("generation", x.generation), f.field("id", x.id),
+                            f.field("epoch", x.epoch));
 }
 
 template <class Inspector>
 inspected<Inspector, control_record> inspect(Inspector& f, control_record& x) {
   return f.object(x).fields(f.field("is_paused", x.is_paused), f.field("edited", x.edited),
                             f.field("has_edited_all", x.has_edited_all),
-                            f.field("database", x.database));
+                            f.field("database", x.database))
+         && (!x.database.is_in_sql()
+             || f.object(x).fields(f.field("announces_edit", x.announces_edit)));
 }
 
 template <class Inspector>
@@ -423,8 +408,8 @@ inline delivery read_delivery(const shared_bytes& stored) {
 namespace quorate::base {
 
 template <>
-struct enum_bounds<durable::stored_phase>
-  : contiguous_enum_range<durable::stored_phase, durable::stored_phase::first,
-                          durable::stored_phase::last> {};
+struct enum_bounds<durable::attachment_phase>
+  : contiguous_enum_range<durable::attachment_phase, durable::attachment_phase::in_store,
+                          durable::attachment_phase::in_sql> {};
 
 } // namespace quorate::base

@@ -38,6 +38,12 @@ std::string_view table_prefix_in(std::string_view row_key) {
   return row_key.substr(0, row_key.find('/') + 1);
 }
 
+std::pair<std::string, std::string_view> split_row_key(std::string_view row_key) {
+  const auto prefix = table_prefix_in(row_key);
+  return {kv::unescape_name(prefix.substr(0, prefix.size() - 1)).value_or(""),
+          row_key.substr(prefix.size())};
+}
+
 // -- row_set --------------------------------------------------------------------------------------
 
 std::size_t row_set::count(std::string_view prefix) const {

@@ -25,6 +25,8 @@ using row_map = std::map<std::string, shared_bytes, std::less<>>;
 std::string table_prefix(std::string_view table);
 /// Returns the `table_prefix` with which a row's key starts.
 std::string_view table_prefix_in(std::string_view row_key);
+/// Returns the table's name, and the encoded key within that table.
+std::pair<std::string, std::string_view> split_row_key(std::string_view row_key);
 
 class row_set {
 public:

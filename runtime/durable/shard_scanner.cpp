@@ -85,7 +85,6 @@ std::optional<sharding::request> shard_scanner::next_request() {
   if (!backoff_.may_send(clock_.now().steady_ms) || is_reading_ || scans_.empty())
     return std::nullopt;
   is_reading_ = true;
-  evicted_during_read_.clear();
   current_ = std::move(scans_.front());
   scans_.pop_front();
   auto page = txns::key_value_query(current_->rest);
@@ -162,15 +161,10 @@ void shard_scanner::add_to_agenda(const scan& source, const kv::record& record) 
     const auto due_ms = is_parked(record.key) ? pace_parked(*key) : now.steady_ms;
     return agenda_.hint_deliveries({source.shard, std::move(*key)}, due_ms, due_ms);
   }
-  if (evicted_during_read_.count(*key) != 0)
-    return;
   // An unreadable record wakes its entity, whose load reports the problem, as it purges rows.
   const auto stored = read_entity_record(record.value.view());
   agenda_.hint_reminder({source.shard, std::move(*key)},
-                        stored && stored->rows.dropped.empty()
-                            && !has_held_reminder(stored->reminders)
-                          ? clock_.due_ms(stored->reminders)
-                          : now.wall_ms);
+                        is_due_at_once(stored) ? now.wall_ms : clock_.due_ms(stored->reminders));
 }
 
 /// Returns when an entity repeats its parked questions. Few of them have missed a change, so their

@@ -47,12 +47,6 @@ public:
   /// Scans the reminders of all shards again, and optionally their inboxes.
   void rescan(bool includes_inboxes);
 
-  /// The page in flight may still list the entity's reminders, which must not reenter the agenda.
-  void on_reminders_evicted(const std::string& entity) {
-    if (current_ && current_->kind == subject::reminders)
-      evicted_during_read_.insert(entity);
-  }
-
   std::optional<sharding::request> next_request();
   found_records on_reply(const store_response& reply);
   found_records on_watch(kv::watch_id id, const client_side::watch_notification& update);
@@ -92,7 +86,6 @@ private:
   std::deque<scan> scans_;
   bool is_reading_ = false;
   std::optional<scan> current_; ///< Empty during a read if the shard was removed meanwhile.
-  std::set<std::string> evicted_during_read_;
   std::map<kv::watch_id, scan> watches_;
   std::uint64_t last_watch_ = 0;
   revision last_revision_{};

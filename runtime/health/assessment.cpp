@@ -79,9 +79,9 @@ health_problems find_refused_partitions(const std::vector<shard_set_facts>& sets
     if (const auto& hosts = set.refusing_hosts; !hosts.empty())
       out.push_back(
         {health_check::refused_partitions, set.name, hosts.size(), true,
-         "The database of " + in_quotes(set.name) + " doesn't match the store at "
+         "The database of " + in_quotes(set.name) + " fails or doesn't match the store at "
            + counted_noun(hosts.size(), "host") + ": " + in_quotes(hosts.front().process)
-           + " refuses " + counted_noun(hosts.front().partition_count, "partition")
+           + " refuses " + counted_noun(hosts.front().partition_count, "shard")
            + ". For the cause, run 'quorate entity reconcile " + set.name + " --postgres URL'."});
   return out;
 }
@@ -306,10 +306,6 @@ std::string_view to_string(health_check check) noexcept {
     return "crash_loops";
   case health_check::postponed_jobs:
     return "postponed_jobs";
-  case health_check::lagging_exports:
-    return "lagging_exports";
-  case health_check::early_evictions:
-    return "early_evictions";
   case health_check::paused_by_restore:
     return "paused_by_restore";
   case health_check::wrong_clocks:
@@ -337,11 +333,7 @@ health_findings assess_health(const health_facts& facts) {
        {std::pair{health_check::hung_handlers, "have a hung handler"},
         std::pair{health_check::overloaded_entities, "are overloaded"},
         std::pair{health_check::overdue_deliveries, "have overdue deliveries"},
-        std::pair{health_check::wrong_clocks, "ignore a wrong wall clock"},
-        std::pair{health_check::lagging_exports, "haven't reached their database for a minute"},
-        std::pair{health_check::early_evictions,
-                  "are evicted early for lack of memory, so the margin for a failover of their "
-                  "database has shrunk"}})
+        std::pair{health_check::wrong_clocks, "ignore a wrong wall clock"}})
     add_problems(out, find_troubled_entities(durable_sets.items, check, predicate));
   add_problems(out, find_pauses_of_restore(paused_by_restore));
   add_problems(out, find_unserved_jobs(queues.items));
@@ -372,7 +364,6 @@ health_findings assess_health(const health_facts& facts) {
   gaps.add(durable_sets.failure, "durable entities",
            {health_check::dead_letters, health_check::overloaded_entities,
             health_check::hung_handlers, health_check::overdue_deliveries,
-            health_check::lagging_exports, health_check::early_evictions,
             health_check::wrong_clocks});
   if (!zones)
     gaps.add(zones.error(), "zones", {health_check::critical_zones});

@@ -17,9 +17,6 @@ inline constexpr std::string_view job_key_prefix = "_quorate/1/jobs/";
 /// The states, reminders, inboxes and replies of durable entities, which count as user data.
 inline constexpr std::string_view entity_keys = "_quorate/1/entities/";
 
-/// The value of an erased entity's state key in a set with a database, until the eviction.
-inline constexpr std::string_view entity_tombstone{"\0\0erased", 8};
-
 /// The last id in an entity's inbox: the notice that the entity's erasure still has waits to end.
 inline constexpr std::string_view erasure_notice_id = "~zw";
 
@@ -75,12 +72,6 @@ constexpr bool is_call_key(std::string_view key) noexcept {
 constexpr bool is_entity_report_key(std::string_view key) noexcept {
   return key_within_set(entity_keys, key).substr(0, entity_report_folder.size())
          == entity_report_folder;
-}
-
-constexpr bool is_entity_tombstone(std::string_view key, std::string_view value) noexcept {
-  constexpr std::string_view state_folder = "state/";
-  return value == entity_tombstone
-         && key_within_set(entity_keys, key).substr(0, state_folder.size()) == state_folder;
 }
 
 constexpr bool is_process_key(std::string_view key) noexcept {

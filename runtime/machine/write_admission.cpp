@@ -132,7 +132,7 @@ std::vector<const kv::txn_step*> steps_of_all_branches(const kv::txn& transactio
 }
 
 /// The kinds of data that puts add, by descending priority. Several puts have their lowest
-/// priority. `erasures` are the tombstones and the erasure notices of entities.
+/// priority. `erasures` are the erasure notices of entities.
 enum class added_data : std::uint8_t { nothing, internal_keys, erasures, user_data };
 
 added_data data_added_by(const kv::store& store, const kv::put_step& put, bool is_disk_low) {
@@ -143,8 +143,7 @@ added_data data_added_by(const kv::store& store, const kv::put_step& put, bool i
   const bool is_notice = is_inbox_key(put.key)
                          && std::string_view{put.key}.substr(put.key.rfind('/') + 1)
                               == kv::erasure_notice_id;
-  return is_notice || kv::is_entity_tombstone(put.key, put.value.view()) ? added_data::erasures
-                                                                         : added_data::user_data;
+  return is_notice ? added_data::erasures : added_data::user_data;
 }
 
 added_data data_added_by(const kv::store& store, const std::vector<const kv::txn_step*>& steps,
@@ -309,7 +308,7 @@ result<memory_reserve> write_admission::check_growth(const machine& state,
   auto added = data_added_by(store, *writes, space.is_disk_low);
   if (added == added_data::user_data && steps)
     added = data_added_by(store, *steps, space.is_disk_low);
-  // Only a host can evict tombstones, so they must leave a part of the reserve for its join.
+  // Only a host can delete erasure notices, so they must leave a part of the reserve for its join.
   const auto rank = added == added_data::erasures ? memory_reserve::deliveries
                                                   : memory_reserve::internal_keys;
   if (is_full && (added == added_data::internal_keys || added == added_data::erasures)

@@ -17,8 +17,8 @@ class machine;
 /// The reserves from which writes may add data to a full store, by descending priority. A
 /// *delivery* is a transaction that deletes or overwrites exactly one existing inbox key.
 enum class memory_reserve : std::uint8_t {
-  internal_keys, ///< `internal_keys_reserve_bytes`, if only internal keys and tombstones grow.
-                 ///< Writes with a tombstone may use the first half.
+  internal_keys, ///< `internal_keys_reserve_bytes`, if only internal keys and erasure notices
+                 ///< grow. Writes with a notice may use the first half.
   deliveries,    ///< Half as much, for deliveries that don't enlarge the inboxes.
   fan_out,       ///< Half as much, for deliveries that send more bytes than they consume.
   none,

@@ -148,7 +148,8 @@ std::optional<shard_key> shard_keys::parse(std::string_view key) const {
 std::string to_text(const shard_layout& layout) {
   return std::to_string(layout.count) + (layout.hash == shard_hash::mixed ? " mixed" : "")
          + (layout.restricted != restriction::none ? " restricted" : "")
-         + (layout.restricted == restriction::evicted_reminders ? " reminders" : "");
+         + (layout.restricted == restriction::evicted_reminders ? " reminders" : "")
+         + (layout.restricted == restriction::sql ? " sql" : "");
 }
 
 std::optional<shard_layout> parse_layout(std::string_view text) {
@@ -158,7 +159,8 @@ std::optional<shard_layout> parse_layout(std::string_view text) {
     return std::nullopt;
   const shard_layout out{static_cast<std::uint32_t>(*count),
                          text.find(" mixed") != text.npos ? shard_hash::mixed : shard_hash::fnv1a,
-                         text.find(" reminders") != text.npos    ? restriction::evicted_reminders
+                         text.contains(" sql")                   ? restriction::sql
+                         : text.find(" reminders") != text.npos  ? restriction::evicted_reminders
                          : text.find(" restricted") != text.npos ? restriction::database
                                                                  : restriction::none};
   return to_text(out) == text ? std::optional{out} : std::nullopt;

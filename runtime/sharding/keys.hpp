@@ -48,7 +48,7 @@ enum class shard_key_kind : std::uint8_t {
   host, ///< A fenced host and its address. Attached to its host lease, which peers may revoke.
   liveness_check,     ///< A fenced host must delete this key, or its lease is revoked.
   failing_requests,   ///< A caller's requests keep failing. The value is the error's name.
-  refused_partitions, ///< A host refuses partitions of its database. The value is their number.
+  refused_partitions, ///< A host refuses shards because of its database. The value is their number.
   exposed_messages,   ///< The messages that a host of durable entities accepts as JSON.
   /// A host's troubled entities. The value has their keys, so it is stored with the set's entities,
   /// which a caller may not read.
@@ -62,8 +62,8 @@ inline constexpr std::array health_report_folders{
   std::pair{shard_key_kind::refused_partitions, "refused/"},
   std::pair{shard_key_kind::exposed_messages, "exposes/"}};
 
-/// The value of a `qualification_key`. Release 0.7.0 requires it.
-inline constexpr std::string_view reminders_qualification = "reminders";
+/// The value of a `qualification_key`. Earlier releases write other values.
+inline constexpr std::string_view sql_qualification = "sql";
 
 struct shard_key {
   shard_key_kind kind{};
@@ -93,11 +93,12 @@ public:
     return members_prefix() + escape_name(process);
   }
   /// Returns the keys of all members, and the keys of the restrictions above `passed`.
-  kv::key_range members_range(restriction passed = restriction::evicted_reminders) const;
+  kv::key_range members_range(restriction passed = restriction::sql) const;
   /// Returns the key that a restricted set has among its members. It names no process, and sorts
   /// before the keys of higher restrictions.
   std::string restriction_key(restriction level) const {
-    return members_prefix() + (level == restriction::database ? "" : std::string{"\0/", 2});
+    return members_prefix() + (level == restriction::database ? "" : std::string{"\0/", 2})
+           + (level == restriction::sql ? "sql" : "");
   }
   /// Returns the key that a qualified process writes with its member key.
   std::string qualification_key(std::string_view process) const {

@@ -36,14 +36,13 @@ kv::txn member_txn_factory::make_join_txn(shard_layout layout, const member_valu
   std::vector<kv::txn_step> join{make_member_put_step(member),
                                  erase(keys_.successor_key(process_))};
   if (is_qualified)
-    join.push_back(
-      put(keys_.qualification_key(process_), std::string{reminders_qualification}, lease_));
+    join.push_back(put(keys_.qualification_key(process_), std::string{sql_qualification}, lease_));
   join.emplace_back(keys_only_query(kv::single_key(keys_.member_key(process_))));
   std::vector<kv::txn_block> cases{
     {{key_absent(keys_.layout_key())}, {put(keys_.layout_key(), to_text(layout))}, {}}};
   add_join_cases(layout, member, cases);
   if (is_qualified)
-    for (const auto level : {restriction::database, restriction::evicted_reminders})
+    for (const auto level : all_restrictions)
       add_join_cases({layout.count, layout.hash, level}, member, cases);
   for (auto& each : cases)
     each.then.insert(each.then.end(), join.begin(), join.end());

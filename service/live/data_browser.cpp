@@ -7,7 +7,6 @@
 #include "service/json_api/responses.hpp"
 #include "service/live/data_viewer.hpp"
 
-#include <quorate/durable/database.hpp>
 #include <quorate/durable/inspection.hpp>
 #include <quorate/queue.hpp>
 
@@ -177,8 +176,9 @@ result<durable_page> search_data_items(const client& store, durable_item_kind ki
 result<json> list_data_items(const data_viewer& viewer, durable_item_kind kind,
                              const data_query& query) {
   const auto& store = viewer.store();
-  const auto page = query.prefix ? search_data_items(store, kind, query)
-                                 : list_durable_items(store, query.name, kind, query.key,
+  const auto& reader = viewer.item_reader(query.name);
+  const auto page = query.prefix ? search_data_items(reader, kind, query)
+                                 : list_durable_items(reader, query.name, kind, query.key,
                                                       query.cursor, data_page_rows_max);
   if (!page)
     return page.error();
@@ -186,8 +186,6 @@ result<json> list_data_items(const data_viewer& viewer, durable_item_kind kind,
       !known)
     return known.error();
   auto out = page_of(page->items, page->next, !query.key.empty());
-  out["omits_evicted"] = (kind == durable_item_kind::state || kind == durable_item_kind::reminder)
-                         && has_durable_database(store, query.name).value_or(false);
   const auto rights = viewer.read_rights();
   out["is_read_only"] = !rights.may_change_set(query.name);
   add_awaited_jobs(store, rights, page->items, out["rows"]);
@@ -295,7 +293,9 @@ json list_data_names(const data_viewer& viewer) {
     out["errors"].push_back("The queues can't be listed: " + to_string(queues.error()));
   for (const auto& set : sets.value_or(std::vector<durable_set_info>{})) {
     auto& row = out["sets"].emplace_back(
-      json{{"counts", {set.entities, set.with_reminders, set.messages, set.dead_letters}},
+      json{{"counts",
+            {set.has_database ? json{} : json(set.entities),
+             set.has_database ? json{} : json(set.with_reminders), set.messages, set.dead_letters}},
            {"paused", set.paused},
            {"is_read_only", !rights.may_change_set(set.name)},
            {"has_database", set.has_database}});

@@ -1,5 +1,6 @@
 #include "service/live/data_viewer.hpp"
 
+#include <quorate/durable/database.hpp>
 #include <quorate/internal/durable.hpp>
 
 #include <algorithm>
@@ -71,6 +72,12 @@ result<entity_history> data_viewer::read_history(const std::string& set,
                                                  const std::string& key) const {
   const auto allowed = check_set(set);
   return allowed ? read_entity_history(node_, set, key) : allowed.error();
+}
+
+const client& data_viewer::item_reader(const std::string& set) const {
+  return has_durable_database(node_, set).value_or(false) && check_durable_read_access(store_, set)
+           ? node_
+           : store_;
 }
 
 std::vector<std::optional<asking_entity>> data_viewer::find_askers(

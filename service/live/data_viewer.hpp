@@ -51,6 +51,8 @@ public:
   result<std::vector<durable_set_info>> describe_sets() const;
   /// Unlike the viewer, the node may always call the entity's owner.
   result<entity_history> read_history(const std::string& set, const std::string& key) const;
+  /// Returns the client that lists the set's items. For a set in SQL, that needs a call to a host.
+  const client& item_reader(const std::string& set) const;
   /// Returns one element for each job, which is also empty after an error.
   std::vector<std::optional<asking_entity>> find_askers(const std::string& queue_name,
                                                         const std::vector<std::string>& jobs) const;

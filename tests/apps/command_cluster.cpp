@@ -1,6 +1,7 @@
 #include "tests/apps/command_cluster.hpp"
 
-#include "runtime/durable/database/memory_tables.hpp"
+#include "runtime/durable/database/entity_database.hpp"
+#include "runtime/durable/sql/memory_items.hpp"
 #include "apps/quorate/command/command.hpp"
 #include "tests/support/json_schema.hpp"
 #include "tests/support/wait_until.hpp"
@@ -77,18 +78,17 @@ std::ostream& operator<<(std::ostream& out, const outcome& x) {
 /// `quorate::testing::memory_database` would hide GoogleTest's namespace in this program.
 std::shared_ptr<entity_database> make_database() {
   struct single_set final : entity_database {
-    result<durable::database_reply> execute(const std::string&,
-                                            const durable::database_request& request) override {
-      const std::lock_guard guard{mutex};
-      return tables.execute(request, 0);
-    }
     result<durable::sql::item_reply> execute(const std::string&,
-                                             const durable::sql::item_request&) override {
-      return make_error(errc::database_unavailable);
+                                             const durable::sql::item_request& request) override {
+      const std::lock_guard guard{mutex};
+      return items.execute(request, 0);
+    }
+    result<std::vector<std::string>> list_sets() override {
+      return std::vector<std::string>{};
     }
 
     std::mutex mutex;
-    durable::memory_tables tables;
+    durable::sql::memory_items items;
   };
   return std::make_shared<single_set>();
 }

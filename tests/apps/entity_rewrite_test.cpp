@@ -2,7 +2,6 @@
 #include "quorate/durable.hpp"
 #include "quorate/durable/inspection.hpp"
 #include "tests/apps/command_cluster.hpp"
-#include "tests/support/wait_until.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -23,12 +22,10 @@ durable_entities host_gauge(command_cluster& quorate, const std::string& key) {
   durable_behavior<state> behavior;
   behavior.template on<state>([](auto& self, const state&) { self.save(); });
   durable_options options;
-  options.evict_after = {};
   options.database = quorate.database;
   const auto store = quorate.nodes().client();
   auto out = durable_entities::join(store, "s", behavior, options).value();
   EXPECT_TRUE(out.request(key, state{}));
-  EXPECT_TRUE(wait_until([&] { return list_durable_sets(store).value().at(0).entities == 0; }));
   return out;
 }
 
@@ -37,7 +34,7 @@ TEST(entity_verbs, rewrite_prints_the_types_and_names_unreadable_states) {
   EXPECT_EQ(quorate.run({"entity", "rewrite", "s"}).code, exit_refused);
   {
     const auto first = host_gauge<1>(quorate, "old\xff");
-    EXPECT_THAT(quorate.run({"entity", "rewrite", "s"}).err, testing::HasSubstr("--postgres URL"));
+    EXPECT_EQ(quorate.run({"entity", "rewrite", "s"}).out, "1 state rewritten as gauge/1.\n");
     quorate.environment["QUORATE_POSTGRES"] = "postgresql://";
     const auto complete = quorate.run({"entity", "rewrite", "s"});
     EXPECT_EQ(complete.code, exit_ok);

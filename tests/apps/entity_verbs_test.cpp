@@ -90,38 +90,51 @@ TEST(entity_verbs, show_open_questions_and_skip_answered_dead_letters) {
   EXPECT_EQ(quorate.run({"entity", "rm", "s", "--questions"}).out, "1 question removed.\n");
 }
 
-TEST(entity_verbs, say_that_states_are_evicted_and_detach_the_set) {
+TEST(entity_verbs, move_a_set_into_sql_and_back) {
   command_cluster quorate{1};
-  durable_options options;
-  options.database = quorate.database;
-  options.evict_after = {};
   durable_behavior<label_text> behavior;
   behavior.on<label_text>([](auto& self, const label_text& x) { self.state() = x; });
-  const auto labels = durable_entities::join(quorate.nodes().client(), "s", behavior, options);
-  ASSERT_TRUE(labels && labels->request("ada", label_text{"a"}));
-  const auto counts = [&] { return quorate.run({"entity", "ls", "--json"}).object()["sets"][0]; };
-  ASSERT_TRUE(wait_until([&] { return counts()["entities"] == 0; }));
-  EXPECT_THAT(quorate.run({"entity", "ls"}).out, HasSubstr("s    0 + database"));
-  EXPECT_EQ(quorate.run({"entity", "ls", "s", "--json"}).object()["omits_evicted"], true);
-  const auto blind = quorate.run({"entity", "show", "s", "ada"});
-  EXPECT_EQ(blind.code, exit_unreachable);
-  EXPECT_THAT(blind.err, HasSubstr("--postgres URL"));
-  EXPECT_EQ(quorate.run({"entity", "detach", "s"}).code, exit_usage);
+  durable_options options;
+  const auto join = [&] {
+    return durable_entities::join(quorate.nodes().client(), "s", behavior, options);
+  };
+  ASSERT_TRUE(join()->request("ada", label_text{"a"}));
+  options.database = quorate.database;
+  EXPECT_THAT(join().error().message, HasSubstr("'quorate entity attach s --postgres URL'"));
+  EXPECT_EQ(quorate.run({"entity", "attach", "s"}).code, exit_usage);
+  const auto with_database = [&](std::vector<std::string> words) {
+    words.insert(words.begin(), "entity");
+    words.insert(words.end(), {"--postgres", "postgresql://"});
+    return quorate.run(words);
+  };
+  EXPECT_EQ(with_database({"attach", "typo"}).code, exit_refused);
+  EXPECT_THAT(with_database({"attach", "--all"}).out, HasSubstr("no set has a database."));
+  EXPECT_THAT(with_database({"attach", "s", "--dry-run"}).out,
+              HasSubstr("would move 1 states, 0 rows"));
+  EXPECT_EQ(with_database({"attach", "s", "--json"}).object()["states"], 1);
+  EXPECT_EQ(with_database({"attach", "--all"}).out, "s: already attached.\n");
+  EXPECT_THAT(quorate.run({"entity", "ls"}).out, HasSubstr("s    in SQL"));
 
-  quorate.environment["QUORATE_POSTGRES"] = "postgresql://";
-  EXPECT_EQ(quorate.run({"entity", "show", "s", "ada"}).out, "state label/3 {\"text\":\"a\"}\n");
-  EXPECT_EQ(quorate.run({"entity", "show", "s", "typo"}).code, exit_refused);
-  EXPECT_EQ(quorate.run({"entity", "reconcile", "s", "--json"}).object()["lossy_partitions"], 0);
-  EXPECT_EQ(quorate.run({"entity", "reconcile", "--all", "--json"}).object()["sets"][0]["states"],
-            1);
-  EXPECT_EQ(quorate.run({"entity", "adopt", "--all"}).out, "s: nothing to adopt.\n");
-  EXPECT_EQ(quorate.run({"entity", "detach"}).code, exit_usage);
-  EXPECT_EQ(quorate.run({"entity", "detach", "s", "--all"}).code, exit_usage);
-  EXPECT_EQ(quorate.run({"entity", "detach", "s", "--json"}).code, exit_ok);
-  EXPECT_EQ(counts()["entities"], 1);
-  EXPECT_EQ(counts()["has_database"], false);
-  EXPECT_EQ(quorate.run({"entity", "detach", "s"}).code, exit_refused);
-  EXPECT_EQ(quorate.run({"entity", "detach", "--all"}).out, "no set has a database.\n");
+  const std::string shown = "state label/3 {\"text\":\"a\"}\n";
+  EXPECT_THAT(quorate.run({"entity", "show", "s", "ada"}).err, HasSubstr("With --postgres URL"));
+  EXPECT_EQ(with_database({"show", "s", "ada"}).out, shown);
+  EXPECT_EQ(with_database({"show", "s", "typo"}).code, exit_refused);
+  {
+    const auto host = join().value();
+    EXPECT_EQ(quorate.run({"entity", "show", "s", "ada"}).out, shown);
+    EXPECT_EQ(with_database({"reconcile", "s", "--json"}).object()["changed"], true);
+    EXPECT_THAT(with_database({"adopt", "--all"}).out, HasSubstr("nothing is lost"));
+  }
+  EXPECT_EQ(with_database({"detach", "s", "--all"}).code, exit_usage);
+  EXPECT_EQ(with_database({"detach", "s", "--json"}).object()["states"], 1);
+  EXPECT_EQ(quorate.run({"entity", "show", "s", "ada"}).out, shown);
+  EXPECT_EQ(with_database({"detach", "s"}).code, exit_refused);
+
+  // An interrupted detachment may leave only the journal.
+  EXPECT_EQ(
+    quorate.run({"kv", "put", "_quorate/1/entities/s/journal/" + std::string(36, '0'), ""}).code,
+    exit_ok);
+  EXPECT_THAT(with_database({"detach", "--all"}).out, HasSubstr("s: the data was already"));
 }
 
 struct relabel {

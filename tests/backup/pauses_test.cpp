@@ -64,7 +64,7 @@ TEST_F(a_copy, starts_with_its_marker_and_pauses_each_queue_that_has_a_key) {
 TEST_F(a_copy, pauses_each_set_and_keeps_its_attachment_and_its_other_keys) {
   const durable::set_keys evicted{"evicted"};
   durable::control_record control{false, {"removed", "removed"}, false, {}};
-  control.database = {durable::attachment_phase::attached, fingerprint{1, 2}, 3, 4, 5};
+  control.database = {durable::attachment_phase{1}, fingerprint{1, 2}, 3, 4, 5};
   put(evicted.control(), durable::write_record(control));
   put(evicted.commit_marker(0));
   put(evicted.markers_prefix() + "horizon");

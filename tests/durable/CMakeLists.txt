@@ -1,7 +1,8 @@
-quorate_test(NAME durable_tests SOURCES callers_test.cpp crash_test.cpp database_decisions_test.cpp delivery_test.cpp
+quorate_test(NAME durable_tests SOURCES callers_test.cpp crash_test.cpp delivery_test.cpp
                                         edits_test.cpp engine_test.cpp evolution_test.cpp format_test.cpp history_test.cpp
                                         import_plan_test.cpp lines_test.cpp memory_test.cpp ordering_test.cpp overload_test.cpp
-                                        reminder_table_test.cpp rewriter_test.cpp rows_test.cpp sql_set_test.cpp
+                                        reminder_table_test.cpp rewriter_test.cpp rows_test.cpp sql_administration_test.cpp
+                                        sql_set_test.cpp
                                         timeouts_test.cpp unknown_fields_test.cpp waiting_test.cpp)
 quorate_test(NAME durable_api_tests SOURCES backlog_test.cpp changed_types_test.cpp connect_test.cpp
                                             durable_api_test.cpp operations_test.cpp questions_test.cpp replies_test.cpp
@@ -10,7 +11,7 @@ quorate_test(NAME typed_jobs_tests SOURCES large_schemas_test.cpp release_pairs_
                                            typed_jobs_test.cpp ACTORS LIBRARIES nlohmann_json::nlohmann_json)
 # A program of its own, because `quorate::testing` would hide GoogleTest's namespace from the other tests.
 quorate_test(NAME durable_handler_tests SOURCES database_api_test.cpp database_health_test.cpp durable_set_test.cpp
-                                                evicted_reminders_test.cpp handler_actions_test.cpp mistakes_test.cpp rewrite_api_test.cpp
+                                                handler_actions_test.cpp mistakes_test.cpp rewrite_api_test.cpp
                                                 safe_defaults_test.cpp transfer_test.cpp transfer_timers_test.cpp
                                                 ../../examples/saga/saga_test.cpp
                                                 ../../examples/patterns/patterns_test.cpp

@@ -27,23 +27,20 @@ std::uint64_t increase_tally(quorate::durable_entity<tally>& self, const increas
   return self->total += x.amount;
 }
 
-/// An idle set whose database has lost the newest state of an evicted entity.
+/// An idle set whose database has been emptied.
 class refused_partitions : public testing::Test {
 protected:
   void SetUp() override {
     quorate::durable_options options;
     options.database = database.handle();
-    options.evict_after = 0ms;
     host = quorate::durable_entities::join(
              cluster.client(), "tallies",
              quorate::durable_behavior<tally>{}.on<increase>(increase_tally), options)
              .value();
-    ASSERT_TRUE(change_and_evict());
-    const auto older = database.dump();
-    ASSERT_TRUE(change_and_evict());
+    ASSERT_TRUE(host->request("k", increase{1}));
     ASSERT_TRUE(await_report(false));
     complete = database.dump();
-    database.restore(older);
+    database.restore({});
     ASSERT_TRUE(await_report(true));
   }
 
@@ -52,11 +49,6 @@ protected:
     out.nodes = 1;
     out.deadline = 30s;
     return out;
-  }
-  bool change_and_evict() {
-    return host->request("k", increase{1}) && wait_until([&] {
-             return quorate::list_durable_sets(cluster.client()).value().at(0).entities == 0;
-           });
   }
   /// Waits for a complete reading with or without the problem, and stores it in `reported`.
   bool await_report(bool is_expected) {
@@ -80,7 +72,7 @@ protected:
 TEST_F(refused_partitions, are_reported_on_an_idle_set_until_the_database_is_complete) {
   EXPECT_EQ(reported->name, "tallies");
   EXPECT_TRUE(reported->is_outage);
-  EXPECT_THAT(reported->message, testing::HasSubstr("refuses 1 partition."));
+  EXPECT_THAT(reported->message, testing::HasSubstr("refuses 64 shards."));
   EXPECT_THAT(reported->message, testing::HasSubstr("entity reconcile tallies --postgres URL"));
   database.restore(complete);
   EXPECT_TRUE(await_report(false));

@@ -76,13 +76,13 @@ protected:
   void set_list(const std::string& entity, const reminder_list& list) {
     put(keys.key(folder::reminders, entity), write_record(list));
   }
-  stored_reminders list_of(const std::string& entity) const {
+  kv::record list_of(const std::string& entity) const {
     return reminders_among(stored(folder::reminders, entity), keys, entity);
   }
   /// Returns `NAME=MESSAGE@DUE` for each reminder.
   std::vector<std::string> reminders(const std::string& entity) const {
     std::vector<std::string> out;
-    const auto list = read_record<reminder_list>(list_of(entity).list.value.view());
+    const auto list = read_record<reminder_list>(list_of(entity).value.view());
     for (const auto& x : list.value())
       out.push_back(x.reminder + '=' + std::string{x.message.view()} + '@'
                     + std::to_string(x.due_ms));
@@ -98,7 +98,7 @@ protected:
   retry_edit plan_retry() const {
     const auto letters = stored(folder::dead);
     letter_index index;
-    std::map<std::string, stored_reminders> lists;
+    std::map<std::string, kv::record> lists;
     for (const auto& letter : letters) {
       index.add(letter);
       const auto entity = keys.entity_of(folder::dead, letter.key).value();

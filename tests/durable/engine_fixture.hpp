@@ -130,19 +130,26 @@ protected:
                          })
            != 0;
   }
-  /// A batch reads several keys if it fails. Other transactions are executed at once.
-  static bool is_housekeeping(const kv::change& change) {
+  /// A batch writes a commit marker. Other transactions are executed at once.
+  bool is_housekeeping(const kv::change& change) const {
     const auto* transaction = std::get_if<kv::txn>(&change);
-    return transaction != nullptr && transaction->blocks.front().otherwise.size() <= 1;
+    return transaction != nullptr
+           && !kv::any_step_matches(*transaction, [this](const kv::txn_step& step) {
+                const auto* written = std::get_if<kv::put_step>(&step);
+                return written != nullptr && kv::in_range(keys.commit_markers(), written->key);
+              });
   }
   kv::store_reply read(const kv::store_request& query) {
     if (std::holds_alternative<kv::store_status_request>(query)) {
-      const auto used = store.key_value_bytes() + 150 * store.size();
+      const auto used = sql::stored_memory(store.size(), store.key_value_bytes());
       return kv::store_state{
         .key_count = store.size(),
         .key_value_bytes = store.key_value_bytes(),
         .memory_percent = static_cast<std::uint32_t>(100 * used / memory_limit_bytes)};
     }
+    if (const auto* asked = std::get_if<kv::lease_request>(&query))
+      return kv::lease_reply{
+        {{asked->lease, store.leases().by_id().at(asked->lease).ttl_ms, 0, {}}}};
     ++reads;
     const bool is_local = kv::consistency_of(query) == kv::consistency::local;
     quorum_reads += is_local ? 0 : 1;

@@ -5,6 +5,7 @@ import http.client
 import itertools
 import json
 import random
+import shutil
 import signal
 import subprocess
 import sys
@@ -99,6 +100,26 @@ class Cluster(Launcher):
             self.stop(node, signal.SIGKILL)
         time.sleep(random.uniform(0, 1.5 * LEASE_SECONDS))
         self.start(*victims)
+
+    def kill_all(self) -> None:
+        for node in NODES:
+            self.stop(node, signal.SIGKILL)
+
+    def replace_directories(self, source: Optional[Path]) -> None:
+        for node in NODES:
+            shutil.rmtree(self.directory / f"n{node}")
+            if source:
+                shutil.copytree(source / f"n{node}", self.directory / f"n{node}")
+
+    def restore(self, backup: Path, *options: str) -> None:
+        """Replaces the cluster by one that is restored from the backup, and spawns its processes."""
+        self.kill_all()
+        self.replace_directories(None)
+        members = ",".join(f"n{node}=127.0.0.1:{NODE_PORT + node}" for node in NODES)
+        for node in NODES:
+            subprocess.run([self.quorate, "backup", "restore", backup, *options, "--name", f"n{node}", "--data-dir",
+                            self.directory / f"n{node}", "--initial-nodes", members], check=True)
+        self.spawn(*NODES)
 
     def freeze(self, node: int) -> None:
         freeze(self.process(node).pid)

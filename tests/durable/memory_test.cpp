@@ -81,30 +81,6 @@ TEST(durable_agenda, returns_thousands_of_changed_reminders_in_order) {
   EXPECT_EQ(times.due_in_ms({0, 0}), never);
 }
 
-TEST(durable_agenda, gets_no_reminder_that_was_evicted_while_its_page_was_in_flight) {
-  const set_keys keys{"set"};
-  const delivery_clock clock{{1, 1}};
-  agenda wakeups;
-  effects output;
-  shard_scanner scanner{keys, 1, true, clock, wakeups, output};
-  scanner.add_shard(0);
-  for (int empty_pages = 3; empty_pages > 0; --empty_pages) { // Control, owner and inboxes.
-    ASSERT_TRUE(scanner.next_request());
-    scanner.on_reply(kv::store_reply{kv::range_reply{}});
-  }
-  ASSERT_TRUE(scanner.next_request());
-  scanner.on_reminders_evicted("evicted");
-  kv::range_reply page;
-  for (const auto* entity : {"evicted", "resident"}) {
-    auto& record = page.range.records.emplace_back();
-    record.key = keys.key(folder::reminders, entity);
-    record.value = write_record(reminder_list{{"timer", 1, 0, "message"}});
-  }
-  scanner.on_reply(kv::store_reply{page});
-  ASSERT_EQ(wakeups.size(), 1U);
-  EXPECT_EQ(wakeups.pop({1, 1}).entity.second, "resident");
-}
-
 TEST(durable_agenda, wakes_an_entity_once_for_its_reminder_and_its_inbox) {
   agenda times;
   times.set_reminder({0, "a"}, 5);

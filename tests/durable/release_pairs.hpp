@@ -2,9 +2,9 @@
 // search for a violation.
 #pragma once
 
+#include "actors/durable/item_json.hpp"
 #include "actors/durable/value_import.hpp"
 #include "runtime/base/mutants.hpp"
-#include "runtime/durable/database/row_json.hpp"
 #include "runtime/schema/layout_json.hpp"
 
 #include <gtest/gtest.h>
@@ -71,11 +71,8 @@ public:
   }
   /// Returns the state in the SQL view.
   std::string queried(const std::string& stored) const {
-    export_request request;
-    request.rows.push_back({"key", stored});
-    request.layouts["t/1"] = text_;
-    add_json(request);
-    return request.rows[0].json;
+    return api::to_database_json(
+      json_converter{text_}.convert(stored, json_form::api).value_or(""));
   }
   const std::string& text() const noexcept {
     return text_;

@@ -55,12 +55,10 @@ protected:
     quorate::durable_options hosting;
     hosting.shards.count = 4;
     hosting.database = options.database;
-    hosting.evict_after = evict_after;
     hosting.on_problem = [](const std::string&, const quorate::error&) {};
     host.reset();
     host = quorate::durable_entities::join(store, "notes", behavior, hosting).value();
   }
-  /// Also waits for the eviction, if there is a database.
   void create(const std::map<std::string, std::string>& notes) {
     deploy(durable_behavior<note>{}.on<jot>([](auto& self, const jot& x) {
       self->text = x.text;
@@ -69,7 +67,6 @@ protected:
     for (const auto& each : notes)
       ASSERT_TRUE(quorate::wait_until(
         [&] { return static_cast<bool>(host->request(each.first, jot{each.second})); }));
-    ASSERT_TRUE(quorate::wait_until([&] { return !options.database || items().empty(); }));
   }
   void deploy_v2() {
     deploy(durable_behavior<note_v2>{}.upgrade_from<note>(
@@ -90,7 +87,6 @@ protected:
   quorate::client store = cluster.client();
   quorate::testing::memory_database database;
   quorate::rewrite_options options;
-  std::chrono::milliseconds evict_after{};
   std::optional<quorate::durable_entities> host;
 };
 
@@ -119,13 +115,13 @@ TEST_F(a_rewrite, stores_added_fields_and_never_loses_them) {
   EXPECT_EQ(items().at(0).json, R"({"text":"7","stars":3})");
 }
 
-TEST_F(a_rewrite, exports_unchanged_bytes_again_and_creates_no_entity) {
+TEST_F(a_rewrite, renews_the_json_of_unchanged_bytes_and_creates_no_entity) {
   options.database = database.handle();
   create({{"a", "x"}, {"erased", "x"}});
   deploy<renamed_note>();
   ASSERT_TRUE(remove_durable_entity(store, "notes", "erased"));
   EXPECT_EQ(host->request("absent", quorate::durable::rewrite_request{}).value(), "");
-  EXPECT_EQ(rewrite_durable_set(store, "notes").error().code, errc::invalid_argument);
+  EXPECT_EQ(rewrite_durable_set(store, "notes").value().rewritten, 1U);
   EXPECT_EQ(rewrite().value().rewritten, 1U);
   EXPECT_TRUE(view_becomes({{"a", R"({"body":"x"})"}}));
 }
@@ -136,13 +132,9 @@ TEST_F(a_rewrite, handles_a_set_that_is_larger_than_the_store) {
   for (int key = 0; key < 100; ++key)
     notes[std::to_string(key)].assign(200'000, 'x');
   create(notes);
-  evict_after = 1h;
   deploy<rated_note>();
   std::uint64_t reported = 0;
-  options.progress = [&](const quorate::rewrite_outcome& outcome) {
-    reported = outcome.rewritten;
-    EXPECT_LT(list_durable_sets(store).value().at(0).entities * 200'000, 12U << 20);
-  };
+  options.progress = [&](const quorate::rewrite_outcome& outcome) { reported = outcome.rewritten; };
   EXPECT_EQ(rewrite().value().rewritten, notes.size());
   EXPECT_EQ(reported, notes.size());
   for (auto& [key, text] : notes)

@@ -15,7 +15,7 @@ class a_rewriter : public testing::Test {
 protected:
   a_rewriter() {
     store[sharding::shard_keys{"s"}.ownership_key(0)] = "host";
-    set_phase(attachment_phase::attached);
+    set_phase(attachment_phase::in_sql);
   }
 
   void set_phase(attachment_phase phase) {
@@ -37,12 +37,13 @@ protected:
     io.read = [this](const kv::range_request& x) { return read(x.query); };
     io.status = [this] {
       kv::store_state out;
-      out.memory_percent = now_ms < memory_freed_ms && sent.find('c') != sent.npos ? 87 : 74;
+      out.memory_percent = now_ms < memory_freed_ms && sent.find('c') != sent.npos ? 91 : 74;
       return out;
     };
-    io.list_database = [this](const std::string& cursor) {
-      const auto next = rows.upper_bound(cursor);
-      return next != rows.end() ? rewriter::page{{{*next, 1}}, *next} : rewriter::page{};
+    io.list_items = [this](const folder_query& query) {
+      const auto next = rows.upper_bound(query.cursor);
+      return next != rows.end() ? folder_page{{{keys.key(folder::state, *next), "state"}}, *next}
+                                : folder_page{};
     };
     io.send = [this](const std::vector<std::string>& batch) {
       sent += batch.at(0);
@@ -57,7 +58,7 @@ protected:
   const set_keys keys{"s"};
   std::map<std::string, std::string> store{{keys.key(folder::state, "a"), "state"},
                                            {keys.key(folder::state, "b"), "state"}};
-  std::set<std::string> rows{"a", "c"};
+  std::set<std::string> rows{"a", "b", "c"};
   std::function<result<std::string>(const std::string&)> host = [](const std::string&) {
     return std::string{"t/2"};
   };
@@ -66,31 +67,26 @@ protected:
   std::uint64_t memory_freed_ms = 0;
 };
 
-TEST_F(a_rewriter, visits_each_state_once_while_states_move) {
+TEST_F(a_rewriter, counts_the_written_types) {
   rows.insert("0");
-  host = [this](const std::string& key) {
-    store.erase(keys.key(folder::state, "b"));
-    rows.insert("b");
-    store[keys.key(folder::state, "0")] = "loaded before the cursor";
-    return std::string{key == "c" ? "t/1" : "t/2"};
-  };
+  host = [](const std::string& key) { return std::string{key == "c" ? "t/1" : "t/2"}; };
   EXPECT_THAT(run().value().types,
               testing::ElementsAre(testing::Pair("t/1", 1), testing::Pair("t/2", 3)));
-  EXPECT_EQ(sent, "a0bc");
+  EXPECT_EQ(sent, "0abc");
 }
 
 TEST_F(a_rewriter, fails_if_the_set_is_attached_meanwhile) {
-  set_phase(attachment_phase::none);
+  set_phase(attachment_phase::in_store);
   host = [this](const std::string&) {
-    set_phase(attachment_phase::attached);
+    set_phase(attachment_phase::in_sql);
     return std::string{"t/2"};
   };
   EXPECT_EQ(run().error().code, errc::precondition_failed);
 }
 
-TEST_F(a_rewriter, waits_for_memory_before_it_loads_evicted_states) {
+TEST_F(a_rewriter, waits_for_memory) {
   rows.insert("d");
-  memory_freed_ms = 90'000; // Until then, "c" takes half of the free memory.
+  memory_freed_ms = 90'000; // Until then, "c" fills the store.
   EXPECT_EQ(run().error().code, errc::memory_full);
   EXPECT_EQ(sent, "abc");
   EXPECT_EQ(run().value().rewritten, 4U);

@@ -104,6 +104,9 @@ class Shop:
     def payment_id(self, key: str, order: Any) -> str:
         return order["payment"]
 
+    def completed_jobs(self) -> list[Any]:
+        return list(self.cluster.command("queue", "ls", "payments", "done")["jobs"])
+
     @staticmethod
     def count_by_order(done: list[Any], job_type: str) -> Counter[str]:
         """Counts the jobs of a type by order. The worker completes both charges and refunds with a receipt."""
@@ -134,7 +137,7 @@ class Shop:
         owed = {self.payment_id(key, order): self.placed[key]["cents"]
                 for key, order in orders.items() if order["status"] == "confirmed"}
         require(charges == owed, f"these payments are wrong: {list(charges.items() ^ owed.items())[:10]}")
-        done = self.cluster.command("queue", "ls", "payments", "done")["jobs"]
+        done = self.completed_jobs()
         charged, refunded = self.count_by_order(done, "charge"), self.count_by_order(done, "refund")
         for key, order in orders.items():
             counts = charged[key], refunded[key]

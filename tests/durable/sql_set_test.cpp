@@ -1,64 +1,9 @@
 // A set in SQL: the journal, its application to the database, and the repair after a failover.
-#include "runtime/durable/edits.hpp"
-#include "runtime/durable/sql/memory_items.hpp"
-#include "tests/durable/engine_fixture.hpp"
-
-#include <gmock/gmock.h>
+#include "tests/durable/sql_fixture.hpp"
 
 namespace quorate::durable {
 
 namespace {
-
-using testing::HasSubstr;
-
-class durable_sql_set : public durable_engine {
-protected:
-  durable_sql_set() {
-    options.sql.emplace().cluster = {1, 1};
-    execute_items =
-      [this](const sql::item_request& sent) -> std::optional<result<sql::item_reply>> {
-      if (holds_applies && std::holds_alternative<sql::apply_request>(sent))
-        return std::nullopt;
-      if (is_down)
-        return make_error(errc::database_unavailable, "down");
-      auto reply = database.execute(sent, now.wall_ms);
-      log_position += reply.is_applied ? 1 : 0;
-      reply.replication = {1, log_position, slot};
-      return reply;
-    };
-    restart();
-  }
-
-  std::string call(const std::string& key, const std::string& message,
-                   const std::string& idempotency_key = {}) {
-    const auto id = request(key, message, idempotency_key);
-    settle();
-    return replies.at(id);
-  }
-  void pass(std::uint64_t ms, std::uint64_t step_ms = 1'000) {
-    for (; ms > 0; ms -= step_ms) {
-      advance(step_ms);
-      settle();
-    }
-  }
-  std::string sql_state(const std::string& key) const {
-    const auto found = database.items.find({sql::item_kind::state, key});
-    return found != database.items.end() ? std::string{found->second.value.view()} : "";
-  }
-  std::size_t journal_bytes() const {
-    std::size_t out = 0;
-    for (const auto& record : store.range({kv::prefix_range(journal.prefix())}).value().records)
-      out += record.value.size();
-    return out;
-  }
-
-  const sql::journal_keys journal{keys};
-  sql::memory_items database;
-  std::uint64_t log_position = 1;
-  std::optional<sql::slowest_slot> slot;
-  bool is_down = false;
-  bool holds_applies = false;
-};
 
 TEST_F(durable_sql_set, replies_only_after_the_database_has_the_change) {
   holds_applies = true;
@@ -162,35 +107,11 @@ TEST_F(durable_sql_set, refuses_a_database_that_is_ahead_or_of_another_history_o
   };
   expect_refusal("changes that the store lacks", [](auto& x) { ++x.reached.offset; });
   expect_refusal("changes that the store lacks", [](auto& x) { ++x.reached.checksum; });
-  expect_refusal("changes that the store lacks", [](auto& x) { x.reached.offset = 0; });
+  expect_refusal("changes that the store lacks",
+                 [](auto& x) { x.reached.offset = attached_offset; });
   expect_refusal("belongs to the cluster", [](auto& x) { ++x.cluster.low; });
   expect_refusal("Check the URL", [this](auto&) { database = {}; });
   EXPECT_TRUE(database.positions.empty());
-}
-
-TEST_F(durable_sql_set, attaches_neither_over_data_in_the_store_nor_over_data_in_the_database) {
-  call("k", "a");
-  execute(txns::single_block_txn({{}, {kv::erase_step{kv::prefix_range(journal.prefix())}}, {}}));
-  restart();
-  EXPECT_EQ(call("k", "?"), "database_unavailable");
-  EXPECT_THAT(problems, HasSubstr("the database already has data of that name"));
-  database = {};
-  put(keys.key(folder::state, "k"), "in the store");
-  restart();
-  EXPECT_EQ(call("k", "?"), "database_unavailable");
-  EXPECT_THAT(problems, HasSubstr("the set has data in the store"));
-}
-
-TEST_F(durable_sql_set, attaches_only_when_the_slots_have_the_first_positions) {
-  execute(txns::single_block_txn({{}, {kv::erase_step{kv::prefix_range(journal.prefix())}}, {}}));
-  database = {};
-  slot = {"stalled", 0};
-  restart();
-  EXPECT_EQ(call("k", "a"), "database_unavailable");
-  EXPECT_THAT(problems, HasSubstr("waits for the replication slot 'stalled'"));
-  slot->log_position = log_position++;
-  pass(2'000);
-  EXPECT_EQ(call("k", "a"), "a");
 }
 
 TEST_F(durable_sql_set, serves_cached_reads_and_refuses_changes_during_an_outage) {
@@ -281,14 +202,41 @@ TEST_F(durable_sql_set, follows_an_operators_removal_and_rejects_an_outdated_edi
   EXPECT_EQ(sql_state("k"), "c");
 }
 
+TEST_F(durable_sql_set, leaves_the_journal_alone_between_an_announcement_and_its_edit) {
+  call("k", "a");
+  const auto announce = [&] {
+    execute(txns::single_block_txn(access().read_store()->editor.remove_entity("k").announcement));
+    run();
+  };
+  announce();
+  const auto held = request("k", "b");
+  pass(900, 100);
+  EXPECT_FALSE(replies.contains(held));
+  pass(200, 100);
+  EXPECT_EQ(replies.at(held), "ab");
+  announce();
+  execute(access().read_store()->editor.erase("k", {keys.messages("k")}).transaction);
+  EXPECT_EQ(call("k", "c"), "abc");
+}
+
+TEST_F(durable_sql_set, tells_no_caller_the_cause_of_a_refusal) {
+  is_down = true;
+  restart();
+  subject->request(call_id{1}, "k", {{}, "a"}, now.steady_ms + 1'000);
+  subject->take_effects();
+  EXPECT_THAT(subject->take_effects().replies.at(0).second.error().message,
+              testing::Not(HasSubstr("down")));
+  EXPECT_THAT(problems, HasSubstr("down"));
+}
+
 TEST(durable_journal, keeps_its_format) {
   const sql::journal_keys journal{set_keys{"set"}};
   std::vector<kv::txn_step> steps;
   sql::append_record(journal, 10, {1, 2},
-                     {{{"e", {"a", "b"}}}, {{{sql::item_kind::row, "e", "n"}, "v"}}}, steps);
+                     {{{"e", {"a", "b"}}}, {{{sql::item_kind::row, "e", "n"}, "v", 5}}}, steps);
   const auto& part = std::get<kv::put_step>(steps.at(0));
-  EXPECT_EQ(part.key, "_quorate/1/entities/set/journal/000a00000000000000f109bb2b197df840a9");
-  EXPECT_EQ(part.value.view(), "J\1\1e\1a\1b\1\3\1e\1n\1v");
+  EXPECT_EQ(part.key, "_quorate/1/entities/set/journal/000a00000000000000f2533f9edda917323d");
+  EXPECT_EQ(part.value.view(), "J\1\1e\1a\1b\1\3\1e\1n\1v\5");
 }
 
 } // namespace

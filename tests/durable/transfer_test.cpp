@@ -95,7 +95,7 @@ std::string replaced(std::string text, const std::string& from, const std::strin
   return text.replace(text.find(from), from.size(), to);
 }
 
-/// Returns the lines of an export in an order that doesn't depend on shards or on eviction.
+/// Returns the lines of an export in an order that doesn't depend on shards or on the storage.
 std::multiset<std::string> unordered(const std::string& lines) {
   std::multiset<std::string> out;
   std::istringstream in{lines};
@@ -241,24 +241,18 @@ TEST_F(entity_transfer, escapes_a_state_whose_json_is_too_long_for_a_line) {
   EXPECT_TRUE(lines_of("copy") == lines);
 }
 
-TEST_F(entity_transfer, includes_evicted_states_and_notices_their_changes) {
+TEST_F(entity_transfer, reads_a_set_in_sql_and_notices_its_changes) {
   const quorate::testing::memory_database database;
   options.database = database.handle();
-  options.evict_after = 0ms;
   const auto host = join("s");
   for (int key = 1; key <= 300; ++key)
     host.request(std::to_string(key), stock_up{{key}, 0, key == 7 ? 1 : 0}).value();
-  const auto evicts_all = [this] {
-    return quorate::wait_until([this] { return describe_durable_set(store, "s")->entities == 0; });
-  };
-  ASSERT_TRUE(evicts_all());
   std::ostringstream incomplete;
   EXPECT_EQ(quorate::code_of(export_durable_entities(store, "s", incomplete)),
             quorate::errc::invalid_argument);
   const auto lines = lines_of("s", {{}, false, options.database});
   EXPECT_EQ(std::pair(exported.entities, exported.rows), std::pair(300UL, 1UL));
   host.request("5", stock_up{{-5}}).value();
-  ASSERT_TRUE(evicts_all());
   const auto edited = replaced(replaced(lines, R"(t":"5")", R"(t":55)"), R"(t":"6")", R"(t":66)");
   EXPECT_THAT(import("s", edited, {true}),
               AllOf(StartsWith("0 1 298; "), HasSubstr("has changed since its export")));

@@ -188,15 +188,12 @@ TEST_F(timer_transfer, an_extended_expiry_is_a_conflict_but_a_fast_reminder_is_n
   EXPECT_EQ(import("s", fresh, {true}), "0 1 0");
 }
 
-TEST_F(timer_transfer, evicted_timers_are_exported_and_replaced) {
+TEST_F(timer_transfer, timers_in_sql_are_exported_and_replaced) {
   const quorate::testing::memory_database database;
   options.database = database.handle();
-  options.evict_after = 0ms;
   const auto host = join("s");
   for (const auto& step : {act{level, 1}, act{once, day_ms}, act{expire, day_ms}})
     host.request("k", step).value();
-  ASSERT_TRUE(
-    quorate::wait_until([this] { return describe_durable_set(store, "s")->entities == 0; }));
   const auto lines = lines_of("s");
   EXPECT_THAT(lines, AllOf(HasSubstr(R"("name":"r")"), HasSubstr("expires")));
   EXPECT_EQ(lines_of("s", "k"), lines);

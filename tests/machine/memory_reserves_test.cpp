@@ -132,7 +132,7 @@ TEST_F(a_leader_with_little_memory, accepts_that_a_reminder_is_held_when_full) {
   fill_to(limit);
   // protobuf's -1 has the same bytes as the due time of a held reminder.
   EXPECT_FALSE(write({txns::put(key, std::string(200, '\xff') + '\x01')}));
-  EXPECT_TRUE(write({make_put_step(key, 200), make_erase_step(keys.hold_marker("e"))}));
+  EXPECT_TRUE(write({make_put_step(key, 200), make_erase_step(keys.reserve_claim("e"))}));
 }
 
 TEST_F(a_leader_with_little_memory, accepts_a_delivery_whose_comparisons_exceed_the_budget) {
@@ -270,12 +270,10 @@ public:
       admission = write_admission{0};
   }
 
-  /// The commit of an expiry in a set with a database.
+  /// The commit of an expiry that leaves a notice.
   bool expire(const std::string& entity) {
     return write(
-      {txns::put(keys.commit_marker(0), "c"),
-       txns::put(keys.key(durable::folder::state, entity), std::string{durable::tombstone}),
-       make_erase_step(keys.key(durable::folder::reminders, entity))});
+      {txns::put(keys.commit_marker(0), "c"), txns::put(keys.erasure_notice(entity), "notice")});
   }
 
   const durable::set_keys keys{"a"};
@@ -294,27 +292,6 @@ TEST_P(a_full_store, accepts_a_commit_that_shrinks_or_erases_an_entity) {
   EXPECT_TRUE(write({marker(1), make_erase_step(state_key(0))}));
 }
 
-TEST_P(a_full_store, accepts_the_expiry_of_an_entity_without_any_key) {
-  EXPECT_TRUE(expire("evicted"));
-  EXPECT_TRUE(expire("0"));
-  EXPECT_FALSE(write({make_put_step(state_key(1), durable::tombstone.size())}));
-  EXPECT_FALSE(write({txns::put(keys.rows("e") + "state/", std::string{durable::tombstone})}));
-  EXPECT_FALSE(write(
-    {txns::put(state_key(1), std::string{durable::tombstone}), make_put_step(state_key(2), 1)}));
-}
-
-TEST_P(a_full_store, accepts_the_removal_of_an_evicted_entity) {
-  durable::control_record control;
-  control.database.phase = durable::attachment_phase::attached;
-  kv::record stored;
-  stored.key = keys.control();
-  stored.value = durable::write_record(control);
-  const auto editor = durable::set_editor::from("a", {stored}).value();
-  EXPECT_TRUE(submit(editor.remove_entity("evicted", false).transaction));
-  EXPECT_NE(state_machine.store().find_content(keys.key(durable::folder::state, "evicted")),
-            nullptr);
-}
-
 TEST_P(a_full_store, accepts_a_removal_whose_conditions_exceed_the_budget) {
   add_backlog("a", 50);
   auto removal = durable::set_editor::from("a", {}).value().remove_entity("e", false).transaction;
@@ -324,18 +301,19 @@ TEST_P(a_full_store, accepts_a_removal_whose_conditions_exceed_the_budget) {
   EXPECT_EQ(state_machine.store().find_content(inbox_key("a", 0)), nullptr);
 }
 
-TEST_P(a_full_store, leaves_half_of_the_reserve_to_joins_until_tombstones_are_evicted) {
+TEST_P(a_full_store, leaves_half_of_the_reserve_to_joins_until_erasure_notices_are_handled) {
   const auto name = [](int number) { return std::string(4'000, 'e') + std::to_string(number); };
   const auto before = store_memory_bytes(state_machine);
   int count = 0;
   while (count < 2'000 && expire(name(count)))
     ++count;
+  // The notices also get the reserve for deliveries, which has the size of that half.
   EXPECT_NEAR(static_cast<double>(store_memory_bytes(state_machine) - before),
-              static_cast<double>(limits::internal_keys_memory_bytes_min) / 2, 10'000);
+              static_cast<double>(limits::internal_keys_memory_bytes_min), 10'000);
   EXPECT_TRUE(join(0));
   EXPECT_TRUE(join(1));
   EXPECT_FALSE(join(2));
-  EXPECT_TRUE(write({kv::erase_step{kv::prefix_range(keys.prefix(durable::folder::state))},
+  EXPECT_TRUE(write({kv::erase_step{kv::prefix_range(keys.prefix(durable::folder::inbox))},
                      make_erase_step(internal_key(0))}));
   EXPECT_TRUE(expire(name(count)));
 }

@@ -14,9 +14,9 @@ TEST_F(real_postgres, verifies_the_certificate_of_the_server) {
   if (std::getenv("PGSSLROOTCERT") == nullptr)
     GTEST_SKIP() << "needs server.py --tls";
   EXPECT_EQ(sql("SELECT ssl::text FROM pg_stat_ssl WHERE pid = pg_backend_pid()"), "true");
-  EXPECT_THAT(failure_of(*open(url + "&hostaddr=127.0.0.1&host=other").value(), binding_query{}),
+  EXPECT_THAT(failure_of(*open(url + "&hostaddr=127.0.0.1&host=other").value(), positions),
               HasSubstr("does not match host name"));
-  EXPECT_THAT(failure_of(*open(url + "&sslmode=disable").value(), binding_query{}),
+  EXPECT_THAT(failure_of(*open(url + "&sslmode=disable").value(), positions),
               HasSubstr("no encryption"));
 }
 
@@ -29,27 +29,17 @@ TEST_F(real_postgres, needs_fsync_unless_an_option_waives_it) {
   };
   set_fsync("off");
   EXPECT_TRUE(wait_until([&] { return !connection::open(url); }));
-  EXPECT_THAT(failure_of(*database, binding_query{}), HasSubstr("quorate.allow_fsync_off"));
-  EXPECT_EQ(failure_of(*open(waiving).value(), binding_query{}), "");
+  EXPECT_THAT(failure_of(*database, positions), HasSubstr("quorate.allow_fsync_off"));
+  EXPECT_EQ(failure_of(*open(waiving).value(), positions), "");
   set_fsync("on");
   EXPECT_TRUE(wait_until([&] { return connection::open(url).has_value(); }));
 }
 
-TEST_F(real_postgres, loads_from_a_read_only_server) {
-  bind();
-  const auto request = export_of({{"k", "s", revision{2}}});
-  execute(request);
-  const auto read_only = open(url + "%20-cdefault_transaction_read_only%3Don").value();
-  EXPECT_EQ(read_only->execute("set", load_request{first_owner, {}, {"k"}}).value().rows.size(),
-            1U);
-  EXPECT_THAT(failure_of(*read_only, request), HasSubstr("read-only"));
-}
-
 TEST_F(real_postgres, reconnects_after_a_role_gets_the_right_schema) {
-  bind();
+  attach();
   const auto lost = open(std::getenv("POSTGRES_URL")).value();
   const auto finds_set = [&] {
-    return lost->execute("set", binding_query{}).value_or(database_reply{}).binding.has_value();
+    return !lost->execute("set", positions).value_or(items::item_reply{}).positions.empty();
   };
   EXPECT_FALSE(finds_set());
   sql("ALTER ROLE app SET search_path = " + schema);
@@ -57,13 +47,13 @@ TEST_F(real_postgres, reconnects_after_a_role_gets_the_right_schema) {
   sql("ALTER ROLE app RESET search_path");
 }
 
-TEST_F(real_postgres, attaches_no_new_cluster_in_a_later_schema) {
-  bind("other");
+TEST_F(real_postgres, attaches_no_set_in_a_later_schema) {
+  attach();
   auto later = url;
   later.insert(later.rfind(schema), "public,");
   const auto shadowed = open(later).value();
-  EXPECT_THAT(failure_of(*shadowed, bind_request{{}, {{{2, 2}}, 7}}), HasSubstr("later schema"));
-  EXPECT_EQ(failure_of(*shadowed, bind_request{{}, {first_owner, 7}}), "");
+  EXPECT_THAT(failure_of(*shadowed, binding), HasSubstr("later schema"));
+  EXPECT_EQ(failure_of(*shadowed, positions), "");
 }
 
 TEST_F(real_postgres, makes_the_server_notice_a_silent_host) {
@@ -75,25 +65,29 @@ TEST_F(real_postgres, makes_the_server_notice_a_silent_host) {
 
 TEST_F(real_postgres, commits_synchronously_whatever_the_session_says) {
   const auto lax = open(url + "%20-csynchronous_commit%3Doff").value();
-  bind();
+  attach();
   sql(
-    "ALTER TABLE quorate_states ADD commit_mode text DEFAULT current_setting('synchronous_commit')");
-  ASSERT_TRUE(lax->execute("set", export_of({{"k", "s", revision{2}}})));
-  EXPECT_EQ(sql("SELECT commit_mode FROM quorate_states"), "on");
+    "ALTER TABLE quorate_items ADD commit_mode text DEFAULT current_setting('synchronous_commit')");
+  for (const auto* key : {"first", "second"})
+    ASSERT_TRUE(lax->execute("set", apply_of({state(key, "1")})));
+  EXPECT_EQ(sql("SELECT string_agg(commit_mode, ' ') FROM quorate_items WHERE kind = 's'"),
+            "on on");
 }
 
 TEST_F(real_postgres, reads_committed_whatever_the_session_says) {
   auto link = connection::open(url + "%20-cdefault_transaction_isolation%3Dserializable").value();
   const statement query{"SELECT current_setting('transaction_isolation')"};
-  EXPECT_EQ(link.run({query}).value().front().bytes_at(0, 0), "read committed");
-  EXPECT_EQ(link.resume({query}).value().front().bytes_at(0, 0), "serializable");
+  for (const auto kind : {work::lookup, work::lookup, work::snapshot, work::lookup, work::scan}) {
+    EXPECT_EQ(link.run({query}, kind).value().front().bytes_at(0, 0),
+              kind == work::snapshot ? "repeatable read" : "read committed");
+  }
 }
 
 TEST_F(real_postgres, replaces_a_connection_that_the_server_has_closed) {
-  bind();
+  attach();
   sql("SELECT count(pg_terminate_backend(pid, 10000))::text FROM pg_stat_activity "
       "WHERE application_name = 'quorate' AND pid <> pg_backend_pid()");
-  EXPECT_TRUE(database->execute("set", binding_query{}));
+  EXPECT_TRUE(database->execute("set", positions));
 }
 
 /// PgBouncer reports its `client_idle_timeout` with this state, before it closes the socket.
@@ -114,7 +108,7 @@ TEST_F(real_postgres, tries_the_next_host_after_a_silent_host) {
   ASSERT_EQ(::getsockname(listener, reinterpret_cast<sockaddr*>(&address), &size), 0);
   std::string both = std::getenv("POSTGRES_URL"); // It has the default timeout.
   both.insert(both.find('@') + 1, "127.0.0.1:" + std::to_string(ntohs(address.sin_port)) + ',');
-  EXPECT_TRUE(open(both).value()->execute("set", binding_query{}));
+  EXPECT_TRUE(open(both).value()->execute("set", positions));
   ::close(listener);
 }
 
@@ -127,7 +121,7 @@ TEST_F(real_postgres, quotes_no_password) {
         "postgresql://app:hunter2/a?b" + server, std::string{"password=a hunter2"},
         std::string{"hunter2"}}) {
     const auto opened = open(wrong);
-    const auto reply = opened ? (*opened)->execute("set", binding_query{}) : opened.error();
+    const auto reply = opened ? (*opened)->execute("set", positions) : opened.error();
     ASSERT_FALSE(reply) << wrong;
     EXPECT_THAT(reply.error().message, testing::Not(HasSubstr("hunter2")));
   }

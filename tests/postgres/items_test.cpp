@@ -1,4 +1,5 @@
 // The statements of a set in SQL, on a real server.
+#include "quorate/internal/postgres.hpp"
 #include "runtime/base/random.hpp"
 #include "runtime/durable/sql/memory_items.hpp"
 #include "tests/postgres/real_postgres.hpp"
@@ -10,37 +11,12 @@ namespace quorate::postgres {
 
 namespace {
 
-namespace items = durable::sql;
-
-class real_items : public real_postgres {
-protected:
-  static constexpr std::uint32_t shard_count = 3;
-  static constexpr items::stored_position origin{{0, 0xffff'0000'0000'0007}, {5, 6}};
-
-  items::item_reply run(const items::item_request& request) const {
-    auto reply = database->execute("set", request);
-    EXPECT_TRUE(reply) << to_string(reply.error());
-    return std::move(reply).value_or(items::item_reply{});
-  }
-  void attach() const {
-    ASSERT_EQ(run(items::bind_request{shard_count, origin}).positions.size(), shard_count);
-  }
-  /// Returns a request that moves the shard 0 on.
-  items::apply_request apply_of(std::vector<items::item_write> writes) {
-    const auto from = std::exchange(end, {end.offset + 1, 1});
-    return {origin.cluster, {{0, {from, end}}}, {}, std::move(writes)};
-  }
-  static items::item_write state(const std::string& key, const std::string& json) {
-    return {.key = {items::item_kind::state, key}, .value = "bytes", .json = json};
-  }
-
-  items::position end = origin.reached;
-};
+using real_items = real_postgres;
 
 /// Omits the cursors, and `has_more` after a last page, which may differ.
 std::string describe_reply(const items::item_reply& reply) {
   std::ostringstream out;
-  out << reply.is_applied;
+  out << reply.applied.size();
   for (const auto& [shard, found] : reply.positions)
     out << ' ' << shard << ':' << found.reached.offset << ':' << found.reached.checksum
         << to_string(found.cluster);
@@ -110,7 +86,10 @@ private:
         out.writes.push_back({shard, key, is_erased ? "" : value});
     }
     if (rng_.chance(10))
-      ++out.moves.rbegin()->second.from.checksum;
+      for (auto& [shard, move] : out.moves) // Each server of a distributed database must refuse.
+        ++move.from.checksum;
+    if (rng_.chance(2))
+      out.clears = items::clearing::items;
     out.cluster.low += rng_.chance(5) ? 1 : 0;
     return out;
   }
@@ -120,16 +99,63 @@ private:
   base::random rng_{145};
 };
 
+/// Lists in pages of two items. The order, and the other entities with a long key, may differ.
+template <class Execute>
+std::multiset<std::string> list_all(const Execute& execute, items::list_query query) {
+  std::multiset<std::string> out;
+  for (query.limit = 2;;) {
+    const auto page = execute(items::item_request{items::read_request{
+                                .shards = {query.shard.value_or(0)}, .listing = query}})
+                        .listing;
+    for (const auto& item : page.items)
+      if (query.after = item.key; item.key.entity.starts_with(query.entity))
+        out.insert(item.key.entity + '/' + item.key.name + '='
+                   + std::string{item.value.view().substr(0, 20)});
+    if (!page.has_more)
+      return out;
+  }
+}
+
 TEST_F(real_items, behave_like_the_items_of_the_simulator) {
   items::memory_items model;
-  model.execute(items::bind_request{shard_count, origin}, 0);
+  model.execute(binding, 0);
   attach();
   item_request_source source{model, shard_count};
   for (int step = 0; step < 400; ++step) {
     const auto request = source.next();
     ASSERT_EQ(describe_reply(run(request)), describe_reply(model.execute(request, 0))) << step;
   }
-  EXPECT_GT(model.items.size(), 30U);
+  EXPECT_GT(model.items.size(), 20U);
+  const items::summary_request summary{true};
+  EXPECT_EQ(run(summary).summary.totals, model.execute(summary, 0).summary.totals);
+  for (const auto& [key, item] : model.items)
+    for (const auto& query : {items::list_query{key.kind, key.entity, item.shard},
+                              {key.kind, key.entity.substr(0, 1)},
+                              {key.kind, key.entity},
+                              {key.kind}})
+      EXPECT_EQ(list_all([&](const auto& x) { return run(x); }, query),
+                list_all([&](const auto& x) { return model.execute(x, 0); }, query));
+}
+
+TEST_F(real_items, change_their_cluster_and_leave_no_trace_after_a_detachment) {
+  attach();
+  run(apply_of({state("k", "1")}));
+  EXPECT_EQ(run(items::summary_request{}).summary.idle_ms, items::no_time);
+  run(items::check_request{{0, 1}, 0, true});
+  EXPECT_LT(run(items::summary_request{}).summary.idle_ms, 600'000U);
+  EXPECT_THAT(database->list_sets().value(), testing::ElementsAre("set"));
+  items::apply_request request{{7, 8},
+                               {{0, {end, end}},
+                                {1, {origin.reached, origin.reached}},
+                                {2, {origin.reached, origin.reached}}}};
+  EXPECT_TRUE(run(request).applied.empty());
+  request.former_cluster = origin.cluster;
+  EXPECT_EQ(run(request).applied.size(), shard_count);
+  EXPECT_TRUE(run(items::summary_request{}).summary.has_items);
+  request.former_cluster.reset();
+  request.clears = items::clearing::items_and_positions;
+  EXPECT_EQ(run(request).applied.size(), shard_count);
+  EXPECT_EQ(sql("SELECT count(*)::text FROM quorate_items"), "0");
 }
 
 TEST_F(real_items, accept_the_longest_names_together) {
@@ -141,23 +167,23 @@ TEST_F(real_items, accept_the_longest_names_together) {
     return out;
   };
   const auto set = noise(255);
-  ASSERT_TRUE(database->execute(set, items::bind_request{shard_count, origin}));
+  ASSERT_TRUE(database->execute(set, binding));
   const auto reply = database->execute(
     set, apply_of({{0, {items::item_kind::row, noise(4'096), noise(1'790)}, "v"},
                    {0, {items::item_kind::reply, noise(4'096), noise(4'096)}, "v", {}, 1}}));
   ASSERT_TRUE(reply) << to_string(reply.error());
-  EXPECT_TRUE(reply->is_applied && reply->refusals.empty());
+  EXPECT_TRUE(!reply->applied.empty() && reply->refusals.empty());
 }
 
 TEST_F(real_items, have_no_position_without_the_table_or_its_primary_key) {
-  const items::read_request positions{{0, 1, 2}};
   EXPECT_TRUE(run(positions).positions.empty());
   EXPECT_EQ(sql("SELECT to_regclass('quorate_items')::text"), "");
   attach();
-  EXPECT_EQ(run(items::bind_request{shard_count, {}}).positions.at(2), origin);
+  run(items::bind_request{{2}, {{1 << 20, 1}, {}}});
+  EXPECT_EQ(run(positions).positions.at(2), origin);
   sql("ALTER TABLE quorate_items DROP CONSTRAINT quorate_items_pkey");
   EXPECT_TRUE(run(positions).positions.empty());
-  EXPECT_FALSE(database->execute("set", apply_of({state("k", "1")})));
+  EXPECT_NE(failure_of(*database, apply_of({state("k", "1")})), "");
 }
 
 TEST_F(real_items, apply_a_record_once_if_processes_compete_under_a_serializable_default) {
@@ -165,7 +191,7 @@ TEST_F(real_items, apply_a_record_once_if_processes_compete_under_a_serializable
   const auto strict = open(url + "%20-cdefault_transaction_isolation%3Dserializable").value();
   for (int round = 0; round < 20; ++round) {
     const auto request = apply_of({state("k", std::to_string(round))});
-    const auto apply = [&] { return strict->execute("set", request).value().is_applied; };
+    const auto apply = [&] { return strict->execute("set", request).value().applied.size(); };
     auto other = std::async(std::launch::async, apply);
     EXPECT_NE(apply(), other.get());
   }
@@ -176,13 +202,39 @@ TEST_F(real_items, lose_only_the_json_that_a_constraint_refuses) {
   attach();
   sql("ALTER TABLE quorate_items ADD CHECK (value::int > 0)");
   const auto reply = run(apply_of({state("a", "1"), state("b", "-2"), state("c", "4")}));
-  EXPECT_TRUE(reply.is_applied);
+  EXPECT_FALSE(reply.applied.empty());
   EXPECT_THAT(reply.refusals, testing::ElementsAre(testing::Pair("b", HasSubstr("constraint"))));
   EXPECT_EQ(sql("SELECT count(*) || ' ' || sum(state::int) FROM quorate_entities"), "3 5");
   sql("ALTER TABLE quorate_items ADD CHECK (key <> 'never')");
   const auto before = end;
-  EXPECT_FALSE(database->execute("set", apply_of({state("a", "9"), state("never", "1")})));
+  EXPECT_NE(failure_of(*database, apply_of({state("a", "9"), state("never", "1")})), "");
   EXPECT_EQ(run(items::read_request{{0}}).positions.at(0).reached, before);
+}
+
+TEST_F(real_items, need_few_privileges_once_the_script_has_run) {
+  sql(
+    "DO $$ BEGIN CREATE ROLE host LOGIN PASSWORD 'x'; EXCEPTION WHEN duplicate_object THEN END $$");
+  sql("GRANT USAGE ON SCHEMA " + schema + " TO host");
+  const auto limited = open(url + "&user=host&password=x").value();
+  const auto missing_privilege = [&] {
+    return limited->execute("set", items::summary_request{}).value().summary.missing_privilege;
+  };
+  EXPECT_EQ(missing_privilege(), "CREATE on the schema");
+  EXPECT_EQ(
+    std::system(
+      ("psql -Xq -v ON_ERROR_STOP=1 '" + url + "' <<'END'\n" + ddl() + ddl() + "END").c_str()),
+    0);
+  sql("GRANT SELECT, INSERT ON quorate_items TO host");
+  EXPECT_EQ(missing_privilege(), "UPDATE, DELETE on quorate_items");
+  sql("GRANT UPDATE, DELETE ON quorate_items TO host");
+  EXPECT_EQ(missing_privilege(), "");
+  for (const items::item_request& request :
+       {items::item_request{binding}, items::item_request{apply_of({state("k", "1")})},
+        items::item_request{items::check_request{{0}, 1, true}},
+        items::item_request{items::summary_request{true}}})
+    EXPECT_EQ(failure_of(*limited, request), "");
+  sql("ALTER TABLE quorate_items ENABLE ROW LEVEL SECURITY");
+  EXPECT_NE(failure_of(*limited, apply_of({state("k", "2")})), "");
 }
 
 TEST_F(real_items, list_due_reminders_in_pages_and_cap_their_time) {
@@ -221,11 +273,11 @@ TEST_F(real_items, delete_expired_replies_in_portions_and_name_the_slowest_slot)
   EXPECT_EQ(count_after(0), "3");
   EXPECT_EQ(count_after(1), "2+");
   EXPECT_EQ(count_after(5), "1");
-  EXPECT_FALSE(run(items::check_request{{0}}).replication.slot);
+  EXPECT_FALSE(run(items::check_request{{0}}).replication.at(0).slot);
   sql("SELECT pg_create_physical_replication_slot('unused')");
   sql("SELECT pg_create_physical_replication_slot('stalled', true)");
   run(apply_of({state("k", "1")}));
-  const auto replication = run(items::check_request{{0}}).replication;
+  const auto replication = run(items::check_request{{0}}).replication.at(0);
   sql("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots");
   ASSERT_TRUE(replication.slot);
   EXPECT_EQ(replication.slot->name, "stalled");

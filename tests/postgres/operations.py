@@ -7,7 +7,6 @@ import signal
 import subprocess
 import sys
 import time
-from pathlib import Path
 from typing import Callable, Optional
 
 from fault_cluster import API_PORT, MONITOR_PORT, NODE_PORT, NODES, Cluster, fetch, request, require, wait_until
@@ -22,8 +21,8 @@ class Case:
         self.cluster, self.server = cluster, server
         self.requests = 0
 
-    def use(self, url: Optional[str], evict_after: str = "200ms") -> None:
-        self.cluster.arguments = ["--postgres", url, "--evict-after", evict_after] if url else []
+    def use(self, url: Optional[str]) -> None:
+        self.cluster.arguments = ["--postgres", url, "--dashboard-data"] if url else []
 
     def deposit(self, amount: int) -> None:
         for account in ACCOUNTS:
@@ -34,28 +33,30 @@ class Case:
         found = {int(request("accounts", account, "order", {})["balance"]) for account in ACCOUNTS}
         require(found == {balance}, f"the balances are {found}, not {balance}")
 
-    def await_eviction(self) -> None:
-        wait_until(lambda: self.cluster.command("entity", "ls")["sets"][0]["entities"] == 0, "all states are evicted")
+    def require_sum(self, balance: int, database: str = "postgres") -> None:
+        found = self.server.sql(SUM, database)
+        require(found == str(balance * len(ACCOUNTS)), f"the sum in '{database}' is {found}")
 
     def restart(self, while_stopped: Callable[[], object] = lambda: None) -> None:
         """Also empties the hosts' caches."""
-        for node in NODES:
-            self.cluster.stop(node, signal.SIGKILL)
+        self.cluster.kill_all()
         while_stopped()
         self.cluster.start(*NODES)
 
-    def start_with_evicted_accounts(self, url: str) -> None:
+    def start_with_accounts(self, url: str) -> None:
         """Each account has the balance 1."""
         self.use(url)
         self.cluster.start(*NODES)
         self.deposit(1)
-        self.await_eviction()
 
-    def replace_directories(self, source: Optional[Path]) -> None:
-        for node in NODES:
-            shutil.rmtree(self.cluster.directory / f"n{node}")
-            if source:
-                shutil.copytree(source / f"n{node}", self.cluster.directory / f"n{node}")
+    def copy_database(self, name: str) -> None:
+        self.server.run("pg_dump", "-f", "copy.sql", self.server.url())
+        self.server.sql(f"CREATE DATABASE {name}")
+        self.server.run("psql", "-Xqf", "copy.sql", self.server.url(name))
+
+    def await_waiting_hosts(self, advice: str) -> None:
+        wait_until(lambda: advice in self.logs(), f"a host says '{advice}'")
+        require(fetch(MONITOR_PORT + 1, "/readyz")[0] == 503, "the host is ready")
 
     def require_refusals(self) -> None:
         for account in ACCOUNTS[:10]:
@@ -82,31 +83,39 @@ class Case:
         return "".join((self.cluster.directory / f"n{node}.log").read_text(errors="replace") for node in NODES)
 
 
-def attaches_and_detaches_a_running_set(case: Case) -> None:
-    url = case.server.url()
-    case.cluster.start(*NODES)
+def attaches_and_detaches_a_set(case: Case) -> None:
+    cluster, url = case.cluster, case.server.url()
+    attach = ("entity", "attach", "accounts", "--postgres", url)
+    cluster.start(*NODES)
     case.deposit(5)
-    passwords = case.cluster.directory / "pgpass"
+    case.eventually_says(f"would move {len(ACCOUNTS)} states", *attach, "--dry-run")
+    require("Stop all of its hosts" in case.quorate(*attach)[1], "the set is attached while it has hosts")
+    passwords = cluster.directory / "pgpass"
     passwords.write_text(f"*:*:*:app:{PASSWORD}\n")
     passwords.chmod(0o600)
     os.environ.update(PGPASSFILE=str(passwords), PGUSER="app")
     case.use(f"postgresql://127.0.0.1:{PORT}/postgres")
-    case.cluster.arguments = [*case.cluster.arguments, "--dashboard-data"]
-    case.cluster.rolling_restart()
-    case.await_eviction()
-    require(case.server.sql(SUM) == str(5 * len(ACCOUNTS)), "the view lacks states")
-    wait_until(lambda: '"omits_evicted":true' in fetch(MONITOR_PORT + 1, "/data/list", json.dumps(
-        {"kind": "states", "name": "accounts"}))[1], "the dashboard says that states are evicted")
-    case.eventually_says("--postgres URL reads it", "entity", "show", "accounts", "a1")
-    case.eventually_says('"balance":5', "entity", "show", "accounts", "a1", "--postgres", url)
+    cluster.kill_all()
+    cluster.spawn(*NODES)
+    case.await_waiting_hosts("quorate entity attach accounts")
+    case.eventually_says(f"moved {len(ACCOUNTS)} states", *attach)
+    case.require_sum(5)
+    request("accounts", "a0", "order", {"kind": "deposit", "amount": 5}, "1")  # The reply has moved too.
+    case.require_balances(5)
+    listing = fetch(MONITOR_PORT + 1, "/data/list", json.dumps({"kind": "states", "name": "accounts"}))[1]
+    require(all(f'"{account}"' in listing for account in ACCOUNTS), f"the dashboard lacks states: {listing}")
+    case.eventually_says('"balance":5', "entity", "show", "accounts", "a1")
 
-    request("accounts", "gone", "order", {"kind": "deposit", "amount": 1000})
-    wait_until(lambda: case.server.sql(SUM) == str(5 * len(ACCOUNTS) + 1000), "the view has the new account")
-    case.await_eviction()
+    request("accounts", "gone", "order", {"kind": "deposit", "amount": len(ACCOUNTS)})
+    case.require_sum(6)
     case.eventually_says("removed.", "entity", "rm", "accounts", "gone")
-    wait_until(lambda: case.server.sql(SUM) == str(5 * len(ACCOUNTS)), "the view lacks the removed account")
+    case.require_sum(5)
 
-    case.eventually_says("detached", "entity", "detach", "accounts", "--postgres", url)
+    cluster.kill_all()
+    serve_without_hosts(cluster)
+    case.eventually_says('"balance":5', "entity", "show", "accounts", "a1", "--postgres", url)
+    case.eventually_says(f"moved {len(ACCOUNTS)} states", "entity", "detach", "accounts", "--postgres", url)
+    require(case.server.sql("SELECT count(*) FROM quorate_items") == "0", "the database keeps rows")
     case.server.stop()
     case.use(None)
     case.restart()
@@ -114,127 +123,104 @@ def attaches_and_detaches_a_running_set(case: Case) -> None:
     require(request("accounts", "gone", "order", {})["balance"] == "0", "a removed account is back")
 
 
-def refuses_evicted_entities_without_the_right_database(case: Case) -> None:
-    case.start_with_evicted_accounts(case.server.url())
-    case.server.sql("CREATE DATABASE other")
-    case.server.run("pg_dump", "-f", "old.sql", case.server.url())
-    case.deposit(2)
-    case.await_eviction()
-    case.server.sql("CREATE DATABASE old")
-    case.server.run("psql", "-Xqf", "old.sql", case.server.url("old"))
-    for database in ("other", "old"):
-        case.use(case.server.url(database))
-        case.restart()
-        case.require_refusals()
-        wait_until(lambda: case.metric("refused_partitions") > 0, "the metric shows refused partitions")
-        case.eventually_says("entity reconcile accounts", "status")
-    case.eventually_says("lacks evicted states", "entity", "reconcile", "accounts", "--postgres",
-                         case.server.url("old"))
+def serve_without_hosts(cluster: Cluster) -> None:
+    for node in NODES:
+        cluster.start_process(f"n{node}", [
+            cluster.quorate, "serve", "--name", f"n{node}", "--listen", f"127.0.0.1:{NODE_PORT + node}", "--http",
+            "off", "--data-dir", cluster.directory / f"n{node}"])
 
-    case.use(case.server.url(), "1h")
-    case.restart(lambda: case.server.signal(signal.SIGSTOP))
+
+def refuses_entities_without_the_right_database(case: Case) -> None:
+    server = case.server
+    case.start_with_accounts(server.url())
+    case.deposit(2)
+    server.sql("CREATE DATABASE other")
+    case.use(server.url("other"))
+    case.restart()
     case.require_refusals()
-    case.server.signal(signal.SIGCONT)
+    wait_until(lambda: case.metric("refused_partitions") == 64, "the metric shows the refused shards")
+    case.eventually_says("entity reconcile accounts", "status")
+    case.eventually_says("Check the URL", "entity", "reconcile", "accounts", "--postgres", server.url("other"))
+    require(server.sql("SELECT to_regclass('quorate_items')", "other") == "", "a host has written to another database")
+
+    case.use(server.url())
+    case.restart(lambda: server.signal(signal.SIGSTOP))
+    case.require_refusals()
+    server.signal(signal.SIGCONT)
     case.require_balances(3)
-    case.deposit(1)
-    case.server.kill()
-    case.deposit(3)  # These entities are resident.
-    wait_until(lambda: case.metric("export_lag_seconds") > 3, "the metric shows the lag")
-    case.server.start()
-    wait_until(lambda: case.server.sql(SUM) == str(7 * len(ACCOUNTS)), "the view catches up")
-    require("lacks evicted states" in case.logs() and PASSWORD not in case.logs(), "the logs are wrong")
+    server.kill()
+    server.start()
+    case.deposit(4)
+    case.require_sum(7)
+    require("Check the URL" in case.logs() and PASSWORD not in case.logs(), "the logs are wrong")
 
 
 def restores_both_systems(case: Case) -> None:
     cluster, server = case.cluster, case.server
-    case.start_with_evicted_accounts(server.url())
-    backup = str(cluster.directory / "backup")
-    case.eventually_says("lacks the evicted states of the set 'accounts'", "backup", "save", backup)
-    require(PASSWORD.encode() not in Path(backup).read_bytes(), "the store has the password")
-    case.deposit(2)
-    request("accounts", "later", "order", {"kind": "deposit", "amount": 1000})
-    case.await_eviction()
-    server.run("pg_dump", "-f", "dump.sql", server.url())
+    case.start_with_accounts(server.url())
+    case.copy_database("restored")
+    case.deposit(2)  # Only the store's backup has these changes.
+    backup = cluster.directory / "backup"
+    case.eventually_says("needs the database of the set 'accounts'", "backup", "save", str(backup))
+    require(PASSWORD.encode() not in backup.read_bytes(), "the store has the password")
+    case.deposit(100)
 
-    for node in NODES:
-        cluster.stop(node, signal.SIGKILL)
-    case.replace_directories(None)
-    server.sql("CREATE DATABASE restored")
-    server.run("psql", "-Xqf", "dump.sql", server.url("restored"))
-    subprocess.check_call([cluster.quorate, "backup", "restore", backup, "--name", "n1", "--listen",
-                           f"127.0.0.1:{NODE_PORT + 1}", "--data-dir", str(cluster.directory / "n1")])
     case.use(server.url("restored"))
-    cluster.spawn(*NODES)
-    wait_until(lambda: "entity reconcile --roll-back" in case.logs(), "the hosts refuse the set")
-    require("the set 'accounts'" in case.logs() and fetch(MONITOR_PORT + 1, "/readyz")[0] == 503, "the host is ready")
-    reconcile = ("entity", "reconcile", "--all", "--postgres", server.url("restored"))
-    case.eventually_says("has to be rolled back", *reconcile)
-    require(server.sql(SUM, "restored") == str(3 * len(ACCOUNTS) + 1000), "a host has written before the rollback")
-    case.eventually_says("reconciled", *reconcile, "--roll-back")
-    require(server.sql(SUM, "restored") == str(len(ACCOUNTS)), "the view isn't rolled back")
+    cluster.restore(backup)
+    case.await_waiting_hosts("quorate entity reconcile --all")
+    case.require_sum(1, "restored")
+    case.eventually_says("entity adopt", "entity", "reconcile", "--all", "--postgres", server.url())
+    case.eventually_says("reconciled", "entity", "reconcile", "--all", "--postgres", server.url("restored"))
+    case.require_sum(3, "restored")
     case.eventually_says("Resumed sets of durable entities: accounts", "backup", "resume")
-    case.require_balances(1)
+    case.require_balances(3)
     case.deposit(4)
-    wait_until(lambda: server.sql(SUM, "restored") == str(5 * len(ACCOUNTS)), "the exports go on")
+    case.require_sum(7, "restored")
+    case.require_sum(103)
 
 
 def protects_the_original_database_from_a_copy(case: Case) -> None:
-    original, backup = case.server.url(), str(case.cluster.directory / "backup")
-    case.start_with_evicted_accounts(original)
-    case.cluster.command("backup", "save", backup)
+    original, backup = case.server.url(), case.cluster.directory / "backup"
+    case.start_with_accounts(original)
+    case.copy_database("copy")
+    case.cluster.command("backup", "save", str(backup))
     case.deposit(2)
-    case.await_eviction()
-    case.server.run("pg_dump", "-f", "dump.sql", original)
-    case.server.sql("CREATE DATABASE copy")
-    case.server.run("psql", "-Xqf", "dump.sql", case.server.url("copy"))
-    members = ",".join(f"n{node}=127.0.0.1:{NODE_PORT + node}" for node in NODES)
-    for node in NODES:
-        case.cluster.stop(node, signal.SIGKILL)
-    case.replace_directories(None)
     case.use(case.server.url("copy"))
-    for node in NODES:
-        subprocess.run([case.cluster.quorate, "backup", "restore", backup, "--copy", "--name", f"n{node}", "--data-dir",
-                        case.cluster.directory / f"n{node}", "--initial-nodes", members], check=True)
-        case.cluster.spawn(node)
-    for verb, option in (("reconcile", "--roll-back"), ("adopt", "--accept-loss")):
-        case.eventually_says("may be the original's", "entity", verb, "accounts", option, "--postgres", original)
+    case.cluster.restore(backup, "--copy")
+    for command in (("reconcile",), ("adopt", "--accept-loss")):
+        case.eventually_says("may be the original's", "entity", *command, "accounts", "--postgres", original)
     case.server.sql("COMMENT ON DATABASE copy IS 'quorate copy'")
-    case.eventually_says("reconciled", "entity", "reconcile", "--all", "--roll-back", "--postgres",
-                         case.server.url("copy"))
+    case.eventually_says("reconciled", "entity", "reconcile", "--all", "--postgres", case.server.url("copy"))
     case.require_balances(1)
-    require(case.server.sql(SUM) == str(3 * len(ACCOUNTS)), "the original database has changed")
+    case.require_sum(3)
 
 
 def adopts_the_states_after_the_store_is_lost(case: Case) -> None:
     database = ("--all", "--postgres", case.server.url())
-    case.start_with_evicted_accounts(case.server.url())
-    case.restart(lambda: case.replace_directories(None))
-    case.require_refusals()
-    case.eventually_says(f"would take over {len(ACCOUNTS)} states", "entity", "adopt", *database)
-    require("entity adopt" in case.logs() and "delete" not in case.logs(), "the hosts give wrong advice")
+    case.start_with_accounts(case.server.url())
+    case.cluster.kill_all()
+    case.cluster.replace_directories(None)
+    case.cluster.spawn(*NODES)
+    case.await_waiting_hosts("quorate entity adopt")
+    case.eventually_says(f"continue from the {len(ACCOUNTS)} states", "entity", "adopt", *database)
     case.eventually_says("accounts: adopted", "entity", "adopt", *database, "--accept-loss")
+    case.eventually_says("quorate backup resume", "status")
+    case.eventually_says("Resumed sets of durable entities: accounts", "backup", "resume")
     case.deposit(2)
-    case.await_eviction()
     case.restart()
     case.require_balances(3)
-    require(case.cluster.command("entity", "reconcile", *database)["sets"][0]["unaudited_partitions"] == 0, "no audit")
-    case.server.sql("DELETE FROM quorate_states WHERE key = 'a7'")
-    for verb in ("reconcile", "detach"):
-        case.eventually_says("Missing rows, current or superseded: 1.", "entity", verb, *database)
+    case.eventually_says("nothing is lost", "entity", "adopt", *database)
 
 
 def notices_a_store_from_copied_directories(case: Case) -> None:
     copy = case.server.directory / "copy"
-    case.start_with_evicted_accounts(case.server.url())
+    case.start_with_accounts(case.server.url())
     case.restart(lambda: shutil.copytree(case.cluster.directory, copy))
-    for outcome, verb, option, balance in (("rolled the", "reconcile", "--roll-back", 1),
-                                           ("adopted", "adopt", "--accept-loss", 6)):
-        case.deposit(5)
-        case.await_eviction()
-        case.restart(lambda: case.replace_directories(copy))
-        case.require_refusals()
-        case.eventually_says(outcome, "entity", verb, "accounts", "--postgres", case.server.url(), option)
-        case.require_balances(balance)
+    case.deposit(5)
+    case.restart(lambda: case.cluster.replace_directories(copy))
+    case.require_refusals()
+    case.eventually_says("adopted", "entity", "adopt", "accounts", "--postgres", case.server.url(), "--accept-loss")
+    case.require_balances(6)
 
 
 def moves_to_a_logical_replica(case: Case) -> None:
@@ -245,25 +231,20 @@ def moves_to_a_logical_replica(case: Case) -> None:
         new.create()
         new.start()
         new.sql(subprocess.check_output([case.cluster.quorate, "entity", "ddl"], text=True))
-        case.start_with_evicted_accounts(old.url())
-        old.sql("CREATE PUBLICATION move FOR TABLE quorate_states, quorate_superseded, quorate_partitions, "
-                "quorate_exports")
+        case.start_with_accounts(old.url())
+        old.sql("CREATE PUBLICATION move FOR TABLE quorate_items")
         new.sql(f"CREATE SUBSCRIPTION move CONNECTION '{old.url()}' PUBLICATION move")
         wait_until(lambda: new.sql("SELECT bool_and(srsubstate = 'r') FROM pg_subscription_rel") == "t", "it is ready")
         new.sql("ALTER SUBSCRIPTION move DISABLE")
         wait_until(lambda: old.sql("SELECT count(*) FROM pg_stat_replication") == "0", "the subscriber lags")
         case.deposit(2)
-        case.await_eviction()
         case.use(new.url())
         case.restart()
         case.require_refusals()
-        new.sql("ALTER SUBSCRIPTION move ENABLE")
-        case.deposit(4)
-        wait_until(lambda: "then drop it" in case.logs(), "the hosts refuse to export")
+        wait_until(lambda: "subscription" in case.logs(), "the hosts name the subscription")
         new.sql("DROP SUBSCRIPTION move")
-        case.await_eviction()
-        case.eventually_says("reconciled", "entity", "reconcile", "accounts", "--postgres", new.url())
-        require(new.sql(SUM) == str(7 * len(ACCOUNTS)), "the view lacks states")
+        case.deposit(4)
+        require(new.sql(SUM) == str(7 * len(ACCOUNTS)), "the view lacks changes")
     finally:
         new.stop()
 
@@ -283,70 +264,24 @@ def start_pgbouncer(cluster: Cluster, server: Postgres) -> str:
 
 
 def works_through_pgbouncer(case: Case) -> None:
+    case.server.sql("ALTER DATABASE postgres SET default_transaction_isolation = serializable")
     case.use(start_pgbouncer(case.cluster, case.server))
     case.cluster.start(*NODES)
     for balance in (1, 2, 3):
         case.deposit(1)
-        case.await_eviction()
+        case.require_sum(balance)
         case.restart()
         case.require_balances(balance)
         time.sleep(4)  # PgBouncer closes the idle connections.
-    require(case.server.sql(SUM) == str(3 * len(ACCOUNTS)), "the view lacks states")
     require("PostgreSQL:" not in case.logs(), "a request has failed")
-
-
-def detects_a_failover_to_a_replica_that_is_behind(case: Case) -> None:
-    primary = case.server
-    replica = Postgres(primary.directory, PORT + 1)
-    both = f"postgresql://app:{PASSWORD}@127.0.0.1:{replica.port},127.0.0.1:{PORT}/postgres"
-
-    def fail_over(old: Postgres, new: Postgres, while_behind: Callable[[], None]) -> None:
-        shutil.rmtree(new.data, ignore_errors=True)
-        old.run("pg_basebackup", "-D", str(new.data), "-R", "-c", "fast", "-d", old.url())
-        new.start("primary_conninfo=")
-        while_behind()
-        old.stop()
-        new.sql("SELECT pg_promote()")
-
-    def export_without_eviction() -> None:
-        case.deposit(2)
-        wait_until(lambda: primary.sql(SUM) == str(3 * len(ACCOUNTS)), "the states are exported")
-
-    def export_and_evict() -> None:
-        case.deposit(4)
-        case.await_eviction()
-
-    try:
-        case.start_with_evicted_accounts(both)
-        case.use(both, "1h")
-        case.restart()
-        fail_over(primary, replica, export_without_eviction)
-        wait_until(lambda: replica.sql(SUM) == str(3 * len(ACCOUNTS)), "the lost exports are repeated")
-
-        case.use(both)
-        case.restart()
-        case.await_eviction()
-        fail_over(replica, primary, export_and_evict)
-        case.restart()
-        case.require_refusals()
-        time.sleep(6)  # Later exports must not hide the gap.
-        case.require_refusals()
-        case.eventually_says("accepted the loss", "entity", "reconcile", "accounts", "--postgres", both,
-                             "--accept-loss")
-        case.require_balances(3)
-    finally:
-        replica.stop()
 
 
 def keeps_hosts_without_the_database_out(case: Case) -> None:
     """The host joins after all other processes have left the set, when it may replace the shard count."""
     cluster = case.cluster
-    case.start_with_evicted_accounts(case.server.url())
-    for node in NODES:
-        cluster.stop(node, signal.SIGTERM)
-        cluster.start_process(f"n{node}", [
-            cluster.quorate, "serve", "--name", f"n{node}", "--listen", f"127.0.0.1:{NODE_PORT + node}", "--http",
-            "off", "--data-dir", cluster.directory / f"n{node}"])
+    case.start_with_accounts(case.server.url())
+    cluster.kill_all()
+    serve_without_hosts(cluster)
     wait_until(lambda: not cluster.command("shard", "ls", "accounts")["sets"][0]["members"], "the set is empty")
     done = subprocess.run(
         [cluster.program, "--name", "plain", "--listen", f"127.0.0.1:{NODE_PORT + 4}", "--http", "off", "--seeds",

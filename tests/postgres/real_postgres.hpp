@@ -14,14 +14,13 @@
 
 namespace quorate::postgres {
 
-using namespace durable;
+namespace items = durable::sql;
 using testing::HasSubstr;
-
-inline constexpr timeline first_owner{{0xfedcba9876543210, 1}, 1};
 
 class real_postgres : public testing::Test {
 protected:
   real_postgres() {
+    sql("DROP SCHEMA IF EXISTS " + schema + " CASCADE");
     sql("CREATE SCHEMA " + schema);
   }
 
@@ -33,40 +32,38 @@ protected:
              ? std::string{rows->front().bytes_at(0, 0)}
              : "";
   }
-  database_reply execute(const database_request& request, const std::string& set = "set") const {
-    auto reply = database->execute(set, request);
-    for (int attempt = 0; !reply && attempt < 5; ++attempt) // A busy machine may cause a timeout.
-      reply = database->execute(set, request);
-    return std::move(reply).value();
+  items::item_reply run(const items::item_request& request) const {
+    auto reply = database->execute("set", request);
+    EXPECT_TRUE(reply) << to_string(reply.error());
+    for (const auto& [shard, failure] : reply.value_or(items::item_reply{}).failures)
+      ADD_FAILURE() << failure.message;
+    return std::move(reply).value_or(items::item_reply{});
   }
-  static export_request export_of(std::vector<state_row> rows) {
-    export_request out{first_owner, 7, 1, 1, revision{100}};
-    for (const auto& row : rows)
-      out.partitions.insert(partition_of(row.key));
-    out.marked = out.partitions;
-    out.rows = std::move(rows);
-    out.retention_ms = 3'600'000;
-    return out;
+  void attach() const {
+    run(binding);
+    ASSERT_EQ(run(positions).positions.size(), shard_count);
   }
-  void bind(const std::string& set = "set") const {
-    ASSERT_TRUE(execute(bind_request{{}, {first_owner, 7}}, set).binding);
+  /// Returns a request that moves the shard 0 on.
+  items::apply_request apply_of(std::vector<items::item_write> writes) {
+    const auto from = std::exchange(end, {end.offset + 1, 1});
+    return {origin.cluster, {{0, {from, end}}}, {}, std::move(writes)};
   }
-  void restore_states_from(const std::string& table) const {
-    sql("TRUNCATE quorate_states");
-    sql("INSERT INTO quorate_states TABLE " + table);
+  static items::item_write state(const std::string& key, const std::string& json) {
+    return {.key = {items::item_kind::state, key}, .value = "bytes", .json = json};
   }
-
   /// Returns the error's message; empty after a success.
-  static std::string failure_of(entity_database& target, const database_request& request) {
+  static std::string failure_of(entity_database& target, const items::item_request& request) {
     const auto reply = target.execute("set", request);
-    return reply ? "" : reply.error().message;
-  }
-  /// Returns whether a load finds the mark of `export_of` for the key.
-  bool proves(const std::string& key) const {
-    return !execute(load_request{first_owner, {{{partition_of(key), 1}, {1}}}, {key}})
-              .marks.empty();
+    return !reply                    ? reply.error().message
+           : reply->failures.empty() ? ""
+                                     : reply->failures.begin()->second.message;
   }
 
+  static constexpr std::uint32_t shard_count = 3;
+  static constexpr items::stored_position origin{{0, 0xffff'0000'0000'0007}, {5, 6}};
+  const items::bind_request binding{{0, 1, 2}, origin};
+  const items::read_request positions{{0, 1, 2}};
+  items::position end = origin.reached;
   const std::string schema = testing::UnitTest::GetInstance()->current_test_info()->name();
   const std::string url = std::getenv("POSTGRES_URL")
                           + ("?connect_timeout=60&options=-csearch_path%3D" + schema);

@@ -1,17 +1,19 @@
-"""Runs examples/saga or examples/ledger with its sets in SQL, under load. Kills its processes and PostgreSQL, and fails
-over to a standby that lacks the latest changes. Then audits the service, and compares the views with it."""
+"""Runs examples/saga or examples/ledger with its sets in SQL, under load. Kills its processes and PostgreSQL,
+restores an older dump, and fails over to a standby that lacks the latest changes. Then audits the service, and compares
+the views with it. The saga then also continues from an older backup of the store."""
 
 import argparse
 import json
-import os
 import random
 import shutil
+import signal
+import subprocess
 import time
 from collections import Counter
-from typing import Callable
+from typing import Any, Callable
 
 import ledger_faults
-from fault_cluster import NODES, Cluster, request, require, run_under_faults, wait_until
+from fault_cluster import NODE_PORT, NODES, Cluster, request, require, run_under_faults, wait_until
 from operations import SUM, start_pgbouncer
 from saga_faults import SKUS, Shop
 from server import Postgres, postgres_server
@@ -27,6 +29,20 @@ class DatabaseFaults:
         self.server.kill()
         time.sleep(random.uniform(0, 3))
         self.server.start()
+
+    def pause_postgres(self) -> None:
+        self.server.signal(signal.SIGSTOP)
+        time.sleep(random.uniform(0.5, 6))
+        self.server.signal(signal.SIGCONT)
+
+    def restore_database(self) -> None:
+        """The hosts keep running during the restore."""
+        server = self.server
+        server.run("pg_dump", "-f", "dump.sql", server.url())
+        dumped = int(server.sql(LAST_REVISION))
+        wait_until(lambda: int(server.sql(LAST_REVISION)) > dumped + 10, "the dump is outdated")
+        server.sql("DROP TABLE quorate_items CASCADE")
+        server.run("psql", "-Xq", "-v", "ON_ERROR_STOP=1", "-f", "dump.sql", server.url())
 
     def fail_over(self) -> None:
         """The standby has a slot, but receives nothing after its base backup. It takes over the primary's port."""
@@ -46,25 +62,56 @@ class DatabaseFaults:
         server.sql("SELECT pg_promote()")
 
     def all(self) -> list[Callable[[], None]]:
-        return [self.fail_over, self.kill_postgres]
+        return [self.fail_over, self.kill_postgres, self.restore_database, self.pause_postgres]
+
+
+class SqlShop(Shop):
+    def __init__(self, cluster: Cluster, sql: Callable[[str], str]) -> None:
+        super().__init__(cluster, pause=0.1)
+        self.sql = sql
+        self.discarded_jobs: list[Any] = []  # The completed jobs that a restore of the store has discarded.
+
+    def completed_jobs(self) -> list[Any]:
+        return super().completed_jobs() + self.discarded_jobs
+
+    def run_and_audit(self, faults: list[Callable[[], None]], seconds: float = 0) -> None:
+        counts = run_under_faults(faults, seconds, self.run_client, lambda: len(self.placed))
+        self.await_finished_orders()
+        print(self.audit(), "after", dict(counts), flush=True)
+        expected = Counter(request("orders", key, "show", {})["status"] for key in self.placed)
+        found = json.loads(self.sql("SELECT json_object_agg(status, count) FROM (SELECT state->>'status' AS status, "
+                                    "count(*) FROM quorate_entities WHERE entity_set = 'orders' GROUP BY 1) AS counts"))
+        require(found == expected, f"the view has the orders {found}, not {expected}")
+        sold = sum(request("stock", sku, "restock", {})["sold"] for sku in SKUS)
+        viewed = self.sql("SELECT sum((state->'sold')::int) FROM quorate_entities WHERE entity_set = 'stock'")
+        require(viewed == str(sold), "the view has another stock")
+        require(self.sql("SELECT count(*) FROM quorate_rows") == "0", "reservations are left")
+
+
+def restore_the_store_alone(shop: SqlShop, url: str) -> None:
+    """No work is pending in the backup or at the restore, so the adoption loses only completed jobs."""
+    cluster, backup = shop.cluster, shop.cluster.directory / "backup"
+    cluster.command("backup", "save", str(backup))
+    saved = {job["name"] for job in shop.completed_jobs()}
+    shop.run_and_audit([cluster.kill])
+    shop.discarded_jobs = [job for job in shop.completed_jobs() if job["name"] not in saved]
+    written = shop.sql(LAST_REVISION)
+    cluster.restore(backup)
+    reconcile = [cluster.quorate, "entity", "reconcile", "--all", "--postgres", url, "--address",
+                 f"127.0.0.1:{NODE_PORT + 1}"]
+    wait_until(lambda: "entity adopt" in subprocess.run(reconcile, capture_output=True, text=True, check=False).stderr,
+               "the newer database is refused")
+    require(shop.sql(LAST_REVISION) == written and not any(map(cluster.serves, NODES)), "a host uses the database")
+    cluster.command("entity", "adopt", "--all", "--postgres", url, "--accept-loss")
+    cluster.command("backup", "resume")
 
 
 def run_saga(cluster: Cluster, database: DatabaseFaults, seconds: float) -> None:
-    shop = Shop(cluster, 0.1)
+    shop = SqlShop(cluster, database.server.sql)
     shop.open()
-    faults = run_under_faults([cluster.kill, *database.all(), cluster.pause], seconds, shop.run_client,
-                              lambda: len(shop.placed))
-    shop.await_finished_orders()
-    print(shop.audit(), "after", dict(faults))
-    sql = database.server.sql
-    expected = Counter(request("orders", key, "show", {})["status"] for key in shop.placed)
-    found = json.loads(sql("SELECT json_object_agg(status, count) FROM (SELECT state->>'status' AS status, count(*) "
-                           "FROM quorate_entities WHERE entity_set = 'orders' GROUP BY 1) AS counts"))
-    require(found == expected, f"the view has the orders {found}, not {expected}")
-    sold = sum(request("stock", sku, "restock", {})["sold"] for sku in SKUS)
-    require(sql("SELECT sum((state->'sold')::int) FROM quorate_entities WHERE entity_set = 'stock'") == str(sold),
-            "the view has another stock")
-    require(sql("SELECT count(*) FROM quorate_rows") == "0", "reservations are left")
+    shop.run_and_audit([cluster.kill, *database.all(), cluster.pause], seconds)
+    restore_the_store_alone(shop, database.server.url())
+    shop.run_and_audit([cluster.pause])
 
 
 def run_ledger(cluster: Cluster, database: DatabaseFaults, seconds: float) -> None:
@@ -84,7 +131,6 @@ def main() -> None:
     parser.add_argument("--lag", type=float, default=2, help="the seconds by which the standby lags")
     parser.add_argument("--pgbouncer", action="store_true")
     arguments = parser.parse_args()
-    os.environ["QUORATE_INTERNAL_SQL_STORAGE"] = "1"
     with postgres_server() as server, Cluster(arguments.quorate, arguments.program) as cluster:
         cluster.arguments = ["--postgres", start_pgbouncer(cluster, server) if arguments.pgbouncer else server.url()]
         cluster.start(*NODES)

@@ -2,8 +2,6 @@
 if(TARGET quorate_ledger)
   quorate_executable(NAME released_ledger SOURCES ledger.cpp LIBRARIES quorate::postgres quorate::service)
   target_include_directories(released_ledger PRIVATE "${PROJECT_SOURCE_DIR}")
-  quorate_executable(NAME released_saga SOURCES saga.cpp LIBRARIES quorate::postgres quorate::service)
-  target_include_directories(released_saga PRIVATE "${PROJECT_SOURCE_DIR}")
 endif()
 
 if(NOT TARGET quorate_app OR NOT QUORATE_BUILD_ROCKSDB)

@@ -137,25 +137,23 @@ struct a_service_on_a_small_disk : a_running_service {
       GTEST_SKIP() << "The reserve is limited to 1 TiB.";
     options.node.in_memory = false;
     options.node.data_dir = directory.path() + "/data";
-    quorate::durable_options evicting;
-    evicting.database = database.handle();
-    evicting.evict_after = 0ms;
+    quorate::durable_options in_sql;
+    in_sql.database = database.handle();
     description.host(erasable,
                      counter_behavior().on<erase_counter>([](auto& self, const erase_counter& x) {
                        x.by_expiry ? self.erase_after(1ms) : self.erase();
                      }),
-                     evicting);
+                     in_sql);
     auto service = start_ready();
     service.request(counters["a"], add{}).value();
     for (const auto* key : {"erased", "expired", "removed"})
       service.request(erasable[key], add{}).value();
     quorate::pause_durable_set(service.client(), "erasable").value();
     service.request(erasable["expired"], erase_counter{true}).value();
-    ASSERT_TRUE(quorate::wait_until([&] { return count_states(service) == 1; }));
     service.stop(1min).value();
   }
 
-  /// Counts the resident states and tombstones of both sets.
+  /// Counts the states in the store.
   static std::uint64_t count_states(const running_service& service) {
     const auto sets = quorate::list_durable_sets(service.client()).value();
     return sets.at(0).entities + sets.at(1).entities;

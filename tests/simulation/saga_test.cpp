@@ -26,7 +26,7 @@ quorate::testing::memory_database& saga_database() {
 int saga_main_with_database(int argc, char** argv) {
   durable_options options;
   options.database = saga_database().handle();
-  options.evict_after = options.idle_timeout = 100ms;
+  options.idle_timeout = 100ms;
   return service::durable_service{}
     .host(saga::orders, saga::order_behavior(), options)
     .host(saga::stocks, saga::stock_behavior(), options)
@@ -220,13 +220,6 @@ TEST(saga, stays_right_with_a_database_that_fails) {
     }
     saga_database().set_available(true);
     scenario.check();
-    world.eventually(
-      [&] {
-        const auto sets = list_durable_sets(world.client()).value();
-        return sets.at(0).entities + sets.at(1).entities == 0;
-      },
-      "States aren't evicted.");
-    scenario.check();
   });
 }
 
@@ -239,17 +232,14 @@ TEST(saga, reports_a_lasting_outage_of_its_database) {
       return std::any_of(found.begin(), found.end(),
                          [&](const auto& x) { return x.check == check; });
     };
+    sleep_for(10s);
+    EXPECT_FALSE(is_reported(health_check::refused_partitions));
     saga_database().set_available(false);
-    sleep_for(70s);
-    EXPECT_TRUE(is_reported(health_check::lagging_exports));
+    sleep_for(10s);
+    EXPECT_TRUE(is_reported(health_check::refused_partitions));
     saga_database().set_available(true);
-    world.eventually([&] { return !is_reported(health_check::lagging_exports); },
+    world.eventually([&] { return !is_reported(health_check::refused_partitions); },
                      "The report stays.");
-    sleep_for(2s);
-    EXPECT_FALSE(is_reported(health_check::overdue_deliveries));
-    saga_database().set_available(false); // The hosts can't list their evicted reminders.
-    sleep_for(80s);
-    EXPECT_TRUE(is_reported(health_check::overdue_deliveries));
   });
 }
 

@@ -12,6 +12,7 @@
 #include "runtime/backup/file_format.hpp"
 #include "runtime/backup/history_filter.hpp"
 #include "runtime/base/backoff.hpp"
+#include "runtime/base/text/utc.hpp"
 
 #include <algorithm>
 #include <atomic>
@@ -283,13 +284,23 @@ result<contents> read_backup_summary(const std::string& file, bool head_only) {
   return found ? result<contents>{describe_header(found->header)} : found.error();
 }
 
-void warn_about_evicted_states(const client& from, const save_options& options) {
-  if (!options.warning)
+/// The window starts with the latest pruning, which may have followed the backup's moment.
+void warn_about_databases(const client& from, const save_options& options,
+                          std::uint64_t started_ms) {
+  const auto sets = options.warning ? api::list_attached_sets(from) : error{errc::key_absent};
+  if (!sets)
     return;
-  for (const auto& set : api::list_attached_sets(from).value_or(std::vector<std::string>{}))
+  const auto time_of = [](std::uint64_t ms) {
+    return base::format_utc(static_cast<std::int64_t>(ms / 1'000));
+  };
+  for (const auto& [set, pruned_ms] : *sets)
     options.warning(
-      "The backup lacks the evicted states of the set '" + set
-      + "'. Back up the set's database now, after this backup (docs/postgres-operations.md).");
+      "The backup needs the database of the set '" + set + "' as it was "
+      + (!pruned_ms ? "after this backup"
+         : *pruned_ms + 1'000 <= started_ms
+           ? "at any time from " + time_of(*pruned_ms + 999) + " to " + time_of(started_ms)
+           : "just before this backup")
+      + " (docs/postgres-operations.md).");
 }
 
 } // namespace
@@ -297,10 +308,11 @@ void warn_about_evicted_states(const client& from, const save_options& options) 
 result<contents> save(const client& from, const sink& to, const save_options& options) {
   if (auto may = api::check_may_block(); !may)
     return may.error();
+  const auto started_ms = now_ms();
   bool got_reply = false;
   auto done = attempt_save(from, to, options, deadline_of(options), got_reply);
   if (done)
-    warn_about_evicted_states(from, options);
+    warn_about_databases(from, options, started_ms);
   return done;
 }
 
@@ -329,7 +341,7 @@ result<contents> save(const client& from, const std::string& file, const save_op
     }
     if (!output.durability_warning().empty() && options.warning)
       options.warning(output.durability_warning());
-    warn_about_evicted_states(from, options);
+    warn_about_databases(from, options, started_ms);
     return done;
   }
 }

@@ -8,10 +8,8 @@
 namespace quorate::app {
 
 option database_option();
-/// Returns whether `--postgres` or its environment variable is set.
-bool names_database(const call& context);
-/// Errors: `invalid_argument`.
-result<std::shared_ptr<entity_database>> open_database(const call& context);
+/// Returns null unless `--postgres` or its environment variable is set. Errors: `invalid_argument`.
+result<std::shared_ptr<entity_database>> open_named_database(const call& context);
 
 /// Reports the error of a rewrite, an export or an import, with advice.
 int fail_bulk_operation(call& context, const error& reason);

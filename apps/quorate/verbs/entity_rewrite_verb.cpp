@@ -47,7 +47,7 @@ int report_rewrite(call& context, const rewrite_outcome& outcome) {
 int rewrite_set(call& context) {
   rewrite_options options;
   const auto timeout = parse_duration_option(context.given(), "timeout", options.retry_timeout);
-  const auto database = names_database(context) ? open_database(context) : options.database;
+  const auto database = open_named_database(context);
   if (!timeout || !database)
     return context.misuse((timeout ? database.error() : timeout.error()).message);
   options.retry_timeout = *timeout;
@@ -70,12 +70,12 @@ void add_entity_rewrite_verb(verb_table& table) {
      1,
      1,
      "rewrite all states in the hosts' current type",
-     "The running hosts convert and save every state, also the evicted ones, and export it again "
-     "(docs/changing-types.md). A set with a database needs --postgres. Prints the types that were "
+     "The running hosts convert and save every state "
+     "(docs/changing-types.md). Prints the types that were "
      "written. Exits with code 1 if a state can't be converted, and names up to 1,000 such states.\n"
      "A step that fails is retried for one minute, or for --timeout. The command is safe to repeat.",
      {{"entity rewrite accounts", "before removing an upgrade_from"},
-      {"entity rewrite orders --postgres postgresql://db/shop", "show an added field in the view"}},
+      {"entity rewrite orders", "show an added field in the view"}},
      with_connection({database_option()}),
      rewrite_set});
 }

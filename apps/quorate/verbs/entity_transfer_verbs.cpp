@@ -59,7 +59,7 @@ int export_entities(call& context) {
   if (given.operands.size() > 1 && (options.is_prefix || options.key.empty()))
     return context.misuse("give either a key that isn't empty, or --prefix.");
   const auto timeout = parse_duration_option(given, "timeout", options.retry_timeout);
-  const auto database = names_database(context) ? open_database(context) : options.database;
+  const auto database = open_named_database(context);
   if (!timeout || !database)
     return context.misuse((timeout ? database.error() : timeout.error()).message);
   options.retry_timeout = *timeout;
@@ -180,8 +180,7 @@ void add_entity_transfer_verbs(verb_table& table) {
      " An entity with pending messages, open questions or dead letters is refused. Exits with "
      "code 1 if any entity is refused, and names up to 1,000 of them.",
      {{"entity export stock tea", "one entity, to repair it"},
-      {"entity export orders --prefix 2027- --postgres postgresql://db/shop",
-       "including evicted states"}},
+      {"entity export orders --prefix 2027- --postgres postgresql://db/shop", "from a set in SQL"}},
      with_connection({with_value("prefix", "TEXT", "the entities whose keys start with this text"),
                       with_value("omit-pending", "",
                                  "accept the loss of pending messages, questions and dead letters"),

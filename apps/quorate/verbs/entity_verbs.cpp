@@ -2,8 +2,8 @@
 // their dead letters.
 #include "quorate/access_control.hpp"
 #include "quorate/durable.hpp"
-#include "quorate/durable/database.hpp"
 #include "quorate/durable/inspection.hpp"
+#include "quorate/internal/durable.hpp"
 #include "runtime/base/text/base64.hpp"
 #include "apps/quorate/command/call.hpp"
 #include "apps/quorate/command/options.hpp"
@@ -94,33 +94,15 @@ std::string text_of_item(const item_category& category, const durable_item& item
   return out + (item.cause.empty() ? "" : ": " + quote_last_field(item.cause)) + '\n';
 }
 
-/// With a database, the state and the reminders of a single entity may come from the database.
-result<durable_page> read_item_page(call& context, const client& store, durable_item_kind kind,
-                                    const std::string& key, const std::string& cursor) {
-  const auto& set = context.given().operands[0];
-  const bool is_state = kind == durable_item_kind::state;
-  if ((!is_state && kind != durable_item_kind::reminder) || key.empty() || !names_database(context))
-    return list_durable_items(store, set, kind, key, cursor);
-  const auto database = open_database(context);
-  if (!database)
-    return database.error();
-  if (!is_state) {
-    auto reminders = read_durable_reminders(store, set, key, **database);
-    return reminders ? result<durable_page>{durable_page{std::move(*reminders)}}
-                     : reminders.error();
-  }
-  const auto state = read_durable_state(store, set, key, **database);
-  if (!state)
-    return state.error();
-  return *state ? durable_page{{**state}} : durable_page{};
-}
-
 /// Prints up to `--limit` items of each category: of the entity `key`, or of all entities.
 int print_items(call& context, const std::vector<item_category>& categories,
                 const std::string& key) {
   const auto limit = parse_number_option(context.given(), "limit", 1000, 0, UINT64_MAX);
   if (!limit)
     return context.misuse(limit.error().message);
+  const auto database = open_named_database(context);
+  if (!database)
+    return context.misuse(database.error().message);
   auto cluster = context.cluster();
   if (!cluster)
     return context.fail(cluster.error());
@@ -129,20 +111,21 @@ int print_items(call& context, const std::vector<item_category>& categories,
   auto items = json_object::array();
   std::string text;
   bool has_more = false;
-  bool omits_evicted = (categories.front().kind == durable_item_kind::state
-                        || categories.front().kind == durable_item_kind::reminder)
-                       && (key.empty() || !names_database(context))
-                       && has_durable_database(store, context.given().operands[0]).value_or(false);
   for (const auto& category : categories) {
     std::uint64_t count = 0;
     std::string cursor;
     do {
-      const auto page = read_item_page(context, store, category.kind, key, cursor);
+      const auto page = read_durable_page(store, context.given().operands[0], category.kind, key,
+                                          cursor, database->get());
+      if (!page && page.error().message.contains("is in SQL"))
+        return context.fail_with_advice(page.error(),
+                                        "With --postgres URL, the command needs no host.");
+      if (!page && page.error().code == errc::precondition_failed)
+        return context.fail_with_advice(page.error(), "See docs/postgres-operations.md.");
       if (!page)
         return context.fail(page.error());
       cursor = page->next;
       for (const auto& item : page->items) {
-        omits_evicted &= key.empty() || category.kind != durable_item_kind::state;
         if (*limit != 0 && ++count > *limit)
           has_more = true;
         else if (context.json())
@@ -153,14 +136,6 @@ int print_items(call& context, const std::vector<item_category>& categories,
       }
     } while (!cursor.empty() && count <= *limit);
   }
-  const auto*
-    evicted_advice = key.empty()
-                       ? "Evicted entities aren't listed; query the view quorate_entities."
-                       : "The state may be evicted; --postgres URL reads it, and its reminders.";
-  if (!key.empty() && items.empty() && text.empty() && omits_evicted)
-    return context.fail_with_advice(
-      make_error(errc::database_unavailable, "The store has nothing for that entity."),
-      evicted_advice);
   if (!key.empty() && items.empty() && text.empty())
     return context.fail_with_advice(
       make_error(errc::key_absent, "Nothing is stored for that entity."),
@@ -168,10 +143,6 @@ int print_items(call& context, const std::vector<item_category>& categories,
   if (has_more && !context.json())
     context.around().err << "There are more items; --limit 0 lists all.\n";
   json_object body{{"items", std::move(items)}, {"more", has_more}};
-  if (omits_evicted)
-    body["omits_evicted"] = true;
-  if (omits_evicted && !context.json())
-    context.around().err << evicted_advice << '\n';
   // A role may be allowed to read the items, but not whether the set is paused.
   const auto paused = is_durable_set_paused(store, context.given().operands[0]);
   if (paused)
@@ -183,6 +154,7 @@ int print_items(call& context, const std::vector<item_category>& categories,
 }
 
 int print_entity_sets(call& context) {
+  constexpr const char* in_sql = "in SQL";
   auto cluster = context.cluster();
   const auto sets = cluster ? list_durable_sets((*cluster)->client()) : cluster.error();
   if (!sets)
@@ -212,10 +184,10 @@ int print_entity_sets(call& context) {
     object["bytes"] = set.bytes;
     object["is_size_estimated"] = set.is_size_estimated;
     if (set.has_database)
-      rows.back()[1] += " + database";
+      rows.back()[1] = rows.back()[2] = in_sql;
     if (has_paused)
       rows.back().emplace_back(set.paused ? "paused" : "active");
-    rows.back().push_back(std::to_string(set.rows));
+    rows.back().push_back(set.has_database ? in_sql : std::to_string(set.rows));
     rows.back().push_back((set.is_size_estimated ? "~" : "") + std::to_string(set.bytes));
   }
   return context.answer("cli-entity-sets", std::move(body), table_text(rows));
@@ -367,10 +339,6 @@ int remove_entity_items(call& context) {
   const auto removed = reminder  ? remove_durable_reminder(store, set, key, *reminder)
                        : message ? remove_durable_message(store, set, key, *message)
                                  : remove_durable_entity(store, set, key);
-  if (removed && !reminder && !message && !context.json()
-      && has_durable_database(store, set).value_or(false))
-    context.around().err
-      << "The database keeps the state until a host of the set has exported the removal.\n";
   if (removed)
     return report_entity_change(context, true, "removed.");
   if (removed.error().code == errc::key_absent)
@@ -460,7 +428,7 @@ void add_entity_control_verbs(verb_table& table) {
      "Its own questions are closed, and removed questions are answered with key_absent. "
      "Its stored replies stay, so that a repeated request isn't applied again. Exits with code 1 "
      "if the entity, reminder or message doesn't exist.\n"
-     "Hosts may keep running.",
+     "Hosts may keep running. In a set in SQL, removing an entity, a reminder or replies needs a running host.",
      {{"entity rm accounts ada", "the whole entity"},
       {"entity rm accounts ada --reminder hotel", "one reminder"},
       {"entity rm acounts --messages", "all messages to a mistyped set"}},
@@ -489,10 +457,10 @@ void add_entity_verbs(verb_table& table) {
      "Without SET, prints the counts of each set of durable entities (docs/durable.md), and the "
      "bytes of its keys and values; ~ marks a size that is extrapolated from the first keys. With SET, "
      "prints each entity's key and state, or the reminders, undelivered messages, dead letters, unanswered questions or rows. "
-     "States that are evicted to a database are neither counted nor listed.",
+     "The items of a set in SQL aren't counted, and listing them needs a running host or --postgres.",
      {{"entity ls", "all sets"},
       {"entity ls accounts dead", "failed deliveries, with their errors"}},
-     with_connection({limit}),
+     with_connection({limit, database_option()}),
      list_entities});
   table.push_back(
     {"entity show",
@@ -501,8 +469,8 @@ void add_entity_verbs(verb_table& table) {
      2,
      "show a durable entity",
      "Prints the entity's committed state, reminders, undelivered messages, dead letters, unanswered questions and rows, "
-     "without activating it. Exits with code 1 if nothing is stored for the key. An evicted "
-     "entity needs --postgres.",
+     "without activating it. Exits with code 1 if nothing is stored for the key. A set in "
+     "SQL needs a running host or --postgres.",
      {{"entity show accounts ada", "inspect one account"}},
      with_connection({limit, database_option()}),
      show_entity});

@@ -1,6 +1,6 @@
 // Inspects, pauses and removes durable entities, and manages their dead letters. These functions
-// use only the store, so they need neither the service's types nor a running host. All of them
-// block, and return the errors of a store request.
+// don't need the service's types. They need a running host only for the states, rows, reminders and
+// stored replies of a set in SQL. All of them block, and return the errors of a store request.
 #pragma once
 
 #include <quorate/client.hpp>
@@ -23,7 +23,7 @@ struct durable_set_info {
   std::uint64_t messages = 0;       ///< Messages in inboxes.
   std::uint64_t dead_letters = 0;
   bool paused = false; ///< See `pause_durable_set`.
-  /// A database is attached. Counts and listings of states then omit the evicted states.
+  /// The set is in SQL. All counts and sizes then omit its states, rows, reminders and replies.
   bool has_database = false;
   std::uint64_t stored_replies = 0; ///< Replies that are stored under idempotency keys.
   std::uint64_t rows = 0;
@@ -165,8 +165,7 @@ QUORATE_EXPORT result<bool> is_durable_set_paused(client store, const std::strin
 
 /// Deletes an entity's state, rows, reminders, pending messages and dead letters, and closes its
 /// questions. Its stored replies stay, so that a repeated request isn't applied again. The removal
-/// is atomic up to 100,000 keys. Errors: `key_absent` if there is nothing to delete, and the set
-/// has no database.
+/// is atomic up to 100,000 keys. Errors: `key_absent` if there is nothing to delete.
 QUORATE_EXPORT result<void> remove_durable_entity(const client& store, const std::string& set,
                                                   const std::string& key);
 /// Deletes a reminder and its dead letters. Errors: `key_absent` if the entity has neither.

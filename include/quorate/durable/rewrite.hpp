@@ -28,7 +28,7 @@ struct rewrite_outcome {
 
 /// Options of `rewrite_durable_set`.
 struct rewrite_options {
-  /// Lists the evicted states. Required if the set has a database, and otherwise ignored.
+  /// Lists the states of a set in SQL. Without it, a host lists them.
   std::shared_ptr<entity_database> database{};
   /// How long one step is retried while a host, the store or the database fails, or the store is
   /// short of memory.
@@ -37,13 +37,13 @@ struct rewrite_options {
   std::function<void(const rewrite_outcome&)> progress{};
 };
 
-/// Lets the running hosts convert and save every state that exists throughout the call. The export
-/// to a database follows as after any change. Blocks, and is safe to repeat. **Check
-/// `rewrite_outcome::failed`**, because an unreadable state doesn't stop the rewrite.
+/// Lets the running hosts convert and save every state that exists throughout the call. Blocks,
+/// and is safe to repeat. **Check `rewrite_outcome::failed`**, because an unreadable state doesn't
+/// stop the rewrite.
 ///
-/// Errors: `key_absent` if the set doesn't exist; `invalid_argument` if its database is missing;
-/// `unreachable` without a host; `precondition_failed` if the set was attached or detached
-/// meanwhile; `memory_full`; those of `durable_entities::request`.
+/// Errors: `key_absent` if the set doesn't exist; `unreachable` without a host;
+/// `precondition_failed` if the set was attached or detached meanwhile; `memory_full`; those of
+/// `durable_entities::request`.
 QUORATE_EXPORT result<rewrite_outcome> rewrite_durable_set(const client& store,
                                                            const std::string& set,
                                                            const rewrite_options& options = {});

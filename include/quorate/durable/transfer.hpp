@@ -52,7 +52,7 @@ struct export_outcome {
 struct export_options {
   std::string key{}; ///< Empty: all entities.
   bool is_prefix = false;
-  /// Has the evicted states. Required if the set has a database, and otherwise ignored.
+  /// Required if the set has a database, and otherwise ignored.
   std::shared_ptr<entity_database> database{};
   /// How long one step is retried while the store or the database fails.
   std::chrono::milliseconds retry_timeout = std::chrono::minutes{1};

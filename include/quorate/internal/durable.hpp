@@ -3,12 +3,13 @@
 #pragma once
 
 #include <quorate/client.hpp>
+#include <quorate/durable/database.hpp>
 #include <quorate/durable/history.hpp>
 #include <quorate/durable/inspection.hpp>
-#include <quorate/durable/rewrite.hpp>
 #include <quorate/export.hpp>
 #include <quorate/result.hpp>
 
+#include <cstddef>
 #include <string>
 #include <vector>
 
@@ -24,11 +25,26 @@ QUORATE_EXPORT result<durable_set_info> describe_durable_set(client store, const
 /// Returns a sentence that explains `history.start`.
 QUORATE_EXPORT std::string describe_start(const entity_history& history);
 
-/// Lets a set whose database was attached by an earlier release evict reminders with their states
-/// (docs/postgres.md), and rewrites the entities that have reminders. Needs `options.database`, and
-/// a running host.
-QUORATE_EXPORT result<rewrite_outcome> evict_durable_reminders(const client& store,
-                                                               const std::string& set,
-                                                               const rewrite_options& options);
+/// Like `list_durable_items`. With a `database`, a set in SQL needs no running host.
+QUORATE_EXPORT result<durable_page> read_durable_page(const client& store, const std::string& set,
+                                                      durable_item_kind kind,
+                                                      const std::string& key,
+                                                      const std::string& cursor,
+                                                      entity_database* database);
+
+/// Checks the permission that reading a set's items through a host needs.
+QUORATE_EXPORT result<void> check_durable_read_access(const client& store, const std::string& set);
+
+/// Fail if `attach_durable_set` or `reconcile_durable_set` would refuse the set.
+QUORATE_EXPORT result<void> check_durable_attachment(const client& store, const std::string& set,
+                                                     entity_database& database,
+                                                     const attach_options& options);
+QUORATE_EXPORT result<void> check_durable_reconciliation(const client& store,
+                                                         const std::string& set,
+                                                         entity_database& database);
+
+/// Returns the sets that the store has attached to any database, and the sets in `database`.
+QUORATE_EXPORT result<std::vector<std::string>> list_database_sets(const client& store,
+                                                                   entity_database& database);
 
 } // namespace quorate

@@ -7,7 +7,7 @@
 
 namespace quorate::postgres {
 
-/// Returns the SQL script that creates the tables in the current schema, or migrates them. Hosts do
+/// Returns the SQL script that creates the table and the views in the current schema. Hosts do
 /// the same if their role may.
 QUORATE_EXPORT std::string ddl();
 

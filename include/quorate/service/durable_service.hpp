@@ -115,8 +115,7 @@ public:
   /// Returns the database of a URL, such as `postgres::open`.
   using database_opener = std::function<result<std::shared_ptr<entity_database>>(
     const std::string&)>;
-  /// Gives `run` the option `--NAME URL`, which attaches a database to all sets, and the option
-  /// `--evict-after`.
+  /// Gives `run` the option `--NAME URL`, which keeps the data of all sets in a database.
   durable_service& database(std::string name, database_opener open) {
     database_option_ = std::move(name);
     open_database_ = std::move(open);

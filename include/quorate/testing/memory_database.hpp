@@ -22,7 +22,7 @@ public:
   /// While the database is unavailable, all requests fail.
   void set_available(bool is_available);
 
-  /// Returns the JSON of the set's exported states by key, like the view `quorate_entities`.
+  /// Returns the JSON of the set's states by key, like the view `quorate_entities`.
   std::map<std::string, std::string> states(const std::string& set) const;
 
   /// Returns an independent database with the same rows.

@@ -141,7 +141,7 @@ constexpr error_properties error_table[] = {
    "The reason is defined by the service. The same idempotency key gets the same refusal."},
   {errc::database_unavailable, "database_unavailable", kind::unreachable,
    never_executed | retryable,
-   "The entity's state can't be read from the set's database; nothing was changed.",
+   "The set's database fails, or doesn't match the store; nothing was changed.",
    "Retry later. The log of the entity's host has the cause."},
   {errc::not_found, "not_found", kind::refusal, no_trait,
    "The entity, or something that the message names, doesn't exist; nothing was changed.",

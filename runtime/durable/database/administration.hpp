@@ -1,142 +1,62 @@
-// An operator's procedures for a set with a database. Each procedure is idempotent, and may run
-// while hosts run. After an error, the operator repeats it.
+// An operator's procedures for a set's database; quorate/durable/database.hpp describes them. After
+// an error or a crash at any step, the operator repeats the procedure.
 //
-// Thread safety: not thread-safe. The procedures do their I/O through the blocking functions of
-// `endpoints`.
+// Thread safety: functions without shared state. All of them block.
 #pragma once
 
 #include "quorate/durable/database.hpp"
-#include "runtime/client/blocking_range.hpp"
-#include "runtime/client/blocking_retry.hpp"
-#include "runtime/client/store_request.hpp"
-#include "runtime/durable/database/adoption.hpp"
-#include "runtime/durable/database/database_fit.hpp"
-#include "runtime/durable/edits.hpp"
+#include "runtime/durable/database/set_access.hpp"
 
 #include <cstdint>
 #include <functional>
-#include <map>
-#include <string>
-#include <utility>
-#include <vector>
 
 namespace quorate::durable {
 
-class database_administrator {
-public:
-  struct endpoints {
-    std::function<sharding::store_response(const sharding::request&)> store;
-    std::function<result<database_reply>(const database_request&)> database;
-    fingerprint cluster{}; ///< The store's cluster.
-    client_side::blocking_clock clock;
-  };
+/// The lease of a host that has just crashed ends within this time.
+inline constexpr std::uint64_t host_exit_timeout_ms = 15'000;
 
-  /// A running host uses the database every five seconds.
-  static constexpr std::uint64_t quiet_ms = 12'000;
+/// `seed` must be random. A repeated call ignores it.
+result<move_outcome> attach_set(const set_access& access, const attach_options& options,
+                                std::uint64_t seed);
 
-  database_administrator(const std::string& set, endpoints io)
-    : set_(set),
-      keys_(set),
-      io_(std::move(io)) {
-    // nop
-  }
+/// Fails if `attach_set` would refuse the set, and changes nothing.
+result<void> check_attachment(const set_access& access, const attach_options& options);
 
-  /// Returns an entity's state and record, from the store or the database.
-  result<row_value> read_entity(const std::string& key) const;
-  /// Returns a page of all rows, including tombstones. The first page has an empty cursor.
-  result<database_reply> read_page(const std::string& cursor) const;
-  /// See `reconcile_durable_set`, `adopt_durable_set` and `detach_durable_set`.
-  result<reconcile_outcome> reconcile(const reconcile_options& allowed) const;
-  result<adoption_report> adopt(bool accepts_loss) const;
-  result<void> detach() const;
-  /// Lets the hosts evict the reminders of the states that they write from now on.
-  result<void> evict_reminders() const;
+/// Checks that a host with this database may join the set, and attaches the set if it has no data.
+/// Otherwise changes nothing, and names the command that the set needs.
+result<void> prepare_hosting(const set_access& access, std::uint64_t seed);
 
-private:
-  static constexpr std::size_t write_bytes_target = std::size_t{1} << 20;
+result<move_outcome> detach_set(const set_access& access,
+                                const std::function<void(const move_outcome&)>& progress,
+                                std::uint64_t seed);
 
-  struct snapshot {
-    set_editor editor;
-    export_marks marks;
-    std::vector<kv::record> records;
-    revision at{};
-  };
-  /// The database's binding, and the store afterwards.
-  struct comparison {
-    database_reply found;
-    snapshot store;
-    database_fit fit{};
-  };
-  struct audit_result {
-    reconcile_outcome outcome;
-    export_marks missing;
-    std::map<std::uint32_t, row_digest> baselines; ///< These make the rows pass the next audit.
-    std::string loss;                              ///< Describes the loss, if there is any.
-    /// The entities whose rows are newer than their states, and so come from another history.
-    std::vector<std::string> newer_rows;
-    std::uint64_t foreign_witnesses = 0;
-  };
-  struct adoption_run {
-    snapshot current;
-    revision common{}; ///< Only a newer row changes an entity.
-    bool writes = false;
-    adoption_report counts{};
-    kv::txn_block batch{}; ///< The steps that haven't been written.
-    std::size_t batch_bytes = 0;
-  };
-  /// Changes an attachment, and returns the further steps of that transaction.
-  using transition = std::function<result<kv::txn_block>(attachment&, const snapshot&)>;
+/// Fails if `reconcile_set` would refuse the set. Applies the journal, but leaves the database to
+/// its cluster.
+result<void> check_reconciliation(const set_access& access);
+result<void> reconcile_set(const set_access& access);
 
-  // -- administration.cpp
-  static error not_attached_error();
-  static error database_changed_error();
-  static result<void> check_idle(const set_binding& binding);
-  result<void> check_own_database(const database_reply& found) const;
-  result<std::vector<kv::record>> read_records(const std::vector<kv::txn_step>& queries) const;
-  result<kv::range_reply> read_range(kv::range_query query) const;
-  result<snapshot> read() const;
-  result<comparison> compare() const;
-  result<snapshot> read_if_matching() const;
-  result<snapshot> change(const attachment& expected, const transition& apply) const;
-  result<void> write_in_epoch(std::uint64_t epoch,
-                              const std::function<result<kv::txn>(const snapshot&)>& plan) const;
-  result<void> write_while_unchanged(const snapshot& current,
-                                     const std::vector<kv::txn_block>& blocks) const;
-  result<void> visit_states(kv::range_query page, const client_side::page_visitor& visit) const;
-  result<void> bind(const bind_request& request) const;
-  result<void> create_reminder_index() const;
-  revision common_revision(const snapshot& current) const;
+result<adoption_report> adopt_set(const set_access& access, bool accepts_loss, std::uint64_t seed);
 
-  // -- administration_reconcile.cpp
-  result<audit_result> audit(const snapshot& current, const bind_request& planned) const;
-  result<bind_request> plan_binding(const comparison& compared,
-                                    const reconcile_options& allowed) const;
-  result<void> outdate_rows(const snapshot& current,
-                            const std::vector<std::string>& entities) const;
-  result<void> bind_restored(const snapshot& current, const bind_request& request) const;
+// -- shared by the procedures ---------------------------------------------------------------------
 
-  // -- administration_adopt.cpp
-  result<stored_entity> read_stored_entity(const std::string& key) const;
-  result<void> adopt_folder(folder kind, adoption_run& run) const;
-  result<void> adopt_entity(folder kind, const state_row& row, adoption_run& run) const;
-  result<void> write_adopted(adoption_run& run) const;
-  result<void> for_each_batch(kv::key_range keys,
-                              const std::function<result<void>(const kv::key_range&)>& visit) const;
-  result<std::vector<std::string>> recorded_tables() const;
-  result<void> take_over(const snapshot& current, const set_binding& former,
-                         bool has_reminders) const;
-  result<kv::txn_block> restrict_for_adoption(const snapshot& current, bool has_reminders) const;
+inline constexpr sharding::shard_layout sql_layout{sql::set_shard_count, shard_hash::mixed};
 
-  // -- administration_detach.cpp
-  result<void> copy_into_store(const snapshot& current) const;
-  result<kv::txn> plan_copy(const snapshot& current,
-                            const std::vector<const state_row*>& rows) const;
-  result<void> check_free_memory() const;
-  result<void> delete_tombstones(const snapshot& current) const;
+inline move_outcome outcome_of(sql::item_totals moved) {
+  using sql::item_kind;
+  return {true, moved[item_kind::state].count, moved[item_kind::row].count,
+          moved[item_kind::reminders].count, moved[item_kind::reply].count};
+}
 
-  const std::string set_;
-  const set_keys keys_;
-  const endpoints io_;
-};
+/// Errors: `key_absent` for a set in the store; that of `unconverted_error`.
+inline result<void> require_sql(const std::string& set, const attachment& attached) {
+  if (attached.needs_conversion())
+    return unconverted_error(set);
+  return attached.is_in_sql()
+           ? result<void>{}
+           : make_error(errc::key_absent, "No database is attached to that set.");
+}
+
+/// Fails unless the database has exactly these items.
+result<void> check_totals(const set_access& access, const sql::item_totals& expected);
 
 } // namespace quorate::durable

@@ -1,5 +1,6 @@
 #include "runtime/durable/operator/bulk_steps.hpp"
 
+#include "runtime/durable/database/set_access.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
 #include "runtime/sharding/keys.hpp"
@@ -29,6 +30,8 @@ result<attachment> bulk_steps::read_attachment() const {
   if (found->range.records.empty())
     return attachment{};
   const auto control = read_record<control_record>(found->range.records.front().value.view());
+  if (control && control->database.needs_conversion())
+    return make_error(errc::precondition_failed, unconverted_error(set_).message);
   return control ? result<attachment>{control->database} : control.error();
 }
 
@@ -36,7 +39,7 @@ result<void> bulk_steps::check_attachment(const attachment& before) const {
   const auto after = retry([this] { return read_attachment(); });
   if (!after)
     return after.error();
-  if (after->uses_database() != before.uses_database() || after->generation != before.generation)
+  if (after->phase != before.phase || after->generation != before.generation)
     return make_error(errc::precondition_failed,
                       "The set's database was attached or detached meanwhile, so states may have "
                       "been missed. Repeat the operation.");

@@ -22,7 +22,7 @@ struct bulk_endpoints {
   client_side::blocking_clock clock;
 };
 
-/// Resident states may fill the store up to this share, which leaves the rest to the service.
+/// States may fill the store up to this share, which leaves the rest to the service.
 inline constexpr std::uint32_t bulk_memory_percent_max = 90;
 
 bool is_transient_in_bulk(errc code);
@@ -46,6 +46,7 @@ public:
       [](const auto& x) { return !x && is_transient_in_bulk(x.error().code); });
   }
 
+  /// Errors: `precondition_failed` if the set needs a conversion.
   result<attachment> read_attachment() const;
   /// Fails if the set's relation to a database has changed, so that states may have been missed.
   result<void> check_attachment(const attachment& before) const;

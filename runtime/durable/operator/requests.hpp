@@ -1,11 +1,12 @@
-// The requests that every host handles for an operator: reading a history, and checking and
-// importing entities. They are never exposed as JSON. Each request is a tag and a record, so that
-// it may be as large as a shard call.
+// The requests that every host handles for an operator: reading a history or items, and checking
+// and importing entities. They are never exposed as JSON. Each request is a tag and a record, so
+// that it may be as large as a shard call.
 //
 // Thread safety: values, and functions without shared state.
 #pragma once
 
 #include "quorate/durable/history.hpp"
+#include "runtime/durable/database/folder_page.hpp"
 #include "runtime/durable/records.hpp"
 
 #include <cstdint>
@@ -24,6 +25,15 @@ struct history_request {
 
   std::string key{};
   std::uint64_t limit = 0;
+};
+
+/// Lists items of a set in SQL through the database of any host.
+struct items_request {
+  using reply = folder_page;
+  static constexpr std::string_view name = "_quorate/items";
+  static constexpr char version = 1;
+
+  folder_query query{};
 };
 
 /// A state, a row or the message of a reminder in JSON.
@@ -111,6 +121,11 @@ struct import_request {
 template <class Inspector>
 inspected<Inspector, history_request> inspect(Inspector& f, history_request& x) {
   return f.object(x).fields(f.field("key", x.key), f.field("limit", x.limit));
+}
+
+template <class Inspector>
+inspected<Inspector, items_request> inspect(Inspector& f, items_request& x) {
+  return f.object(x).fields(f.field("query", x.query));
 }
 
 template <class Inspector>

@@ -15,6 +15,9 @@ namespace {
 constexpr std::size_t exported_page_keys_max = 1'000;
 /// `read_heads` has five steps for each entity.
 constexpr std::size_t heads_per_read_max = limits::txn_steps_max / 5;
+constexpr std::size_t sql_entities_per_read_max = 100;
+/// An entity with more rows is read by itself.
+constexpr std::uint64_t sql_row_bytes_target = std::uint64_t{64} << 10;
 /// The busy entities share one wait, so that a backlog doesn't slow an export much.
 constexpr std::size_t busy_entities_max = 10'000;
 constexpr std::uint64_t busy_wait_ms = 1'000;
@@ -26,6 +29,13 @@ std::pair<std::uint64_t, std::uint64_t> digest_of_key(std::string_view key) {
   const auto first = hash.value();
   hash.add(key);
   return {first, hash.value()};
+}
+
+void erase_dropped_rows(const row_status& status, entity_content& entity) {
+  for (const auto& dropped : status.dropped) {
+    const auto [first, end] = kv::find_range(entity.rows, dropped);
+    entity.rows.erase(first, end);
+  }
 }
 
 } // namespace
@@ -43,10 +53,12 @@ result<void> set_reader::run(const std::string& key, bool is_prefix) && {
   const auto before = exists ? steps_.read_attachment() : exists.error();
   if (!before)
     return before.error();
-  has_database_ = before->uses_database();
-  if (has_database_ && !io_.read_database_page)
+  is_in_sql_ = before->is_in_sql();
+  if (is_in_sql_ && io_.database == nullptr)
     return make_error(errc::invalid_argument,
-                      "The set has a database, which is needed to read the evicted states.");
+                      "The set has a database, which is needed to read its entities.");
+  if (const auto first = is_in_sql_ ? io_.database->list({.limit = 1}) : folder_page{}; !first)
+    return first.error(); // A wrong URL fails immediately.
   prefix_ = key;
   auto done = is_prefix ? visit_set() : visit_entities({key}, true);
   if (done)
@@ -57,19 +69,14 @@ result<void> set_reader::run(const std::string& key, bool is_prefix) && {
 // -- listings -------------------------------------------------------------------------------------
 
 /// The states follow the other folders, so that an entity that gets its first reminder meanwhile is
-/// visited once. The database comes last: a state that the scan of the store misses is evicted, so
-/// it has a row from then on.
+/// visited once.
 result<void> set_reader::visit_set() {
-  if (const auto first = has_database_ ? io_.read_database_page({}) : database_reply{}; !first)
-    return first.error(); // A wrong URL fails before any output.
   result<void> done;
   for (const auto kind : side_folders())
     if (done)
       done = visit_pages([&](const std::string& at) { return list_owners(kind, at); }, true);
   if (done)
-    done = visit_pages([this](const std::string& at) { return list_states(at); }, has_database_);
-  if (done && has_database_)
-    done = visit_pages([this](const std::string& at) { return list_database(at); }, false);
+    done = visit_pages([this](const std::string& at) { return list_states(at); }, false);
   return done;
 }
 
@@ -98,6 +105,8 @@ result<kv::range_reply> set_reader::read_folder(folder kind, const std::string& 
 }
 
 result<set_reader::page> set_reader::list_owners(folder kind, const std::string& cursor) const {
+  if (is_in_sql_ && sql::has_items(kind))
+    return list_items(kind, cursor);
   const auto found = read_folder(kind, cursor);
   if (!found)
     return found.error();
@@ -117,6 +126,8 @@ result<set_reader::page> set_reader::list_owners(folder kind, const std::string&
 }
 
 result<set_reader::page> set_reader::list_states(const std::string& cursor) const {
+  if (is_in_sql_)
+    return list_items(folder::state, cursor);
   const auto found = read_folder(folder::state, cursor);
   if (!found)
     return found.error();
@@ -124,7 +135,7 @@ result<set_reader::page> set_reader::list_states(const std::string& cursor) cons
   const auto& records = found->range.records;
   for (const auto& record : records)
     if (auto key = steps_.keys().entity_of(folder::state, record.key); key && is_wanted(*key))
-      out.entities.push_back({{std::move(*key), state_in(record.value)}, true});
+      out.entities.push_back({{std::move(*key), record.value}, true});
   if (found->range.has_more && !records.empty())
     out.cursor = records.back().key + '\0';
   for (const auto kind : side_folders())
@@ -133,26 +144,14 @@ result<set_reader::page> set_reader::list_states(const std::string& cursor) cons
   return out;
 }
 
-result<set_reader::page> set_reader::list_database(const std::string& cursor) const {
-  auto found = io_.read_database_page(cursor);
+result<set_reader::page> set_reader::list_items(folder kind, const std::string& cursor) const {
+  auto found = io_.database->list({kind, prefix_, true, cursor});
   if (!found)
     return found.error();
-  page out{{}, std::move(found->cursor)};
-  for (auto& row : found->rows) {
-    if (!is_wanted(row.key))
-      continue;
-    auto value = read_row_value(std::move(row.state));
-    if (!value)
-      return value.error();
-    auto timers = value->record ? timers_among(value->record->reminders) : reminder_list{};
-    out.entities.push_back(
-      {{std::move(row.key), std::move(value->state), {}, std::move(timers)}, true});
-  }
-  auto folders = side_folders();
-  folders.push_back(folder::state); // A state that has returned to the store is newer than its row.
-  for (const auto kind : folders)
-    if (const auto marked = mark_owners(kind, out, {}); !marked)
-      return marked.error();
+  page out{{}, std::move(found->next)};
+  for (const auto& record : found->records)
+    if (auto key = steps_.keys().entity_of(kind, record.key); key && is_wanted(*key))
+      out.entities.push_back({{std::move(*key)}});
   return out;
 }
 
@@ -215,13 +214,13 @@ result<void> set_reader::visit_pages(const page_lister& list, bool may_be_listed
 result<void> set_reader::visit_entities(const std::vector<std::string>& keys, bool may_wait) {
   for (auto next = keys.begin(); next != keys.end();) {
     const auto first = next;
-    next += std::min<std::ptrdiff_t>(heads_per_read_max, keys.end() - next);
+    next += std::min<std::ptrdiff_t>(is_in_sql_ ? sql_entities_per_read_max : heads_per_read_max,
+                                     keys.end() - next);
     const std::vector<std::string> group{first, next};
-    const auto heads = read_heads(group);
+    const auto heads = is_in_sql_ ? read_from_sql(group, sql_row_bytes_target) : read_heads(group);
     for (std::size_t index = 0; index < group.size(); ++index) {
       const auto* head = heads ? &heads->at(index) : nullptr;
-      const bool is_whole = head != nullptr && !head->rows.has_rows
-                            && !(has_database_ && head->content.state.empty());
+      const bool is_whole = head != nullptr && !head->has_unread_rows;
       const auto entity = is_whole ? result<stored_entity>{*head}
                                    : steps_.retry([&] { return read_entity(group[index]); });
       if (auto done = entity ? visit_entity(*entity, may_wait) : entity.error(); !done)
@@ -284,13 +283,14 @@ result<std::vector<set_reader::stored_entity>> set_reader::read_heads(
   };
   std::vector<stored_entity> out;
   for (const auto& key : keys) {
-    auto state = state_in(next_value());
+    auto state = next_value();
     auto record = read_entity_record(next_value().view());
     if (!record)
       return record.error();
     auto& entity = out.emplace_back();
     entity.content = {key, std::move(state), {}, timers_among(record->reminders)};
     entity.rows = std::move(record->rows);
+    entity.has_unread_rows = entity.rows.has_rows;
     entity.read_at = found->store_revision;
     entity.has_messages = next_record() != nullptr;
     entity.has_questions = next_record() != nullptr;
@@ -299,25 +299,67 @@ result<std::vector<set_reader::stored_entity>> set_reader::read_heads(
   return out;
 }
 
-/// An evicted state belongs to the rows if these are the same before and after it is read.
-result<set_reader::stored_entity> set_reader::read_entity(const std::string& key) const {
-  auto before = read_from_store(key);
-  if (!before || !has_database_ || !before->content.state.empty())
-    return before;
-  const auto digest = entity_digest({}, std::exchange(before->content.rows, {}));
-  auto evicted = io_.read_evicted(key);
-  auto after = evicted ? read_from_store(key) : evicted.error();
-  if (!after || !after->content.state.empty())
-    return after;
-  if (entity_digest({}, after->content.rows) != digest)
-    return make_error(errc::overloaded, "An entity keeps changing while it is read.");
-  after->content.state = std::move(evicted->state);
-  if (evicted->record)
-    after->content.timers = timers_among(evicted->record->reminders);
-  return after;
+/// The items of each shard are from one snapshot.
+result<std::vector<set_reader::stored_entity>> set_reader::read_from_sql(
+  const std::vector<std::string>& keys, std::uint64_t row_bytes_max) const {
+  sql::read_request request;
+  for (const auto& key : keys) {
+    const auto shard = *request.shards.insert(shard_of(key, sql::set_shard_count)).first;
+    request.keys.push_back({shard, {sql::item_kind::state, key}});
+    request.keys.push_back({shard, {sql::item_kind::reminders, key}});
+    request.rows.push_back({shard, {key, {}, UINT32_MAX, row_bytes_max}});
+  }
+  const auto found = io_.database->read(request);
+  if (!found)
+    return found.error();
+  std::vector<stored_entity> out;
+  for (std::size_t index = 0; index < keys.size(); ++index) {
+    const auto record = read_entity_record(found->items.values.at(2 * index + 1).view());
+    if (!record)
+      return record.error();
+    const auto& rows = found->items.rows.at(index);
+    auto& entity = out.emplace_back();
+    entity.content = {keys[index],
+                      found->items.values.at(2 * index),
+                      {rows.rows.begin(), rows.rows.end()},
+                      timers_among(record->reminders)};
+    erase_dropped_rows(record->rows, entity.content);
+    entity.has_unread_rows = rows.has_more;
+    entity.read_at = found->moments.at(request.rows[index].shard);
+  }
+  const auto done = omits_pending_ ? result<void>{} : read_pending_work(out);
+  return done ? result<std::vector<stored_entity>>{std::move(out)} : done.error();
 }
 
-result<set_reader::stored_entity> set_reader::read_from_store(const std::string& key) const {
+/// Reads the store as of the moment of each entity's items.
+result<void> set_reader::read_pending_work(std::vector<stored_entity>& entities) const {
+  const auto& names = steps_.keys();
+  std::vector<kv::txn_step> queries;
+  std::vector<std::pair<kv::key_range, bool*>> flags;
+  for (auto& entity : entities) {
+    const auto& key = entity.content.key;
+    for (const auto& flag : {std::pair{range_of(names, folder::inbox, key), &entity.has_messages},
+                             {kv::single_key(names.asker(key)), &entity.has_questions},
+                             {range_of(names, folder::dead, key), &entity.has_dead_letters}}) {
+      auto query = txns::first_key_query(flags.emplace_back(flag).first);
+      query.at_revision = entity.read_at;
+      queries.emplace_back(std::move(query));
+    }
+  }
+  const auto found = io_.database->read_records(queries);
+  if (!found)
+    return found.error();
+  for (const auto& [range, is_set] : flags)
+    *is_set = std::ranges::any_of(*found,
+                                  [&](const kv::record& x) { return kv::in_range(range, x.key); });
+  return {};
+}
+
+result<set_reader::stored_entity> set_reader::read_entity(const std::string& key) const {
+  if (is_in_sql_) {
+    auto whole = read_from_sql({key}, UINT32_MAX);
+    return whole ? result<stored_entity>{std::move(whole->front())} : whole.error();
+  }
   auto heads = read_heads({key});
   if (!heads)
     return heads.error();
@@ -333,10 +375,7 @@ result<set_reader::stored_entity> set_reader::read_from_store(const std::string&
       rows.emplace_hint(rows.end(), row.key.substr(prefix.size()), row.value);
     return result<void>{};
   });
-  for (const auto& dropped : out.rows.dropped) {
-    const auto [first, end] = kv::find_range(rows, dropped);
-    rows.erase(first, end);
-  }
+  erase_dropped_rows(out.rows, out.content);
   return read ? result<stored_entity>{std::move(out)} : read.error();
 }
 

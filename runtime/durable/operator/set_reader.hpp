@@ -3,11 +3,10 @@
 //
 // Thread safety: not thread-safe. All I/O goes through the blocking functions of `endpoints`.
 // Memory: one page, one transaction's reply, one entity, the keys of 10,000 busy entities, and 16
-// bytes for each entity that has more than a state or, in a set with a database, is in the store.
+// bytes for each entity that has more than a state.
 #pragma once
 
-#include "runtime/durable/database/entity_database.hpp"
-#include "runtime/durable/database/row_value.hpp"
+#include "runtime/durable/database/set_access.hpp"
 #include "runtime/durable/operator/bulk_steps.hpp"
 #include "runtime/durable/operator/entity_digest.hpp"
 
@@ -24,9 +23,7 @@ class set_reader {
 public:
   struct endpoints : bulk_endpoints {
     std::function<result<kv::txn_read_reply>(kv::txn)> read_together{};
-    /// These two are unset if the caller has no database. See `database_administrator`.
-    std::function<result<database_reply>(const std::string& cursor)> read_database_page{};
-    std::function<result<row_value>(const std::string& key)> read_evicted{};
+    const set_access* database = nullptr; ///< Null if the caller has no database.
     /// An error ends the run.
     std::function<result<void>(const entity_content&)> visit{};
     std::function<void(const std::string& key, std::string cause)> refuse{};
@@ -55,6 +52,7 @@ private:
   struct stored_entity {
     entity_content content{};
     row_status rows{};
+    bool has_unread_rows = false;
     revision read_at{};
     bool has_messages = false;
     bool has_questions = false;
@@ -67,7 +65,7 @@ private:
   result<kv::range_reply> read_folder(folder kind, const std::string& cursor) const;
   result<page> list_owners(folder kind, const std::string& cursor) const;
   result<page> list_states(const std::string& cursor) const;
-  result<page> list_database(const std::string& cursor) const;
+  result<page> list_items(folder kind, const std::string& cursor) const;
   result<void> mark_owners(folder kind, page& listed, revision as_of) const;
   result<void> visit_pages(const page_lister& list, bool may_be_listed_again);
 
@@ -76,13 +74,15 @@ private:
   result<void> visit_busy_entities();
   result<std::vector<stored_entity>> read_heads(const std::vector<std::string>& keys) const;
   result<stored_entity> read_entity(const std::string& key) const;
-  result<stored_entity> read_from_store(const std::string& key) const;
+  result<std::vector<stored_entity>> read_from_sql(const std::vector<std::string>& keys,
+                                                   std::uint64_t row_bytes_max) const;
+  result<void> read_pending_work(std::vector<stored_entity>& entities) const;
 
   const bulk_steps steps_;
   const endpoints io_;
   const bool omits_pending_;
   std::string prefix_;
-  bool has_database_ = false;
+  bool is_in_sql_ = false;
   std::deque<key_digest> visited_;  ///< The keys that a later listing may repeat.
   std::ptrdiff_t sorted_count_ = 0; ///< The first of `visited_`, which earlier listings have added.
   std::vector<std::string> busy_;   ///< The entities whose messages or questions may end soon.

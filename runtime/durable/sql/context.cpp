@@ -1,6 +1,7 @@
 #include "runtime/durable/sql/context.hpp"
 
 #include "runtime/base/mutants.hpp"
+#include "runtime/durable/sql/split_request.hpp"
 #include "runtime/kv/reply_leases.hpp"
 
 #include <algorithm>
@@ -10,10 +11,9 @@ namespace quorate::durable::sql {
 
 namespace {
 
-/// The same records are due at once as for `shard_scanner`: their entity has work without a time.
 void set_due_time(const delivery_clock& clock, item_write& reminders) {
   const auto record = read_entity_record(reminders.value.view());
-  if (!record || !record->rows.dropped.empty() || has_held_reminder(record->reminders)) {
+  if (is_due_at_once(record)) {
     reminders.due_ms = 0;
     return;
   }
@@ -25,12 +25,23 @@ void set_due_time(const delivery_clock& clock, item_write& reminders) {
 
 } // namespace
 
+item_write to_write(const delivery_clock& clock, in_shard<item_value> item, revision committed) {
+  item_write out{item.shard, std::move(item.content.key), std::move(item.content.value), committed};
+  if (out.key.kind == item_kind::reminders)
+    set_due_time(clock, out);
+  else if (out.key.kind == item_kind::reply)
+    out.delay_ms = item.content.retention_ms != 0 ? item.content.retention_ms
+                                                  : kv::reply_leases::retention_ms_max;
+  return out;
+}
+
 context::context(const storage_options& settings, const engine_parts& host)
   : options(settings),
     set(host.set),
     keys(host.keys),
     journal(host.keys),
     shard_count(host.shard_count),
+    reply_retention_ms(host.reply_retention_ms),
     engine_(host) {
   // nop
 }
@@ -69,8 +80,15 @@ void context::invalidate(std::uint32_t shard) {
   status->is_current = false;
   status->epoch = ++last_epoch_;
   set_changed();
-  for (auto& [id, expected] : expectations_)
-    expected.erase(shard);
+  for (const auto& expected : expectations_)
+    expected->erase(shard);
+}
+
+void context::on_edited(std::uint32_t shard, bool announces_edit) {
+  constexpr std::uint64_t edit_timeout_ms = 1'000;
+  invalidate(shard);
+  shards_.at(shard).recovery_backoff.delay_next_request(now_ms(),
+                                                        announces_edit ? edit_timeout_ms : 0);
 }
 
 void context::invalidate_current_shards() {
@@ -81,8 +99,8 @@ void context::invalidate_current_shards() {
 
 void context::expect(std::uint32_t shard, const position& end) {
   shards_.at(shard).next_end = end;
-  for (auto& [id, expected] : expectations_)
-    if (const auto found = expected.find(shard); found != expected.end())
+  for (const auto& expected : expectations_)
+    if (const auto found = expected->find(shard); found != expected->end())
       found->second.push_back(end);
 }
 
@@ -100,21 +118,20 @@ void context::send(item_request request, std::function<void(result<item_reply>)>
   engine_.output.item_requests.emplace_back(id, std::move(request));
 }
 
-void context::send_verified(item_request request, const std::set<std::uint32_t>& shards,
-                            verified_callback then) {
-  const request_id id{engine_.last_request + 1};
-  auto& expected = expectations_[id];
-  for (const auto shard : shards) {
+void context::send_verified(item_request request, verified_callback then) {
+  const auto expected = std::make_shared<expectations>();
+  for (const auto shard : shards_of(request)) {
     const auto& status = shards_.at(shard);
-    auto& allowed = expected[shard] = {status.end};
+    auto& allowed = (*expected)[shard] = {status.end};
     if (status.next_end.offset > status.end.offset)
       allowed.push_back(status.next_end);
   }
-  send(std::move(request), [this, id, done = std::move(then)](result<item_reply> reply) {
-    const auto pending = expectations_.extract(id);
-    if (!reply && !pending.mapped().empty())
+  expectations_.push_back(expected);
+  send(std::move(request), [this, expected, done = std::move(then)](result<item_reply> reply) {
+    std::erase(expectations_, expected);
+    if (!reply && !expected->empty())
       invalidate_current_shards();
-    const auto verified = reply ? verify(pending.mapped(), *reply) : std::set<std::uint32_t>{};
+    const auto verified = reply ? verify(*expected, *reply) : std::set<std::uint32_t>{};
     done(std::move(reply), verified);
   });
 }
@@ -143,21 +160,13 @@ bool context::on_reply(request_id id, const store_response& reply) {
 
 void context::on_reply(request_id id, result<item_reply> reply) {
   set_changed();
+  counts.errors_total += !reply || !reply->failures.empty() ? 1 : 0;
   if (const auto sent = item_requests_.extract(id))
     sent.mapped()(std::move(reply));
 }
 
-item_write context::to_write(std::uint32_t shard, item_value item, revision committed) const {
-  item_write out{shard, std::move(item.key), std::move(item.value), committed};
-  if (out.key.kind == item_kind::reminders)
-    set_due_time(engine_.clock, out);
-  else if (out.key.kind == item_kind::reply)
-    out.delay_ms = engine_.reply_retention_ms != 0 ? engine_.reply_retention_ms
-                                                   : kv::reply_leases::retention_ms_max;
-  return out;
-}
-
 void context::report_refusals(const item_reply& reply) {
+  counts.refused_rows_total += reply.refusals.size();
   for (const auto& [entity, message] : reply.refusals)
     report("The database has refused JSON, so its views show none for this entity",
            make_error(errc::invalid_argument, message), entity);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "quorate/bytes.hpp"
+#include "quorate/result.hpp"
 #include "quorate/types.hpp"
 #include "messages/txn.hpp"
 
@@ -19,6 +20,9 @@
 #include <vector>
 
 namespace quorate::durable::sql {
+
+/// The shard count of every set in SQL, except in tests.
+inline constexpr std::uint32_t set_shard_count = 64;
 
 enum class item_kind : std::uint8_t { state = 1, reminders, row, reply };
 
@@ -59,12 +63,23 @@ struct in_shard {
 
 // -- requests -------------------------------------------------------------------------------------
 
-/// A page of rows ends with the row that reaches this size.
-inline constexpr std::size_t row_page_bytes = std::size_t{1} << 20;
+/// A page ends with the item that reaches this size.
+inline constexpr std::size_t page_bytes = std::size_t{1} << 20;
 
 struct row_query {
   std::string entity{};
   std::string first_name{};
+  std::uint64_t limit = 0;
+  std::uint64_t bytes_target = page_bytes;
+};
+
+/// Lists the items of one kind, of the entity `entity` or of all entities that start with it. The
+/// order is the database's own, and a page may include other entities that have a long key.
+struct list_query {
+  item_kind kind = item_kind::state;
+  std::string entity{};
+  std::optional<std::uint32_t> shard{}; ///< Set if `entity` is a whole key.
+  std::optional<item_key> after{};
   std::uint64_t limit = 0;
 };
 
@@ -75,19 +90,22 @@ struct due_query {
   std::string cursor{}; ///< Empty for the first page.
 };
 
-/// Reads the positions of `shards` and the other parts in one snapshot.
+/// Reads the positions of `shards` and then the other parts. `keys` and `rows` share a snapshot.
 struct read_request {
   std::set<std::uint32_t> shards{};
   std::vector<in_shard<item_key>> keys{};
   std::vector<in_shard<row_query>> rows{};
   std::vector<in_shard<due_query>> due{};
+  std::optional<list_query> listing{};
 };
 
-/// Reads the positions of `shards`, and then the state of the replication.
+/// Reads the positions of `shards`, and then the state of the replication. Fails while another
+/// source than the journal writes to the table.
 struct check_request {
   std::set<std::uint32_t> shards{};
   /// Also deletes up to this many expired replies of each shard.
   std::uint64_t expired_replies_max = 0;
+  bool records_use = false; ///< See `item_summary::idle_ms`.
 };
 
 inline constexpr std::uint64_t no_time = std::numeric_limits<std::uint64_t>::max();
@@ -115,6 +133,9 @@ struct position_move {
 /// The recorded layouts, by `item_write::type`.
 using layout_map = std::map<std::string, std::string>;
 
+/// What an `apply_request` first deletes of its shards.
+enum class clearing : std::uint8_t { nothing, items, items_and_positions };
+
 /// Moves all positions, deletes the `erased` rows, and then performs the `writes`, in one durable
 /// transaction. Changes nothing unless it finds exactly the preceding positions.
 struct apply_request {
@@ -123,22 +144,41 @@ struct apply_request {
   std::vector<in_shard<row_range>> erased{};
   std::vector<item_write> writes{}; ///< They have distinct keys.
   std::shared_ptr<const layout_map> layouts{};
+  std::optional<fingerprint> former_cluster{}; ///< If set, the preceding positions have it.
+  clearing clears = clearing::nothing;
 };
 
-/// Creates the table. Gives each shard the position `origin`, unless the set has any position or
-/// item. Replies like a `check_request` for all shards.
+/// Creates the table or renews its views, and gives the position `origin` to each of the `shards`
+/// that has no position.
 struct bind_request {
-  std::uint32_t shard_count = 0;
+  std::set<std::uint32_t> shards{};
   stored_position origin{};
 };
 
-using item_request = std::variant<read_request, check_request, apply_request, bind_request>;
+/// Returns an `item_summary`.
+struct summary_request {
+  bool counts_items = false; ///< Reads all items of the set.
+};
+
+using item_request = std::variant<read_request, check_request, apply_request, bind_request,
+                                  summary_request>;
 
 // -- replies --------------------------------------------------------------------------------------
 
 struct row_page {
   std::vector<std::pair<std::string, shared_bytes>> rows{}; ///< Names and values.
   bool has_more = false;                                    ///< May be set for the last page.
+};
+
+struct listed_item {
+  item_key key{};
+  shared_bytes value{};
+  std::uint64_t delay_ms = 0; ///< The time until a reply expires.
+};
+
+struct item_page {
+  std::vector<listed_item> items{};
+  bool has_more = false; ///< May be set for the last page.
 };
 
 struct due_entity {
@@ -168,19 +208,47 @@ struct replication_state {
   }
 };
 
+struct item_total {
+  std::uint64_t count = 0;
+  std::uint64_t bytes = 0; ///< The size of the values.
+
+  void add(const shared_bytes& value) noexcept {
+    ++count;
+    bytes += value.size();
+  }
+  bool operator==(const item_total&) const = default;
+};
+/// Omits the kinds without items.
+using item_totals = std::map<item_kind, item_total>;
+
+struct item_summary {
+  bool has_items = false;
+  item_totals totals{};
+  std::uint64_t idle_ms = no_time; ///< The time since a host has recorded its use of the set.
+  bool is_copy = false;            ///< The database's owner has declared it a copy for tests.
+  std::string missing_privilege{}; ///< What the role would need to attach a set, if anything.
+};
+
 struct item_reply {
   std::map<std::uint32_t, stored_position> positions{}; ///< Omits the shards without a position.
   // For each part of a `read_request`:
   std::vector<shared_bytes> values{}; ///< Empty for an absent item.
   std::vector<row_page> rows{};
   std::vector<due_page> due{};
+  item_page listing{};
 
-  replication_state replication{};
+  std::map<std::uint32_t, replication_state> replication{}; ///< That of each shard's server.
   bool has_expired_replies = false; ///< A shard has reached `expired_replies_max`.
 
-  bool is_applied = false;
+  std::set<std::uint32_t> applied{}; ///< The shards whose changes have been committed.
   /// By entity: why an index, a constraint or a trigger has refused JSON, which was then omitted.
   std::map<std::string, std::string> refusals{};
+
+  item_summary summary{};
+
+  /// In a distributed database, each server has its own transaction and snapshot. These are the
+  /// shards whose server has failed, and the errors. Their parts of the reply are empty.
+  std::map<std::uint32_t, error> failures{};
 };
 
 } // namespace quorate::durable::sql

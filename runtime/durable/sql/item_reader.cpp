@@ -41,6 +41,7 @@ void item_reader::read(request_id id, std::uint32_t shard, kv::store_request req
     return;
   }
   added.is_transaction = true;
+  ++context_.counts.loads_total;
   std::erase_if(std::get<kv::txn_read_request>(request).transaction.blocks.front().then,
                 [&](const kv::txn_step& step) {
                   auto item = item_of(context_.keys, std::get<kv::range_query>(step).keys.from);
@@ -54,7 +55,7 @@ void item_reader::read(request_id id, std::uint32_t shard, kv::store_request req
 
 const error* item_reader::refusal_of(std::uint32_t shard) const {
   const auto* status = context_.find(shard);
-  return status != nullptr ? status->refusal() : &released_;
+  return status == nullptr ? &released_ : status->refusal() != nullptr ? &refused_ : nullptr;
 }
 
 std::uint64_t item_reader::due_ms() const {
@@ -97,14 +98,12 @@ void item_reader::send() {
     return true;
   });
   is_in_flight_ = true;
-  const auto shards = request.shards;
-  context_.send_verified(
-    std::move(request), shards,
-    [this, ids = std::move(sent)](result<item_reply> reply, const auto& verified) {
-      is_in_flight_ = false;
-      next_request_ms_ = context_.pacing.next_start_ms(context_.now_ms());
-      on_items(ids, std::move(reply), verified);
-    });
+  context_.send_verified(std::move(request), [this, ids = std::move(sent)](result<item_reply> reply,
+                                                                           const auto& verified) {
+    is_in_flight_ = false;
+    next_request_ms_ = context_.pacing.next_start_ms(context_.now_ms());
+    on_items(ids, std::move(reply), verified);
+  });
 }
 
 // -- replies --------------------------------------------------------------------------------------
@@ -123,6 +122,8 @@ void item_reader::on_store_reply(request_id id, const store_response& reply) {
 
 void item_reader::on_items(const std::vector<request_id>& sent, result<item_reply> reply,
                            const std::set<std::uint32_t>& verified) {
+  if (!reply)
+    context_.report("Entities can't be loaded", reply.error());
   std::size_t next_value = 0;
   std::size_t next_page = 0;
   for (const auto id : sent) {
@@ -133,9 +134,7 @@ void item_reader::on_items(const std::vector<request_id>& sent, result<item_repl
       if (++read.attempts < read_attempts_max)
         queued_[read.shard].push_back(id);
       else
-        fail(id, !reply ? reply.error()
-                        : make_error(errc::database_unavailable,
-                                     "The shard's position in the database keeps changing."));
+        fail(id, refused_);
       continue;
     }
     auto& steps = read.from_database.emplace();

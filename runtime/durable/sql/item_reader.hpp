@@ -59,6 +59,7 @@ private:
   context& context_;
   const reply_callback on_reply_;
   const error released_ = make_error(errc::unreachable, "The entity's shard has moved.");
+  const error refused_ = unavailable_error();
   std::map<request_id, pending_read> reads_;
   std::map<std::uint32_t, std::vector<request_id>> queued_; ///< By shard.
   bool is_in_flight_ = false;

@@ -1,10 +1,9 @@
 #include "runtime/durable/sql/items.hpp"
 
 #include "runtime/base/debug_check.hpp"
-#include "runtime/base/shard_of.hpp"
 #include "runtime/kv/key_ranges.hpp"
 
-#include <array>
+#include <algorithm>
 #include <utility>
 
 namespace quorate::durable::sql {
@@ -12,11 +11,10 @@ namespace quorate::durable::sql {
 namespace {
 
 constexpr folder folder_of(item_kind kind) noexcept {
-  constexpr std::array folders{folder::state, folder::reminders, folder::rows, folder::reply};
-  return folders[static_cast<std::size_t>(kind) - 1];
+  return item_folders[static_cast<std::size_t>(kind) - 1];
 }
 
-std::optional<item_kind> kind_of(const set_keys& keys, std::string_view store_key) {
+std::optional<item_kind> kind_of_key(const set_keys& keys, std::string_view store_key) {
   for (const auto kind : {item_kind::state, item_kind::reminders, item_kind::row, item_kind::reply})
     if (keys.is_in(folder_of(kind), store_key))
       return kind;
@@ -37,18 +35,19 @@ void add_erasure(const set_keys& keys, const kv::key_range& range, item_key firs
 } // namespace
 
 bool is_item(const set_keys& keys, std::string_view store_key) {
-  return kind_of(keys, store_key).has_value();
+  return kind_of_key(keys, store_key).has_value();
 }
 
 std::optional<item_key> item_of(const set_keys& keys, std::string_view store_key) {
-  const auto kind = kind_of(keys, store_key);
+  const auto kind = kind_of_key(keys, store_key);
   if (!kind)
     return std::nullopt;
   auto entity = keys.entity_of(folder_of(*kind), store_key);
-  QUORATE_CHECK(entity.has_value(), "key", store_key);
+  if (!entity)
+    return std::nullopt;
   item_key out{*kind, std::move(*entity)};
   if (kind == item_kind::row)
-    out.name = store_key.substr(keys.rows(out.entity).size());
+    out.name = store_key.substr(std::min(store_key.size(), keys.rows(out.entity).size()));
   else if (kind == item_kind::reply)
     out.name = kv::unescape_name(id_in(store_key)).value_or("");
   return out;
@@ -82,8 +81,17 @@ std::map<std::uint32_t, item_changes> take_items(const set_keys& keys, std::uint
   return out;
 }
 
-std::uint32_t shard_of(std::string_view entity, std::uint32_t shard_count) noexcept {
-  return sharding::shard_layout{shard_count, shard_hash::mixed}.shard_of(entity);
+bool has_items(folder kind) noexcept {
+  return std::ranges::contains(item_folders, kind);
+}
+
+item_kind kind_of(folder kind) noexcept {
+  return static_cast<item_kind>(std::ranges::find(item_folders, kind) - item_folders.begin() + 1);
+}
+
+bool in_range(const row_range& rows, const item_key& key) {
+  return key.kind == item_kind::row && key.entity == rows.entity
+         && kv::in_range(rows.names, key.name);
 }
 
 } // namespace quorate::durable::sql

@@ -5,6 +5,7 @@
 #include "runtime/base/codec.hpp"
 #include "runtime/base/hash.hpp"
 #include "runtime/base/text/hex.hpp"
+#include "runtime/durable/edits.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
 
@@ -27,7 +28,8 @@ inspected<Inspector, row_range> inspect(Inspector& f, row_range& x) {
 template <class Inspector>
 inspected<Inspector, item_value> inspect(Inspector& f, item_value& x) {
   return f.object(x).fields(f.field("kind", x.key.kind), f.field("entity", x.key.entity),
-                            f.field("name", x.key.name), f.field("value", x.value));
+                            f.field("name", x.key.name), f.field("value", x.value),
+                            f.field("retention_ms", x.retention_ms));
 }
 
 template <class Inspector>
@@ -88,6 +90,10 @@ kv::range_query journal_keys::last_key(std::uint32_t shard) const {
   return out;
 }
 
+kv::txn_step journal_keys::record_pruning(std::uint32_t shard, std::uint64_t wall_ms) const {
+  return txns::put(pruning_prefix_ + std::to_string(shard), std::to_string(wall_ms));
+}
+
 std::optional<in_shard<position>> journal_keys::parse(std::string_view store_key) const {
   if (!store_key.starts_with(prefix_))
     return std::nullopt;
@@ -146,18 +152,14 @@ kv::txn journaled(kv::txn edit, const set_keys& keys, std::uint32_t shard_count,
   });
   const auto items = take_items(keys, shard_count, root.then);
   if (!items.empty()) // A full store must not prevent a removal.
-    root.then.push_back(txns::erase(keys.hold_marker({})));
+    root.then.push_back(txns::erase(keys.reserve_claim({})));
   for (const auto& [shard, changes] : items) {
     shards.insert(shard);
     append_record(journal, shard, ends.at(shard), changes, root.then);
   }
   // A journal always keeps its last key.
   for (const auto shard : shards)
-    root.conditions.push_back({journal.from(shard, ends.at(shard).offset + 1),
-                               kv::compare_target::created,
-                               kv::relation::equal,
-                               0,
-                               {}});
+    root.conditions.push_back(has_no_new_key(journal.from(shard, ends.at(shard).offset + 1), {}));
   return edit;
 }
 

@@ -21,7 +21,9 @@ inline constexpr std::uint64_t part_overhead_bytes = 224;
 
 class journal_keys {
 public:
-  explicit journal_keys(const set_keys& keys) : prefix_(keys.prefix() + "journal/") {
+  explicit journal_keys(const set_keys& keys)
+    : prefix_(keys.prefix() + "journal/"),
+      pruning_prefix_(keys.markers_prefix() + "pruned/") {
     // nop
   }
 
@@ -37,9 +39,16 @@ public:
   kv::range_query last_key(std::uint32_t shard) const;
   /// Returns nothing for a foreign key.
   std::optional<in_shard<position>> parse(std::string_view store_key) const;
+  /// The values of these keys are Unix times in milliseconds. The journal has all records that a
+  /// copy of the database lacks, if that copy is from after all of these times.
+  const std::string& pruning_prefix() const noexcept {
+    return pruning_prefix_;
+  }
+  kv::txn_step record_pruning(std::uint32_t shard, std::uint64_t wall_ms) const;
 
 private:
   std::string prefix_;
+  std::string pruning_prefix_;
 };
 
 /// Adds the steps that append a record to a journal that ends at `end`. Returns the new end.

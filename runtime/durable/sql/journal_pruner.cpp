@@ -18,7 +18,8 @@ constexpr std::uint64_t growth_divisor = 64;
 constexpr std::uint64_t urgent_check_interval_ms = 100;
 /// A transaction deletes 5,000 keys at most, which is half of a step's work budget (ADR 41).
 constexpr std::uint64_t pruned_bytes_max = 5'000 * part_overhead_bytes;
-constexpr std::size_t pruned_shards_max = 64;
+constexpr std::size_t pruned_shards_max = 63;
+constexpr std::uint64_t use_interval_ms = 4'000;
 
 } // namespace
 
@@ -28,6 +29,15 @@ void journal_pruner::on_current(std::uint32_t shard) {
   const auto& status = *context_.find(shard);
   offsets.pruned = std::max(offsets.pruned, std::max<std::uint64_t>(status.first_offset, 1) - 1);
   offsets.prunable = offsets.replicated = offsets.checked = offsets.candidate = offsets.pruned;
+  offsets.awaited.reset();
+}
+
+std::uint64_t journal_pruner::journal_bytes() const {
+  std::uint64_t out = 0;
+  for (const auto& [shard, offsets] : shards_)
+    out += context_.find(shard)->end.offset
+           - std::min(context_.find(shard)->end.offset, offsets.pruned);
+  return out;
 }
 
 std::uint64_t journal_pruner::limit_share_bytes() const {
@@ -71,11 +81,10 @@ void journal_pruner::advance() {
 void journal_pruner::check() {
   is_checking_ = true;
   context_.send({kv::store_request{kv::store_status_request{}}}, [this](const auto& reply) {
-    constexpr std::uint64_t bytes_per_key = 150;
     if (const auto* store = sharding::reply_in<kv::store_state>(reply))
       memory_limit_bytes_ = store->memory_percent == 0
                               ? default_memory_limit_bytes
-                              : (store->key_value_bytes + store->key_count * bytes_per_key) * 100
+                              : stored_memory(store->key_count, store->key_value_bytes) * 100
                                   / store->memory_percent;
   });
   check_request request;
@@ -86,7 +95,10 @@ void journal_pruner::check() {
     request.expired_replies_max = context_.options.page_keys_max;
     next_expiry_ms_ = context_.now_ms() + context_.options.poll_interval_ms;
   }
-  context_.send_verified(request, request.shards,
+  request.records_use = context_.now_ms() >= next_use_ms_;
+  if (request.records_use)
+    next_use_ms_ = context_.now_ms() + use_interval_ms;
+  context_.send_verified(std::move(request),
                          [this](const result<item_reply>& reply, const auto& verified) {
                            is_checking_ = false;
                            checked_ms_ = context_.now_ms();
@@ -103,55 +115,76 @@ void journal_pruner::on_checked(const item_reply& reply, const std::set<std::uin
     if (const auto found = reply.positions.find(shard); found != reply.positions.end())
       offsets.checked = std::min(found->second.reached.offset, context_.find(shard)->end.offset);
     update_age(offsets);
+    if (const auto server = reply.replication.find(shard); server != reply.replication.end())
+      follow_slots(offsets, server->second);
   }
-  follow_slots(reply.replication);
-  choose_prunable(reply.replication);
+  choose_prunable();
   if (reply.has_expired_replies) {
     is_urgent_ = true;
     next_expiry_ms_ = 0;
   }
 }
 
-void journal_pruner::follow_slots(const replication_state& replication) {
+void journal_pruner::follow_slots(progress& offsets, const replication_state& replication) {
   const auto has_received = [&replication](const replication_state& earlier) {
     return replication.has_replicated(earlier) || mutated(mutant::sql_pruned_early);
   };
-  const bool has_passed = awaited_ && has_received(*awaited_);
-  const bool is_waiting = awaited_ && !has_passed && awaited_->server == replication.server;
-  if (is_waiting)
+  offsets.slot = replication.slot;
+  if (offsets.awaited && has_received(*offsets.awaited))
+    offsets.replicated = offsets.candidate;
+  else if (offsets.awaited && offsets.awaited->server == replication.server)
     return;
-  awaited_ = replication;
-  for (auto& [shard, offsets] : shards_) {
-    if (!context_.is_current(shard))
-      continue;
-    if (has_passed)
-      offsets.replicated = offsets.candidate;
-    offsets.candidate = offsets.checked;
-    if (has_received(replication))
-      offsets.replicated = offsets.checked;
-  }
+  offsets.awaited = replication;
+  offsets.candidate = offsets.checked;
+  if (has_received(replication))
+    offsets.replicated = offsets.checked;
 }
 
 void journal_pruner::update_age(progress& offsets) const {
-  constexpr std::uint64_t samples_max = 20;
+  constexpr std::uint64_t samples_max = 300;
   const auto retention_ms = context_.options.journal_retention_ms;
   auto& ages = offsets.ages;
   const auto now_ms = context_.now_ms();
   if (ages.empty() ? offsets.checked > offsets.aged
-                   : offsets.checked > ages.back().second
-                       && now_ms >= ages.back().first + retention_ms / samples_max)
-    ages.emplace_back(now_ms, offsets.checked);
-  for (; !ages.empty() && now_ms >= ages.front().first + retention_ms; ages.pop_front())
-    offsets.aged = ages.front().second;
+                   : offsets.checked > ages.back().offset
+                       && now_ms >= ages.back().time_ms + retention_ms / samples_max)
+    ages.push_back({now_ms, offsets.checked});
+  for (; !ages.empty() && now_ms >= ages.front().time_ms + retention_ms; ages.pop_front()) {
+    offsets.aged = ages.front().offset;
+    offsets.aged_ms = ages.front().time_ms;
+  }
+}
+
+/// Returns a steady time at which the database had reached a checked offset.
+std::uint64_t journal_pruner::reached_ms(const progress& offsets, std::uint64_t offset) const {
+  if (offset <= offsets.aged)
+    return offsets.aged_ms;
+  const auto found = std::ranges::lower_bound(offsets.ages, offset, {}, &sample::offset);
+  return found != offsets.ages.end() ? found->time_ms : checked_ms_;
+}
+
+/// Returns the first known end of a record at or after a checked offset. Pruning up to an offset
+/// within a record would keep that whole record, which may be large.
+std::uint64_t journal_pruner::record_end_from(const progress& offsets, std::uint64_t offset) {
+  if (offset <= offsets.aged)
+    return offsets.aged;
+  const auto found = std::ranges::lower_bound(offsets.ages, offset, {}, &sample::offset);
+  return found != offsets.ages.end() ? found->offset : offsets.checked;
 }
 
 /// All shards keep the same fraction of their records, so they cover about the same time.
-void journal_pruner::choose_prunable(const replication_state& replication) {
+void journal_pruner::choose_prunable() {
   std::uint64_t retained = 0;
   std::uint64_t unreplicated = 0;
+  const progress* furthest = nullptr; // The shard of which a slot lacks the most.
+  const auto lag_of = [](const progress& x) {
+    return x.checked - std::min(x.checked, x.replicated);
+  };
   for (const auto& offsets : shards_ | std::views::values) {
     retained += offsets.checked - std::min(offsets.checked, offsets.prunable);
-    unreplicated += offsets.checked - std::min(offsets.checked, offsets.replicated);
+    unreplicated += lag_of(offsets);
+    if (offsets.slot && (furthest == nullptr || lag_of(offsets) > lag_of(*furthest)))
+      furthest = &offsets;
   }
   const auto target = std::exchange(is_store_full_, false) ? 0
                                                            : limit_share_bytes() / target_divisor;
@@ -161,19 +194,21 @@ void journal_pruner::choose_prunable(const replication_state& replication) {
   for (auto& offsets : shards_ | std::views::values) {
     const auto size = offsets.checked - std::min(offsets.checked, offsets.prunable);
     const auto kept = static_cast<std::uint64_t>(kept_fraction * static_cast<double>(size));
-    offsets.prunable = std::max(
-      offsets.prunable,
-      std::min(offsets.replicated, std::max(offsets.aged, offsets.checked - kept)));
+    const auto wanted = kept < size ? record_end_from(offsets, offsets.checked - kept) : 0;
+    offsets.prunable = std::max(offsets.prunable,
+                                std::min(offsets.replicated, std::max(offsets.aged, wanted)));
   }
   is_urgent_ = unreplicated > limit_share_bytes() / target_divisor;
-  if (!replication.slot || unreplicated <= limit_share_bytes() / refusal_divisor)
-    return writer_.set_refusal({});
-  const auto reason = make_error(
-    errc::database_unavailable,
-    "The replication slot '" + replication.slot->name
-      + "' lags so far that the journal uses a quarter of the store's memory. Let its standby catch up, or drop the slot.");
-  writer_.set_refusal(reason);
-  context_.report("Entities can't be changed", reason);
+  const bool is_blocked = furthest != nullptr
+                          && unreplicated > limit_share_bytes() / refusal_divisor;
+  writer_.set_blocked(is_blocked);
+  if (is_blocked)
+    context_.report(
+      "Entities can't be changed",
+      make_error(
+        errc::database_unavailable,
+        "The replication slot '" + furthest->slot->name
+          + "' lags so far that the journal uses a quarter of the store's memory. Let its standby catch up, or drop the slot."));
 }
 
 // -- pruning --------------------------------------------------------------------------------------
@@ -191,6 +226,7 @@ void journal_pruner::prune() {
       continue;
     const auto target = targets[shard] = std::min(offsets.prunable, offsets.pruned + budget);
     budget -= target - offsets.pruned;
+    pruned_ms_ = std::max(pruned_ms_, reached_ms(offsets, target));
     block.conditions.push_back(
       txns::create_revision_equals(ownership.ownership_key(shard), status.token));
     block.then.emplace_back(
@@ -198,6 +234,9 @@ void journal_pruner::prune() {
     if (target == status.end.offset)
       block.then.push_back(txns::put(context_.journal.key(shard, status.end), {}));
   }
+  // Any owned shard names the key, because a backup takes the latest time of all hosts.
+  block.then.push_back(context_.journal.record_pruning(
+    targets.begin()->first, context_.now().wall_ms - (context_.now_ms() - pruned_ms_)));
   is_pruning_ = true;
   context_.send({kv::change{txns::single_block_txn(std::move(block))}},
                 [this, targets](const store_response& reply) {

@@ -21,6 +21,12 @@
 
 namespace quorate::durable::sql {
 
+/// Estimates the memory of keys in the store, whose keys and values have `bytes` together.
+constexpr std::uint64_t stored_memory(std::uint64_t keys, std::uint64_t bytes) noexcept {
+  constexpr std::uint64_t bytes_per_key = 150;
+  return bytes + keys * bytes_per_key;
+}
+
 class journal_pruner {
 public:
   /// The references must outlive the pruner.
@@ -40,38 +46,52 @@ public:
     context_.set_changed();
   }
 
+  /// Returns the memory of the owned shards' journals.
+  std::uint64_t journal_bytes() const;
+
   void advance();
   std::uint64_t due_ms() const;
 
 private:
+  /// The database had reached the offset at that steady time.
+  struct sample {
+    std::uint64_t time_ms = 0;
+    std::uint64_t offset = 0;
+  };
   /// The offsets in one shard's journal.
   struct progress {
     std::uint64_t pruned = 0;
     std::uint64_t prunable = 0;
     std::uint64_t replicated = 0;
     std::uint64_t checked = 0;   ///< The database's position at the last check.
-    std::uint64_t candidate = 0; ///< It is replicated once the slots have reached `awaited_`.
+    std::uint64_t candidate = 0; ///< It is replicated once the slots have reached `awaited`.
     std::uint64_t aged = 0;      ///< The records up to here are older than the retention.
-    std::deque<std::pair<std::uint64_t, std::uint64_t>> ages{}; ///< Steady times and offsets.
+    std::deque<sample> ages{};
+    std::uint64_t aged_ms = 0; ///< The steady time at which the database had reached `aged`.
+    std::optional<replication_state> awaited{};
+    std::optional<slowest_slot> slot{};
   };
 
   std::uint64_t check_due_ms() const;
   std::uint64_t limit_share_bytes() const;
   void check();
   void on_checked(const item_reply& reply, const std::set<std::uint32_t>& verified);
-  void follow_slots(const replication_state& replication);
+  static void follow_slots(progress& offsets, const replication_state& replication);
   void update_age(progress& offsets) const;
-  void choose_prunable(const replication_state& replication);
+  static std::uint64_t record_end_from(const progress& offsets, std::uint64_t offset);
+  void choose_prunable();
+  std::uint64_t reached_ms(const progress& offsets, std::uint64_t offset) const;
   bool has_prunable() const;
   void prune();
 
   context& context_;
   journal_writer& writer_;
   std::map<std::uint32_t, progress> shards_; ///< The owned shards that have been current.
-  std::optional<replication_state> awaited_;
   std::uint64_t memory_limit_bytes_ = default_memory_limit_bytes;
   std::uint64_t checked_ms_ = 0;
   std::uint64_t next_expiry_ms_ = 0;
+  std::uint64_t next_use_ms_ = 0;
+  std::uint64_t pruned_ms_ = 0; ///< The database had all pruned records at this steady time.
   bool is_urgent_ = false;
   bool is_store_full_ = false;
   bool is_checking_ = false;

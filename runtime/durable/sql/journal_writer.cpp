@@ -19,18 +19,16 @@ bool journal_writer::has_items(const change_set& changes) const {
 }
 
 bool journal_writer::accepts(const change_set& changes) const {
-  return (context_.is_current(changes.shard.first) && refusal_.code == errc::none)
-         || !has_items(changes);
+  return (context_.is_current(changes.shard.first) && !is_blocked_) || !has_items(changes);
 }
 
-const error* journal_writer::refusal(const change_set& changes) const {
-  const auto* reason = refusal(changes.shard.first);
-  return reason != nullptr && has_items(changes) ? reason : nullptr;
+bool journal_writer::refuses(const change_set& changes) const {
+  return refuses(changes.shard.first) && has_items(changes);
 }
 
-const error* journal_writer::refusal(std::uint32_t shard) const {
+bool journal_writer::refuses(std::uint32_t shard) const {
   const auto* status = context_.find(shard);
-  return refusal_.code != errc::none ? &refusal_ : status != nullptr ? status->refusal() : nullptr;
+  return is_blocked_ || (status != nullptr && status->refusal() != nullptr);
 }
 
 // -- a batch --------------------------------------------------------------------------------------
@@ -42,6 +40,8 @@ void journal_writer::encode(std::vector<kv::txn_step>& steps) {
   for (auto& [shard, changes] : take_items(context_.keys, context_.shard_count, steps)) {
     QUORATE_CHECK(context_.is_current(shard), "shard", shard);
     const auto& status = *context_.find(shard);
+    for (auto& write : changes.writes)
+      write.retention_ms = write.key.kind == item_kind::reply ? context_.reply_retention_ms : 0;
     const auto end = append_record(context_.journal, shard, status.end, changes, steps);
     batch_[shard] = {status.token, {status.end, end}, std::move(changes)};
     context_.expect(shard, end);
@@ -89,11 +89,11 @@ void journal_writer::on_applied(const std::vector<std::uint32_t>& shards,
   for (const auto shard : shards) {
     auto& record = batch_.at(shard);
     auto* status = status_of(shard);
-    record.is_applied = reply->is_applied;
+    record.is_applied = reply->applied.contains(shard);
     // A recovery that has started since the commit finds the record by itself.
     if (status == nullptr || !status->is_current || status->end != record.move.from)
       continue;
-    if (reply->is_applied)
+    if (record.is_applied)
       status->end = record.move.to;
     else
       context_.invalidate(shard);

@@ -23,14 +23,13 @@ public:
     // nop
   }
 
-  /// Returns whether a batch may contain the changes now. If not, they wait, or have a `refusal`.
+  /// Returns whether a batch may contain the changes now. If not, they wait, or are refused.
   bool accepts(const change_set& changes) const;
-  const error* refusal(const change_set& changes) const;
-  /// Returns why the shard's items can't be changed now, or null.
-  const error* refusal(std::uint32_t shard) const;
-  /// Refuses all changes of items, until it is called without an error.
-  void set_refusal(error reason) {
-    refusal_ = std::move(reason);
+  bool refuses(const change_set& changes) const;
+  bool refuses(std::uint32_t shard) const;
+  /// While this is set, all changes of items are refused.
+  void set_blocked(bool is_blocked) noexcept {
+    is_blocked_ = is_blocked;
   }
 
   /// Returns the steady time from which a batch of that many change sets may start.
@@ -66,7 +65,7 @@ private:
   bool is_in_flight_ = false;
   std::uint64_t started_ms_ = 0;
   std::uint64_t next_batch_ms_ = 0;
-  error refusal_;
+  bool is_blocked_ = false;
 };
 
 } // namespace quorate::durable::sql

@@ -1,6 +1,5 @@
 // Makes shards current: compares the database's positions with the journal, and applies the missing
-// records. Refuses a shard whose position isn't within its journal, and keeps trying. Also attaches
-// a set that has no data yet.
+// records. Refuses a shard whose position isn't within its journal, and keeps trying.
 //
 // The positions are read before the journal. So a position beyond the journal's end can't come from
 // a concurrent write.
@@ -9,7 +8,6 @@
 // most.
 #pragma once
 
-#include "runtime/base/random.hpp"
 #include "runtime/durable/sql/context.hpp"
 
 #include <cstdint>
@@ -20,12 +18,16 @@
 
 namespace quorate::durable::sql {
 
+/// Returns the reads for `layouts_in`.
+std::vector<kv::txn_step> layout_queries(const set_keys& keys);
+/// Returns the recorded layouts among `records`.
+layout_map layouts_in(const set_keys& keys, const std::vector<kv::record>& records);
+
 class recovery {
 public:
   /// `shared` must outlive this object.
-  recovery(context& shared, base::random rng, std::function<void(std::uint32_t)> on_current)
+  recovery(context& shared, std::function<void(std::uint32_t)> on_current)
     : context_(shared),
-      origin_{0, rng.next()},
       on_current_(std::move(on_current)) {
     // nop
   }
@@ -44,10 +46,8 @@ private:
 
   bool is_wanted(std::uint32_t shard) const;
   void on_positions(const result<item_reply>& reply);
-  void on_bounds(const store_response& reply);
+  void on_bounds(const store_response& reply, bool has_layouts);
   void compare(std::uint32_t shard);
-  void bind();
-  void on_bound(const result<item_reply>& reply);
   void replay_next();
   void read_page(std::uint32_t shard, journal_decoder decoder);
   void on_page(std::uint32_t shard, journal_decoder decoder, const kv::range_result& page);
@@ -55,14 +55,15 @@ private:
                   const result<item_reply>& reply);
   void accept(std::uint32_t shard);
   void retry(std::uint32_t shard, const std::string& cause);
-  void refuse(std::uint32_t shard, const std::string& cause);
-  void refuse_all(const error& reason);
+  void refuse(std::uint32_t shard, const std::string& cause,
+              errc code = errc::database_unavailable);
+  void refuse_mismatch(std::uint32_t shard, const std::string& cause) {
+    refuse(shard, cause, errc::precondition_failed);
+  }
+  void refuse_all(const std::string& cause);
 
   context& context_;
-  const position origin_;
   const std::function<void(std::uint32_t)> on_current_;
-  bool is_attached_ = false; ///< The set has a journal.
-  std::optional<item_reply> first_bound_;
   std::map<std::uint32_t, attempt> round_;         ///< Empty unless a request is in flight.
   std::map<std::uint32_t, std::uint32_t> retries_; ///< Since the shard was last current.
 };

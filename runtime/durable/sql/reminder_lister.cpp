@@ -36,8 +36,7 @@ void reminder_lister::advance() {
     query.content.limit = 1 + context_.options.page_keys_max / request.shards.size();
   is_in_flight_ = true;
   context_.send_verified(
-    request, request.shards,
-    [this, queries = request.due](result<item_reply> reply, const auto& verified) {
+    request, [this, queries = request.due](result<item_reply> reply, const auto& verified) {
       is_in_flight_ = false;
       listed_until_ms_ = 0;
       if (!reply) {

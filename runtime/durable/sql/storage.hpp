@@ -22,13 +22,13 @@ namespace quorate::durable::sql {
 class storage {
 public:
   storage(const storage_options& options, const context::engine_parts& host, agenda& wakeups,
-          base::random rng, item_reader::reply_callback on_read)
+          item_reader::reply_callback on_read)
     : shared(options, host),
       writer(shared),
       reader(shared, std::move(on_read)),
       reminders(shared, wakeups),
       pruner(shared, writer),
-      recoveries(shared, rng, [this](std::uint32_t shard) {
+      recoveries(shared, [this](std::uint32_t shard) {
         reminders.restart(shard);
         pruner.on_current(shard);
       }) {
@@ -54,6 +54,13 @@ public:
       reminders.advance();
     due_ms_ = std::min(recoveries.due_ms(), pruner.due_ms());
     listing_ms_ = reminders.due_ms();
+  }
+  storage_counts counts() const {
+    auto out = shared.counts;
+    for (const auto& [shard, status] : shared.shards())
+      out.refused_shards += writer.refuses(shard) ? 1 : 0;
+    out.journal_bytes = pruner.journal_bytes();
+    return out;
   }
   /// Valid after `send`.
   std::uint64_t due_ms() const {

@@ -33,7 +33,7 @@ import { count, many, span } from "./words.js";
  * @property {string} [job_error]
  * @property {boolean} [is_queue_paused]
  * @property {boolean} [is_queue_read_only]
- * @typedef {{rows: Row[], next: string, is_read_only: boolean, omits_evicted?: boolean, is_queue_unknown?: boolean, is_queue_paused?: boolean}} Page
+ * @typedef {{rows: Row[], next: string, is_read_only: boolean, is_queue_unknown?: boolean, is_queue_paused?: boolean}} Page
  * @typedef {{label: string, past: string, action: string, item?: "reminder" | "id"}} Action
  * @typedef {{changed: number, stale: number, answered: number, running: number}} Tally
  */
@@ -386,9 +386,8 @@ class List {
     }
     updateChildren(this.#rows, [...this.#entries.values()].map(({ element }) => element));
     const more = !page.next ? "" : page.rows.length > 0 ? ", and more on the next page" : " so far; the next page continues the search";
-    const evicted = page.omits_evicted ? " Evicted entities aren't shown; query the view quorate_entities in the set's database." : "";
     const queue = page.is_queue_unknown ? " No queue of this name has jobs or workers; check the name." : page.is_queue_paused ? " The queue is paused." : "";
-    this.#pageSummary = `${many(page.rows.length, this.noun)}${more}.${evicted}${queue}`;
+    this.#pageSummary = `${many(page.rows.length, this.noun)}${more}.${queue}`;
     this.#summary.classList.remove("failed");
     this.tools.hidden = this.actions.length === 0 || page.is_read_only || (page.rows.length === 0 && !page.next);
     this.#showSelection();
@@ -462,7 +461,7 @@ function summaryElement(summary, owner) {
   });
   toggle.hidden = summary.is_read_only;
   const troubles = (summary.troubles ?? []).map((each) => troubleElement(name, each));
-  const notes = [summary.is_read_only && "Read-only.", summary.paused && "Paused.", summary.has_database && "Evicted states and reminders are in its database."].filter(Boolean).join(" ");
+  const notes = [summary.is_read_only && "Read-only.", summary.paused && "Paused.", summary.has_database && "Its states, rows and reminders are in SQL."].filter(Boolean).join(" ");
   return make("tr", "", make("th", "", make("span", "", shown(name)), toggle, ...(notes ? [make("small", "", notes)] : []), ...troubles), ...cells);
 }
 

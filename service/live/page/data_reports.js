@@ -49,8 +49,6 @@ const TROUBLES = {
   overloaded_entities: "Requests wait too long",
   overdue_deliveries: "A delivery is overdue",
   wrong_clocks: "The clock is wrong",
-  lagging_exports: "Exports to the database lag",
-  early_evictions: "States are evicted early",
 };
 
 /** Shows the node's reply to one request. A periodic load leaves selected text alone.

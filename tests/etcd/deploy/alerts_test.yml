@@ -94,33 +94,19 @@ tests:
             exp_annotations:
               summary: A certificate expires soon
               description: Renew it (docs/security.md#renew-a-certificate).
-  - name: a lasting export lag is reported once per set, and a brief lag isn't
+  - name: refused rows are reported once per set
     interval: 1m
     input_series:
-      - {series: 'quorate_durable_export_lag_seconds{job="quorate", instance="a", shards="orders"}', values: 70+60x5}
-      - {series: 'quorate_durable_export_lag_seconds{job="quorate", instance="b", shards="orders"}', values: 1+0x5}
-      - {series: 'quorate_durable_export_lag_seconds{job="quorate", instance="a", shards="stock"}', values: 1 1 1 70 1}
-    alert_rule_test:
-      - eval_time: 3m
-        alertname: QuorateExportLag
-        exp_alerts:
-          - exp_labels: {job: quorate, shards: orders, severity: warning}
-            exp_annotations:
-              summary: A set's changes haven't reached its database for a minute
-              description: Read the hosts' logs (docs/postgres.md#when-the-database-fails).
-  - name: rows that stay refused are reported once per set, and a successful retry isn't
-    interval: 1m
-    input_series:
-      - {series: 'quorate_durable_refused_rows{job="quorate", instance="a", shards="orders"}', values: 2+0x7}
-      - {series: 'quorate_durable_refused_rows{job="quorate", instance="b", shards="orders"}', values: 1+0x7}
-      - {series: 'quorate_durable_refused_rows{job="quorate", instance="a", shards="stock"}', values: 0 0 0 0 0 1 1 0}
+      - {series: 'quorate_durable_refused_rows_total{job="quorate", instance="a", shards="orders"}', values: 0 0 2+0x5}
+      - {series: 'quorate_durable_refused_rows_total{job="quorate", instance="b", shards="orders"}', values: 0 1+0x6}
+      - {series: 'quorate_durable_refused_rows_total{job="quorate", instance="a", shards="stock"}', values: 0+0x7}
     alert_rule_test:
       - eval_time: 6m
         alertname: QuorateRowsRefused
         exp_alerts:
           - exp_labels: {job: quorate, shards: orders, severity: warning}
             exp_annotations:
-              summary: An index or constraint of a set's database refuses states
+              summary: An index or constraint of a set's database refuses the JSON of states
               description: The hosts' logs name the keys (docs/troubleshooting.md#rows-are-refused).
   - name: lasting server errors page once per set or API, and refusals, a burst, a small share and an idle route don't
     interval: 1m

@@ -219,27 +219,6 @@ constexpr planted_bug mutant_table[] = {
   PLANTED(sql_position_unchecked, "A load trusts a database that has lost changes."),
   PLANTED(sql_pruned_early, "The journal drops records that a replication slot hasn't received."),
   PLANTED(sql_load_fenced, "A load from the database counts as a proof of the shard's ownership."),
-  PLANTED(database_older_export_wins, "A late export replaces a newer row."),
-  PLANTED(database_changed_state_evicted, "An eviction deletes a state that has changed since its export."),
-  PLANTED(database_error_means_absent, "An entity starts empty if its load from the database fails."),
-  PLANTED(database_erase_leaves_no_tombstone, "An erased entity keeps its row in the database."),
-  PLANTED(database_gap_unchecked, "A load trusts a database that lacks evicted states."),
-  PLANTED(database_gap_hidden, "An export doesn't require the marks that its eviction replaces."),
-  PLANTED(database_restore_unnoticed, "Hosts join a restored set before its database is rolled back."),
-  PLANTED(database_evicted_row_not_kept, "An export drops an evicted row that a backup needs."),
-  PLANTED(database_witness_unchecked, "A mark is looked up outside the table of the states."),
-  PLANTED(database_row_unverified, "A state is evicted although its row has changed since the export."),
-  PLANTED(database_audit_skipped, "A reconciliation doesn't compare the rows with the store's checksums."),
-  PLANTED(database_mark_too_new, "An eviction requires a later export than the export of its states."),
-  PLANTED(database_new_store_serves, "A new store serves empty states beside a full database."),
-  PLANTED(database_older_store_unnoticed, "Hosts use a database that is newer than the store."),
-  PLANTED(database_purge_has_no_floor, "A late export restores an entity whose tombstone was purged."),
-  PLANTED(database_reminder_cursor_kept, "A listing of evicted reminders continues where the last listing has ended."),
-  PLANTED(database_reminders_not_restored, "A change of an evicted state loses the entity's reminders."),
-  PLANTED(database_reminder_change_unexported, "A reminder that has fired or was cancelled stays in its row."),
-  PLANTED(database_adoption_keeps_reminders, "An adopted state gets the reminders of the store's backup."),
-  PLANTED(database_adoption_keeps_rows, "An entity that has lost its rows regains them in an adoption."),
-  PLANTED(database_plain_host_joins, "A host without the database joins an attached set that has no members."),
   PLANTED(read_requests_count_anew, "A node that is taken in again takes an old answer for that to a new read."),
   PLANTED(procedure_answer_not_kept, "A repeated call of a procedure takes effect again."),
   PLANTED(procedure_builds_on_refused_writes, "A run counts that has seen writes which never happened."),
@@ -362,10 +341,6 @@ std::vector<base::mutant> quickly_found_mutants() {
   auto out = all_mutants();
   out.erase(std::remove_if(out.begin(), out.end(),
                            [&](mutant x) {
-                             // Covered by tests/sim/database/simulation_test.cpp.
-                             if (x >= mutant::database_older_export_wins
-                                 && x <= mutant::database_plain_host_joins)
-                               return true;
                              // Covered by the evolution tests in tests/durable.
                              if (x >= mutant::types_rename_undeclared
                                  && x <= mutant::types_import_lacks_recorded_fields)

@@ -31,6 +31,8 @@ void durable_checks::check_log() {
       changes[key] = store.find(key, written).value_or(kv::record{}).value;
     }
     const auto key_count = changes.size();
+    if (sql && sql->ends().empty()) // The attachment is no edit.
+      changes.erase(keys_.control());
     if (sql)
       sql->on_revision(changes, written);
     if (changes.size() > key_count && changes.contains(keys_.control()))
@@ -78,17 +80,11 @@ void durable_checks::on_revision(const changed_keys& changes, revision written) 
     if (key.rfind(keys_.prefix() + std::string{pool_journal_folder}, 0) == 0)
       pool_calls.push_back(sharding::parse_decimal(value.view()).value());
     const auto entity = keys_.entity_of(folder::state, key);
-    if (entity && is_pool(*entity)) // A tombstone.
+    if (entity && is_pool(*entity))
       continue;
-    if (entity && is_edit && (value.empty() || value.view() == durable::tombstone)) {
+    if (entity && value.empty()) {
+      require(is_edit, "only an operator deletes a state, because these handlers don't", *entity);
       on_removed(*entity);
-    } else if (entity && value.empty()) { // The handlers never delete a state.
-      const auto row = database.states.rows.find(*entity);
-      require(row != database.states.rows.end()
-                && durable::state_in_row(row->second.state.view()) == journals_[*entity],
-              "only an exported state is evicted", *entity);
-      evicted_[*entity] = durable::read_row_value(row->second.state).value();
-      situations_.hit(situation::durable_state_evicted);
     } else if (entity) {
       on_state(*entity, value.view(), written);
     }
@@ -108,25 +104,13 @@ void durable_checks::on_revision(const changed_keys& changes, revision written) 
     situations_.hit(situation::durable_paused);
 }
 
-/// An evicted entity has the reminders of its row and of its key.
 void durable_checks::on_reminders(const changed_keys& changes) {
   using durable::folder;
-  std::map<std::string, std::string_view> records; // By entity.
   for (const auto& [key, value] : changes)
-    if (const auto entity = keys_.entity_of(folder::reminders, key))
-      records[*entity] = value.view();
-    else if (const auto written = keys_.entity_of(folder::state, key); written && !value.empty())
-      if (const auto row = evicted_.extract(*written);
-          row && row.mapped().record && !row.mapped().record->rows.has_rows)
-        records.emplace(*written, ""); // The deletion of an absent key has no event.
-  for (const auto& [entity, value] : records) {
-    auto record = durable::read_entity_record(value).value();
-    if (const auto row = evicted_.find(entity);
-        row != evicted_.end() && durable::add_evicted_reminders(row->second, record))
-      situations_.hit(situation::durable_reminders_evicted);
-    deliveries.on_record(folder::reminders, keys_.key(folder::reminders, entity),
-                         durable::write_entity_record(record.reminders, {}));
-  }
+    if (keys_.entity_of(folder::reminders, key))
+      deliveries.on_record(folder::reminders, key,
+                           durable::write_entity_record(
+                             durable::read_entity_record(value.view()).value().reminders, {}));
 }
 
 void durable_checks::on_removed(const std::string& entity) {

@@ -4,8 +4,6 @@
 // Thread safety: not thread-safe. Errors: a broken guarantee is a `violation`.
 #pragma once
 
-#include "runtime/durable/database/memory_tables.hpp"
-#include "runtime/durable/database/row_value.hpp"
 #include "runtime/durable/engine.hpp"
 #include "runtime/sharding/keys.hpp"
 #include "tests/sim/cluster/events.hpp"
@@ -47,7 +45,7 @@ public:
       rows_(history, keys_, situations),
       waits_(history, keys_, situations) {
     if (options.sql)
-      sql.emplace(keys_, situations);
+      sql.emplace(keys_, options.shard_count, situations);
   }
 
   std::uint32_t shard_of(const std::string& entity) const noexcept {
@@ -86,7 +84,6 @@ public:
   durable_history history;
   delivery_checks deliveries;
   crash_checks crashes;
-  durable::memory_tables database;
   std::optional<journal_checks> sql; ///< Set if the set is in SQL.
 
 private:
@@ -118,7 +115,6 @@ private:
   std::map<std::string, revision> last_erasures_; ///< By entity.
   std::map<std::size_t, revision> first_sent_at_; ///< By request.
   std::map<std::string, std::string> journals_;
-  std::map<std::string, durable::row_value> evicted_; ///< The rows of the evicted states.
   /// For each request in flight, its entity's number of removals and journal size at its start.
   std::map<std::size_t, std::pair<std::size_t, std::size_t>> committed_at_start_;
   std::map<std::string, std::vector<std::string>> removed_journals_;

@@ -128,8 +128,7 @@ durable::edit durable_operator::choose_edit(const record_list& records) {
                records);
   }
   return settle_before(
-    roll < 98 || editor.database().uses_database() || checks_.sql
-        || workload_.question_percent + workload_.pools > 0
+    roll < 98 || checks_.sql || workload_.question_percent + workload_.pools > 0
       ? editor.remove_entity(entity, workload_.row_percent > 0 && !checks_.sql && rng_.chance(50))
       : editor.erase({}, durable::entity_ranges(keys_, {})),
     editor, records);
@@ -168,7 +167,7 @@ durable::edit durable_operator::retry(const durable::set_editor& editor, const r
   const auto letters = select(records, durable::folder::dead, entity);
   durable::letter_index index;
   index.includes_answered = rng_.chance(50);
-  std::map<std::string, durable::stored_reminders> lists;
+  std::map<std::string, kv::record> lists;
   for (const auto& letter : letters) {
     index.add(letter);
     const auto owner = keys_.entity_of(durable::folder::dead, letter.key).value();
@@ -186,10 +185,9 @@ durable::edit durable_operator::remove_reminder(const durable::set_editor& edito
   for (const auto& letter : select(records, durable::folder::dead, entity))
     if (durable::reminder_of(letter) == name)
       letter_keys.push_back(letter.key);
-  const auto stored = durable::reminders_among(records, keys_, entity);
-  return editor.may_lack_reminders(stored)
-           ? durable::edit{}
-           : editor.remove_reminder(entity, name, stored, letter_keys).value();
+  return editor
+    .remove_reminder(entity, name, durable::reminders_among(records, keys_, entity), letter_keys)
+    .value();
 }
 
 /// Returns the records of one entity in a folder, or of all entities if `entity` is empty.

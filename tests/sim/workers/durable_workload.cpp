@@ -87,24 +87,9 @@ void add_durable_faults(base::random rng, bool has_memory_limit, durable_workloa
     workload.buggy_percent = bugs.chance(70) ? bugs.between(1, 10) : 0;
   }
   add_waiting_and_rows(rng.fork(1), has_memory_limit, workload);
-  if (!rng.chance(50))
-    return;
-  // A real expiry writes a tombstone, which a full store accepts. This workload's expiry writes the
-  // entity's journal, so a full store would refuse the expiry of an evicted entity forever.
-  if (has_memory_limit)
-    workload.expiry_percent = 0;
-  auto& database = workload.engine.database.emplace();
-  database.cluster = {1, 1};
-  database.evict_after_ms = rng.below(rng.chance(60) ? 50 : 3'000);
-  database.export_delay_ms = rng.between(50, 400);
-  database.load_timeout_ms = rng.between(200, 1'000);
-  database.batch_keys_max = rng.between(1, 8);
-  workload.database_failure_percent = rng.below(30);
-  database.poll_interval_ms = rng.between(100, 1'000);
 }
 
 void use_sql_storage(base::random rng, durable_workload& workload) {
-  workload.engine.database.reset();
   auto& storage = workload.engine.sql.emplace();
   storage.cluster = {1, 1};
   storage.journal_retention_ms = rng.below(rng.chance(50) ? 100 : 5'000);
@@ -119,6 +104,7 @@ void use_sql_storage(base::random rng, durable_workload& workload) {
     workload.apply_delay_ms_max = 400;
     workload.engine.idle_timeout_ms = 0;
   }
+  workload.has_two_servers = rng.chance(30);
 }
 
 } // namespace quorate::sim

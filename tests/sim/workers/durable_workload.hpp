@@ -38,7 +38,8 @@ struct durable_workload {
   std::uint64_t deployment_pause_ms_max = 0;  ///< Between restarts of hosts, with a change of
                                               ///< leader.
   std::uint64_t database_failure_percent = 0; ///< With a database.
-  std::uint64_t failover_pause_ms_max = 0;    ///< Between the failovers and restores in SQL.
+  bool has_two_servers = false; ///< The database is distributed, and its servers fail separately.
+  std::uint64_t failover_pause_ms_max = 0; ///< Between the failovers and restores in SQL.
   std::uint64_t standby_lag_ms_max = 0;
   std::uint64_t apply_delay_ms_max = 0;
   std::uint64_t late_release_ms_max = 0; ///< How long an engine keeps serving a shard that has
@@ -58,7 +59,7 @@ durable_workload random_durable_workload(base::random rng, const std::string& se
                                          std::uint32_t shard_count);
 
 /// Adds a random subset of: two releases, lasting bugs, crashing handlers, operators, clock steps,
-/// questions, expiries, deployments, waiting, rows, pools, deferred timeouts and a database.
+/// questions, expiries, deployments, waiting, rows, pools and deferred timeouts.
 void add_durable_faults(base::random rng, bool has_memory_limit, durable_workload& workload);
 
 /// Puts the set into SQL, with failures, failovers and restores of its database.

@@ -42,7 +42,7 @@ void journal_checks::on_part(shard_journal& journal, const durable::sql::positio
     for (auto next = first; next != last; next = items_.erase(next))
       out[next->first] = {};
   }
-  for (const auto& [item, content] : (*record)->writes) {
+  for (const auto& [item, content, retention_ms] : (*record)->writes) {
     const auto key = durable::sql::store_key_of(keys_, item);
     if (item.kind == durable::sql::item_kind::reply)
       replies_.emplace(key, written);
@@ -76,7 +76,7 @@ durable::sql::item_reply journal_checks::execute(const durable::sql::item_reques
       situations_.hit(situation::sql_reply_expired);
   if (std::ranges::any_of(reply.due, [](const auto& page) { return !page.entities.empty(); }))
     situations_.hit(situation::sql_reminder_listed);
-  if (reply.is_applied)
+  if (!reply.applied.empty())
     for (const auto& [shard, move] : std::get<durable::sql::apply_request>(request).moves) {
       auto& journal = shards_.at(shard);
       const auto record = journal.revisions.find(move.to.offset);

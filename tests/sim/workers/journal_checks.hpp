@@ -19,8 +19,9 @@ public:
   /// A key and its new value, which is empty after a deletion.
   using changed_keys = std::map<std::string, shared_bytes>;
 
-  journal_checks(const durable::set_keys& keys, coverage& situations)
-    : keys_(keys),
+  journal_checks(const durable::set_keys& keys, std::uint32_t shard_count, coverage& situations)
+    : servers(shard_count),
+      keys_(keys),
       journal_(keys),
       situations_(situations) {
     // nop

@@ -2,14 +2,20 @@
 
 namespace quorate::sim {
 
+sql_servers::sql_servers(std::uint32_t shard_count) {
+  for (std::uint32_t shard = 0; shard < shard_count; ++shard)
+    primary_.tables.positions[shard] = origin;
+  standby_ = primary_;
+}
+
 durable::sql::item_reply sql_servers::execute(const durable::sql::item_request& request,
                                               std::uint64_t now_ms) {
-  const bool was_empty = primary_.tables.positions.empty();
   auto reply = primary_.tables.execute(request, now_ms);
-  if (reply.is_applied || (was_empty && !reply.positions.empty()))
+  if (!reply.applied.empty())
     ++primary_.log_position;
-  reply.replication = {
-    primary_id_, primary_.log_position, {{"standby", is_restored_ ? 0 : standby_.log_position}}};
+  for (auto& [shard, server] : reply.replication)
+    server = {
+      primary_id_, primary_.log_position, {{"standby", is_restored_ ? 0 : standby_.log_position}}};
   return reply;
 }
 

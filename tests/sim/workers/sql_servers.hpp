@@ -13,6 +13,11 @@ namespace quorate::sim {
 
 class sql_servers {
 public:
+  static constexpr durable::sql::stored_position origin{{0, 7}, {1, 1}};
+
+  /// Both servers start with the `origin` of each shard.
+  explicit sql_servers(std::uint32_t shard_count);
+
   durable::sql::item_reply execute(const durable::sql::item_request& request, std::uint64_t now_ms);
 
   /// Lets the standby catch up, unless the primary has been restored.

@@ -1,6 +1,7 @@
 #include "tests/sim/workers/worker_durable.hpp"
 
 #include "runtime/base/wall_clocks.hpp"
+#include "runtime/durable/sql/split_request.hpp"
 #include "tests/sim/checks/violation.hpp"
 
 namespace quorate::sim {
@@ -52,9 +53,28 @@ void worker_durable::start() {
                     - clock_error_hours_max);
     poll_cluster_time();
   }
+  if (workload_.engine.sql)
+    attach();
   schedule_requests();
   schedule_clock_step();
   operator_.start();
+}
+
+/// Writes what the last step of an attachment writes. The engine refuses its shards until then.
+void worker_durable::attach() {
+  const durable::set_keys keys{workload_.engine.set};
+  durable::control_record control;
+  control.database.phase = durable::attachment_phase::in_sql;
+  std::vector steps{txns::put(keys.control(), durable::write_record(control))};
+  for (std::uint32_t shard = 0; shard < workload_.engine.shard_count; ++shard)
+    steps.push_back(
+      txns::put(durable::sql::journal_keys{keys}.key(shard, sql_servers::origin.reached), {}));
+  auto attachment = txns::grouped_steps(steps);
+  attachment.blocks.front().conditions.push_back(txns::key_absent(keys.control()));
+  host_.submit({kv::change{std::move(attachment)}}, [this](durable::store_response reply) {
+    if (!sharding::to_change_result(std::move(reply)))
+      post_after(100, [this] { attach(); });
+  });
 }
 
 void worker_durable::quiesce() noexcept {
@@ -157,9 +177,9 @@ void worker_durable::schedule_clock_step() {
   });
 }
 
-/// After healing, a host with a database is never behind, which would delay the evicted reminders.
+/// After healing, a host with a database is never behind, which would delay the listed reminders.
 void worker_durable::set_clock_error(std::int64_t hours) {
-  if (hours < 0 && is_quiescing_ && (workload_.engine.database || workload_.engine.sql))
+  if (hours < 0 && is_quiescing_ && workload_.engine.sql)
     hours = 0;
   log(" has a wall clock that is wrong by ",
       workload_.reads_cluster_time && hours > 0 ? "days " : "hours ", hours);
@@ -338,8 +358,6 @@ bool worker_durable::step() {
   take_turns(effects);
   for (const auto& [id, request] : effects.requests)
     submit_for_engine(id, request);
-  for (const auto& [id, request] : effects.database_requests)
-    submit_to_database(id, request);
   for (const auto& [id, request] : effects.item_requests)
     submit_to_database(id, request);
   for (auto& watch : effects.opened_watches) {
@@ -388,10 +406,36 @@ void worker_durable::submit_for_engine(durable::request_id id, const sharding::r
   });
 }
 
+/// Each of two servers has every other shard. The failing server executes its part or not.
+durable::sql::item_reply worker_durable::execute_in_database(
+  const durable::sql::item_request& request, std::optional<std::uint32_t> failing_server) {
+  checks_.check_log();
+  const auto now_ms = first_wall_ms + host_epoch_ms + world_.now() / 1'000;
+  if (!workload_.has_two_servers)
+    return checks_.sql->execute(request, now_ms);
+  const auto server_of = [](std::uint32_t shard) { return shard % 2; };
+  std::map<std::uint32_t, result<durable::sql::item_reply>> replies;
+  for (const auto& [server, part] : durable::sql::split_request(request, server_of)) {
+    const bool fails = server == failing_server;
+    auto reply = fails && world_.now() % 2 == 0 ? durable::sql::item_reply{}
+                                                : checks_.sql->execute(part, now_ms);
+    replies.emplace(server, fails ? make_error(errc::database_unavailable)
+                                  : result<durable::sql::item_reply>{std::move(reply)});
+  }
+  return durable::sql::join_replies(request, server_of, std::move(replies)).value();
+}
+
 /// A request that fails may still take effect, also much later.
-template <class Execute, class Deliver>
-void worker_durable::call_database(std::uint64_t extra_ms, const Execute& execute,
-                                   const Deliver& deliver) {
+void worker_durable::submit_to_database(durable::request_id id,
+                                        const durable::sql::item_request& request) {
+  const auto deliver = [this, id](result<durable::sql::item_reply> reply) {
+    engine().on_item_reply(id, std::move(reply));
+  };
+  const bool is_apply = std::holds_alternative<durable::sql::apply_request>(request);
+  const auto extra_ms = is_apply ? rng_.below(workload_.apply_delay_ms_max + 1) : 0;
+  std::optional<std::uint32_t> failing_server;
+  if (workload_.has_two_servers && rng_.chance(workload_.database_failure_percent))
+    failing_server = rng_.below(2);
   const bool fails = rng_.chance(workload_.database_failure_percent);
   const auto delay_ms = [&] { return rng_.below(fails && rng_.chance(50) ? 1'500 : 10); };
   if (fails)
@@ -399,38 +443,12 @@ void worker_durable::call_database(std::uint64_t extra_ms, const Execute& execut
   if (fails && rng_.chance(50))
     return;
   const auto request_ms = extra_ms + delay_ms();
-  world_.time().after(ms(request_ms), [this, execute, deliver, fails, reply_ms = delay_ms()] {
-    checks_.check_log(); // Evictions are checked against the rows of their time.
-    const auto reply = execute(first_wall_ms + host_epoch_ms + world_.now() / 1'000);
-    if (!fails)
-      post_after(reply_ms, [deliver, reply] { deliver(reply); });
-  });
-}
-
-void worker_durable::submit_to_database(durable::request_id id,
-                                        const durable::database_request& request) {
-  call_database(
-    0,
-    [this, request](std::uint64_t now_ms) {
-      auto reply = checks_.database.execute(request, now_ms);
-      if (!reply.rows.empty())
-        world_.situations().hit(situation::durable_state_loaded);
-      return reply;
-    },
-    [this, id](result<durable::database_reply> reply) {
-      engine().on_database_reply(id, std::move(reply));
-    });
-}
-
-void worker_durable::submit_to_database(durable::request_id id,
-                                        const durable::sql::item_request& request) {
-  const bool is_apply = std::holds_alternative<durable::sql::apply_request>(request);
-  call_database(
-    is_apply ? rng_.below(workload_.apply_delay_ms_max + 1) : 0,
-    [this, request](std::uint64_t now_ms) { return checks_.sql->execute(request, now_ms); },
-    [this, id](result<durable::sql::item_reply> reply) {
-      engine().on_item_reply(id, std::move(reply));
-    });
+  world_.time().after(ms(request_ms),
+                      [this, request, failing_server, deliver, fails, reply_ms = delay_ms()] {
+                        const auto reply = execute_in_database(request, failing_server);
+                        if (!fails)
+                          post_after(reply_ms, [deliver, reply] { deliver(reply); });
+                      });
 }
 
 void worker_durable::submit(const sharding::request& request, const store_callback& then) {

@@ -88,10 +88,10 @@ private:
   void crash(std::size_t command, revision token, bool is_suspect);
   void take_turns(const durable::effects& effects);
   void submit_for_engine(durable::request_id id, const sharding::request& request);
-  template <class Execute, class Deliver>
-  void call_database(std::uint64_t extra_ms, const Execute& execute, const Deliver& deliver);
+  void attach();
+  durable::sql::item_reply execute_in_database(const durable::sql::item_request& request,
+                                               std::optional<std::uint32_t> failing_server);
   void submit_to_database(durable::request_id id, const durable::sql::item_request& request);
-  void submit_to_database(durable::request_id id, const durable::database_request& request);
   void submit(const sharding::request& request, const store_callback& then);
   void post_after(std::uint64_t delay_ms, std::function<void()> action);
   template <class... Parts>

@@ -151,7 +151,6 @@ worker_options random_worker_options(base::random& rng, const swarm& plan) {
     out.jobs = random_job_profile(rng.fork(6), plan.large_values);
   if (plan.is_sql_workload)
     use_sql_storage(durable_rng.fork(2), *out.durable);
-  out.shards.is_qualified = out.durable && out.durable->engine.database;
   if (!plan.has_shard_calls)
     out.calls.call_interval_ms_max = 1'000'000'000;
   return out;
@@ -254,8 +253,7 @@ void workers::schedule_deployment(std::size_t slot_index) {
 }
 
 void workers::schedule_replication() {
-  const bool is_attached = !environment_.durable.sql->ends().empty(); // It waits for the standby.
-  const auto lag_ms = rng_.between(1, is_attached ? options_.durable->standby_lag_ms_max : 100);
+  const auto lag_ms = rng_.between(1, options_.durable->standby_lag_ms_max);
   world_.time().after(ms(lag_ms), [this] {
     environment_.durable.check_log(); // A pruning is checked against the standby of its time.
     environment_.durable.sql->servers.replicate();
