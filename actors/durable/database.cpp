@@ -124,6 +124,15 @@ durable::folder_lister api::item_lister(const client& store, const std::string& 
   };
 }
 
+result<durable::folder_lister> api::lister_of(const client& store, const std::string& set,
+                                              durable::folder kind, entity_database* database) {
+  const auto in_sql = is_in_sql(store, set, kind);
+  if (!in_sql)
+    return in_sql.error();
+  return *in_sql ? item_lister(store, set, database)
+                 : durable::store_lister(bulk_endpoints_of(store).read, durable::set_keys{set});
+}
+
 /// A role that may read only the entities' keys sees the journal, but not the control record.
 result<bool> api::is_in_sql(const client& store, const std::string& set, durable::folder kind) {
   if (!durable::sql::has_items(kind))
@@ -153,13 +162,16 @@ result<std::map<std::string, std::optional<std::uint64_t>>> api::list_attached_s
     const auto set = kv::unescape_name(folder.substr(kv::commit_marker_keys.size())).value_or("");
     const durable::set_keys keys{set};
     const auto stored = read_locally(store, kv::single_key(keys.control()));
-    const auto pruned_ms = stored ? read_last_pruning(store, keys) : stored.error();
-    if (!pruned_ms)
-      return pruned_ms.error();
+    if (!stored)
+      return stored.error();
     const auto control = durable::read_record<durable::control_record>(
       stored->empty() ? "" : stored->front().value.view());
-    if (control && control->database.phase != durable::attachment_phase::in_store)
-      out[set] = *pruned_ms;
+    if (!control || control->database.phase == durable::attachment_phase::in_store)
+      continue;
+    const auto pruned_ms = read_last_pruning(store, keys);
+    if (!pruned_ms)
+      return pruned_ms.error();
+    out[set] = *pruned_ms;
   }
 }
 

@@ -31,6 +31,10 @@ result<fingerprint> prepare_hosting(const client& store, const std::string& set,
 durable::folder_lister item_lister(const client& store, const std::string& set,
                                    entity_database* database);
 
+/// Returns the lister for one folder, in SQL or in the store. See `item_lister`.
+result<durable::folder_lister> lister_of(const client& store, const std::string& set,
+                                         durable::folder kind, entity_database* database = nullptr);
+
 /// Returns whether the keys of a folder are in SQL. Fails for the items of a set that needs a
 /// conversion.
 result<bool> is_in_sql(const client& store, const std::string& set, durable::folder kind);

@@ -241,8 +241,7 @@ result<durable_entities> durable_entities::join_program(const client& store,
   }
   auto layout = options.shards;
   layout.hash = shard_hash::mixed;
-  if (options.database != nullptr)
-    layout.count = durable::sql::set_shard_count;
+  layout.count = api::shard_count_of(options);
   if (const auto valid = shards::state::check_options(name, layout); !valid)
     return valid.error();
   const auto cluster = options.database != nullptr

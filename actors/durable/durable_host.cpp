@@ -23,19 +23,21 @@ durable::engine_options host_options_of(const std::string& set, const durable_op
   auto out = engine_options_of(set, options);
   if (active_simulation != nullptr && active_simulation->on_call)
     out.history.is_logged = out.history.has_payloads = true;
-  if (options.database != nullptr) {
+  if (options.database != nullptr)
     out.sql.emplace().cluster = cluster;
-    out.shard_count = durable::sql::set_shard_count;
-  }
   return out;
 }
 
 } // namespace
 
+std::uint32_t shard_count_of(const durable_options& options) noexcept {
+  return options.database != nullptr ? durable::sql::set_shard_count : options.shards.count;
+}
+
 durable::engine_options engine_options_of(const std::string& set, const durable_options& options) {
   durable::engine_options out;
   out.set = set;
-  out.shard_count = options.shards.count;
+  out.shard_count = shard_count_of(options);
   out.idle_timeout_ms = clamp_job_duration_ms(options.idle_timeout);
   out.cache_bytes_max = options.cache_bytes_max;
   out.staged_bytes_max = options.staged_bytes_max;

@@ -32,6 +32,7 @@ namespace quorate::api {
 
 class shard_set_listener;
 
+std::uint32_t shard_count_of(const durable_options& options) noexcept;
 durable::engine_options engine_options_of(const std::string& set, const durable_options& options);
 
 /// Thread safety: all methods may be called from any thread. No user code runs under the lock, and

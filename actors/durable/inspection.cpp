@@ -88,13 +88,8 @@ result<std::vector<std::string>> list_set_folders(const client& store, std::stri
   }
 }
 
-struct item_records {
-  std::vector<kv::record> records;
-  std::string next; ///< The cursor of the next page.
-};
-
-result<item_records> read_item_records(const client& store, kv::key_range range,
-                                       const std::string& cursor, std::size_t limit) {
+result<durable::folder_page> read_item_records(const client& store, kv::key_range range,
+                                               const std::string& cursor, std::size_t limit) {
   range.from = std::max(range.from, cursor);
   auto page = read_store_page(store, std::move(range),
                               std::clamp<std::size_t>(limit, 1, durable_page_keys_max));
@@ -102,14 +97,15 @@ result<item_records> read_item_records(const client& store, kv::key_range range,
     return page.error();
   auto& records = page->range.records;
   auto next = page->range.has_more && !records.empty() ? records.back().key + '\0' : "";
-  return item_records{std::move(records), std::move(next)};
+  return durable::folder_page{std::move(records), std::move(next)};
 }
 
 /// Reads a page of the folder's keys, and then the values of the matching entities. Each value
 /// needs its own request, because the sizes are unknown, and a transaction's response is limited.
-result<item_records> scan_item_records(const client& store, const durable::set_keys& keys,
-                                       durable::folder listed, const std::string& key_prefix,
-                                       const std::string& cursor, std::size_t limit) {
+result<durable::folder_page> scan_item_records(const client& store, const durable::set_keys& keys,
+                                               durable::folder listed,
+                                               const std::string& key_prefix,
+                                               const std::string& cursor, std::size_t limit) {
   auto query = txns::keys_only_query(durable::range_of(keys, listed, {}));
   query.keys.from = std::max(query.keys.from, cursor);
   query.limit = searched_keys_max;
@@ -117,7 +113,7 @@ result<item_records> scan_item_records(const client& store, const durable::set_k
     store, kv::store_request{kv::range_request{std::move(query)}});
   if (!scanned)
     return scanned.error();
-  item_records out;
+  durable::folder_page out;
   std::size_t bytes = 0;
   auto reads_left = std::clamp<std::size_t>(limit, 1, durable_page_keys_max);
   for (const auto& each : scanned->range.records) {
@@ -141,7 +137,7 @@ result<item_records> scan_item_records(const client& store, const durable::set_k
 }
 
 result<durable_page> to_durable_page(client store, const std::string& set, durable::folder listed,
-                                     const std::string& cursor, item_records page) {
+                                     const std::string& cursor, durable::folder_page page) {
   const durable::set_keys keys{set};
   auto& records = page.records;
   // A page that starts within an entity's questions needs the record that precedes them.
@@ -162,26 +158,11 @@ result<durable_page> to_durable_page(client store, const std::string& set, durab
                       std::move(page.next)};
 }
 
-/// Returns nothing unless the items are in SQL.
-std::optional<result<durable_page>> read_sql_page(const client& store, const std::string& set,
-                                                  const durable::folder_query& query,
-                                                  entity_database* database) {
-  const auto is_in_sql = api::is_in_sql(store, set, query.kind);
-  if (!is_in_sql || !*is_in_sql)
-    return is_in_sql ? std::nullopt : std::optional<result<durable_page>>{is_in_sql.error()};
-  auto page = api::item_lister(store, set, database)(query);
-  return page ? to_durable_page(store, set, query.kind, query.cursor,
-                                {std::move(page->records), std::move(page->next)})
-              : page.error();
-}
-
 result<durable_page> read_item_page(const client& store, const std::string& set,
-                                    const durable::folder_query& query, entity_database* database) {
-  if (auto page = read_sql_page(store, set, query, database))
-    return std::move(*page);
-  auto page = read_item_records(store,
-                                durable::range_of(durable::set_keys{set}, query.kind, query.entity),
-                                query.cursor, query.limit);
+                                    durable::folder_query query, entity_database* database) {
+  query.limit = std::clamp<std::uint64_t>(query.limit, 1, durable_page_keys_max);
+  const auto list = api::lister_of(store, set, query.kind, database);
+  auto page = list ? (*list)(query) : list.error();
   return page ? to_durable_page(store, set, query.kind, query.cursor, std::move(*page))
               : page.error();
 }
@@ -268,8 +249,11 @@ result<durable_page> search_durable_items(const client& store, const std::string
                                           durable_item_kind kind, const std::string& key_prefix,
                                           const std::string& cursor, std::size_t limit) {
   const auto listed = api::folder_of(kind);
-  if (auto page = read_sql_page(store, set, {listed, key_prefix, true, cursor, limit}, nullptr))
-    return std::move(*page);
+  const auto is_in_sql = api::is_in_sql(store, set, listed);
+  if (!is_in_sql)
+    return is_in_sql.error();
+  if (*is_in_sql)
+    return read_item_page(store, set, {listed, key_prefix, true, cursor, limit}, nullptr);
   const durable::set_keys keys{set};
   const bool is_hashed = listed == durable::folder::reminders || listed == durable::folder::inbox;
   auto page = is_hashed && !key_prefix.empty()

@@ -5,8 +5,6 @@
 #include "actors/durable/database.hpp"
 #include "actors/queues/queue_requests.hpp"
 #include "runtime/durable/operator/work_finder.hpp"
-#include "runtime/kv/key_ranges.hpp"
-#include "runtime/kv/txn_builder.hpp"
 
 #include <algorithm>
 
@@ -26,31 +24,19 @@ result<void> scan_for_work(const client& store, const std::vector<std::string>& 
   for (const auto& set : sets) {
     const durable::set_keys keys{set};
     bool is_cut_off = false;
-    const auto visit = [&](const std::vector<kv::record>& records, bool has_more) {
-      for (const auto& record : records)
+    const auto visit = [&](const durable::folder_page& page) {
+      for (const auto& record : page.records)
         finder.add(set, keys, kind, record);
-      is_cut_off = has_more && options.scan_time.count() > 0
+      is_cut_off = !page.next.empty() && options.scan_time.count() > 0
                    && std::chrono::steady_clock::now() >= deadline;
       return is_cut_off ? make_error(errc::deadline_exceeded) : result<void>{};
     };
-    auto query = txns::key_value_query(kv::prefix_range(keys.prefix(kind)));
-    query.limit = 2'000;
-    const auto is_in_sql = api::is_in_sql(store, set, kind);
-    const bool is_in_store = is_in_sql && !*is_in_sql;
-    auto read = !is_in_sql ? is_in_sql.error()
-                : is_in_store
-                  ? api::read_pages(store, std::move(query),
-                                    [&](const kv::range_reply& page) {
-                                      return visit(page.range.records, page.range.has_more);
-                                    })
-                  : durable::for_each_page(api::item_lister(store, set, nullptr), {kind},
-                                           [&](const durable::folder_page& page) {
-                                             return visit(page.records, !page.next.empty());
-                                           });
+    const auto list = api::lister_of(store, set, kind);
+    auto read = list ? durable::for_each_page(*list, {kind}, visit) : list.error();
     if (is_cut_off)
       out.omissions.push_back(std::string{"Only the first "} + scanned.second + " of '" + set
                               + "' were checked. 'quorate entity oldest' checks all.");
-    else if (!read && !is_in_store)
+    else if (!read && api::is_in_sql(store, set, kind).value_or(true)) // SQL may lack a host.
       out.omissions.push_back(std::string{"The "} + scanned.second + " of '" + set
                               + "' weren't checked: " + read.error().message);
     else if (!read)

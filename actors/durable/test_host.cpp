@@ -23,7 +23,9 @@ public:
     : peers(name, store),
       handlers_(name, std::move(program)),
       keys_(name),
-      engine_((options.shards.count = 1, api::engine_options_of(name, options)), base::random{1}) {
+      engine_((options.shards.count = 1, options.database = nullptr,
+               api::engine_options_of(name, options)),
+              base::random{1}) {
     handlers_.use_local_types().value();
     if (const auto valid = api::check_durable_options(options); !valid)
       problems.push_back(valid.error());

@@ -136,7 +136,7 @@ private:
   clock::time_point deadline_;
   bool is_terminated_ = false;
   bool is_direct_ = false;       ///< Each transaction runs in the same server process.
-  std::string session_settings_; ///< Of a direct connection; empty if they are unknown.
+  std::string session_settings_; ///< Empty unless a direct connection has them.
   clock::time_point settings_expiry_;
   std::set<std::string_view> prepared_names_;
   /// For each command without a result yet, the name of the statement that it prepares, if any.

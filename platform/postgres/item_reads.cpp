@@ -266,8 +266,7 @@ void plan_replication(const std::vector<std::uint32_t>& shards, read_plan& plan)
 
 void read_totals(const row_set& rows, item_reply& out) {
   for (int row = 0; row < rows.size(); ++row)
-    for (const auto kind :
-         {item_kind::state, item_kind::reminders, item_kind::row, item_kind::reply})
+    for (const auto kind : durable::sql::item_kinds)
       if (rows.bytes_at(row, 0) == kind_letter(kind))
         out.summary.totals[kind] = {rows.number_at(row, 1), rows.number_at(row, 2)};
 }

@@ -5,6 +5,7 @@ quorate_runtime_sources(
   crash_guard.cpp
   database/attachment.cpp
   database/detachment.cpp
+  database/folder_page.cpp
   database/former_tables.cpp
   database/item_source.cpp
   database/reconciliation.cpp

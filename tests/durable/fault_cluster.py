@@ -134,6 +134,12 @@ class Cluster(Launcher):
         for node in NODES:
             self.restart(node)
 
+    def try_command(self, *arguments: str) -> tuple[int, str]:
+        """Returns the exit code, and both output streams."""
+        done = subprocess.run([self.quorate, *arguments, "--address", f"127.0.0.1:{NODE_PORT + 1}"],
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+        return done.returncode, done.stdout
+
     def command(self, *arguments: str) -> Any:
         addresses = ",".join(f"127.0.0.1:{NODE_PORT + node}" for node in NODES)
         return json.loads(subprocess.check_output(

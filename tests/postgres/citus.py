@@ -12,16 +12,11 @@ import sys
 from functools import partial
 
 from fault_cluster import API_PORT, NODES, Cluster, fetch, request, require, wait_until
-from server import program
+from server import query
 from sql_set_faults import SqlShop
 
 SKIPPED = 77
 SKUS = [f"probe-{number}" for number in range(200)]
-
-
-def query(url: str, statement: str) -> str:
-    return subprocess.check_output([program("psql"), "-XqAt", "-v", "ON_ERROR_STOP=1", "-c", statement, url],
-                                   text=True).strip()
 
 
 def control_worker(action: str) -> None:

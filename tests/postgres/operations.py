@@ -66,13 +66,8 @@ class Case:
                 return "database_unavailable" in body and status == 503 and json.loads(body)["error"]["retry"] == "safe"
             wait_until(is_refused, f"{account} is refused")
 
-    def quorate(self, *arguments: str) -> tuple[int, str]:
-        done = subprocess.run([self.cluster.quorate, *arguments, "--address", f"127.0.0.1:{NODE_PORT + 1}"],
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
-        return done.returncode, done.stdout
-
     def eventually_says(self, expected: str, *arguments: str) -> None:
-        wait_until(lambda: expected in self.quorate(*arguments)[1], f"{arguments[:3]} says '{expected}'")
+        wait_until(lambda: expected in self.cluster.try_command(*arguments)[1], f"{arguments[:3]} says '{expected}'")
 
     def metric(self, name: str) -> float:
         prefix = f'quorate_durable_{name}{{shards="accounts"}} '
@@ -89,7 +84,7 @@ def attaches_and_detaches_a_set(case: Case) -> None:
     cluster.start(*NODES)
     case.deposit(5)
     case.eventually_says(f"would move {len(ACCOUNTS)} states", *attach, "--dry-run")
-    require("Stop all of its hosts" in case.quorate(*attach)[1], "the set is attached while it has hosts")
+    require("Stop all of its hosts" in case.cluster.try_command(*attach)[1], "the set is attached while it has hosts")
     passwords = cluster.directory / "pgpass"
     passwords.write_text(f"*:*:*:app:{PASSWORD}\n")
     passwords.chmod(0o600)

@@ -22,6 +22,11 @@ def program(name: str) -> str:
     return str(Path(subprocess.check_output(["pg_config", "--bindir"], text=True).strip()) / name)
 
 
+def query(url: str, statement: str) -> str:
+    return subprocess.check_output([program("psql"), "-XqAt", "-v", "ON_ERROR_STOP=1", "-c", statement, url],
+                                   text=True).strip()
+
+
 class Postgres:
     def __init__(self, directory: Path, port: int) -> None:
         self.directory, self.data, self.port = directory, directory / f"pg{port}", port
@@ -34,7 +39,7 @@ class Postgres:
         return subprocess.check_output([program(name), *arguments], text=True, cwd=self.directory, **USER).strip()
 
     def sql(self, statement: str, database: str = "postgres") -> str:
-        return self.run("psql", "-XqAt", "-v", "ON_ERROR_STOP=1", "-c", statement, self.url(database))
+        return query(self.url(database), statement)
 
     def create(self) -> None:
         (self.directory / "password").write_text(PASSWORD)

@@ -7,13 +7,12 @@ import json
 import random
 import shutil
 import signal
-import subprocess
 import time
 from collections import Counter
 from typing import Any, Callable
 
 import ledger_faults
-from fault_cluster import NODE_PORT, NODES, Cluster, request, require, run_under_faults, wait_until
+from fault_cluster import NODES, Cluster, request, require, run_under_faults, wait_until
 from operations import SUM, start_pgbouncer
 from saga_faults import SKUS, Shop
 from server import Postgres, postgres_server
@@ -97,9 +96,7 @@ def restore_the_store_alone(shop: SqlShop, url: str) -> None:
     shop.discarded_jobs = [job for job in shop.completed_jobs() if job["name"] not in saved]
     written = shop.sql(LAST_REVISION)
     cluster.restore(backup)
-    reconcile = [cluster.quorate, "entity", "reconcile", "--all", "--postgres", url, "--address",
-                 f"127.0.0.1:{NODE_PORT + 1}"]
-    wait_until(lambda: "entity adopt" in subprocess.run(reconcile, capture_output=True, text=True, check=False).stderr,
+    wait_until(lambda: "entity adopt" in cluster.try_command("entity", "reconcile", "--all", "--postgres", url)[1],
                "the newer database is refused")
     require(shop.sql(LAST_REVISION) == written and not any(map(cluster.serves, NODES)), "a host uses the database")
     cluster.command("entity", "adopt", "--all", "--postgres", url, "--accept-loss")

@@ -117,7 +117,8 @@ int print_items(call& context, const std::vector<item_category>& categories,
     do {
       const auto page = read_durable_page(store, context.given().operands[0], category.kind, key,
                                           cursor, database->get());
-      if (!page && page.error().message.contains("is in SQL"))
+      if (!page && page.error().code == errc::unreachable && *database == nullptr
+          && has_durable_database(store, context.given().operands[0]).value_or(false))
         return context.fail_with_advice(page.error(),
                                         "With --postgres URL, the command needs no host.");
       if (!page && page.error().code == errc::precondition_failed)

@@ -34,7 +34,7 @@ QUORATE_EXPORT result<std::vector<durable_item>> read_durable_reminders(const cl
                                                                         const std::string& key,
                                                                         entity_database& database);
 
-/// What `attach_durable_set` or `detach_durable_set` has moved. A dry run only counts.
+/// The data that `attach_durable_set` or `detach_durable_set` has moved. A dry run only counts.
 struct move_outcome {
   bool changed = false; ///< False if the data was already in its place.
   std::uint64_t states = 0;

@@ -1,8 +1,9 @@
-// A listing of the items of a set in SQL, which presents them as records of the store.
+// A listing of a set's folder. The items of a set in SQL appear as records of the store.
 #pragma once
 
 #include "messages/inspect.hpp"
 #include "messages/txn.hpp"
+#include "runtime/client/blocking_range.hpp"
 #include "runtime/durable/keys.hpp"
 #include "runtime/durable/sql/item_database.hpp"
 
@@ -29,6 +30,9 @@ struct folder_page {
 };
 
 using folder_lister = std::function<result<folder_page>(const folder_query&)>;
+
+/// Returns the lister of a set whose folders are in the store. It lists one entity, or all.
+folder_lister store_lister(client_side::page_reader read, set_keys keys);
 
 /// Visits at least one page, which may be empty. Stops at the first error of `list` or `visit`.
 inline result<void> for_each_page(const folder_lister& list, folder_query query,

@@ -1,8 +1,5 @@
 #include "runtime/durable/operator/rewriter.hpp"
 
-#include "runtime/kv/key_ranges.hpp"
-#include "runtime/kv/txn_builder.hpp"
-
 #include <algorithm>
 #include <utility>
 
@@ -27,10 +24,10 @@ result<rewrite_outcome> rewriter::run() && {
   auto done = before ? steps_.require_set() : before.error();
   if (done)
     done = steps_.require_host();
+  const auto lister = before && before->is_in_sql() ? io_.list_items
+                                                    : store_lister(io_.read, steps_.keys());
   const auto list = [&](const folder_query& query) {
-    const auto read = [&] {
-      return before->is_in_sql() ? io_.list_items(query) : list_store(query.cursor);
-    };
+    const auto read = [&] { return lister(query); };
     return query.cursor.empty() ? read() : steps_.retry(read); // A wrong URL fails immediately.
   };
   if (done)
@@ -38,19 +35,6 @@ result<rewrite_outcome> rewriter::run() && {
   if (done)
     done = steps_.check_attachment(*before);
   return done ? result<rewrite_outcome>{std::move(outcome_)} : done.error();
-}
-
-result<folder_page> rewriter::list_store(const std::string& cursor) const {
-  auto rest = kv::prefix_range(steps_.keys().prefix(folder::state));
-  rest.from = std::max(rest.from, cursor);
-  auto query = txns::key_value_query(std::move(rest));
-  query.limit = 4 * rewrite_batch_keys_max;
-  auto found = io_.read({query});
-  if (!found)
-    return found.error();
-  auto& records = found->range.records;
-  auto next = found->range.has_more && !records.empty() ? records.back().key + '\0' : "";
-  return folder_page{std::move(records), std::move(next)};
 }
 
 result<void> rewriter::rewrite_page(const folder_page& listed) {

@@ -39,7 +39,6 @@ public:
   result<rewrite_outcome> run() &&;
 
 private:
-  result<folder_page> list_store(const std::string& cursor) const;
   result<void> rewrite_page(const folder_page& listed);
   result<void> rewrite_batch(std::vector<std::string>& pending);
 

@@ -7,6 +7,7 @@
 #include "quorate/types.hpp"
 #include "messages/txn.hpp"
 
+#include <array>
 #include <compare>
 #include <cstddef>
 #include <cstdint>
@@ -25,6 +26,8 @@ namespace quorate::durable::sql {
 inline constexpr std::uint32_t set_shard_count = 64;
 
 enum class item_kind : std::uint8_t { state = 1, reminders, row, reply };
+inline constexpr std::array item_kinds{item_kind::state, item_kind::reminders, item_kind::row,
+                                       item_kind::reply};
 
 struct item_key {
   item_kind kind = item_kind::state;
@@ -133,7 +136,7 @@ struct position_move {
 /// The recorded layouts, by `item_write::type`.
 using layout_map = std::map<std::string, std::string>;
 
-/// What an `apply_request` first deletes of its shards.
+/// The part of its shards that an `apply_request` first deletes.
 enum class clearing : std::uint8_t { nothing, items, items_and_positions };
 
 /// Moves all positions, deletes the `erased` rows, and then performs the `writes`, in one durable
@@ -226,7 +229,7 @@ struct item_summary {
   item_totals totals{};
   std::uint64_t idle_ms = no_time; ///< The time since a host has recorded its use of the set.
   bool is_copy = false;            ///< The database's owner has declared it a copy for tests.
-  std::string missing_privilege{}; ///< What the role would need to attach a set, if anything.
+  std::string missing_privilege{}; ///< A privilege that the role lacks for an attachment.
 };
 
 struct item_reply {

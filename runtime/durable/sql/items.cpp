@@ -15,7 +15,7 @@ constexpr folder folder_of(item_kind kind) noexcept {
 }
 
 std::optional<item_kind> kind_of_key(const set_keys& keys, std::string_view store_key) {
-  for (const auto kind : {item_kind::state, item_kind::reminders, item_kind::row, item_kind::reply})
+  for (const auto kind : item_kinds)
     if (keys.is_in(folder_of(kind), store_key))
       return kind;
   return std::nullopt;

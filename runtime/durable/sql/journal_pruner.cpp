@@ -155,21 +155,14 @@ void journal_pruner::update_age(progress& offsets) const {
   }
 }
 
-/// Returns a steady time at which the database had reached a checked offset.
-std::uint64_t journal_pruner::reached_ms(const progress& offsets, std::uint64_t offset) const {
-  if (offset <= offsets.aged)
-    return offsets.aged_ms;
-  const auto found = std::ranges::lower_bound(offsets.ages, offset, {}, &sample::offset);
-  return found != offsets.ages.end() ? found->time_ms : checked_ms_;
-}
-
 /// Returns the first known end of a record at or after a checked offset. Pruning up to an offset
 /// within a record would keep that whole record, which may be large.
-std::uint64_t journal_pruner::record_end_from(const progress& offsets, std::uint64_t offset) {
+journal_pruner::sample journal_pruner::record_end_from(const progress& offsets,
+                                                       std::uint64_t offset) const {
   if (offset <= offsets.aged)
-    return offsets.aged;
+    return {offsets.aged_ms, offsets.aged};
   const auto found = std::ranges::lower_bound(offsets.ages, offset, {}, &sample::offset);
-  return found != offsets.ages.end() ? found->offset : offsets.checked;
+  return found != offsets.ages.end() ? *found : sample{checked_ms_, offsets.checked};
 }
 
 /// All shards keep the same fraction of their records, so they cover about the same time.
@@ -194,7 +187,7 @@ void journal_pruner::choose_prunable() {
   for (auto& offsets : shards_ | std::views::values) {
     const auto size = offsets.checked - std::min(offsets.checked, offsets.prunable);
     const auto kept = static_cast<std::uint64_t>(kept_fraction * static_cast<double>(size));
-    const auto wanted = kept < size ? record_end_from(offsets, offsets.checked - kept) : 0;
+    const auto wanted = kept < size ? record_end_from(offsets, offsets.checked - kept).offset : 0;
     offsets.prunable = std::max(offsets.prunable,
                                 std::min(offsets.replicated, std::max(offsets.aged, wanted)));
   }
@@ -226,7 +219,7 @@ void journal_pruner::prune() {
       continue;
     const auto target = targets[shard] = std::min(offsets.prunable, offsets.pruned + budget);
     budget -= target - offsets.pruned;
-    pruned_ms_ = std::max(pruned_ms_, reached_ms(offsets, target));
+    pruned_ms_ = std::max(pruned_ms_, record_end_from(offsets, target).time_ms);
     block.conditions.push_back(
       txns::create_revision_equals(ownership.ownership_key(shard), status.token));
     block.then.emplace_back(

@@ -78,9 +78,8 @@ private:
   void on_checked(const item_reply& reply, const std::set<std::uint32_t>& verified);
   static void follow_slots(progress& offsets, const replication_state& replication);
   void update_age(progress& offsets) const;
-  static std::uint64_t record_end_from(const progress& offsets, std::uint64_t offset);
+  sample record_end_from(const progress& offsets, std::uint64_t offset) const;
   void choose_prunable();
-  std::uint64_t reached_ms(const progress& offsets, std::uint64_t offset) const;
   bool has_prunable() const;
   void prune();
 
