@@ -147,7 +147,7 @@ step_slow_tests() { QUORATE_SEEDS_PERCENT=500 unity_tests --label-regex slow; }
 declare -A long_tests=(
   [etcd-clients]='^etcd_clients\.' [leases]='^leases\.' [simulated-hour]='^simulation\.whole_hour'
   [simulated-stack]='^simulation\.(durable_differential|embedded|failover|features|jobs|reports|shutdown|stack)_'
-  [simulated-examples]='^simulation\.examples_' [simulated-overload]='^simulation\.any_lasting_fault_'
+  [simulated-examples]='^simulation\.(backend|examples)_' [simulated-overload]='^simulation\.any_lasting_fault_'
   [postgres]='^postgres\.' [saga]='^saga\.|^http\.(both_event_sources|the_standardwebhooks)' [simulated-saga]='^simulation\.saga_' [simulated-events]='^simulation\.any_event_')
 long_tests_of() { unity_tests --label-regex '^long$' --tests-regex "${long_tests[$1]}"; }
 

@@ -95,6 +95,13 @@ port_reach reach_of(const std::deque<durable_entities>& hosted,
   return out;
 }
 
+template <class Plain, class Hook>
+Plain with_client(const Hook& hook, const service_client& service) {
+  if (!hook)
+    return nullptr;
+  return [hook, service](const entity_request& request) { return hook(request, service); };
+}
+
 port_settings api_port_of(const std::map<std::string, std::string>& values) {
   const auto path = [&values](const char* name) {
     return values.at(name) == "off" ? std::string{} : values.at(name);
@@ -159,6 +166,12 @@ result<void> durable_service::apply_database_options(
   return {};
 }
 
+result<queue_workers> durable_service::start_workers(const queue_worker& worker,
+                                                     const service_client& service) {
+  return detail::work_on_typed_jobs(service.client(), worker.queue, worker.concurrency,
+                                    worker.handlers(service), worker.options);
+}
+
 result<void> durable_service::serve(lifecycle& process, const port_settings& port) const {
   if (auto secure = check_port_security(port, process.settings().node); !secure)
     return secure;
@@ -167,7 +180,8 @@ result<void> durable_service::serve(lifecycle& process, const port_settings& por
   if (!workers_.empty())
     unblocked.emplace(platform::termination_signals::handled_by_application());
   return serve_until_shutdown(
-    process, port, std::make_shared<service_client::state>(process.node().client(), called_sets_));
+    process, port, std::make_shared<connected_sets>(process.node().client(), called_sets_),
+    start_workers);
 }
 
 result<running_service> durable_service::start(const start_options& options) const {
@@ -183,18 +197,16 @@ result<running_service> durable_service::start(const start_options& options) con
   for (const auto& valid : {options.process.validate(), check_port_security(port, options.node)})
     if (!valid)
       return valid.error();
-  auto copy = *this;
-  for (auto& each : copy.workers_) // The jobs accept the same signals as this thread.
-    each = [start_workers = each,
-            signals = platform::termination_signals::accepted_by_this_thread()](
-             const service_client& service) {
-      const platform::termination_signals::unblocker unblocked{signals.accepted_by_main_thread()};
-      return start_workers(service);
-    };
+  // The jobs accept the same signals as this thread.
+  const auto start_worker = [signals = platform::termination_signals::accepted_by_this_thread()](
+                              const queue_worker& worker, const service_client& service) {
+    const platform::termination_signals::unblocker unblocked{signals.accepted_by_main_thread()};
+    return start_workers(worker, service);
+  };
   auto runner = std::make_shared<running_service::runner>(options);
   const auto started = runner->start(
-    called_sets_, [copy = std::move(copy), port](lifecycle& process, const auto& callers) {
-      return copy.serve_until_shutdown(process, port, callers);
+    called_sets_, [copy = *this, port, start_worker](lifecycle& process, const auto& callers) {
+      return copy.serve_until_shutdown(process, port, callers, start_worker);
     });
   if (!started)
     return started.error();
@@ -213,26 +225,29 @@ durable_options durable_service::options_of(const hosted_set& set,
   return out;
 }
 
-result<void> durable_service::serve_until_shutdown(
-  lifecycle& process, const port_settings& port,
-  const std::shared_ptr<service_client::state>& callers) const {
+result<void> durable_service::serve_until_shutdown(lifecycle& process, const port_settings& port,
+                                                   const std::shared_ptr<connected_sets>& callers,
+                                                   const worker_starter& start_worker) const {
   std::deque<durable_entities> sets;
   auto patience = sets_.empty() ? shards_options{}.patience : std::chrono::milliseconds{};
   for (const auto& set : sets_) {
     patience = std::max(patience, set.options.shards.patience);
     const auto options = options_of(set, process.services().serving().history);
-    const auto joined = start_part(process, sets,
-                                   [&] { return set.join(process.node().client(), options); });
+    const auto joined = start_part(process, sets, [&] {
+      return durable_entities::join_program(process.node().client(), set.name, set.program,
+                                            options);
+    });
     if (!joined || !*joined)
       return joined ? result<void>{} : joined.error();
   }
   if (const auto connected = retry_start(process, [&] { return callers->connect(); });
       !connected || !*connected)
     return connected ? result<void>{} : connected.error();
+  const service_client service{callers};
   std::deque<queue_workers> workers;
   for (const auto& each : workers_)
     if (const auto started = start_part(process, workers,
-                                        [&] { return each(service_client{callers}); });
+                                        [&] { return start_worker(each, service); });
         !started || !*started)
       return started ? result<void>{} : started.error();
   std::unique_ptr<entity_server> server;
@@ -240,8 +255,10 @@ result<void> durable_service::serve_until_shutdown(
     const auto options = make_port_options("entity_http", port, process.settings().node,
                                            process.node(), process.services());
     auto started = entity_server::start(options, process.node().client(),
-                                        reach_of(sets, served_sets_), {authenticator_, authorizer_},
-                                        pages_);
+                                        reach_of(sets, served_sets_),
+                                        {with_client<entity_authenticator>(authenticator_, service),
+                                         with_client<entity_authorizer>(authorizer_, service)},
+                                        pages_, {operations_, service});
     if (!started)
       return started.error();
     server = std::move(*started);

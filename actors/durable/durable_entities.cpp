@@ -4,7 +4,9 @@
 #include "actors/durable/database.hpp"
 #include "actors/durable/durable_host.hpp"
 #include "actors/durable/hosted_messages.hpp"
+#include "actors/durable/index_filler.hpp"
 #include "actors/durable/json_input.hpp"
+#include "actors/durable/operator_client.hpp"
 #include "actors/durable/pending_request.hpp"
 #include "actors/durable/schema_registry.hpp"
 #include "actors/sharding/calls/call_host.hpp"
@@ -13,6 +15,7 @@
 
 #include <map>
 #include <mutex>
+#include <tuple>
 #include <vector>
 
 namespace quorate {
@@ -20,21 +23,22 @@ namespace quorate {
 namespace api {
 
 /// A caller's types for one message.
-class caller_types {
+class caller_types : public detail::request_type {
 public:
   caller_types(const detail::type_description& message_type,
                const detail::type_description& reply_type)
-    : message(local_type_of(message_type)),
-      reply(local_type_of(reply_type)),
+    : request_type{message_type, reply_type},
+      local_message(local_type_of(message_type)),
+      local_reply(local_type_of(reply_type)),
       completeness(durable::check_complete(message_type)) {
     if (completeness)
       completeness = durable::check_complete(reply_type);
-    const durable::request_types types{message, reply};
+    const durable::request_types types{local_message, local_reply};
     metadata = {types.full, types.compact};
   }
 
-  const durable::stored_type& message;
-  const durable::stored_type& reply;
+  const durable::stored_type& local_message;
+  const durable::stored_type& local_reply;
   result<void> completeness;
   request_metadata metadata;
 };
@@ -54,8 +58,11 @@ public:
     // nop
   }
   ~state() {
-    if (actors::process_exit::is_forked_child())
+    if (actors::process_exit::is_forked_child()) {
+      std::ignore = filler.release(); // Its thread doesn't exist here.
       return;
+    }
+    filler.reset();
     if (host == nullptr) {
       shared->remove_caller();
       return;
@@ -81,21 +88,31 @@ public:
     return out;
   }
 
+  /// Returns a handle of the set that holds an index, and connects on first use. Blocks.
+  result<const durable_entities*> index_set(std::string_view index) {
+    const std::lock_guard guard{indexes_mutex};
+    if (const auto found = indexes.find(index); found != indexes.end())
+      return &found->second;
+    auto connected = connect(client{process}, durable::index_set_name(name, index));
+    if (!connected)
+      return connected.error();
+    return &indexes.emplace(index, std::move(*connected)).first->second;
+  }
+
   const std::shared_ptr<client::state> process;
   const std::string name;
   const std::shared_ptr<api::shared_set> shared;
   const std::shared_ptr<api::durable_host> host;
   const api::shared_set::membership host_set;
+  std::mutex indexes_mutex;
+  /// By name. A host leaves these sets last, so it never changes a state without them.
+  std::map<std::string, durable_entities, std::less<>> indexes;
+  std::unique_ptr<api::index_filler> filler; ///< Null unless the host has indexes.
 
 private:
   mutable std::mutex mutex_;
   mutable std::map<const api::caller_types*, std::shared_ptr<durable::reference_use>>
     reference_use_;
-};
-
-class durable_entities::request_type : public api::caller_types {
-public:
-  using caller_types::caller_types;
 };
 
 namespace {
@@ -155,6 +172,33 @@ void start_request(const durable_entities::state& target, std::string key,
     ->start(options.on_start);
 }
 
+result<void> check_request_set(std::string_view addressed, const std::string& used) {
+  if (addressed != used)
+    return make_error(errc::invalid_argument, "The request is for the set '"
+                                                + std::string{addressed}
+                                                + "', but was sent through '" + used + "'.");
+  return {};
+}
+
+api::broadcaster broadcaster_of(const durable_entities& set) {
+  return [&set](const auto&... arguments) { return set.send_to_all(arguments...); };
+}
+
+/// `host` outlives its filler, so the filler's own handle doesn't keep it alive.
+void start_index_filler(durable_entities::state& host,
+                        const std::vector<api::index_type>& indexes) {
+  const auto handle = std::make_shared<durable_entities>(
+    std::shared_ptr<durable_entities::state>{std::shared_ptr<void>{}, &host});
+  api::index_filler::settings options{
+    host.name, host.process->sharding().shard_call_host()->process_name(),
+    [handle](const auto&... arguments) { return handle->send_to_all(arguments...); }};
+  for (const auto& index : indexes)
+    options.indexes.push_back({std::string{index.name}, index.key_layout,
+                               broadcaster_of(host.indexes.find(index.name)->second)});
+  options.log = [hosted = host.host](const error& line) { hosted->log_index(line); };
+  host.filler = std::make_unique<api::index_filler>(client{host.process}, std::move(options));
+}
+
 result<std::shared_ptr<durable_entities::state>> join_as_caller(const client& store,
                                                                 const std::string& name,
                                                                 shards_options layout) {
@@ -205,14 +249,6 @@ result<void> api::check_durable_options(const durable_options& options) {
   return {};
 }
 
-result<void> api::check_request_set(std::string_view addressed, const std::string& used) {
-  if (addressed != used)
-    return make_error(errc::invalid_argument, "The request is for the set '"
-                                                + std::string{addressed}
-                                                + "', but was sent through '" + used + "'.");
-  return {};
-}
-
 result<std::string> api::to_local_reply(const durable::stored_type& type,
                                         const result<std::string>& response) {
   auto content = content_of(response);
@@ -249,6 +285,7 @@ result<durable_entities> durable_entities::join_program(const client& store,
                          : fingerprint{};
   if (!cluster)
     return cluster.error();
+  const auto indexes = program.indexes;
   const auto host = std::make_shared<api::durable_host>(client::state::state_of(store), name,
                                                         std::move(program), options, *cluster);
   const auto set = shards::state::make(store, name, host->callbacks(), layout, false);
@@ -256,6 +293,18 @@ result<durable_entities> durable_entities::join_program(const client& store,
     return set.error();
   if (const auto registered = host->register_types(store); !registered)
     return registered.error();
+  decltype(state::indexes) index_sets;
+  for (const auto& index : indexes) {
+    auto joined = join_program(store, durable::index_set_name(name, index.name),
+                               api::index_program_of(index), api::index_options_of(options));
+    if (!joined)
+      return api::explain_index_failure(index, joined.error());
+    index_sets.emplace(index.name, std::move(*joined));
+  }
+  if (const auto announced = api::announce_hooks(store, name, indexes,
+                                                 host->handlers().has_hooks());
+      !announced)
+    return announced.error();
   if (const auto timed = host->read_cluster_time(store); !timed)
     return timed.error();
   (*set)->calls()->set_counter_source([weak = std::weak_ptr{host}](std::vector<counter>& counters) {
@@ -269,9 +318,12 @@ result<durable_entities> durable_entities::join_program(const client& store,
   if (options.database != nullptr)
     (*set)->qualify();
   auto handle = std::make_shared<state>(store, name, host, *set);
+  handle->indexes = std::move(index_sets);
   if (const auto joined = handle->shared->add_host(*set); !joined)
     return joined.error();
   host->publish_exposed_messages(**set);
+  if (!indexes.empty())
+    start_index_filler(*handle, indexes);
   return durable_entities{std::move(handle)};
 }
 
@@ -293,33 +345,46 @@ durable_entities& durable_entities::operator=(durable_entities&&) noexcept = def
 durable_entities::~durable_entities() = default;
 
 void durable_entities::drain() {
-  if (state_->host != nullptr)
-    state_->host_set->drain(true);
+  if (state_->host == nullptr)
+    return;
+  if (state_->filler != nullptr)
+    state_->filler->stop();
+  state_->host_set->drain(true);
+  std::unique_lock lock{state_->indexes_mutex};
+  std::vector<std::shared_ptr<state>> indexes;
+  for (const auto& [index_name, set] : state_->indexes)
+    indexes.push_back(set.state_);
+  lock.unlock();
+  for (const auto& each : indexes)
+    if (each->host != nullptr)
+      each->host_set->drain(true);
 }
 
 const shards& durable_entities::sharding() const noexcept {
   return state_->shared->view_of(state_->set());
 }
 
-const durable_entities::request_type& durable_entities::make_request_type(
-  const detail::type_description& message, const detail::type_description& reply) {
-  return *new request_type{message, reply}; // Requests may outlive the destruction of statics.
+const detail::request_type& detail::make_request_type(const type_description& message,
+                                                      const type_description& reply) {
+  return *new api::caller_types{message, reply}; // Requests may outlive the statics' destruction.
 }
 
-void durable_entities::send(std::string key, const request_type& type, result<std::string> message,
-                            const request_options& options,
+void durable_entities::send(std::string key, const detail::request_type& sent,
+                            result<std::string> message, const request_options& options,
                             client::callback<std::string> done) const {
+  const auto& type = static_cast<const api::caller_types&>(sent);
   if (!type.completeness)
     message = type.completeness.error();
   if (message && !options.idempotency_key.empty())
-    message = type.message.canonical(std::move(*message));
+    message = type.local_message.canonical(std::move(*message));
   start_request(*state_, std::move(key), std::move(message), state_->metadata_of(type), options,
                 [&type, callback = std::move(done)](const result<std::string>& reply) {
-                  callback(api::to_local_reply(type.reply, reply));
+                  callback(api::to_local_reply(type.local_reply, reply));
                 });
 }
 
-result<std::string> durable_entities::send_and_wait(std::string key, const request_type& type,
+result<std::string> durable_entities::send_and_wait(std::string key,
+                                                    const detail::request_type& type,
                                                     result<std::string> message,
                                                     const request_options& options) const {
   if (const auto allowed = api::check_outside_handler(name()); !allowed)
@@ -328,9 +393,45 @@ result<std::string> durable_entities::send_and_wait(std::string key, const reque
     [&](auto done) { send(std::move(key), type, std::move(message), options, std::move(done)); });
 }
 
+std::vector<result<std::string>> durable_entities::send_to_all(
+  const std::vector<std::string>& keys, const detail::request_type& type,
+  const result<std::string>& message, const request_options& options) const {
+  if (const auto allowed = api::check_outside_handler(name()); !allowed)
+    return {keys.size(), allowed.error()};
+  return api::send_concurrently<std::string>(keys.size(), [&](std::size_t index, const auto& done) {
+    send(keys[index], type, message, options, done);
+  });
+}
+
+result<detail::index_entries> durable_entities::list_entries(const detail::index_bounds& range,
+                                                             const page_options& options) const {
+  using std::chrono::steady_clock;
+  const client store{state_->process};
+  const auto deadline = steady_clock::now()
+                        + clamp_timeout(options.timeout.count() > 0
+                                          ? options.timeout
+                                          : state_->process->sharding().options().request_timeout);
+  const auto may_wait = [deadline] { return steady_clock::now() < deadline; };
+  auto ready = api::check_outside_handler(name());
+  if (ready)
+    ready = check_request_set(range.set, name());
+  if (ready)
+    ready = api::await_filled_index(store, range, may_wait);
+  if (ready && !options.allows_stale)
+    ready = api::await_index_updates(store, durable::index_set_name(name(), range.index), may_wait);
+  const auto partitions = ready ? state_->index_set(range.index) : ready.error();
+  if (!partitions)
+    return partitions.error();
+  auto rest = options;
+  rest.timeout = std::max(
+    std::chrono::milliseconds{1},
+    std::chrono::ceil<std::chrono::milliseconds>(deadline - steady_clock::now()));
+  return api::read_index(broadcaster_of(**partitions), range, rest);
+}
+
 result<std::string> durable_entities::for_set(std::string_view set,
                                               result<std::string> message) const {
-  if (const auto valid = api::check_request_set(set, name()); !valid)
+  if (const auto valid = check_request_set(set, name()); !valid)
     return valid.error();
   return message;
 }

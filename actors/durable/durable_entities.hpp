@@ -1,4 +1,4 @@
-// The parts of `durable_entities` that `testing::durable_set` and `operator_client` share.
+// The parts of `durable_entities` that `testing::durable_testbed` and `operator_client` share.
 #pragma once
 
 #include "quorate/durable.hpp"
@@ -10,8 +10,6 @@
 namespace quorate::api {
 
 result<void> check_durable_options(const durable_options& options);
-/// Fails unless a request for the set `addressed` is sent through that set.
-result<void> check_request_set(std::string_view addressed, const std::string& used);
 /// Returns the handler's reply as a local value of `type`, or the handler's error.
 result<std::string> to_local_reply(const durable::stored_type& type,
                                    const result<std::string>& response);

@@ -18,9 +18,10 @@ namespace quorate::api {
 
 namespace {
 
-durable::engine_options host_options_of(const std::string& set, const durable_options& options,
+durable::engine_options host_options_of(const handler_table& handlers,
+                                        const durable_options& options,
                                         const fingerprint& cluster) {
-  auto out = engine_options_of(set, options);
+  auto out = engine_options_of(handlers, options);
   if (active_simulation != nullptr && active_simulation->on_call)
     out.history.is_logged = out.history.has_payloads = true;
   if (options.database != nullptr)
@@ -34,9 +35,11 @@ std::uint32_t shard_count_of(const durable_options& options) noexcept {
   return options.database != nullptr ? durable::sql::set_shard_count : options.shards.count;
 }
 
-durable::engine_options engine_options_of(const std::string& set, const durable_options& options) {
+durable::engine_options engine_options_of(const handler_table& handlers,
+                                          const durable_options& options) {
   durable::engine_options out;
-  out.set = set;
+  out.set = handlers.set();
+  out.has_hooks = handlers.has_hooks();
   out.shard_count = shard_count_of(options);
   out.idle_timeout_ms = clamp_job_duration_ms(options.idle_timeout);
   out.cache_bytes_max = options.cache_bytes_max;
@@ -71,7 +74,7 @@ durable_host::durable_host(std::shared_ptr<client::state> store, const std::stri
     database_(options.database),
     cluster_(cluster),
     database_threads_(std::make_shared<transient_threads>("q.database")),
-    engine_(host_options_of(handlers_.set(), options, cluster), base::random{draw_seed()}) {
+    engine_(host_options_of(handlers_, options, cluster), base::random{draw_seed()}) {
   // nop
 }
 
@@ -271,6 +274,14 @@ void durable_host::publish(std::vector<std::shared_ptr<committed_call>> calls,
     report(
       {{}, make_error(errc::overloaded, "on_committed_call is too slow, so calls are dropped.")},
       now_ms);
+}
+
+void durable_host::log_index(const error& line) {
+  if (line.code != errc::none)
+    return update([&] { engine_.report({}, line.code, line.message); });
+  auto record = problem_of_set(handlers_.set(), {}, line, {});
+  record.message = "_quorate/index";
+  store_->sharding().problems().report(std::move(record), *callbacks_, actors::boottime_ms());
 }
 
 /// The metric counts the problems that are dropped here.

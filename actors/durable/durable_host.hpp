@@ -33,7 +33,8 @@ namespace quorate::api {
 class shard_set_listener;
 
 std::uint32_t shard_count_of(const durable_options& options) noexcept;
-durable::engine_options engine_options_of(const std::string& set, const durable_options& options);
+durable::engine_options engine_options_of(const handler_table& handlers,
+                                          const durable_options& options);
 
 /// Thread safety: all methods may be called from any thread. No user code runs under the lock, and
 /// the node's thread never takes the lock.
@@ -68,6 +69,8 @@ public:
                               health_reports published = {});
   /// Publishes the record for `hosted_messages`, for as long as the process is in the set.
   void publish_exposed_messages(const shard_set_listener& set);
+  /// Adds a line about an index to the log, or reports a problem unless the code is `none`.
+  void log_index(const error& line);
   /// Fails the remaining requests, and waits for running handlers. Call it after the hand-off.
   void close();
 

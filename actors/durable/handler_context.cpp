@@ -45,8 +45,12 @@ std::chrono::system_clock::time_point durable_context::now() const noexcept {
   return std::chrono::system_clock::time_point{std::chrono::milliseconds{call_.input.wall_ms}};
 }
 
+std::uint64_t durable_context::call::random() noexcept {
+  return input.has_seeded_random ? rng.next() : api::generate_secret_number();
+}
+
 std::uint64_t durable_context::random() const noexcept {
-  return call_.input.has_seeded_random ? call_.rng.next() : api::generate_secret_number();
+  return call_.random();
 }
 
 std::uint64_t durable_context::random(std::uint64_t bound) const {

@@ -64,6 +64,16 @@ public:
                                    + ", but has no on_reply for that message."));
   }
 
+  /// See `durable_context::random`.
+  std::uint64_t random() noexcept;
+
+  /// Returns whether the handler may change the rows.
+  bool may_change_rows() {
+    return !is_in_hook
+           || accept(result<void>{
+             make_error(errc::invalid_argument, "A hook of on_change can't change rows.")});
+  }
+
   /// Empties the message or job of a question that this call has asked.
   void cancel_output(const durable::outgoing_question& question);
   /// Removes the emptied messages and jobs.
@@ -75,6 +85,8 @@ public:
   /// For the id of each new question, the position of its message or job in `output`.
   std::map<std::string, std::size_t> asked_outputs{};
   durable::row_overlay rows{input.rows};
+  bool defers_reply = false;
+  bool is_in_hook = false;
   base::random rng = base::random{input.unique_id.first}.fork(input.unique_id.second);
 };
 

@@ -225,7 +225,10 @@ void handler_table::run_import(durable_context::call& current) const {
   }
   for (auto& [key, row] : added.rows)
     current.rows.put(key, std::move(row));
-  output.report = describe_call(set_, input);
+  if (request->is_first)
+    run_import_hooks(current, *request);
+  if (output.report == nullptr)
+    output.report = describe_call(set_, input);
   output.report->log.push_back(
     input.caller
     + (!request->is_first ? " has added rows."

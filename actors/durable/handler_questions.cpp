@@ -1,4 +1,4 @@
-// The part of `durable_context` that records and cancels questions.
+// The part of `durable_context` that records and cancels questions, and defers replies to them.
 #include "actors/durable/handler_context.hpp"
 #include "actors/queues/queue_requests.hpp"
 #include "runtime/base/text/hex.hpp"
@@ -8,6 +8,31 @@
 #include <algorithm>
 
 namespace quorate {
+
+namespace {
+
+/// With `not_ready`, this text tells `reply_later` from `wait`.
+constexpr std::string_view reply_later_text = "The handler replies later.";
+
+} // namespace
+
+error durable_context::reply_later() {
+  return {errc::not_ready, std::string{reply_later_text}};
+}
+
+bool durable_context::accept_deferral(const error& returned) const {
+  call_.defers_reply = returned.code == errc::not_ready && returned.message == reply_later_text;
+  return call_.defers_reply;
+}
+
+bool durable_context::send_deferred(const detail::type_description& type,
+                                    result<std::string> outcome) {
+  const auto& awaited = call_.input.questions.deferred;
+  if (awaited == nullptr || awaited->tag != type.tag || call_.output.deferred_outcome)
+    return false;
+  call_.handlers.take_deferred_outcome(call_, std::move(outcome));
+  return true;
+}
 
 /// Turns the last message or job into a question.
 void durable_context::add_question(std::string_view queue_name, const std::string& job_name,
@@ -21,6 +46,7 @@ void durable_context::add_question(std::string_view queue_name, const std::strin
     return;
   durable::outgoing_question question{
     job_name, {std::string{queue_name}, job_name, type.tag, !job_name.empty()}};
+  question.is_from_hook = call_.is_in_hook;
   auto& record = question.record;
   record.name = options.name_;
   if (options.timeout_)

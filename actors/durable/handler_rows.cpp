@@ -75,7 +75,7 @@ void table_access::scan(const row_range& keys, const scan_limits& limits,
 
 void table_access::put(const std::string& key, result<std::string> row) const {
   auto& call = context_.call_;
-  if (!index_ || !call.accept(check_row_size(key, row)))
+  if (!index_ || !call.may_change_rows() || !call.accept(check_row_size(key, row)))
     return;
   const auto& table = call.handlers.tables()[*index_];
   const auto* replaced = call.rows.first_in(kv::single_key(table.prefix + key),
@@ -90,7 +90,9 @@ void table_access::put(const std::string& key, result<std::string> row) const {
 
 std::size_t table_access::erase(const row_range& keys) const {
   auto& call = context_.call_;
-  return index_ ? call.rows.erase(to_key_range(call.handlers.tables()[*index_].prefix, keys)) : 0;
+  return index_ && call.may_change_rows()
+           ? call.rows.erase(to_key_range(call.handlers.tables()[*index_].prefix, keys))
+           : 0;
 }
 
 } // namespace quorate::detail

@@ -8,6 +8,7 @@
 #include "actors/queues/queue_requests.hpp"
 #include "runtime/base/handler_scope.hpp"
 #include "runtime/base/limits.hpp"
+#include "runtime/durable/index_entries.hpp"
 #include "runtime/durable/operator/rewriter.hpp"
 #include "runtime/kv/key_ranges.hpp"
 
@@ -45,12 +46,14 @@ void fail_handler_call(durable::handler_result& output, error reason, failure_ki
   output.kind = kind;
 }
 
-bool is_rewrite(const durable::invocation& input) {
-  const auto& tag = detail::description_of<durable::rewrite_request>().tag;
-  return input.call && input.message.view().substr(0, tag.size()) == tag;
+template <class Request>
+bool has_type(const shared_bytes& message) {
+  return message.view().starts_with(detail::description_of<Request>().tag);
 }
 
 std::string subject_of(const durable::invocation& input) {
+  if (input.envelope.kind == kv::envelope_kind::expiry)
+    return "the expiry";
   return input.envelope.is_reply() ? "the reply to " + describe_tag(input.envelope.subject)
                                    : describe_tag(input.message.view());
 }
@@ -180,7 +183,8 @@ result<void> handler_table::check_program() const {
       return make_error(errc::invalid_argument, "The set '" + set_ + "' lists "
                                                   + describe_tag(listed->tag)
                                                   + ", but the behavior has no handler for it.");
-  return check_tables();
+  const auto valid = check_indexes();
+  return valid ? check_tables() : valid;
 }
 
 result<void> handler_table::use_local_types() {
@@ -324,6 +328,7 @@ result<durable::incoming_request> handler_table::accept(
     return out;
   out->waiter = request.waiter;
   out->is_json = is_json;
+  out->awaits_reply = request.awaits_reply;
   if (request.only_reads && out->type_index
       && program_.message_kinds[*out->type_index] == detail::message_handler_kind::write)
     return make_error(errc::invalid_argument, "The request may only read, but the handler of "
@@ -348,22 +353,20 @@ durable::handler_result handler_table::run(const durable::invocation& input) con
   const auto kind = input.envelope.kind;
   durable_context::call current{*this, input};
   current.output.traceparent = base::pack_trace_context(input.traceparent, input.tracestate);
-  if (kind == kv::envelope_kind::expiry) {
-    current.output.erases = true;
-    current.output.state.emplace();
-    return std::move(current.output);
-  }
   try {
     const call_scope scope{current};
     const base::handler_scope in_handler;
-    input.envelope.is_reply() ? run_reply_handler(current) : run_message_handler(current);
+    if (kind == kv::envelope_kind::expiry)
+      run_erasure(current, change_cause::expiry);
+    else
+      input.envelope.is_reply() ? run_reply_handler(current) : run_message_handler(current);
     current.drop_cancelled_outputs();
     if (current.output.failure.code == errc::not_ready && !current.output.questions.empty()
         && !has_reported_discarded_question_.exchange(true))
       current.output.problems.push_back(make_error(
         errc::invalid_argument,
         "The handler of " + subject_of(input)
-          + " has asked a question and then waited, which discards that question. Ask in one handler, and wait in another."));
+          + " has asked a question and then waited, which discards that question. To reply after the question, return self.reply_later()."));
     current.output.rows = std::move(current.rows).take_changes();
   } catch (const std::exception& thrown) {
     if (current.output.kind == failure_kind::unknown_type) // An unreadable row looked absent.
@@ -386,6 +389,7 @@ void handler_table::run_rewrite(durable_context::call& current) const {
     type = durable::type_path(tag.type, tag.version);
     output.state = std::move(*converted);
     output.renews_json = true;
+    run_hooks(current, *output.state, change_cause::operation);
   }
   for (const auto& name : program_.dropped_tables)
     current.rows.erase(kv::prefix_range(durable::table_prefix(name)));
@@ -410,31 +414,28 @@ result<shared_bytes> handler_table::from_sender(const durable::stored_type& type
   return sender ? type.from_sender(value, **sender) : sender.error();
 }
 
-/// The asker's set converts the reply to a question, like any message from another set.
-void handler_table::take_reply(durable_context::call& current, std::size_t index,
-                               std::string local) const {
-  const auto& type = messages_.reply(index);
-  const auto& question = current.input.envelope;
-  auto& output = current.output;
-  if (current.input.has_payloads)
-    output.replied = {&type.local_layout(), local};
-  if (question.kind == kv::envelope_kind::question) {
-    auto reply = schemas_.describe(question.sender_set, type.description(), std::move(local));
-    output.reply_layout = std::move(reply.layout);
-    output.reply = std::move(reply.bytes);
-  } else if (auto reply = type.write(std::move(local)); current.accept(reply)) {
-    output.reply = std::move(*reply);
-  }
+/// Returns false unless the request is one that every host handles.
+bool handler_table::run_operation(durable_context::call& current) const {
+  const auto& message = current.input.message;
+  if (has_type<durable::rewrite_request>(message))
+    run_rewrite(current);
+  else if (has_type<durable::erasure_request>(message))
+    run_erasure(current, change_cause::operation);
+  else if (has_type<durable::index_refresh>(message))
+    run_index_refresh(current);
+  else if (durable::is_request_of<durable::import_request>(message.view()))
+    run_import(current);
+  else
+    return false;
+  return true;
 }
 
 void handler_table::run_message_handler(durable_context::call& current) const {
   const auto& input = current.input;
   auto& output = current.output;
   const auto index = input.type_index ? *input.type_index : messages_.find(input.message.view());
-  if (!index && is_rewrite(input))
-    return run_rewrite(current);
-  if (!index && input.call && durable::is_request_of<durable::import_request>(input.message.view()))
-    return run_import(current);
+  if (!index && input.call && run_operation(current))
+    return;
   if (!index)
     return fail_handler_call(output, index.error(), failure_kind::unknown_type);
   const auto& type = messages_.message(*index);
@@ -454,9 +455,11 @@ void handler_table::run_message_handler(durable_context::call& current) const {
   if (returned.decoded != nullptr && input.state.size() >= cached_state_bytes_min)
     output.decoded = std::make_shared<const durable::decoded_state>(
       durable::decoded_state{input.state, std::move(returned.decoded)});
-  if (returned.reply && *returned.reply)
+  if (returned.reply && *returned.reply && !current.defers_reply)
     take_reply(current, *index, std::move(**returned.reply));
   take_output(current, *state, std::move(returned));
+  if (current.defers_reply)
+    defer_reply(current, *index);
 }
 
 /// Returns nothing if the call has failed, or if no handler needs the reply.
@@ -581,8 +584,11 @@ void handler_table::take_output(durable_context::call& current, const local_valu
                    : states_.write(std::move(*returned.state),
                                    output.erases ? local_value{} : state,
                                    output.erases ? std::string_view{} : current.input.state.view());
-  if (current.accept_stored(written))
-    output.state = std::move(*written);
+  if (!current.accept_stored(written))
+    return;
+  output.state = std::move(*written);
+  if (has_hooks() && *output.state != current.input.state)
+    run_hooks(current, *output.state, change_cause::handler);
 }
 
 } // namespace quorate::api

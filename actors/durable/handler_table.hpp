@@ -54,6 +54,10 @@ public:
   result<void> use_local_types();
   /// Returns this process's layout of a state, row or message, or an empty string.
   std::string layout_of(std::string_view stored) const;
+  /// Returns whether the behavior has a change hook or an index.
+  bool has_hooks() const noexcept {
+    return static_cast<bool>(program_.run_change);
+  }
   const json_messages& exposed() const noexcept {
     return json_;
   }
@@ -80,12 +84,18 @@ public:
   result<durable::incoming_request> accept(durable::extended_request request,
                                            std::string_view metadata, durable::reply_form& form,
                                            const detail::query_parameters& query = {}) const;
+  /// Converts the argument of `durable_context::reply`.
+  void take_deferred_outcome(durable_context::call& current, result<std::string> outcome) const;
   /// Calls the handler, and turns a `std::exception` into a failure.
   durable::handler_result run(const durable::invocation& input) const;
   durable::checked_parts check_import(const durable::check_import_request& request) const;
 
 private:
+  /// The cause of a state's change, which decides what the hooks and the indexes do.
+  enum class change_cause : std::uint8_t { handler, expiry, operation, index_refresh };
+
   result<void> check_tables() const;
+  result<void> check_indexes() const;
   result<void> check_program() const;
   std::vector<stored_versions*> versioned_types();
   result<void> add_types(type_registry& registry);
@@ -102,7 +112,11 @@ private:
   void run_import(durable_context::call& current) const;
   result<shared_bytes> from_sender(const durable::stored_type& type, const shared_bytes& value,
                                    const std::string& layout) const;
+  result<shared_bytes> write_reply(durable_context::call& current, std::size_t index,
+                                   const kv::envelope& received, std::string local) const;
   void take_reply(durable_context::call& current, std::size_t index, std::string local) const;
+  void defer_reply(durable_context::call& current, std::size_t index) const;
+  bool run_operation(durable_context::call& current) const;
   void run_message_handler(durable_context::call& current) const;
   std::optional<std::size_t> select_reply_handler(durable_context::call& current) const;
   std::optional<result<std::string>> read_answer(durable_context::call& current,
@@ -110,6 +124,16 @@ private:
   void run_reply_handler(durable_context::call& current) const;
   void take_output(durable_context::call& current, const local_value& state,
                    detail::durable_program::output returned) const;
+
+  // -- handler_changes.cpp
+  void run_erasure(durable_context::call& current, change_cause cause) const;
+  void run_index_refresh(durable_context::call& current) const;
+  void run_hooks(durable_context::call& current, const shared_bytes& after,
+                 change_cause cause) const;
+  void run_import_hooks(durable_context::call& current,
+                        const durable::import_request& request) const;
+  void update_indexes(durable_context::call& current,
+                      const detail::durable_program::change_output& change, bool is_forced) const;
 
   const std::string set_;
   const detail::durable_program program_;

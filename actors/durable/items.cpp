@@ -68,6 +68,8 @@ std::vector<durable_item> questions_in(
                          .value_or(durable::asker_record{});
       continue;
     }
+    if (durable::read_deferred_reply(record.value.view()))
+      continue;
     const auto x = durable::read_question(record.value.view()).value_or(durable::question_record{});
     const bool is_open = askers.count(entity) != 0 && askers[entity].awaits(x);
     const auto type = durable::split_tag(x.tag);
@@ -79,7 +81,8 @@ std::vector<durable_item> questions_in(
                          : x.is_closed ? "closed, "
                                        : "asker erased, ")
                       + (x.is_job ? "awaits the job " : "awaits ") + x.receiver_set
-                      + (x.is_job ? ' ' : '/') + x.receiver;
+                      + (x.is_job ? ' ' : '/') + x.receiver
+                      + (is_open && !x.reply_id.empty() ? ", for a deferred reply" : "");
     out.push_back({entity,
                    type.type,
                    type.version,

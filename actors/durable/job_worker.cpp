@@ -8,11 +8,10 @@
 #include <set>
 #include <utility>
 
-namespace quorate::detail {
+namespace quorate {
 
-result<queue_workers> work_on_typed_jobs(const client& store, const std::string& queue_name,
-                                         std::size_t concurrency, std::vector<job_handler> handlers,
-                                         const work_options& options) {
+result<api::job_function> api::make_job_function(const client* store, const std::string& queue_name,
+                                                 std::vector<detail::job_handler> handlers) {
   std::set<std::string_view> tags;
   for (const auto& handler : handlers)
     if (const auto& tag = handler.message.description->tag; !tags.insert(tag).second)
@@ -24,9 +23,10 @@ result<queue_workers> work_on_typed_jobs(const client& store, const std::string&
       if (const auto complete = durable::check_complete(*type); !complete)
         return complete.error();
   const auto registry = std::make_shared<api::schema_registry>();
-  registry->use_store(store);
-  auto run = [registry, queue_name,
-              all = std::move(handlers)](const job& claimed) -> result<std::string> {
+  if (store != nullptr)
+    registry->use_store(*store);
+  job_function run = [registry, queue_name,
+                      all = std::move(handlers)](const job& claimed) -> result<std::string> {
     for (const auto& handler : all) {
       const auto& type = *handler.message.description;
       if (!durable::is_job_of(type, claimed.name))
@@ -37,7 +37,15 @@ result<queue_workers> work_on_typed_jobs(const client& store, const std::string&
     }
     return postpone("The worker has no handler for the job's type and version.");
   };
-  return queue{store, queue_name}.work(concurrency, std::move(run), options);
+  return run;
 }
 
-} // namespace quorate::detail
+result<queue_workers> detail::work_on_typed_jobs(const client& store, const std::string& queue_name,
+                                                 std::size_t concurrency,
+                                                 std::vector<job_handler> handlers,
+                                                 const work_options& options) {
+  auto run = api::make_job_function(&store, queue_name, std::move(handlers));
+  return run ? queue{store, queue_name}.work(concurrency, std::move(*run), options) : run.error();
+}
+
+} // namespace quorate

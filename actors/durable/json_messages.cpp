@@ -10,6 +10,13 @@
 
 namespace quorate::api {
 
+bool has_json(const detail::type_description& type) {
+  return type.tag.empty()
+         || !contains(local_type_of(type).local_layout(), [](const durable::layout& x) {
+              return x.kind == durable::layout_kind::unknown;
+            });
+}
+
 result<void> json_messages::expose(const detail::json_type& message,
                                    const durable::message_types& handled,
                                    const detail::durable_program& program) {
@@ -28,11 +35,7 @@ result<void> json_messages::expose(const detail::json_type& message,
               *index,
               program.message_kinds[*index] == detail::message_handler_kind::stream,
               std::count(program.lenient.begin(), program.lenient.end(), &type) != 0};
-  const auto is_unknown = [](const durable::layout& x) {
-    return x.kind == durable::layout_kind::unknown;
-  };
-  if (contains(added.local->local_layout(), is_unknown)
-      || (!reply.description().tag.empty() && contains(reply.local_layout(), is_unknown)))
+  if (!has_json(type) || !has_json(reply.description()))
     return invalid(", but a struct in that message or its reply needs a QUORATE_SCHEMA for JSON.");
   if (!by_name_.emplace(durable::split_tag(type.tag).type, added).second)
     return invalid(", and another message of that name.");

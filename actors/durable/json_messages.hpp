@@ -25,6 +25,9 @@ inspected<Inspector, exposed_layout> inspect(Inspector& f, exposed_layout& x) {
                             f.field("is_stream", x.is_stream));
 }
 
+/// Returns whether all structs within a type have a schema. That includes `void`.
+bool has_json(const detail::type_description& type);
+
 class json_messages {
 public:
   /// `handled` has the messages of `program`. Errors: `invalid_argument`.

@@ -3,11 +3,14 @@
 #include "actors/client/lease_signals.hpp"
 #include "actors/durable/database.hpp"
 #include "actors/durable/items.hpp"
+#include "actors/durable/operator_client.hpp"
+#include "actors/durable/operator_guard.hpp"
 #include "actors/durable/set_operation.hpp"
 #include "actors/queues/queue_requests.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/durable/edits.hpp"
 #include "runtime/durable/engine.hpp"
+#include "runtime/durable/index_entries.hpp"
 #include "runtime/durable/listed_items.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
@@ -237,15 +240,66 @@ result<bool> is_durable_set_paused(client store, const std::string& set) {
 
 // -- removing -------------------------------------------------------------------------------------
 
+namespace {
+
+/// Lets the owner erase an entity, so that the set's hooks see the change.
+result<void> erase_at_owner(const client& store, const std::string& set, const std::string& key) {
+  constexpr std::uint64_t retry_timeout_ms = 5'000;
+  const durable::bulk_steps steps{set, api::bulk_endpoints_of(store), retry_timeout_ms};
+  auto done = api::check_operator_access(store, set, api::operator_access::write);
+  if (done)
+    done = steps.require_host();
+  // A message could create the entity again, or hold up its expiry, which requests wait for.
+  const auto messages = done ? remove_durable_messages(store, set, key) : done.error();
+  const auto owners = messages ? durable_entities::connect(store, set) : messages.error();
+  done = owners ? steps.retry([&] { return owners->request(key, durable::erasure_request{}); })
+                : owners.error();
+  if (done)
+    return {};
+  return make_error(done.error().code,
+                    "The set has a change hook or an index, so its host has to erase the entity: "
+                      + done.error().message);
+}
+
+/// Deletes an entity's keys. If the set has hooks, a state has to be erased by its owner first.
+result<void> remove_entity_keys(const client& store, const std::string& set, const std::string& key,
+                                bool leaves_rows) {
+  constexpr int erasures_max = 10;
+  const durable::set_keys keys{set};
+  const auto state_key = keys.key(durable::folder::state, key);
+  const auto hooks = client{store}.get(keys.hooks());
+  if (!hooks)
+    return hooks.error();
+  for (int erasures = 0; erasures < erasures_max; ++erasures) {
+    bool needs_owner = false;
+    const auto plan = [&](const durable::set_editor& editor, const std::vector<kv::record>& found) {
+      needs_owner = *hooks && std::ranges::contains(found, state_key, &kv::record::key);
+      if (needs_owner || (found.empty() && erasures == 0))
+        return durable::edit{};
+      auto edit = editor.remove_entity(key, leaves_rows);
+      if (*hooks && !editor.database().is_in_sql()) // In SQL, the journal's position decides.
+        edit.transaction.blocks.front().conditions.push_back(txns::key_absent(state_key));
+      return edit;
+    };
+    auto removed = edit_entity(store, set, key, durable::entity_ranges(keys, key), plan,
+                               "Nothing is stored for that entity.");
+    if (!removed && removed.error().code != errc::key_absent)
+      return removed;
+    if (!needs_owner)
+      return erasures == 0 ? removed : result<void>{};
+    if (auto erased = erase_at_owner(store, set, key); !erased)
+      return erased;
+  }
+  return make_error(errc::precondition_failed,
+                    "Requests or messages keep creating the entity again. Stop them, and retry.");
+}
+
+} // namespace
+
 result<void> remove_durable_entity(const client& store, const std::string& set,
                                    const std::string& key) {
   const auto erase_all = [&](bool leaves_rows) {
-    return edit_entity(
-      store, set, key, durable::entity_ranges(durable::set_keys{set}, key),
-      [&](const durable::set_editor& editor, const auto& found) {
-        return found.empty() ? durable::edit{} : editor.remove_entity(key, leaves_rows);
-      },
-      "Nothing is stored for that entity.");
+    return remove_entity_keys(store, set, key, leaves_rows);
   };
   if (auto erased = erase_all(false); erased || erased.error().code != errc::too_many_keys)
     return erased;

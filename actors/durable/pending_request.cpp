@@ -72,7 +72,7 @@ void pending_request::attempt() {
   attributes.is_waiting = retry_.is_waiting();
   attributes.assigned_id = attributes.is_waiting ? nullptr : &attempt_id_;
   set->call_shard_owner(
-    to_.key, durable::write_request({content_, waiter_, retry_.only_reads()}),
+    to_.key, durable::write_request({content_, waiter_, retry_.only_reads(), retry_.is_deferred()}),
     std::chrono::milliseconds{retry_.attempt_timeout_ms(remaining_ms())},
     [self = shared_from_this()](const result<std::string>& reply) { self->on_reply(reply); },
     std::move(attributes));
@@ -97,6 +97,8 @@ void pending_request::on_reply(const result<std::string>& reply) {
     metadata_.use->on_refusal();
   if (metadata_.use != nullptr && !is_compact_ && reply)
     metadata_.use->on_full_layouts_accepted();
+  if (const auto key = reply ? durable::read_deferral(*reply) : std::nullopt)
+    return await_deferred_reply(*key);
   const auto delay_ms = reply ? std::nullopt
                               : retry_.on_failure(reply.error().code, remaining_ms());
   if (!delay_ms)
@@ -108,6 +110,14 @@ void pending_request::on_reply(const result<std::string>& reply) {
     return attempt();
   to_.timers->run_after(std::chrono::milliseconds{*delay_ms},
                         [self = shared_from_this()] { self->attempt(); });
+}
+
+/// Such a request is in progress, so a drain completes it instead of ending its wait.
+void pending_request::await_deferred_reply(std::string_view idempotency_key) {
+  content_.idempotency_key = idempotency_key;
+  retry_.on_deferral();
+  on_wait_ = nullptr;
+  on_reply(make_error(errc::not_ready));
 }
 
 void pending_request::begin_wait() {
@@ -144,6 +154,8 @@ void pending_request::cancel_attempt() {
 }
 
 void pending_request::finish(result<std::string> outcome) {
+  if (!outcome && retry_.is_deferred())
+    outcome = durable::unfinished_request_error(content_.idempotency_key, outcome.error());
   if (!outcome && retry_.is_in_doubt() && outcome.error().code != errc::outcome_unknown) {
     // The owner refuses the retry of a request that has no idempotency key and may write.
     const bool is_unrepeatable = retry_.only_reads()

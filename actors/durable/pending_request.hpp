@@ -53,6 +53,7 @@ private:
   void attempt();
   std::uint64_t remaining_ms() const;
   void on_reply(const result<std::string>& reply);
+  void await_deferred_reply(std::string_view idempotency_key);
   void begin_wait();
   void send_stop() const;
   void on_caller_left();
@@ -60,7 +61,7 @@ private:
   void finish(result<std::string> outcome);
 
   const destination to_;
-  const durable::request_record content_;
+  durable::request_record content_;
   const request_metadata metadata_;
   const call_attributes attributes_;
   bool is_compact_ = false; ///< The attempts send the compact metadata.

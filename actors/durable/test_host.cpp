@@ -1,81 +1,74 @@
-// Runs a `durable::engine` on a store in memory, for quorate/testing/durable_set.hpp.
+// Runs the sets and the workers of quorate/testing/durable_testbed.hpp on one store and one clock.
 #include "quorate/node_options.hpp"
-#include "quorate/testing/durable_set.hpp"
-#include "messages/membership.hpp"
-#include "actors/durable/durable_entities.hpp"
-#include "actors/durable/durable_host.hpp"
-#include "actors/durable/items.hpp"
+#include "quorate/testing/durable_testbed.hpp"
+#include "actors/durable/index_set.hpp"
 #include "actors/durable/test_peers.hpp"
+#include "actors/durable/test_set.hpp"
+#include "actors/durable/test_workers.hpp"
 #include "actors/queues/queue_requests.hpp"
-#include "runtime/durable/edits.hpp"
 #include "runtime/kv/key_ranges.hpp"
-#include "runtime/kv/txn_builder.hpp"
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <set>
 
 namespace quorate::testing {
 
-class durable_set_base::host {
+class durable_testbed::host {
 public:
-  host(const std::string& name, detail::durable_program program, durable_options options)
-    : peers(name, store),
-      handlers_(name, std::move(program)),
-      keys_(name),
-      engine_((options.shards.count = 1, options.database = nullptr,
-               api::engine_options_of(name, options)),
-              base::random{1}) {
-    handlers_.use_local_types().value();
-    if (const auto valid = api::check_durable_options(options); !valid)
-      problems.push_back(valid.error());
-    store.set_time(now_.wall_ms);
-    engine_.set_time(now_);
-    engine_.acquire(
-      0, store.write({{}, {txns::put(sharding::shard_keys{name}.ownership_key(0), "test")}, {}}));
+  host() {
+    context.store.set_time(context.now.wall_ms);
+  }
+
+  void add_set(const std::string& name, detail::durable_program program,
+               const durable_options& options) {
+    if (!names.insert(name).second)
+      abort_with(make_error(errc::invalid_argument, "The set '" + name + "' is hosted twice."));
+    sets_.try_emplace(name, context, name, std::move(program), options);
     settle();
   }
 
-  const std::string& name() const noexcept {
-    return handlers_.set();
+  result<api::test_set*> find(std::string_view set) {
+    if (const auto found = sets_.find(set); found != sets_.end())
+      return &found->second;
+    return make_error(errc::invalid_argument,
+                      "The test doesn't host the set '" + std::string{set} + "'.");
   }
 
   /// Without a timeout, the request doesn't wait.
-  shared_outcome request(const std::string& key, const message_type& type,
-                         const result<std::string>& message, const request_options& options) {
-    if (!message)
-      return outcome_of(message);
-    const auto& id = options.only_reads ? std::string{} : options.idempotency_key;
-    const auto timeout_ms = api::clamp_job_duration_ms(options.timeout);
-    const durable::call_id call{++last_number_};
-    pending_call pending{&type.reply};
-    auto accepted = handlers_.accept(
-      {{id, id.empty() ? *message : api::local_type_of(type.message).canonical(*message)},
-       {now_.wall_ms, timeout_ms != 0 ? call.value : 0},
-       options.only_reads},
-      durable::request_types{api::local_type_of(type.message), api::local_type_of(type.reply)}.full,
-      pending.form);
-    if (!accepted)
-      return outcome_of(problems.emplace_back(accepted.error()));
-    accepted->caller = durable::caller_info{options.caller.empty() ? caller : options.caller}
-                         .name();
-    requests_.emplace(call, pending);
-    wait_ends_ms_.insert(now_.wall_ms + timeout_ms);
-    engine_.request(call, key, std::move(*accepted),
-                    now_.steady_ms + timeout_ms + durable::wait_margin_ms);
+  shared_outcome request(std::string_view set, const std::string& key,
+                         const detail::request_type& type, const result<std::string>& message,
+                         const request_options& options, client::callback<std::string> done) {
+    auto out = outcome_of(std::nullopt);
+    auto finish = [out, done = std::move(done)](const result<std::string>& reply) {
+      *out = reply;
+      if (done)
+        done(reply);
+    };
+    const auto target = message ? find(set) : message.error();
+    if (!target) {
+      finish(target.error());
+      return out;
+    }
+    const auto waiter = (*target)->request(key, type, *message, options, std::move(finish));
     settle();
-    return pending.outcome;
+    if (!*out && options.timeout.count() <= 0) {
+      (*target)->stop_waiting(key, waiter);
+      settle();
+    }
+    return out;
   }
 
-  shared_outcome ask(const std::string& key, kv::envelope question) {
+  shared_outcome ask(std::string_view set, const std::string& key, kv::envelope question) {
     if (const auto valid = durable::check_request_keys(key, {}); !valid)
       return outcome_of(valid.error());
-    if (question.sender_set == handlers_.set())
+    if (names.contains(question.sender_set))
       return outcome_of(
         make_error(errc::invalid_argument, "The sender must belong to another set."));
-    question.question_id = std::to_string(++last_number_);
+    question.question_id = std::to_string(++context.last_number);
     auto out = questions_[question.question_id] = outcome_of(std::nullopt);
-    peers.send(key, std::move(question));
+    peers.send(set, key, std::move(question));
     settle();
     return out;
   }
@@ -84,75 +77,58 @@ public:
     return std::make_shared<shared_outcome::element_type>(std::move(value));
   }
 
-  bool reply(const std::string& key, const message_type& type, const result<std::string>& outcome,
-             const std::string& sender) {
-    const auto sent = peers.reply(key, type, outcome, sender);
-    if (!sent)
-      problems.push_back(sent.error());
+  /// Moves the clock to the next event, but not beyond `end_ms`.
+  void advance_once(std::uint64_t end_ms) {
+    auto& [steady_ms, wall_ms] = context.now;
+    auto& wait_ends_ms = context.wait_ends_ms;
+    wait_ends_ms.erase(wait_ends_ms.begin(), wait_ends_ms.upper_bound(wall_ms));
+    auto next_ms = std::min(
+      {end_ms, workers.due_ms(), wait_ends_ms.empty() ? end_ms : *wait_ends_ms.begin()});
+    for (const auto& set : sets_ | std::views::values)
+      for (const auto kind : {durable_item_kind::reminder, durable_item_kind::message})
+        for (const auto& each : set.items(kind, {}))
+          if (each.time_ms > wall_ms)
+            next_ms = std::min(next_ms, each.time_ms);
+    steady_ms += next_ms - std::exchange(wall_ms, next_ms);
+    context.store.set_time(wall_ms);
+    for (auto& set : sets_ | std::views::values)
+      set.on_time();
     settle();
-    return static_cast<bool>(sent);
   }
 
-  void advance(std::uint64_t duration_ms) {
-    for (const auto end_ms = now_.wall_ms + duration_ms; now_.wall_ms < end_ms; settle()) {
-      wait_ends_ms_.erase(wait_ends_ms_.begin(), wait_ends_ms_.upper_bound(now_.wall_ms));
-      auto next_ms = wait_ends_ms_.empty() ? end_ms : std::min(end_ms, *wait_ends_ms_.begin());
-      for (const auto kind : {durable_item_kind::reminder, durable_item_kind::message})
-        for (const auto& each : items(kind, {}))
-          if (each.time_ms > now_.wall_ms)
-            next_ms = std::min(next_ms, each.time_ms);
-      engine_.set_time(now_ = {now_.steady_ms + (next_ms - now_.wall_ms), next_ms});
-      store.set_time(now_.wall_ms);
+  /// A job starts only when the entities are idle.
+  void settle() {
+    constexpr std::size_t steps_max = 1'000'000;
+    for (std::size_t step = 0;; ++step) {
+      if (step == steps_max)
+        abort_with(make_error(errc::deadline_exceeded,
+                              "The handlers keep sending messages, or setting due reminders."));
+      publish_writes();
+      bool is_busy = !context.completions.empty();
+      for (auto& set : sets_ | std::views::values)
+        is_busy |= set.step();
+      while (!context.completions.empty()) {
+        const auto complete = std::move(context.completions.front());
+        context.completions.pop_front();
+        complete();
+      }
+      if (!is_busy && !workers.step())
+        return;
     }
   }
 
-  std::vector<durable_item> items(durable_item_kind kind, const std::string& key) const {
-    const auto listed = api::folder_of(kind);
-    return api::items_in(store.read(durable::range_of(keys_, listed, key)), keys_, listed,
-                         [this](std::string_view stored) { return handlers_.layout_of(stored); });
-  }
-
-  std::string stored_state(const std::string& key) const {
-    const auto* found = store.content().find_content(keys_.key(durable::folder::state, key));
-    return std::string{found != nullptr ? found->value.view() : ""};
-  }
-
-  std::vector<std::pair<std::string, std::string>> stored_rows(std::string_view table_name,
-                                                               const std::string& key) const {
-    const auto prefix = keys_.rows(key) + durable::table_prefix(table_name);
-    std::vector<std::pair<std::string, std::string>> out;
-    for (const auto& record : store.read(kv::prefix_range(prefix)))
-      out.emplace_back(record.key.substr(prefix.size()), record.value.view());
-    return out;
-  }
-
-  api::test_store store;
-  api::test_peers peers;
-  std::vector<error> problems;
-  std::vector<std::string> log;
+  std::set<std::string> names;
+  api::test_context context;
+  api::test_workers workers{context, names};
+  api::test_peers peers{names, workers, context.store};
   std::string caller;
 
 private:
-  struct pending_call {
-    const detail::type_description* reply = nullptr;
-    durable::reply_form form{};
-    shared_outcome outcome = outcome_of(std::nullopt);
-  };
-
-  void on_reply(durable::call_id call, const result<shared_bytes>& stored) {
-    const auto pending = requests_.extract(call).mapped();
-    *pending.outcome = api::to_local_reply(
-      durable::stored_type{*pending.reply},
-      stored ? handlers_.messages().reply_in(pending.form, stored->view()) : stored.error());
-  }
-
-  /// Passes new keys to the engine's watches, and to the peers.
+  /// Passes new keys to the engines' watches, and to the peers.
   void publish_writes() {
-    const auto created = store.take_created();
-    for (const auto& record : created)
-      for (const auto& watch : watches_)
-        if (record.key >= watch.keys.from && record.key < watch.keys.to)
-          engine_.on_watch(watch.id, kv::watch_batch{watch.id, {{false, record, {}}}});
+    const auto created = context.store.take_created();
+    for (auto& set : sets_ | std::views::values)
+      set.on_created(created);
     peers.receive(created);
     for (const auto& reply : std::exchange(peers.replies, {}))
       if (const auto asked = questions_.extract(reply.question_id)) {
@@ -163,142 +139,156 @@ private:
       }
   }
 
-  durable::handler_result run_handler(durable::invocation input) {
-    input.has_seeded_random = true;
-    try {
-      auto out = handlers_.run(input);
-      if (out.wait_delay_ms)
-        wait_ends_ms_.insert(now_.wall_ms + *out.wait_delay_ms);
-      return out;
-    } catch (...) { // `run` catches only a `std::exception`.
-      return {make_error(errc::handler_failed)};
-    }
-  }
-
-  void settle() {
-    constexpr std::size_t steps_max = 1'000'000;
-    for (std::size_t step = 0;; ++step) {
-      if (step == steps_max)
-        abort_with(make_error(errc::deadline_exceeded,
-                              "The handlers keep sending messages, or setting due reminders."));
-      publish_writes();
-      while (const auto next = engine_.next_invocation())
-        engine_.finished(next->activation, run_handler(*next));
-      auto effects = engine_.take_effects();
-      for (const auto& [call, reply] : effects.replies)
-        on_reply(call, reply);
-      for (const auto& call : effects.committed_calls)
-        log.insert(log.end(), call->log.begin(), call->log.end());
-      for (auto& each : effects.problems)
-        if (!each.key.empty() || each.reason.code != errc::key_absent) // No other set has a host.
-          problems.push_back(std::move(each.reason));
-      watches_.insert(watches_.end(), effects.opened_watches.begin(), effects.opened_watches.end());
-      for (const auto& [id, request] : effects.requests)
-        engine_.on_reply(id, store.serve(request));
-      if (effects.requests.empty() && !engine_.has_runnable())
-        return;
-    }
-  }
-
-  api::handler_table handlers_;
-  const durable::set_keys keys_;
-  durable::engine engine_;
-  durable::instant now_{1, 1'893'456'000'000};
-  std::vector<kv::watch_begin> watches_;
-  std::uint64_t last_number_ = 0;
-  std::map<durable::call_id, pending_call> requests_;
+  std::map<std::string, api::test_set, std::less<>> sets_;
   std::map<std::string, shared_outcome> questions_; ///< By their ids.
-  std::set<std::uint64_t> wait_ends_ms_;            ///< Wall times at which `advance` must stop.
 };
 
-durable_set_base::durable_set_base(const std::string& name, detail::durable_program program,
-                                   const durable_options& options)
-  : host_(std::make_unique<host>(name, std::move(program), options)) {
+durable_testbed::durable_testbed() : host_(std::make_unique<host>()) {
   // nop
 }
 
-durable_set_base::durable_set_base(durable_set_base&&) noexcept = default;
-durable_set_base& durable_set_base::operator=(durable_set_base&&) noexcept = default;
-durable_set_base::~durable_set_base() = default;
+durable_testbed::durable_testbed(durable_testbed&&) noexcept = default;
+durable_testbed& durable_testbed::operator=(durable_testbed&&) noexcept = default;
+durable_testbed::~durable_testbed() = default;
 
-void durable_set_base::advance(std::chrono::milliseconds duration) {
-  host_->advance(api::clamp_job_duration_ms(duration));
+// -- parts ----------------------------------------------------------------------------------------
+
+void durable_testbed::add_set(const std::string& name, detail::durable_program program,
+                              const durable_options& options) {
+  const auto indexes = program.indexes;
+  host_->add_set(name, std::move(program), options);
+  for (const auto& index : indexes)
+    host_->add_set(durable::index_set_name(name, index.name), api::index_program_of(index), {});
 }
 
-std::vector<durable_item> durable_set_base::items(durable_item_kind kind,
-                                                  const std::string& key) const {
-  return host_->items(kind, key);
+void durable_testbed::add_worker(const std::string& queue_name,
+                                 std::vector<detail::job_handler> handlers,
+                                 const work_options& options) {
+  host_->workers.add(
+    queue_name, api::make_job_function(nullptr, queue_name, std::move(handlers)).value(), options);
 }
 
-const std::vector<sent_message<std::string>>& durable_set_base::jobs() const noexcept {
-  return host_->peers.jobs;
+void durable_testbed::add_problem(error problem) {
+  host_->context.problems.push_back(std::move(problem));
 }
 
-const std::vector<sent_message<std::string>>& durable_set_base::messages() const noexcept {
-  return host_->peers.messages;
+// -- time and requests ----------------------------------------------------------------------------
+
+void durable_testbed::advance(std::chrono::milliseconds duration) {
+  const auto& now = host_->context.now;
+  for (const auto end_ms = now.wall_ms + api::clamp_job_duration_ms(duration);
+       now.wall_ms < end_ms;)
+    host_->advance_once(end_ms);
 }
 
-const std::vector<error>& durable_set_base::problems() const noexcept {
-  return host_->problems;
+/// Each request ends at its timeout. The limit only keeps the clock from jumping to the end of
+/// time.
+result<std::string> durable_testbed::await(const shared_outcome& outcome) {
+  constexpr std::uint64_t step_ms_max = 3'600'000;
+  while (!*outcome)
+    host_->advance_once(host_->context.now.wall_ms + step_ms_max);
+  return **outcome;
 }
 
-const std::vector<std::string>& durable_set_base::log() const noexcept {
-  return host_->log;
-}
-
-std::vector<std::pair<std::string, std::string>> durable_set_base::stored_rows(
-  std::string_view table_name, const std::string& key) const {
-  return host_->stored_rows(table_name, key);
-}
-
-void durable_set_base::set_caller(std::string name) {
+void durable_testbed::set_caller(std::string name) {
   host_->caller = std::move(name);
 }
 
-result<std::string> durable_set_base::run_request(const std::string& key, const message_type& type,
-                                                  const result<std::string>& message,
-                                                  const std::string& idempotency_key) {
-  return host_->request(key, type, message, {idempotency_key})->value();
+const std::string& durable_testbed::caller() const noexcept {
+  return host_->caller;
 }
 
-result<std::string> durable_set_base::run_question(const std::string& key, const message_type& type,
-                                                   const result<std::string>& message,
-                                                   const std::string& sender,
-                                                   const std::string& sender_set) {
-  return begin_question(key, type, message, sender, sender_set)
-    ->value_or(make_error(errc::deadline_exceeded, "The message waits for another attempt."));
+result<std::string> durable_testbed::run_request(std::string_view set, const std::string& key,
+                                                 const detail::request_type& type,
+                                                 const result<std::string>& message,
+                                                 const std::string& idempotency_key) {
+  request_options options{idempotency_key};
+  options.caller = caller();
+  return host_->request(set, key, type, message, options, nullptr)->value();
 }
 
-durable_set_base::shared_outcome durable_set_base::begin_request(const std::string& key,
-                                                                 const message_type& type,
-                                                                 const result<std::string>& message,
-                                                                 const request_options& options) {
+durable_testbed::shared_outcome durable_testbed::begin_request(std::string_view set,
+                                                               const std::string& key,
+                                                               const detail::request_type& type,
+                                                               const result<std::string>& message,
+                                                               const request_options& options,
+                                                               client::callback<std::string> done) {
   auto limited = options;
   if (limited.timeout.count() <= 0)
     limited.timeout = node_options{}.deadline;
-  return host_->request(key, type, message, limited);
+  return host_->request(set, key, type, message, limited, std::move(done));
 }
 
-durable_set_base::shared_outcome durable_set_base::begin_question(
-  const std::string& key, const message_type& type, const result<std::string>& message,
-  const std::string& sender, const std::string& sender_set) {
+durable_testbed::shared_outcome durable_testbed::begin_question(
+  std::string_view set, const std::string& key, const detail::request_type& type,
+  const result<std::string>& message, const std::string& sender, const std::string& sender_set) {
   if (!message)
     return host::outcome_of(message);
-  return host_->ask(key, {kv::envelope_kind::question, sender_set, sender, type.message.layout,
-                          *message, type.message.tag});
+  return host_->ask(set, key,
+                    {kv::envelope_kind::question, sender_set, sender, type.message.layout, *message,
+                     type.message.tag});
 }
 
-bool durable_set_base::run_reply(const std::string& key, const message_type& type,
-                                 const result<std::string>& reply, const std::string& sender) {
-  return host_->reply(key, type, reply, sender);
+bool durable_testbed::run_reply(std::string_view set, const std::string& key,
+                                const detail::request_type& type, const result<std::string>& reply,
+                                const std::string& sender) {
+  const auto sent = host_->peers.reply({std::string{set}, key}, type, reply, sender);
+  if (!sent)
+    add_problem(sent.error());
+  host_->settle();
+  return static_cast<bool>(sent);
 }
 
-result<void> durable_set_base::check_set(std::string_view set) const {
-  return api::check_request_set(set, host_->name());
+result<detail::index_entries> durable_testbed::list_entries(const detail::index_bounds& range,
+                                                            const page_options& options) {
+  const auto set = durable::index_set_name(range.set, range.index);
+  const auto send = [&](const std::vector<std::string>& keys, const detail::request_type& type,
+                        const result<std::string>& message, const request_options&) {
+    std::vector<result<std::string>> out;
+    out.reserve(keys.size());
+    for (const auto& key : keys)
+      out.push_back(run_request(set, key, type, message, {}));
+    return out;
+  };
+  return api::read_index(send, range, options);
 }
 
-std::string durable_set_base::stored_state(const std::string& key) const {
-  return host_->stored_state(key);
+// -- stored data ----------------------------------------------------------------------------------
+
+std::vector<durable_item> durable_testbed::items(std::string_view set, durable_item_kind kind,
+                                                 const std::string& key) const {
+  return host_->find(set).value()->items(kind, key);
+}
+
+std::string durable_testbed::stored_state(std::string_view set, const std::string& key) const {
+  const auto* found = host_->context.store.content().find_content(
+    durable::set_keys{set}.key(durable::folder::state, key));
+  return std::string{found != nullptr ? found->value.view() : ""};
+}
+
+std::vector<std::pair<std::string, std::string>> durable_testbed::stored_rows(
+  std::string_view set, const std::string& key, std::string_view table_name) const {
+  const auto prefix = durable::set_keys{set}.rows(key) + durable::table_prefix(table_name);
+  std::vector<std::pair<std::string, std::string>> out;
+  for (const auto& record : host_->context.store.read(kv::prefix_range(prefix)))
+    out.emplace_back(record.key.substr(prefix.size()), record.value.view());
+  return out;
+}
+
+const std::vector<sent_message<std::string>>& durable_testbed::jobs() const noexcept {
+  return host_->peers.jobs;
+}
+
+const std::vector<sent_message<std::string>>& durable_testbed::messages() const noexcept {
+  return host_->peers.messages;
+}
+
+const std::vector<error>& durable_testbed::problems() const noexcept {
+  return host_->context.problems;
+}
+
+const std::vector<std::string>& durable_testbed::log() const noexcept {
+  return host_->context.log;
 }
 
 } // namespace quorate::testing

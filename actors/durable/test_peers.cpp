@@ -49,16 +49,16 @@ void test_peers::receive_messages(const std::vector<kv::record>& created) {
       continue;
     auto opened = durable::read_delivery(record.value).open();
     const bool is_question = opened.kind == kv::envelope_kind::question;
-    if (opened.sender_set == set_ && (is_question || opened.kind == kv::envelope_kind::message))
+    if (sets_.contains(opened.sender_set)
+        && (is_question || opened.kind == kv::envelope_kind::message))
       messages.push_back({set, *receiver, std::string{opened.content.view()}});
-    if (set == set_)
+    if (sets_.contains(set))
       continue;
     if (opened.kind == kv::envelope_kind::entity_reply) {
       replies.push_back(std::move(opened));
     } else if (is_question) {
       opened.kind = kv::envelope_kind::entity_reply;
-      opened.sender_set = set;
-      auto asker = std::exchange(opened.sender, *receiver);
+      address asker{std::exchange(opened.sender_set, set), std::exchange(opened.sender, *receiver)};
       by_id[durable::id_in(key)] = {key, std::move(asker), std::move(opened)};
     }
   }
@@ -75,27 +75,32 @@ void test_peers::receive_jobs(const std::vector<kv::record>& created) {
       by_position.insert({added->position, {key->queue, key->name, std::string{added->value}}});
     }
   for (auto& [position, added] : by_position) {
-    auto key = queues::asked_key(keys_.prefix(), added.set, added.key);
-    if (const auto* asked = store_.content().find_content(key)) {
+    for (const auto& set : sets_) {
+      const durable::set_keys keys{set};
+      auto key = queues::asked_key(keys.prefix(), added.set, added.key);
+      const auto* asked = store_.content().find_content(key);
+      if (asked == nullptr || workers_.serves(added.set))
+        continue;
       auto envelope = kv::read_envelope(asked->value.view()).value();
       const auto inbox = queues::inboxes_beside(key).append(envelope.content.view());
       unanswered_.push_back({std::move(key),
-                             keys_.entity_of(durable::folder::inbox, inbox + '0').value(),
+                             {set, keys.entity_of(durable::folder::inbox, inbox + '0').value()},
                              std::move(envelope)});
     }
     jobs.push_back(std::move(added));
   }
 }
 
-void test_peers::send(const std::string& key, kv::envelope message) {
+void test_peers::send(std::string_view set, const std::string& key, kv::envelope message) {
   message.period_ms = store_.wall_ms();
   const auto id = durable::message_id(store_.content().current_revision(), UINT64_MAX, 0);
   const auto sealed = durable::write_record(durable::seal(std::move(message)));
-  store_.write({{}, {txns::put(keys_.key(durable::folder::inbox, key, id), sealed)}, {}});
+  store_.write(
+    {{}, {txns::put(durable::set_keys{set}.key(durable::folder::inbox, key, id), sealed)}, {}});
 }
 
 bool test_peers::is_open(const question& asked) const {
-  const auto prefix = keys_.key(durable::folder::open, asked.asker, {});
+  const auto prefix = durable::set_keys{asked.asker.first}.asker(asked.asker.second);
   const auto* asker = store_.content().find_content(prefix);
   const auto* stored = store_.content().find_content(prefix
                                                      + kv::escape_name(asked.reply.question_id));
@@ -106,7 +111,7 @@ bool test_peers::is_open(const question& asked) const {
          && durable::read_record<durable::asker_record>(asker->value.view())->awaits(*record);
 }
 
-std::vector<test_peers::question>::iterator test_peers::find_question(const std::string& key,
+std::vector<test_peers::question>::iterator test_peers::find_question(const address& asker,
                                                                       const std::string& tag,
                                                                       const std::string& sender) {
   // Job names are generated, so a test may have invented one.
@@ -117,7 +122,7 @@ std::vector<test_peers::question>::iterator test_peers::find_question(const std:
   const auto matches = [&](const question& x) {
     const bool takes_any = x.reply.kind == kv::envelope_kind::job_reply ? !is_known
                                                                         : sender.empty();
-    return x.asker == key && x.reply.subject == tag && (takes_any || x.reply.sender == sender);
+    return x.asker == asker && x.reply.subject == tag && (takes_any || x.reply.sender == sender);
   };
   const auto oldest = std::find_if(unanswered_.begin(), unanswered_.end(), matches);
   const auto open = std::find_if(oldest, unanswered_.end(),
@@ -125,13 +130,12 @@ std::vector<test_peers::question>::iterator test_peers::find_question(const std:
   return is_known || open == unanswered_.end() ? oldest : open;
 }
 
-result<void> test_peers::reply(const std::string& key,
-                               const testing::durable_set_base::message_type& type,
+result<void> test_peers::reply(const address& asker, const detail::request_type& type,
                                const result<std::string>& outcome, const std::string& sender) {
-  const auto found = find_question(key, type.message.tag, sender);
+  const auto found = find_question(asker, type.message.tag, sender);
   if (found == unanswered_.end())
     return make_error(errc::invalid_argument,
-                      "The test's reply wasn't delivered, because the entity '" + key
+                      "The test's reply wasn't delivered, because the entity '" + asker.second
                         + "' has no unanswered question " + durable::describe_tag(type.message.tag)
                         + (sender.empty() ? "" : " to '" + sender + "'")
                         + ". Let a handler ask first.");
@@ -150,7 +154,7 @@ result<void> test_peers::reply(const std::string& key,
             : base::truncate_utf8(outcome.error().message, limits::job_error_text_bytes_max));
   asked.reply.code = static_cast<std::uint16_t>(outcome ? errc::none : outcome.error().code);
   store_.write({{}, {txns::erase(asked.store_key)}, {}});
-  send(key, asked.reply);
+  send(asker.first, asker.second, asked.reply);
   return {};
 }
 

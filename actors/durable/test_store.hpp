@@ -1,4 +1,4 @@
-// The store of a `testing::durable_set`, which serves requests and expires leases.
+// The store of a `testing::durable_testbed`, which serves requests and expires leases.
 //
 // Thread safety: not thread-safe.
 #pragma once

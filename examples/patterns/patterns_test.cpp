@@ -218,14 +218,13 @@ namespace leaderboard {
 namespace {
 
 TEST(leaderboard_pattern, lists_the_latest_score_of_each_player_from_the_top) {
-  quorate::testing::durable_set subject{boards, behavior()};
-  for (const auto& each : {score{"ada", 5}, {"bob", -3}, {"cy", 300}, {"ada", 7}, {"cy", 1}})
-    ASSERT_TRUE(subject.request("chess", each));
-  const auto best = subject.request("chess", top{3}).value();
-  std::string text;
-  for (const auto& each : best)
-    text += each.player + ' ' + std::to_string(each.points) + ' ';
-  EXPECT_EQ(text, "ada 7 cy 1 bob -3 ");
+  quorate::testing::durable_set subject{players, behavior()};
+  for (const auto& [player, points] :
+       {std::pair{"ada", 5}, {"bob", -3}, {"cy", 300}, {"ada", 7}, {"cy", 1}})
+    ASSERT_TRUE(subject.request(player, score{points}));
+  const auto best = subject.list(by_points.all(), top(2)).value();
+  EXPECT_EQ(best.entities, (std::vector<std::string>{"ada", "cy"}));
+  EXPECT_EQ(best.keys, (std::vector<std::int64_t>{7, 1}));
 }
 
 } // namespace

@@ -12,6 +12,7 @@
 #include <quorate/client.hpp>
 #include <quorate/durable/behavior.hpp>
 #include <quorate/durable/history.hpp>
+#include <quorate/durable/index.hpp>
 #include <quorate/durable/names.hpp>
 #include <quorate/durable/ports.hpp>
 #include <quorate/export.hpp>
@@ -41,6 +42,31 @@ namespace detail {
 /// Passes `failure` to `done` on a thread of the library, as a refused request does.
 QUORATE_EXPORT void post_failure(const client& store, error failure,
                                  std::function<void(error)> done);
+
+/// The types of a request. Only `make_request_type` creates one.
+struct request_type {
+  const type_description& message;
+  const type_description& reply;
+};
+
+QUORATE_EXPORT const request_type& make_request_type(const type_description& message,
+                                                     const type_description& reply);
+
+template <class Message>
+const request_type& request_type_of() {
+  static const auto& out = make_request_type(description_of<Message>(),
+                                             description_of<reply_to<Message>>());
+  return out;
+}
+
+/// Returns a callback for a tagged reply.
+template <class Message>
+client::callback<std::string> decoding(client::callback<reply_to<Message>> done) {
+  return [callback = std::move(done)](const result<std::string>& reply) {
+    if (callback)
+      callback(read_reply<reply_to<Message>>(reply));
+  };
+}
 
 } // namespace detail
 
@@ -93,7 +119,8 @@ struct request_options {
   /// All requests to one entity with this key take effect once, and get the same reply or handler
   /// error. Such a request is retried automatically until its timeout. Empty: at-most-once.
   std::string idempotency_key{};
-  /// Zero: the client's request timeout. A request that still waits by then fails with `not_ready`.
+  /// Zero: the client's request timeout. A request that still waits by then fails with `not_ready`,
+  /// or with `outcome_unknown` if its handler has deferred the reply.
   std::chrono::milliseconds timeout{};
   std::string traceparent{}; ///< See quorate/trace.hpp. An invalid value is ignored.
   /// The owner refuses the request with `invalid_argument`, unless its handler is from `on_read` or
@@ -208,16 +235,16 @@ public:
   template <class Message>
   result<reply_to<Message>> request(const std::string& key, const Message& message,
                                     const request_options& options = {}) const {
-    return detail::read_reply<reply_to<Message>>(
-      send_and_wait(key, request_type_of<Message>(), detail::write_message(message), options));
+    return detail::read_reply<reply_to<Message>>(send_and_wait(
+      key, detail::request_type_of<Message>(), detail::write_message(message), options));
   }
   /// Calls `done` with the reply instead of blocking. `done` must not block; in a CAF actor, pass
   /// `await_in` or `then_in`.
   template <class Message>
   void request(const std::string& key, const Message& message, const request_options& options,
                client::callback<reply_to<Message>> done) const {
-    send(key, request_type_of<Message>(), detail::write_message(message), options,
-         decoding<Message>(std::move(done)));
+    send(key, detail::request_type_of<Message>(), detail::write_message(message), options,
+         detail::decoding<Message>(std::move(done)));
   }
 
   /// Sends a request to an entity of an `entity_set`, which must be this set.
@@ -226,7 +253,7 @@ public:
                                     const request_options& options = {}) const {
     detail::require_listed<Message, Listed...>();
     return detail::read_reply<reply_to<Message>>(
-      send_and_wait(receiver.key, request_type_of<Message>(),
+      send_and_wait(receiver.key, detail::request_type_of<Message>(),
                     for_set(receiver.set, detail::write_message(message)), options));
   }
 
@@ -235,9 +262,18 @@ public:
   void request(const entity_ref<Listed...>& receiver, const Message& message,
                const request_options& options, client::callback<reply_to<Message>> done) const {
     detail::require_listed<Message, Listed...>();
-    send(receiver.key, request_type_of<Message>(),
+    send(receiver.key, detail::request_type_of<Message>(),
          for_set(receiver.set, detail::write_message(message)), options,
-         decoding<Message>(std::move(done)));
+         detail::decoding<Message>(std::move(done)));
+  }
+
+  /// Returns a page of one of this set's indexes, which reflects each change that was committed
+  /// before this call. Blocks. Errors: `not_ready` if the index isn't filled, or hasn't caught up,
+  /// within the timeout; `invalid_argument`; those of `request`.
+  template <class Key>
+  result<index_page<Key>> list(const index_range<Key>& range,
+                               const page_options& options = {}) const {
+    return detail::read_index_page<Key>(list_entries(range.bounds, options));
   }
 
   /// Sends an exposed message by its name, as JSON. The entity's owner converts the message and the
@@ -267,33 +303,25 @@ public:
   /// Returns the underlying shard set, for queries about ownership.
   const quorate::shards& sharding() const noexcept;
 
-private:
-  class QUORATE_LOCAL request_type;
-  static const request_type& make_request_type(const detail::type_description& message,
-                                               const detail::type_description& reply);
-  template <class Message>
-  static const request_type& request_type_of() {
-    static const auto& out = make_request_type(detail::description_of<Message>(),
-                                               detail::description_of<reply_to<Message>>());
-    return out;
-  }
-
-  template <class Message>
-  static client::callback<std::string> decoding(client::callback<reply_to<Message>> done) {
-    return [callback = std::move(done)](const result<std::string>& reply) {
-      if (callback)
-        callback(detail::read_reply<reply_to<Message>>(reply));
-    };
-  }
-
+  /// @cond
+  // The methods without their types, for `service::durable_service` and its client.
+  void send(std::string key, const detail::request_type& type, result<std::string> message,
+            const request_options& options, client::callback<std::string> done) const;
+  result<std::string> send_and_wait(std::string key, const detail::request_type& type,
+                                    result<std::string> message,
+                                    const request_options& options) const;
+  std::vector<result<std::string>> send_to_all(const std::vector<std::string>& keys,
+                                               const detail::request_type& type,
+                                               const result<std::string>& message,
+                                               const request_options& options) const;
+  result<detail::index_entries> list_entries(const detail::index_bounds& range,
+                                             const page_options& options) const;
   static result<durable_entities> join_program(const client& store, const std::string& name,
                                                detail::durable_program program,
                                                const durable_options& options);
-  void send(std::string key, const request_type& type, result<std::string> message,
-            const request_options& options, client::callback<std::string> done) const;
-  result<std::string> send_and_wait(std::string key, const request_type& type,
-                                    result<std::string> message,
-                                    const request_options& options) const;
+  /// @endcond
+
+private:
   /// Returns `message`, unless `set` is another set's name.
   result<std::string> for_set(std::string_view set, result<std::string> message) const;
 

@@ -11,11 +11,13 @@ quorate_runtime_sources(
   database/reconciliation.cpp
   database/row_value.cpp
   database/set_access.cpp
+  deferred_replies.cpp
   delivery_clock.cpp
   edits.cpp
   engine.cpp
   engine_commits.cpp
   engine_control.cpp
+  engine_deferrals.cpp
   engine_handlers.cpp
   engine_overload.cpp
   engine_reminders.cpp
@@ -26,6 +28,7 @@ quorate_runtime_sources(
   entity_rows.cpp
   group_commit.cpp
   handler_monitor.cpp
+  index_entries.cpp
   invariants.cpp
   keys.cpp
   mailboxes.cpp

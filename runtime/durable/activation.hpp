@@ -17,6 +17,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 namespace quorate::durable {
 
@@ -28,6 +29,8 @@ struct wait_state {
   /// The number of the activation's erasure that ends the wait; zero for a removal.
   std::uint64_t erased_by = never;
   bool is_ending = false; ///< The request fails with `not_ready` instead of running again.
+  /// See `extended_request`. Such a request waits for its deferred reply, and not for a change.
+  bool awaits_reply = false;
 
   bool has_waited() const noexcept {
     return order != 0;
@@ -80,7 +83,8 @@ struct task {
   bool is_settled = false; ///< The delivery has needed no handler, so it uses up no attempts.
   bool erases = false;     ///< The changes erase the entity, which ends its waits.
   shared_bytes reply;
-  std::optional<error> failure; ///< The cause, if the changes record a failed attempt.
+  std::vector<std::string> replied_keys; ///< The requests whose deferred replies the changes store.
+  std::optional<error> failure;          ///< The cause, if the changes record a failed attempt.
   failure_outcome after_failure = failure_outcome::retry;
   std::shared_ptr<committed_call> report; ///< See `handler_result`.
   std::shared_ptr<call_record> record;    ///< For the history. May be null.
@@ -110,8 +114,8 @@ inline std::string describe_delivery(const task& x, const std::string& predicate
 
 /// The reply that is stored or staged under an idempotency key.
 struct reply_lookup {
-  std::size_t tasks = 0;                       ///< The unfinished requests with that key.
-  request_id read{};                           ///< Set while the store is being read.
+  std::size_t tasks = 0; ///< The unfinished tasks that have or answer that key.
+  request_id read{};     ///< Set while the store is being read.
   result<shared_bytes> reply = shared_bytes{}; ///< Empty: the key is unused.
 };
 

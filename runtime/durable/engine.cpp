@@ -39,7 +39,7 @@ engine::engine(engine_options options, base::random rng)
     cache_(options_.cache_bytes_max, options_.idle_timeout_ms, options_.memory_share_bytes),
     reader_(keys_, activations_, effects_, last_request_, sql_ ? &sql_->reader : nullptr,
             reader_callbacks()),
-    wakeups_(clock_, agenda_, guard_, reader_, options_.store_retry_ms),
+    wakeups_(clock_, agenda_, guard_, reader_, options_.store_retry_ms, options_.has_hooks),
     mailboxes_(reader_, fence_, history_, effects_),
     outbox_(options_.set, clock_, writer_),
     waiters_({options_.set, options_.waiters_max, options_.staged_bytes_max}, clock_, mailboxes_,
@@ -148,6 +148,7 @@ bool engine::request(call_id call, std::string key, incoming_request content,
   added.is_json = content.is_json;
   added.allows_stale = content.allows_stale;
   added.wait.id = content.waiter;
+  added.wait.awaits_reply = content.awaits_reply;
   mailboxes_.admit(entity, added);
   const auto size = request_size(entity, added);
   const auto waiting = entity.mailbox.size();

@@ -64,6 +64,7 @@ struct engine_options {
   /// From this memory of its reminders on, an entity uses `group_commit::hold`. Tests lower it.
   std::size_t held_reminder_bytes_min = std::size_t{32} << 10;
   std::optional<sql::storage_options> sql{}; ///< Set if the set is in SQL.
+  bool has_hooks = false;                    ///< An expiry runs code of the service.
 };
 
 struct engine_counts {
@@ -220,6 +221,15 @@ private:
   result<change_set> apply(activation& entity, handler_result& outcome);
   void write_state(activation& entity, handler_result& outcome, change_set& changes);
   void stage(activation& entity, change_set changes);
+
+  // -- engine_deferrals.cpp
+  static std::string link_questions(const question_view& before, handler_result& outcome);
+  void apply_deferral(activation& entity, const question_view& before, const std::string& id,
+                      const handler_result& outcome, change_set& changes);
+  void send_deferred(activation& entity, const std::string& id, const handler_result& outcome,
+                     change_set& changes);
+  void end_abandoned(activation& entity, change_set& changes);
+  void answer_repetition(activation& entity, const std::string* deferred_id);
 
   // -- engine_overload.cpp
   template <class Predicate>

@@ -120,6 +120,7 @@ void engine::roll_back(activation& entity, bool keeps_rows) {
     entity.staged.splice(entity.staged.end(), entity.mailbox, entity.mailbox.begin());
   while (!entity.staged.empty()) {
     auto& last = entity.staged.back();
+    mailboxes::release_replies(entity, last);
     if (last.origin == task::source::purge) {
       entity.staged.pop_back();
       continue;

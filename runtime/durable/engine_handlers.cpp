@@ -30,8 +30,11 @@ result<void> check_outputs(const handler_result& outcome) {
   return queues::check_distinct_names(outcome.jobs);
 }
 
-/// Returns whether a refusal is a complete outcome: an asker gets it, or the reminder repeats.
-bool may_be_refused(const delivery& handled) {
+/// Returns whether a refusal is a complete outcome: an asker or a caller gets it, or the reminder
+/// repeats.
+bool may_be_refused(const delivery& handled, const question_view& questions) {
+  if (questions.answered && !questions.is_late && !questions.answered->reply_id.empty())
+    return true;
   const auto content = handled.open();
   return content.kind == kv::envelope_kind::question
          || content.kind == kv::envelope_kind::periodic_reminder
@@ -149,20 +152,16 @@ bool engine::prepare_request(activation& entity) {
   const auto& earlier = entity.lookups.at(next.idempotency_key).reply;
   if (!earlier)
     return fail(earlier.error());
-  if (earlier->empty())
-    return !waiters_.settle_request(entity);
-  auto reply = reply_for(next.caller, *earlier);
-  const auto record = reply ? read_record<reply_record>(reply->view()) : reply.error();
-  if (!record)
-    return fail(record.error());
-  if (record->request_hash != next.request_hash && record->request_hash != 0
-      && next.request_hash != 0)
-    return fail(
-      make_error(errc::invalid_argument,
-                 "The idempotency key was already used for a different request to this entity."));
-  mailboxes_.set_reply(next, std::move(*reply));
-  stage(entity, {});
-  return false;
+  const auto* deferred_id = earlier->empty() && !mutated(mutant::durable_deferred_request_repeated)
+                              ? entity.questions.replies().find_request(next.idempotency_key)
+                              : nullptr;
+  if (!earlier->empty() || deferred_id != nullptr) {
+    answer_repetition(entity, deferred_id);
+    return false;
+  }
+  if (next.wait.awaits_reply) // A former owner may also get here, so the caller tries again.
+    return fail(make_error(errc::outcome_unknown, "The request's reply is no longer stored."));
+  return !waiters_.settle_request(entity);
 }
 
 /// Moves the next delivery to the mailbox, and returns true if it needs its handler.
@@ -204,7 +203,7 @@ void engine::finished(activation_id id, handler_result outcome) {
   if (std::exchange(entity->is_result_stale, false))
     return advance(*entity);
   const bool is_delivery = entity->mailbox.front().origin != task::source::request;
-  if (outcome.failure.code == errc::not_ready) {
+  if (outcome.failure.code == errc::not_ready && !entity->mailbox.front().content.is_expiry()) {
     park(*entity, outcome);
     return advance(*entity);
   }
@@ -263,6 +262,10 @@ void engine::finish_request(activation& entity, const handler_result& outcome,
       history_.add(entity.location.second, std::move(handled.record));
     return mailboxes_.complete(entity, entity.mailbox, failure);
   }
+  if (changes && outcome.defers != nullptr) {
+    mailboxes_.set_reply(handled, write_deferral(outcome.defers->idempotency_key));
+    return stage(entity, std::move(*changes));
+  }
   const auto code = is_mistake && handled.is_json ? errc::handler_failed : failure.code;
   mailboxes_.set_reply(
     handled, write_record(reply_record{handled.request_hash, static_cast<std::uint16_t>(code),
@@ -280,18 +283,23 @@ void engine::finish_delivery(activation& entity, const handler_result& outcome,
                              result<change_set> changes) {
   const auto reply = changes ? result<shared_bytes>{outcome.reply} : changes.error();
   const auto code = changes ? errc::none : changes.error().code;
-  const bool is_refused = code == errc::refused || code == errc::not_found;
   auto& handled = entity.mailbox.front();
-  if (is_refused && !may_be_refused(handled.content)
+  // A failed attempt would move the expiry, and requests would then see the expired state.
+  const bool is_expiry = handled.content.is_expiry();
+  const bool is_refused = !is_expiry && (code == errc::refused || code == errc::not_found);
+  if (is_refused && !may_be_refused(handled.content, view_questions(entity))
       && !mutated(mutant::durable_refused_message_dropped))
     return stage_failed_attempt(entity, changes.error(), failure_outcome::dead_letter);
-  if (handler_result nothing; is_refused)
-    changes = apply(entity, nothing);
+  if (is_refused) {
+    handler_result refusal{.deferred_outcome = reply};
+    changes = apply(entity, refusal);
+  }
   if (changes) {
-    outbox_.add_reply(entity.location.second, handled.content, reply, *changes, outcome);
+    if (is_refused || outcome.defers == nullptr)
+      outbox_.add_reply(entity.location.second, handled.content, reply, *changes, outcome);
     return stage(entity, std::move(*changes));
   }
-  const auto kind = outcome.kind;
+  const auto kind = is_expiry ? failure_kind::unknown_type : outcome.kind;
   if (kind == failure_kind::permanent)
     return stage_failed_attempt(entity, changes.error(), failure_outcome::dead_letter);
   if (kind != failure_kind::unknown_type || mutated(mutant::durable_unknown_type_uses_attempts))
@@ -353,7 +361,10 @@ result<change_set> engine::apply(activation& entity, handler_result& outcome) {
     return changed.error();
   changes->is_visible = rows->has_changes() || outcome.erases || questions.answered
                         || !outcome.questions.empty() || !outcome.cancelled_questions.empty();
+  const auto reply_id = link_questions(questions, outcome);
   entity.questions.apply(keys_.asker(entity.location.second), questions, outcome, *changes);
+  if (!reply_id.empty())
+    apply_deferral(entity, questions, reply_id, outcome, *changes);
   handled.changes_rows = rows->has_changes() || rows->changes_status;
   if (handled.changes_rows)
     entity.rows.apply(keys_.rows(entity.location.second), std::move(*rows), *changes);
@@ -397,6 +408,7 @@ void engine::stage(activation& entity, change_set changes) {
   const bool is_visible = changes.is_visible;
   if (handled.has_changes) {
     set_next_timeout(entity, changes);
+    end_abandoned(entity, changes);
     changes.activation = entity.id;
     changes.shard = {entity.location.first, entity.token};
     changes.may_use_reserve = handled.origin == task::source::inbox

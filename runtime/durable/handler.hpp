@@ -40,6 +40,7 @@ struct incoming_request {
   bool is_json = false;
   caller_name caller{};
   bool allows_stale = false; ///< The reply needs no `read_fence`.
+  bool awaits_reply = false; ///< See `extended_request`.
 };
 
 /// The ids of an entity's open questions, by their names.
@@ -54,7 +55,8 @@ struct question_view {
   std::string id{};
   std::optional<question_record> answered{}; ///< Unset if the question has no record.
   bool is_timeout = false;
-  bool is_late = false; ///< The question was closed before.
+  bool is_late = false;                             ///< The question was closed before.
+  std::shared_ptr<const deferred_reply> deferred{}; ///< The reply that the handler may send.
 };
 
 /// A state in the handler's own type. Handlers that only read share it until the state changes.
@@ -114,6 +116,12 @@ struct outgoing_question {
   std::string id;
   question_record record;
   bool precedes_erasure = false; ///< The same call has erased the entity afterwards.
+  bool is_from_hook = false;
+
+  /// Returns whether the question's handler may send the deferred reply of the asking call.
+  bool may_reply() const noexcept {
+    return !precedes_erasure && !is_from_hook;
+  }
 };
 
 enum class failure_kind : std::uint8_t {
@@ -157,6 +165,11 @@ struct handler_result {
   bool cancels_questions = false; ///< All open questions of earlier calls are cancelled.
   call_payload received{};        ///< The message, or the reply to a question.
   call_payload replied{};
+  /// Set if the handler leaves its reply to its questions, of which one `may_reply`. The handler
+  /// provides the tag, and for a request a key.
+  std::shared_ptr<const deferred_reply> defers{};
+  /// The reply to `question_view::deferred`, in the form that `reply` would have.
+  std::optional<result<shared_bytes>> deferred_outcome{};
 
   std::size_t output_count() const noexcept {
     return messages.size() + jobs.size() + cancelled_questions.size();

@@ -23,6 +23,8 @@ std::size_t check_tasks(const activation& entity) {
         ++deliveries;
       if (!each.idempotency_key.empty())
         ++by_idempotency_key[each.idempotency_key];
+      for (const auto& replied : each.replied_keys)
+        ++by_idempotency_key[replied];
     }
   // The woken requests are at the front of the mailbox, the oldest first.
   const task* previous = nullptr;

@@ -103,6 +103,14 @@ public:
   std::string attachment_progress() const {
     return markers_ + "attaching";
   }
+  /// Returns the key that exists if the latest host has a change hook or an index.
+  std::string hooks() const {
+    return markers_ + "hooks";
+  }
+  /// Returns the key of an `index_status`; for an empty name, the prefix of those keys.
+  std::string index_status(std::string_view name) const {
+    return markers_ + "index/" + kv::escape_name(name);
+  }
   /// Returns the key of the set's `control_record`.
   std::string control() const {
     return markers_ + "control";

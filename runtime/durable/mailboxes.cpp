@@ -7,6 +7,16 @@
 
 namespace quorate::durable {
 
+namespace {
+
+void release_lookup(activation& entity, const std::string& idempotency_key) {
+  if (const auto lookup = entity.lookups.find(idempotency_key);
+      lookup != entity.lookups.end() && --lookup->second.tasks == 0)
+    entity.lookups.erase(lookup);
+}
+
+} // namespace
+
 void mailboxes::admit(activation& entity, const task& request) {
   request_bytes_ += request_size(entity, request);
   if (!request.idempotency_key.empty())
@@ -19,15 +29,28 @@ void mailboxes::set_reply(task& request, shared_bytes reply) {
   request.reply = std::move(reply);
 }
 
+void mailboxes::hold_reply(activation& entity, task& sender, const std::string& idempotency_key,
+                           shared_bytes stored) {
+  if (mutated(mutant::durable_deferred_reply_unheld) && !entity.lookups.contains(idempotency_key))
+    return;
+  auto& lookup = entity.lookups[idempotency_key];
+  lookup = {lookup.tasks + 1, {}, std::move(stored)};
+  sender.replied_keys.push_back(idempotency_key);
+}
+
+void mailboxes::release_replies(activation& entity, task& sender) {
+  for (const auto& key : std::exchange(sender.replied_keys, {}))
+    release_lookup(entity, key);
+}
+
 task mailboxes::remove_first(activation& entity, std::list<task>& tasks) {
   QUORATE_DEBUG_CHECK(!tasks.empty(), "key", entity.location.second);
   auto out = std::move(tasks.front());
   tasks.pop_front();
+  release_replies(entity, out);
   if (out.origin == task::source::request) {
     request_bytes_ -= request_size(entity, out) + out.reply.size();
-    if (const auto lookup = entity.lookups.find(out.idempotency_key);
-        lookup != entity.lookups.end() && --lookup->second.tasks == 0)
-      entity.lookups.erase(lookup);
+    release_lookup(entity, out.idempotency_key);
   } else if (out.origin != task::source::purge) {
     --entity.wakeup->tasks;
   }

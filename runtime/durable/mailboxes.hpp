@@ -29,6 +29,11 @@ public:
   void admit(activation& entity, const task& request);
   /// Replaces the reply that a request gets after its commit.
   void set_reply(task& request, shared_bytes reply);
+  /// Lets the requests with that key find a reply that `sender` is about to store.
+  static void hold_reply(activation& entity, task& sender, const std::string& idempotency_key,
+                         shared_bytes stored);
+  /// Ends that, because the changes of `sender` are decided or discarded.
+  static void release_replies(activation& entity, task& sender);
   /// `tasks` belong to the entity.
   task remove_first(activation& entity, std::list<task>& tasks);
   /// Removes the first of `tasks`, and sends `reply` if that task is a request.

@@ -40,6 +40,8 @@ result<void> question_table::load(const std::string& prefix,
         return asker.error();
       set_asker(*asker);
       last_number_ = asker->first_number;
+    } else if (auto reply = read_deferred_reply(stored.value.view())) {
+      replies_.load(kv::unescape_name(id_in(stored.key)).value_or(""), std::move(*reply));
     } else if (auto question = read_question(stored.value.view())) {
       replace(kv::unescape_name(id_in(stored.key)).value_or(""), std::move(*question));
     } else {
@@ -77,6 +79,8 @@ question_view question_table::view(const delivery& handled) const {
   out.answered = found->second;
   out.is_late = !is_open(found->second);
   out.open_count -= out.is_late ? 0 : 1;
+  if (!out.is_late)
+    out.deferred = replies_.find(found->second.reply_id);
   return out;
 }
 
@@ -115,7 +119,7 @@ result<void> question_table::prepare(const question_view& before, std::uint64_t 
     if (copied_bytes > limits::durable_output_bytes_max)
       return make_error(errc::value_too_large,
                         "The questions of a handler call are limited to 4 MiB together.");
-    if (bytes_ > question_bytes_max)
+    if (bytes() > question_bytes_max)
       return make_error(errc::value_too_large,
                         "An entity's unanswered questions are limited to 64 MiB together.");
     if (each.record.timeout_ms == 0 || each.precedes_erasure)
@@ -183,7 +187,7 @@ std::optional<delivery> question_table::take_next_timeout(const std::string& pre
 void question_table::withdraw_orphans(const std::string& prefix, change_set& changes) {
   constexpr std::size_t bytes_target = std::size_t{1} << 20;
   for (std::size_t count = 0, bytes = 0;
-       has_orphans() && count < limits::durable_outputs_max && bytes < bytes_target; ++count) {
+       !orphans_.empty() && count < limits::durable_outputs_max && bytes < bytes_target; ++count) {
     const auto id = *orphans_.begin();
     close(prefix, id, records_.at(id), changes);
     bytes += changes.writes.back().value.size();
@@ -233,6 +237,7 @@ void question_table::set_asker(std::optional<asker_record> next) {
   names_.reset();
   orphans_.clear();
   deferred_.clear();
+  replies_.forget_questions();
   timer_count_ = open_count_ = bytes_ = 0;
   for (const auto& entry : records_)
     count(entry, true);
@@ -251,6 +256,8 @@ void question_table::count(const record_map::value_type& entry, bool is_added) {
     return;
   }
   open_count_ = is_added ? open_count_ + 1 : open_count_ - 1;
+  if (!question.reply_id.empty())
+    replies_.count_question(question.reply_id, is_added);
   if (question.deferred_delay_ms && is_added)
     deferred_.emplace(std::pair{question.timeout_ms, question.number}, id);
   else if (question.deferred_delay_ms)

@@ -12,6 +12,7 @@
 // erasure, and for a reply from a host of 0.5.0.
 #pragma once
 
+#include "runtime/durable/deferred_replies.hpp"
 #include "runtime/durable/group_commit.hpp"
 #include "runtime/durable/handler.hpp"
 
@@ -55,15 +56,23 @@ public:
   std::optional<delivery> take_next_timeout(const std::string& prefix,
                                             const reminder_table& reminders, change_set& changes);
 
+  deferred_replies& replies() noexcept {
+    return replies_;
+  }
+  const deferred_replies& replies() const noexcept {
+    return replies_;
+  }
+
+  /// An abandoned reply counts too, so that the erasure's later transactions end it.
   bool has_orphans() const noexcept {
-    return !orphans_.empty();
+    return !orphans_.empty() || replies_.first_abandoned() != nullptr;
   }
   /// Closes and withdraws as many orphans as fit into a transaction.
   void withdraw_orphans(const std::string& prefix, change_set& changes);
 
   /// Estimates the memory.
   std::size_t bytes() const noexcept {
-    return bytes_;
+    return bytes_ + replies_.bytes();
   }
 
 private:
@@ -87,6 +96,7 @@ private:
   /// Shared with the running handler. Meanwhile the table may be replaced, but isn't changed.
   std::shared_ptr<question_names> names_;
   std::set<std::string> orphans_;
+  deferred_replies replies_;
   /// The ids of the open questions with deferred timeouts, by their times and numbers.
   std::map<std::pair<std::uint64_t, std::uint64_t>, std::string> deferred_;
   std::size_t timer_count_ = 0; ///< The other open questions with a timeout.

@@ -21,6 +21,8 @@ enum envelope_attribute : std::size_t {
 
 /// The first byte of an `entity_record` with rows, and of an `extended_request`.
 constexpr char extended_format = 'E';
+/// The first byte of a `deferred_reply`, of a deferral, and of a request that awaits its reply.
+constexpr char deferral_format = 'P';
 
 bool is_extended(std::string_view record) {
   return !record.empty() && record.front() == extended_format;
@@ -35,6 +37,24 @@ struct deferred_question {
 template <class Inspector>
 inspected<Inspector, deferred_question> inspect(Inspector& f, deferred_question& x) {
   return f.object(x).fields(f.field("record", x.record), f.field("delay_ms", x.delay_ms));
+}
+
+/// The stored form of a question that belongs to a `deferred_reply`. All forms start alike.
+struct linked_question {
+  question_record record;
+};
+
+template <class Inspector>
+inspected<Inspector, linked_question> inspect(Inspector& f, linked_question& x) {
+  auto& delay_ms = x.record.deferred_delay_ms;
+  bool has_delay = delay_ms.has_value();
+  auto stored_ms = delay_ms.value_or(0);
+  const bool done = f.object(x).fields(f.field("record", x.record), f.field("has_delay", has_delay),
+                                       f.field("delay_ms", stored_ms),
+                                       f.field("reply_id", x.record.reply_id));
+  if constexpr (std::is_same_v<Inspector, base::decoder>)
+    delay_ms = has_delay ? std::optional{stored_ms} : std::nullopt;
+  return done;
 }
 
 } // namespace
@@ -114,6 +134,8 @@ kv::envelope reply_envelope(const kv::envelope& question, const std::string& set
 }
 
 std::string write_question(const question_record& x) {
+  if (!x.reply_id.empty())
+    return write_record(linked_question{x});
   return x.deferred_delay_ms ? write_record(deferred_question{x, *x.deferred_delay_ms})
                              : write_record(x);
 }
@@ -121,11 +143,32 @@ std::string write_question(const question_record& x) {
 result<question_record> read_question(std::string_view bytes) {
   if (auto plain = read_record<question_record>(bytes))
     return plain;
+  if (auto linked = read_record<linked_question>(bytes))
+    return std::move(linked->record);
   auto deferred = read_record<deferred_question>(bytes);
   if (!deferred)
     return deferred.error();
   deferred->record.deferred_delay_ms = deferred->delay_ms;
   return std::move(deferred->record);
+}
+
+std::string write_deferred_reply(const deferred_reply& x) {
+  return deferral_format + base::encode(x);
+}
+
+std::optional<deferred_reply> read_deferred_reply(std::string_view bytes) {
+  if (!bytes.starts_with(deferral_format))
+    return std::nullopt;
+  auto out = base::decode<deferred_reply>(bytes.substr(1));
+  return out ? std::optional{std::move(*out)} : std::nullopt;
+}
+
+std::string write_deferral(std::string_view idempotency_key) {
+  return deferral_format + std::string{idempotency_key};
+}
+
+std::optional<std::string_view> read_deferral(std::string_view response) noexcept {
+  return response.starts_with(deferral_format) ? std::optional{response.substr(1)} : std::nullopt;
 }
 
 std::string write_entity_record(const reminder_list& reminders, const row_status& rows) {
@@ -147,17 +190,25 @@ result<entity_record> read_entity_record(std::string_view bytes) {
 }
 
 std::string write_request(const extended_request& x) {
+  if (x.awaits_reply)
+    return deferral_format + base::encode(x);
   return x.waiter || x.only_reads ? extended_format + base::encode(x) : write_record(x.request);
 }
 
 result<extended_request> read_request(std::string_view bytes) {
-  if (is_extended(bytes))
-    return base::decode<extended_request>(bytes.substr(1));
+  if (is_extended(bytes) || bytes.starts_with(deferral_format)) {
+    auto out = base::decode<extended_request>(bytes.substr(1));
+    if (out)
+      out->awaits_reply = !is_extended(bytes);
+    return out;
+  }
   auto plain = read_record<request_record>(bytes);
   return plain ? result<extended_request>{extended_request{std::move(*plain)}} : plain.error();
 }
 
 errc error_in_reply(std::string_view record) {
+  if (read_deferral(record))
+    return errc::none;
   reply_record start;
   base::decoder f{record.substr(std::min<std::size_t>(1, record.size()))};
   f.value(start.request_hash);

@@ -54,9 +54,10 @@ struct delivery {
   bool is_held() const noexcept {
     return due_ms == held_due_ms;
   }
-  /// Returns whether the delivery has failed, and will be attempted again. An expiry can't fail.
+  /// Returns whether the delivery has failed, and will be attempted again. An expiry counts only
+  /// while it is held.
   bool is_failing() const noexcept {
-    return attempts > 0 && !is_expiry();
+    return attempts > 0 && (!is_expiry() || is_held());
   }
   bool is_timeout() const noexcept {
     return reminder.rfind(timeout_reminder_prefix, 0) == 0;
@@ -113,6 +114,7 @@ struct question_record {
   std::string inbox_id{};       ///< The question's id in its receiver's inbox.
   /// Set while the timeout has no reminder: its whole delay.
   std::optional<std::uint64_t> deferred_delay_ms{};
+  std::string reply_id{}; ///< The `deferred_reply` that this question's handler may send, if any.
 
   /// Returns about when the question was asked, or zero if an earlier release has only counted.
   std::uint64_t asked_ms() const noexcept {
@@ -124,6 +126,26 @@ struct question_record {
 std::string write_question(const question_record& x);
 /// Accepts any input. Errors: `malformed`.
 result<question_record> read_question(std::string_view bytes);
+
+/// A request or question whose handler has committed, and has left the reply to the handlers of its
+/// own questions. The record is stored beside those questions.
+struct deferred_reply {
+  std::string tag{};             ///< That of the handled message.
+  std::string idempotency_key{}; ///< For a request, like the next two members.
+  std::string caller{};
+  std::uint64_t request_hash = 0;
+  shared_bytes question{}; ///< For a question: its encoded `delivery`, without the content.
+};
+
+std::string write_deferred_reply(const deferred_reply& x);
+/// Accepts any input, and returns nothing for any other record.
+std::optional<deferred_reply> read_deferred_reply(std::string_view bytes);
+
+/// Returns what a caller gets instead of a `reply_record` if the reply is deferred. The caller then
+/// awaits the reply under this key.
+std::string write_deferral(std::string_view idempotency_key);
+/// Returns that key, or nothing for any other input.
+std::optional<std::string_view> read_deferral(std::string_view response) noexcept;
 
 /// Exists while an entity has open questions. An erasure closes them all by deleting this record.
 struct asker_record {
@@ -217,7 +239,8 @@ inline constexpr std::uint64_t wait_margin_ms = 1'000;
 struct extended_request {
   request_record request{};
   waiter_id waiter{};
-  bool only_reads = false; ///< The owner refuses the request if its handler may change anything.
+  bool only_reads = false;   ///< The owner refuses the request if its handler may change anything.
+  bool awaits_reply = false; ///< The caller has got a deferral, so the handler must not run.
 };
 
 /// Uses the format of a plain `request_record` if no option is set.
@@ -373,6 +396,13 @@ inspected<Inspector, question_record> inspect(Inspector& f, question_record& x) 
     f.field("is_strict", x.is_strict), f.field("name", x.name), f.field("timeout_ms", x.timeout_ms),
     f.field("layout", x.layout), f.field("message", x.message), f.field("number", x.number),
     f.field("has_dead_letter", x.has_dead_letter), f.field("inbox_id", x.inbox_id));
+}
+
+template <class Inspector>
+inspected<Inspector, deferred_reply> inspect(Inspector& f, deferred_reply& x) {
+  return f.object(x).fields(f.field("tag", x.tag), f.field("idempotency_key", x.idempotency_key),
+                            f.field("caller", x.caller), f.field("request_hash", x.request_hash),
+                            f.field("question", x.question));
 }
 
 template <class Inspector>

@@ -3,7 +3,8 @@
 //
 // The first attempt may not wait, so an ordinary request pays nothing for waiting. After its
 // `not_ready`, each attempt waits at the owner. The owner ends an attempt at its timeout and in a
-// hand-off, and the next attempt follows the shard.
+// hand-off, and the next attempt follows the shard. The attempts after a deferral wait likewise,
+// but only for the reply.
 //
 // Thread safety: not thread-safe. Complexity: O(1).
 #pragma once
@@ -15,6 +16,7 @@
 #include <atomic>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <utility>
 
 namespace quorate::durable {
@@ -24,6 +26,15 @@ namespace quorate::durable {
 constexpr std::uint64_t cancellation_delay_ms(std::uint64_t age_ms) noexcept {
   constexpr std::uint64_t age_ms_min = 200;
   return age_ms_min - std::min(age_ms, age_ms_min);
+}
+
+/// Returns the outcome of a request whose caller has stopped waiting for its deferred reply.
+inline error unfinished_request_error(const std::string& idempotency_key, const error& cause) {
+  return make_error(
+    errc::outcome_unknown,
+    "The request has begun to take effect, but its reply hasn't arrived. Repeat it with the idempotency key '"
+      + idempotency_key + "'."
+      + (cause.code == errc::not_ready ? "" : " The last attempt: " + to_string(cause)));
 }
 
 class request_retry {
@@ -41,8 +52,17 @@ public:
     return delay_ms && *delay_ms < remaining_ms ? delay_ms : std::nullopt;
   }
 
+  /// The handler has committed, and has deferred its reply. The request now has a key.
+  void on_deferral() noexcept {
+    safety_ = kind::idempotent;
+    is_waiting_ = is_deferred_ = true;
+  }
+
   bool is_waiting() const noexcept {
     return is_waiting_;
+  }
+  bool is_deferred() const noexcept {
+    return is_deferred_;
   }
   /// Returns whether an attempt may have taken effect.
   bool is_in_doubt() const noexcept {
@@ -91,6 +111,7 @@ private:
   kind safety_;
   bool is_waiting_ = false;
   bool is_in_doubt_ = false;
+  bool is_deferred_ = false;
   std::uint64_t backoff_ms_ = 0;
   std::uint32_t unknown_outcomes_ = 0;
   std::uint64_t remaining_at_failure_ms_ = 0;

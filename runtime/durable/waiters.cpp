@@ -115,11 +115,15 @@ void waiters::advance_lines(activation& entity) {
 void waiters::on_staged(activation& entity, const task& staged, bool is_visible) {
   QUORATE_DEBUG_CHECK(!entity.is_running && staged.has_changes, "key", entity.location.second);
   QUORATE_DEBUG_CHECK(is_visible || !staged.erases, "key", entity.location.second);
-  auto woken = staged.erases ? sleeping_.take_all(entity.location)
-               : is_visible  ? sleeping_.take_for_change(entity.location)
-                             : std::list<task>{};
+  // A transaction ends only some abandoned replies. Their requests end the others.
+  const bool wakes_all = staged.erases || entity.questions.replies().first_abandoned() != nullptr;
+  auto woken = wakes_all    ? sleeping_.take_all(entity.location)
+               : is_visible ? sleeping_.take_for_change(entity.location)
+                            : std::list<task>{};
   // The other attempts of a request get its stored reply.
   woken.merge(sleeping_.take_attempts(entity.location, staged.idempotency_key), has_waited_longer);
+  for (const auto& key : staged.replied_keys)
+    woken.merge(sleeping_.take_attempts(entity.location, key), has_waited_longer);
   for (auto& each : woken)
     each.is_fenced = true;
   resume(entity, std::move(woken));
@@ -180,7 +184,8 @@ void waiters::resume_due() {
 // -- ending ---------------------------------------------------------------------------------------
 //
 // The error that ends a wait promises that the request has no effect. So the other attempts with
-// the same idempotency key end, too. A caller that is still there repeats its attempt.
+// the same idempotency key end, too. A caller that is still there repeats its attempt. An attempt
+// that awaits a deferred reply ends alone, because only its caller knows of the effect.
 
 bool waiters::settle_request(activation& entity) {
   auto& first = entity.mailbox.front();
@@ -200,6 +205,10 @@ bool waiters::settle_request(activation& entity) {
 /// Ends a request that was sleeping. If another attempt is in the mailbox or is staged, only the
 /// request's turn shows whether that attempt has taken effect.
 void waiters::end(const address& location, task request) {
+  if (request.wait.awaits_reply) {
+    effects_.replies.emplace_back(request.call, make_error(errc::not_ready));
+    return;
+  }
   auto* entity = host_.find(location);
   if (entity == nullptr || entity->lookups.count(request.idempotency_key) == 0) {
     effects_.replies.emplace_back(request.call, make_error(errc::not_ready));
@@ -215,7 +224,10 @@ void waiters::end(const address& location, task request) {
 
 void waiters::end_first(activation& entity, error reason) {
   const auto key = entity.mailbox.front().idempotency_key;
+  const bool ends_alone = entity.mailbox.front().wait.awaits_reply;
   mailboxes_.complete(entity, entity.mailbox, std::move(reason));
+  if (ends_alone)
+    return;
   end_sleeping_attempts(entity.location, key);
   if (entity.lookups.count(key) != 0)
     for (auto& each : entity.staged) // It has failed, but a rollback would run it again.

@@ -31,7 +31,8 @@ void waiting_requests::add(const address& entity, task request, std::uint64_t en
   if (!request.idempotency_key.empty())
     requests.by_idempotency_key.emplace(request.idempotency_key, waiter);
   if (line.empty()) {
-    requests.outside_lines.insert(waiter);
+    if (!request.wait.awaits_reply)
+      requests.outside_lines.insert(waiter);
   } else if (auto& [members, current] = requests.lines[line];
              members.empty() || waiter < *members.begin()) {
     members.insert(current = waiter);
@@ -47,7 +48,7 @@ std::list<task> waiting_requests::take_for_change(const address& entity) {
   const auto requests = by_entity_.find(entity);
   if (requests == by_entity_.end())
     return {};
-  if (requests->second.lines.empty())
+  if (requests->second.outside_lines.size() == requests->second.by_age.size())
     return take_all(entity);
   for (auto& [name, line] : requests->second.lines)
     line.current = {};

@@ -29,8 +29,8 @@ public:
   void add(const address& entity, task request, std::uint64_t end_ms, std::uint64_t rerun_ms,
            const std::string& line);
 
-  /// Follows a change of the entity. Removes the requests that are in no line, and returns them,
-  /// the oldest first.
+  /// Follows a change of the entity. Removes the requests that are in no line and await no
+  /// deferred reply, and returns them, the oldest first.
   std::list<task> take_for_change(const address& entity);
   /// Returns the oldest of the entity's stale requests, or null. O(lines).
   const waiter_id* first_stale(const address& entity) const;

@@ -421,8 +421,8 @@ bool wakeup_scheduler::has_delivery(activation& entity, bool is_paused) {
 
 crash_guard::verdict wakeup_scheduler::admit(activation& entity) {
   const auto& next = entity.wakeup->deliveries.front();
-  const auto verdict = guard_.admit(entity.location, next,
-                                    needs_handler(entity, next) && !next.content.is_expiry());
+  const bool may_crash = needs_handler(entity, next) && (has_hooks_ || !next.content.is_expiry());
+  const auto verdict = guard_.admit(entity.location, next, may_crash);
   if (verdict == crash_guard::verdict::wait)
     awaiting_guard_.insert(entity.id);
   return verdict;

@@ -24,12 +24,13 @@ class wakeup_scheduler {
 public:
   /// All references must outlive the scheduler.
   wakeup_scheduler(const delivery_clock& clock, agenda& times, crash_guard& guard,
-                   entity_reader& reader, std::uint64_t store_retry_ms)
+                   entity_reader& reader, std::uint64_t store_retry_ms, bool has_hooks)
     : clock_(clock),
       agenda_(times),
       guard_(guard),
       reader_(reader),
-      store_retry_ms_(store_retry_ms) {
+      store_retry_ms_(store_retry_ms),
+      has_hooks_(has_hooks) {
     // nop
   }
 
@@ -93,6 +94,7 @@ private:
   crash_guard& guard_;
   entity_reader& reader_;
   const std::uint64_t store_retry_ms_;
+  const bool has_hooks_; ///< See `engine_options`.
   std::set<activation_id> active_;
   std::set<activation_id> awaiting_guard_;
 };

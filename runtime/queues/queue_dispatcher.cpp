@@ -19,17 +19,6 @@ namespace {
 /// A worker counts as present for this long after its last poll.
 constexpr std::uint64_t worker_timeout_ms = 3'000;
 
-/// Returns what the asker of a completed job gets.
-result<std::string_view> outcome_for_asker(const kv::attempt_result& attempt, bool has_room) {
-  const auto text = attempt.output_or_error.view();
-  if (!is_refusal(attempt))
-    return has_room && text != dropped_result ? result<std::string_view>{text}
-                                              : lost_result_error();
-  const auto bytes_max = has_room ? limits::job_error_text_bytes_max : full_store_error_bytes_max;
-  return error{errc::refused,
-               std::string{base::truncate_utf8(without_mark(text, refusal_mark), bytes_max)}};
-}
-
 } // namespace
 
 queue_dispatcher::queue_dispatcher(const std::string& name, time_zone_lookup zones,

@@ -351,6 +351,16 @@ void add_reply_steps(kv::txn_block& block, const job_write_context& context, con
   block.then.push_back(put(std::move(key), kv::write_envelope(*reply)));
 }
 
+result<std::string_view> outcome_for_asker(const kv::attempt_result& attempt, bool has_room) {
+  const auto text = attempt.output_or_error.view();
+  if (!is_refusal(attempt))
+    return has_room && text != dropped_result ? result<std::string_view>{text}
+                                              : lost_result_error();
+  const auto bytes_max = has_room ? limits::job_error_text_bytes_max : full_store_error_bytes_max;
+  return error{errc::refused,
+               std::string{base::truncate_utf8(without_mark(text, refusal_mark), bytes_max)}};
+}
+
 error lost_result_error() {
   return make_error(
     errc::response_lost,

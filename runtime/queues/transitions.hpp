@@ -140,6 +140,9 @@ kv::txn_block remove_cancelled_job(const queue_keys& keys, std::string_view name
 /// Replaces the asker's key by a message with the job's outcome.
 void add_reply_steps(kv::txn_block& block, const job_write_context& context, const job_asker& asker,
                      const result<std::string_view>& outcome);
+/// Returns the outcome of an attempt that completes its job. `has_room`: the store can hold its
+/// result.
+result<std::string_view> outcome_for_asker(const kv::attempt_result& attempt, bool has_room);
 /// Returns the outcome of a job whose result was dropped.
 error lost_result_error();
 

@@ -7,6 +7,7 @@
 #include "service/durable/openapi.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 namespace quorate::service {
@@ -16,7 +17,7 @@ namespace {
 constexpr std::size_t entity_connections_max = 16'384;
 /// The server reserves an eighth of its connections for short requests.
 constexpr std::size_t open_waits_max = entity_connections_max / 8 * 7;
-/// Only the service's hooks, unknown paths and refused requests need a thread.
+/// Only the service's hooks and operations, unknown paths and refused requests need a thread.
 constexpr platform::pool_settings entity_thread_limits{.name = "q.api",
                                                        .threads_max = 64,
                                                        .lane_threads_max = 32,
@@ -69,7 +70,6 @@ entity_server::entity_server(json_api api, const client& store, const port_reach
   for (const auto* set : sets.hosted)
     for (const auto& each : set->exposed_messages())
       router_.add(route_to({set, true}, each.name, each.is_stream));
-  router_.add(json_route::openapi(openapi_document(sets.hosted, static_cast<bool>(hooks))));
   json_route unknown;
   unknown.accepts = json_route::method::any;
   unknown.runs = json_route::execution::blocking;
@@ -79,7 +79,11 @@ entity_server::entity_server(json_api api, const client& store, const port_reach
 
 result<std::unique_ptr<entity_server>> entity_server::start(
   json_port_options port, const client& store, const port_reach& sets, const access_hooks& hooks,
-  const std::map<std::string, web::response>& pages) {
+  const std::map<std::string, web::response>& pages, const served_operations& operations) {
+  const auto described = describe_operations(operations.all, pages | std::views::keys
+                                                               | std::ranges::to<std::vector>());
+  if (!described)
+    return described.error();
   const platform::signal_blocker held;
   auto api = make_json_api("entities", repetition::needs_key, port);
   api.has_streams = true;
@@ -87,7 +91,15 @@ result<std::unique_ptr<entity_server>> entity_server::start(
     return read_preferences(request.joined_field("Prefer"))
       .timeout.value_or(std::chrono::seconds{0});
   };
+  const auto log_failure = [log = api.log](const error& cause) {
+    if (log != nullptr)
+      log->failed("operation", cause);
+  };
   auto out = std::make_unique<entity_server>(std::move(api), store, sets, hooks);
+  out->router_.add(
+    json_route::openapi(openapi_document(sets.hosted, *described, static_cast<bool>(hooks))));
+  for (const auto& each : operations.all)
+    out->router_.add(operation_route(each, *operations.service, log_failure));
   for (const auto& [path, page] : pages)
     out->router_.add(json_route::document(path, page.content_type, page.body));
   if (const auto listening = out->port_.listen(

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "service/durable/open_waits.hpp"
+#include "service/durable/operation_route.hpp"
 #include "service/durable/set_directory.hpp"
 #include "service/durable/shared_reads.hpp"
 #include "service/json_api/access_hooks.hpp"
@@ -23,11 +24,13 @@ namespace quorate::service {
 /// Thread safety: `address` may be called from any thread.
 class entity_server {
 public:
-  /// Serves the exposed messages of the sets, and `pages` at their paths. `store` must be a client
-  /// obtained from a node. Errors: `invalid_argument`, `address_unusable`, `tls_unusable`.
+  /// Serves the exposed messages of the sets, the operations, and `pages` at their paths. `store`
+  /// must be a client obtained from a node. Errors: `invalid_argument`, `address_unusable`,
+  /// `tls_unusable`.
   static result<std::unique_ptr<entity_server>> start(
     json_port_options port, const client& store, const port_reach& sets,
-    const access_hooks& hooks = {}, const std::map<std::string, web::response>& pages = {});
+    const access_hooks& hooks = {}, const std::map<std::string, web::response>& pages = {},
+    const served_operations& operations = {});
 
   entity_server(json_api api, const client& store, const port_reach& sets,
                 const access_hooks& hooks);

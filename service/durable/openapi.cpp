@@ -91,7 +91,8 @@ json make_stream_operation(const std::string& id, const exposed_message& message
 
 } // namespace
 
-std::string openapi_document(const std::vector<const durable_entities*>& sets, bool has_hooks) {
+std::string openapi_document(const std::vector<const durable_entities*>& sets,
+                             const std::vector<exposed_message>& operations, bool has_hooks) {
   auto out = make_openapi_frame("Durable entities");
   if (has_hooks) { // The scheme is unknown, but the port's status 401 names this scheme.
     out["security"] = json::parse(R"([{}, {"token": []}])");
@@ -99,10 +100,16 @@ std::string openapi_document(const std::vector<const durable_entities*>& sets, b
   }
   out["components"]["parameters"] = json::parse(entity_parameters);
   std::map<std::string, exposed_message> by_id;
+  const auto add_message = [&](const std::string& name, const exposed_message& message) {
+    auto id = platform::add_identifier(by_id, name);
+    by_id[id] = message;
+    for (const auto* reserved : {"_request", "_reply"})
+      out["components"]["schemas"][id + reserved] = nullptr;
+    return id;
+  };
   for (const auto* set : sets)
     for (const auto& message : set->exposed_messages()) {
-      const auto id = platform::add_identifier(by_id, set->name() + '_' + message.name);
-      by_id[id] = message;
+      const auto id = add_message(set->name() + '_' + message.name, message);
       auto operation = make_openapi_operation(id, "The handler's changes are durable.");
       for (const std::string name : {"key", "idempotency_key", "prefer"})
         operation["parameters"].push_back({{"$ref", "#/components/parameters/" + name}});
@@ -111,9 +118,13 @@ std::string openapi_document(const std::vector<const durable_entities*>& sets, b
       path["post"] = std::move(operation);
       if (message.is_stream)
         path["get"] = make_stream_operation(id, message);
-      for (const auto* reserved : {"_request", "_reply"})
-        out["components"]["schemas"][id + reserved] = nullptr;
     }
+  for (const auto& message : operations) {
+    auto operation = make_openapi_operation(add_message(message.name, message),
+                                            "The operation has succeeded.");
+    operation["parameters"].push_back({{"$ref", "#/components/parameters/idempotency_key"}});
+    out["paths"]['/' + base::to_path_segment(message.name)]["post"] = std::move(operation);
+  }
   for (const auto& [id, message] : by_id)
     add_schemas(out["components"]["schemas"], id, message);
   return written(out);

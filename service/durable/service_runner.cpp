@@ -47,7 +47,7 @@ result<void> running_service::runner::start(const std::set<std::string>& sets, s
   const platform::signal_blocker held;
   if (const auto started = process_.start(); !started)
     return started.error();
-  client_ = std::make_shared<service_client::state>(process_.node().client(), sets);
+  client_ = std::make_shared<connected_sets>(process_.node().client(), sets);
   try {
     thread_ = platform::start_thread(
       "q.service", [self = shared_from_this(), serve = std::move(serve)]() mutable {

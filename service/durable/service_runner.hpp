@@ -3,6 +3,7 @@
 
 #include "platform/mutex.hpp"
 #include "platform/task_pool.hpp"
+#include "service/durable/client_state.hpp"
 #include "service/lifecycle.hpp"
 
 #include <quorate/service/running_service.hpp>
@@ -23,7 +24,7 @@ namespace quorate::service {
 /// Thread safety: as `running_service`.
 class running_service::runner : public std::enable_shared_from_this<runner> {
 public:
-  using shared_client = std::shared_ptr<service_client::state>;
+  using shared_client = std::shared_ptr<connected_sets>;
   using service_main = std::function<result<void>(lifecycle&, const shared_client&)>;
 
   explicit runner(const start_options& options);

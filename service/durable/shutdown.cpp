@@ -65,7 +65,7 @@ void stop_service_parts(lifecycle& process, std::chrono::milliseconds patience,
   constexpr std::chrono::seconds close_time{5};
   patience = bounded_timeout(patience);
   if (parts.server != nullptr)
-    run_or_exit(process, parts.server->drain_timeout() + patience, "The authorizer",
+    run_or_exit(process, parts.server->drain_timeout() + patience, "A hook or an operation",
                 [&] { parts.server.reset(); });
   auto drains = drain_workers(process, patience, parts.workers);
   for (auto& set : parts.sets)

@@ -7,8 +7,6 @@
 
 namespace quorate::service {
 
-namespace {
-
 /// For a path without a route, assumes that the names of the set and the message have no slash.
 entity_request to_entity_request(const json_call& call) {
   const auto& request = call.request();
@@ -18,12 +16,14 @@ entity_request to_entity_request(const json_call& call) {
                      request.fields,
                      request.from.has_valid_certificate ? std::string_view{request.from.name} : "",
                      request.query,
-                     request.body};
+                     request.body,
+                     call.caller};
   const std::string_view path = request.path;
   const auto set_end = path.find('/', 1);
   const auto key_end = path.rfind('/');
   if (!call.route->set.empty()) {
-    out.message = std::string_view{call.route->suffix}.substr(1);
+    out.message = call.route->suffix.empty() ? call.route->message
+                                             : std::string_view{call.route->suffix}.substr(1);
   } else if (set_end < key_end && key_end != path.npos) {
     out.set = path.substr(1, set_end - 1);
     out.key = path.substr(set_end + 1, key_end - set_end - 1);
@@ -32,21 +32,9 @@ entity_request to_entity_request(const json_call& call) {
   return out;
 }
 
-web::response hook_denial_response(const error& reason) {
-  if (reason.code == errc::not_found || reason.code == errc::invalid_argument)
-    return handler_error_response(reason);
-  auto out = denial_response(
-    reason.code == errc::refused ? error{errc::permission_denied, reason.message} : reason);
-  // The service has its own scheme, so browsers must not ask for a password.
-  if (out.status == 401)
-    out.fields = {{"WWW-Authenticate", "Bearer"}};
-  return out;
-}
-
-} // namespace
-
 std::optional<web::response> access_hooks::check(json_call& call) const {
   auto request = to_entity_request(call);
+  request.caller = {}; // A stream's earlier name isn't verified any more.
   if (authenticate) {
     auto name = authenticate(request);
     if (!name)

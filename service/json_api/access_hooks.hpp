@@ -11,6 +11,9 @@
 
 namespace quorate::service {
 
+/// The result refers to the call.
+entity_request to_entity_request(const json_call& call);
+
 struct access_hooks {
   entity_authenticator authenticate{};
   entity_authorizer authorize{};

@@ -23,7 +23,7 @@ web::response overload_response() {
 }
 
 bool matches_route(const json_route& route, std::string_view path) {
-  if (route.set.empty())
+  if (route.suffix.empty())
     return route.prefix.empty() || path == route.prefix;
   return path.size() > route.prefix.size() + route.suffix.size()
          && path.substr(0, route.prefix.size()) == route.prefix
@@ -167,11 +167,10 @@ void json_router::redirect(const json_call_ptr& call, json_route route) {
 void json_router::dispatch(const json_call_ptr& call, route_ptr route) {
   const auto& request = call->request();
   call->route = std::move(route);
-  const auto& [prefix, suffix, set] = std::tie(call->route->prefix, call->route->suffix,
-                                               call->route->set);
+  const auto& [prefix, suffix] = std::tie(call->route->prefix, call->route->suffix);
   if (auto refusal = check_method(*call->route, request))
     return call->respond(std::move(*refusal));
-  if (!set.empty())
+  if (!suffix.empty())
     call->key = request.path.substr(prefix.size(),
                                     request.path.size() - prefix.size() - suffix.size());
   authorize(call, [this, call] { run_handler(call); });

@@ -63,10 +63,40 @@ web::response handler_error_response(const error& failure) {
   if (failure.code == errc::handler_failed) // An exception's text may contain anything.
     return internal_error_response(make_error(
       errc::handler_failed, "The entity's handler has failed. The service's log has the cause."));
+  if (failure.code == errc::response_lost)
+    return internal_error_response(failure);
   return make_json_error(failure.code == errc::invalid_argument ? 400
                          : failure.code == errc::not_found      ? 404
                                                                 : 409,
                          failure);
+}
+
+web::response hook_denial_response(const error& reason) {
+  if (reason.code == errc::not_found || reason.code == errc::invalid_argument)
+    return handler_error_response(reason);
+  auto out = denial_response(
+    reason.code == errc::refused ? error{errc::permission_denied, reason.message} : reason);
+  // The service has its own scheme, so browsers must not ask for a password.
+  if (out.status == 401)
+    out.fields = {{"WWW-Authenticate", "Bearer"}};
+  return out;
+}
+
+web::response operation_error_response(const error& failure) {
+  const auto code = failure.code;
+  if (code == errc::handler_failed)
+    return make_json_error(
+      500,
+      error_object(make_error(code, "The operation has failed. The service's log has the cause.")),
+      retry_with_key);
+  if (code == errc::refused || code == errc::not_found || code == errc::key_absent)
+    return handler_error_response(failure);
+  if (kind_of(code) == error_kind::unauthorised)
+    return hook_denial_response(failure);
+  auto out = failure_response(failure, repetition::needs_key);
+  return out.status == 503 || out.status == 412
+           ? make_json_error(503, error_object(failure), retry_with_key)
+           : out;
 }
 
 web::response internal_error_response(const error& failure) {

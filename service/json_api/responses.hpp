@@ -21,6 +21,11 @@ int http_status_of(const error& failure);
 web::response failure_response(const error& failure, repetition rule = repetition::is_safe);
 /// Returns the response for the error that an entity's handler has returned: 400, 404, 409 or 500.
 web::response handler_error_response(const error& failure);
+/// Returns the response for the error of a service's hook: 400, 401, 403, 404 or 503.
+web::response hook_denial_response(const error& reason);
+/// Returns the response for the error of a service's operation, whose earlier steps may have taken
+/// effect.
+web::response operation_error_response(const error& failure);
 /// Returns status 500, with the error's message.
 web::response internal_error_response(const error& failure);
 /// Returns the response for a failed authorization: 401, 403 or 503.

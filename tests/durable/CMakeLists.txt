@@ -10,7 +10,8 @@ quorate_test(NAME durable_api_tests SOURCES backlog_test.cpp changed_types_test.
 quorate_test(NAME typed_jobs_tests SOURCES large_schemas_test.cpp release_pairs_test.cpp transport_evolution_test.cpp
                                            typed_jobs_test.cpp ACTORS LIBRARIES nlohmann_json::nlohmann_json)
 # A program of its own, because `quorate::testing` would hide GoogleTest's namespace from the other tests.
-quorate_test(NAME durable_handler_tests SOURCES database_api_test.cpp database_health_test.cpp durable_set_test.cpp
+quorate_test(NAME durable_handler_tests SOURCES database_api_test.cpp database_health_test.cpp deferred_replies_test.cpp
+                                                durable_set_test.cpp indexes_test.cpp
                                                 handler_actions_test.cpp mistakes_test.cpp rewrite_api_test.cpp
                                                 safe_defaults_test.cpp transfer_test.cpp transfer_timers_test.cpp
                                                 ../../examples/saga/saga_test.cpp
@@ -51,11 +52,12 @@ find_package(Python3 COMPONENTS Interpreter)
 if(NOT TARGET quorate_ledger OR NOT TARGET quorate_app OR NOT QUORATE_BUILD_ROCKSDB OR NOT Python3_FOUND)
   return()
 endif()
-foreach(page durable durable-http repair waiting)
+foreach(page backend durable durable-http repair waiting)
   quorate_add_test(NAME manual.${page}_guide_prints_what_it_shows FIXED_PORTS
                    COMMAND bash "${PROJECT_SOURCE_DIR}/tests/apps/transcript_test" "${PROJECT_SOURCE_DIR}/docs/${page}.md"
                            -- $<TARGET_FILE:quorate_app> $<TARGET_FILE:quorate_ledger> $<TARGET_FILE:quorate_saga>
-                           $<TARGET_FILE:quorate_chat> "${PROJECT_SOURCE_DIR}/examples/saga/payments.py")
+                           $<TARGET_FILE:quorate_chat> $<TARGET_FILE:quorate_backend>
+                           "${PROJECT_SOURCE_DIR}/examples/saga/payments.py")
   set_tests_properties(manual.${page}_guide_prints_what_it_shows PROPERTIES TIMEOUT 400)
 endforeach()
 foreach(name ledger saga)

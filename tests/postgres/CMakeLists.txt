@@ -45,6 +45,13 @@ quorate_add_test(NAME postgres.saga_runs_on_citus FIXED_PORTS
 set_tests_properties(postgres.saga_survives_a_lag_of_a_minute postgres.ledger_survives_twenty_minutes_of_faults
                      postgres.saga_runs_on_citus PROPERTIES TIMEOUT 1800 RUN_SERIAL TRUE LABELS long SKIP_RETURN_CODE 77)
 
+foreach(storage store sql)
+  set(name backend.survives_kills_imports_and_removals.${storage})
+  quorate_add_test(NAME ${name} FIXED_PORTS COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/backend_faults.py"
+                                                    $<TARGET_FILE:quorate_app> $<TARGET_FILE:quorate_backend> ${storage})
+  set_tests_properties(${name} PROPERTIES TIMEOUT 600)
+endforeach()
+
 # The frozen tables and stores of tests/released/data.
 foreach(release 0.5.0 0.6.0 0.7.0)
   quorate_add_test(NAME postgres.tables_of_${release}_open FIXED_PORTS

@@ -19,3 +19,6 @@ quorate_test(
           ../support/json_schema.cpp ../network/network.cpp ../network/raw_peer.cpp ../support/http_client.cpp
   ACTORS
   LIBRARIES quorate_service Boost::program_options nlohmann_json::nlohmann_json)
+# A program of its own, because `quorate::testing` would hide GoogleTest's namespace from the other tests.
+quorate_test(NAME operation_tests SOURCES operations_test.cpp ../support/http_client.cpp ../../examples/ledger/backend_test.cpp
+             ACTORS LIBRARIES quorate_service OpenSSL::Crypto nlohmann_json::nlohmann_json)

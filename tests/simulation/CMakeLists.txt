@@ -66,7 +66,10 @@ if(TARGET quorate_saga)
   quorate_simulate_example(saga saga/main.cpp)
   target_sources(simulated_cluster_tests PRIVATE availability_test.cpp chat_test.cpp lasting_faults_test.cpp loaded_service.cpp
                                                  overloaded_service.cpp patterns_test.cpp saga_test.cpp
-                                                 ../../examples/simulation/wallet_test.cpp)
+                                                 ../../examples/simulation/wallet_test.cpp
+                                                 ../../examples/ledger/backend_simulation_test.cpp)
+  target_link_libraries(simulated_cluster_tests PRIVATE OpenSSL::Crypto)
+  quorate_many_seeds(simulated_cluster_tests backend 50)
   quorate_many_seeds(simulated_cluster_tests any_lasting_fault 200)
   quorate_many_seeds(simulated_cluster_tests any_event 200)
   quorate_many_seeds(simulated_cluster_tests chat 100)

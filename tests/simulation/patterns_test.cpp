@@ -45,6 +45,10 @@ public:
     return out;
   }
 
+  const durable_entities& set() const {
+    return *set_;
+  }
+
 private:
   simulation& world_;
   std::optional<durable_entities> set_;
@@ -235,19 +239,20 @@ TEST(patterns, an_archive_has_each_entry_once) {
 TEST(patterns, a_leaderboard_has_the_latest_score_of_each_player_once) {
   using namespace leaderboard;
   expect_pass([](simulation& world) {
-    start_pattern(world, service::durable_service{}.host(boards, behavior()));
-    patient_caller caller{world, boards.name};
+    start_pattern(world, service::durable_service{}.host(players, behavior()));
+    patient_caller caller{world, players.name};
     std::map<std::string, std::int64_t> latest;
     repeat_under_faults(world, [&] {
-      const score next{std::to_string(world.random(5)), static_cast<std::int64_t>(world.random(9))};
-      ASSERT_TRUE(caller.request("chess", next));
-      latest[next.player] = next.points;
-      const auto best = caller.request("chess", top{}).value();
-      EXPECT_EQ(best.size(), latest.size());
-      for (const auto& each : best)
-        EXPECT_EQ(each.points, latest[each.player]);
-      EXPECT_TRUE(std::is_sorted(best.begin(), best.end(),
-                                 [](const auto& a, const auto& b) { return a.points > b.points; }));
+      const auto player = std::to_string(world.random(5));
+      latest[player] = static_cast<std::int64_t>(world.random(9));
+      ASSERT_TRUE(caller.request(player, score{latest[player]}));
+      const auto best = caller.set().list(by_points.all(), top(10));
+      if (!best) // A list may fail during a fault, but is never stale.
+        return;
+      EXPECT_EQ(best->entities.size(), latest.size());
+      for (std::size_t rank = 0; rank < best->entities.size(); ++rank)
+        EXPECT_EQ(best->keys[rank], latest[best->entities[rank]]);
+      EXPECT_TRUE(std::is_sorted(best->keys.rbegin(), best->keys.rend()));
     });
   });
 }

@@ -429,7 +429,8 @@ void add_entity_control_verbs(verb_table& table) {
      "Its own questions are closed, and removed questions are answered with key_absent. "
      "Its stored replies stay, so that a repeated request isn't applied again. Exits with code 1 "
      "if the entity, reminder or message doesn't exist.\n"
-     "Hosts may keep running. In a set in SQL, removing an entity, a reminder or replies needs a running host.",
+     "Hosts may keep running. In a set in SQL, removing an entity, a reminder or replies needs a running host. "
+     "So does removing an entity that has a change hook or an index.",
      {{"entity rm accounts ada", "the whole entity"},
       {"entity rm accounts ada --reminder hotel", "one reminder"},
       {"entity rm acounts --messages", "all messages to a mistyped set"}},

@@ -3,6 +3,7 @@
 
 #include <quorate/durable/context.hpp>
 #include <quorate/durable/description.hpp>
+#include <quorate/durable/index.hpp>
 #include <quorate/durable/names.hpp>
 #include <quorate/durable/schema.hpp>
 #include <quorate/durable/table.hpp>
@@ -64,6 +65,27 @@ struct durable_program {
     std::shared_ptr<const void> decoded{}; ///< The state that was decoded for a reading handler.
   };
 
+  /// A change of a state. Empty bytes mean that there is no state.
+  struct change_input {
+    value before{};
+    value after{};
+    bool runs_hooks = true; ///< Otherwise only the keys are computed.
+  };
+  struct change_output {
+    bool has_read_before = true; ///< Otherwise the hooks have seen no earlier state.
+    bool has_read_after = true;  ///< Otherwise nothing has run.
+    result<std::string> outcome = std::string{};
+    std::vector<std::string> old_keys{}; ///< Encoded, one for each index; empty for no entry.
+    std::vector<std::string> new_keys{};
+  };
+
+  struct index_type {
+    std::string_view set{};
+    std::string_view name{};
+    std::string key_layout{};
+    key_enum_list (*describe_key_enums)() = nullptr;
+  };
+
   /// Another version of a table's rows.
   struct row_upgrade {
     table_type table{};
@@ -118,6 +140,9 @@ struct durable_program {
   json_type written_state;
   std::vector<row_check> row_checks; ///< One for each table.
   std::vector<std::string> dropped_tables;
+  std::vector<index_type> indexes;
+  /// Null unless the behavior has a change hook or an index.
+  std::function<change_output(durable_context::call&, const change_input&)> run_change;
 };
 
 template <class Reply>
@@ -200,6 +225,42 @@ public:
     return add_reply_handler<Message, detail::reply_handler_kind::late>(std::move(handler));
   }
 
+  /// Adds a hook that runs in the transaction of every change of a state: a handler's, an expiry's,
+  /// an import's and an operator's. `hook(durable_context&, const State* before, const State*
+  /// after)` returns `void` or a `result<void>`, whose error fails the change. `before` is null for
+  /// a new entity, `after` for an erased entity, and both are equal in a rewrite. The hook may act
+  /// like a handler, but can't change the state or the rows.
+  template <class Hook>
+  durable_behavior& on_change(Hook hook) {
+    hooks_.emplace_back(
+      [function = std::move(hook)](durable_context& self, const State* before, const State* after) {
+        return invoke<void>(function, self, before, after);
+      });
+    return *this;
+  }
+
+  /// Maintains an index, and fills it for the existing entities. `key_of(const State&)` returns the
+  /// `Key`, or an optional that is empty if the entity has no entry. The function may take the
+  /// entity's key as its first argument, and must depend on nothing else.
+  template <class Key, class Function>
+  durable_behavior& index(const entity_index<Key>& declared, Function key_of) {
+    program_.indexes.push_back(
+      {declared.set, declared.name, detail::row_key_layout<Key>(), detail::key_enums_of<Key>});
+    indexes_.emplace_back(
+      [function = std::move(key_of)](const std::string& entity, const State& state) {
+        std::optional<Key> key;
+        if constexpr (std::is_invocable_v<const Function&, const State&>)
+          key = function(state);
+        else
+          key = function(entity, state);
+        std::string out;
+        if (key)
+          detail::write_row_key(*key, out);
+        return out;
+      });
+    return *this;
+  }
+
   /// Lets callers send these messages as JSON: by HTTP, `quorate entity call` and
   /// `durable_entities::request_json`. Each message needs a handler and a name of its own.
   template <class... Messages>
@@ -274,6 +335,10 @@ public:
                            const program::reply_input& answer) {
       return self->run(current, state, self->reply_handlers_[index], answer);
     };
+    if (!hooks_.empty() || !indexes_.empty())
+      out.run_change = [self](durable_context::call& current, const program::change_input& change) {
+        return self->run_change(current, change);
+      };
     out.convert = [readers = readers_](program::value stored) {
       State state{};
       const bool is_read = readers[stored.type_index](stored.bytes, state);
@@ -345,13 +410,38 @@ private:
         std::is_convertible_v<returned, result<reply>>,
         "quorate: a handler must return the type that its message declares with `using reply = ...` or QUORATE_PROTOBUF.");
       const result<reply> outcome = handler(self, inputs...);
-      if (!outcome)
-        return outcome.error();
-      if constexpr (std::is_void_v<reply>)
-        return std::string{};
-      else
-        return fields::write_tagged(*outcome);
+      if constexpr (std::is_same_v<Entity, durable_entity<State>>)
+        if (!outcome && self.accept_deferral(outcome.error()))
+          return std::string{};
+      return detail::write_reply(outcome);
     }
+  }
+
+  /// Leaves `state` empty if there is none, or if it is unreadable. Returns false in the latter
+  /// case.
+  bool read_state(program::value stored, std::optional<State>& state) const {
+    if (stored.bytes.empty() || readers_[stored.type_index](stored.bytes, state.emplace()))
+      return true;
+    state.reset();
+    return false;
+  }
+
+  program::change_output run_change(durable_context::call& current,
+                                    const program::change_input& change) const {
+    std::optional<State> before;
+    std::optional<State> after;
+    program::change_output out{read_state(change.before, before), read_state(change.after, after)};
+    if (!out.has_read_after)
+      return out;
+    durable_entity<State> self{current};
+    for (const auto& key_of : indexes_) {
+      out.old_keys.push_back(before ? key_of(self.key(), *before) : std::string{});
+      out.new_keys.push_back(after ? key_of(self.key(), *after) : std::string{});
+    }
+    for (const auto& hook : hooks_)
+      if (change.runs_hooks && out.outcome && (before || after))
+        out.outcome = hook(self, before ? &*before : nullptr, after ? &*after : nullptr);
+    return out;
   }
 
   template <class Handler>
@@ -404,6 +494,9 @@ private:
   std::vector<std::function<encoded_reply(durable_entity<State>&, std::string_view)>> handlers_;
   std::vector<std::function<encoded_reply(durable_entity<State>&, const program::reply_input&)>>
     reply_handlers_;
+  std::vector<std::function<result<std::string>(durable_context&, const State*, const State*)>>
+    hooks_;
+  std::vector<std::function<std::string(const std::string&, const State&)>> indexes_;
 };
 
 } // namespace quorate

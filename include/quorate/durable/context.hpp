@@ -102,6 +102,18 @@ public:
     return in_line(wait_until(time));
   }
 
+  /// A handler returns this value after `ask`. The call's changes are committed, and its caller
+  /// waits until the handler of a question's outcome calls `reply` (docs/replies.md).
+  [[nodiscard]] error reply_later();
+  /// Answers the request or question of the type `Message` whose handler has returned
+  /// `reply_later`, and has asked the question whose outcome is being handled. Later questions of
+  /// that chain may answer too. An error doesn't discard this call's changes. Returns false, and
+  /// does nothing, if no such request waits.
+  template <class Message>
+  bool reply(const result<reply_to<Message>>& outcome = {}) {
+    return send_deferred(detail::description_of<Message>(), detail::write_reply(outcome));
+  }
+
   /// Returns the entity's rows in a table that the behavior uses.
   template <class Key, class Row>
   table_writer<Key, Row> operator[](const table<Key, Row>& rows) {
@@ -252,6 +264,8 @@ protected:
   ~durable_context() = default;
   void cancel_all_reminders() noexcept;
   bool is_request() const noexcept;
+  /// Returns whether a handler's error is from `reply_later`, which makes its call a success.
+  bool accept_deferral(const error& returned) const;
   /// Fails the call like an invalid action.
   void fail_call(const error& mistake) const;
 
@@ -269,6 +283,7 @@ private:
 
   error wait_for(std::chrono::milliseconds delay) const;
   error in_line(error waiting) const;
+  bool send_deferred(const detail::type_description& type, result<std::string> outcome);
   void add_cron_reminder(std::string name, std::string_view rule,
                          const detail::type_description& type, result<std::string> message);
   void add_reminder(std::string name, std::chrono::milliseconds delay, bool is_periodic,

@@ -55,6 +55,17 @@ result<std::string> write_message(const Message& message) {
   return fields::write_tagged(message);
 }
 
+/// Returns a tagged value, which is empty for `void`.
+template <class Reply>
+result<std::string> write_reply(const result<Reply>& outcome) {
+  if (!outcome)
+    return outcome.error();
+  if constexpr (std::is_void_v<Reply>)
+    return std::string{};
+  else
+    return fields::write_tagged(*outcome);
+}
+
 template <class Message, class... Listed>
 constexpr void require_listed() noexcept {
   static_assert((std::is_same_v<Message, Listed> || ...),
@@ -161,10 +172,17 @@ struct job_queue {
   template <class Handler>
   result<queue_workers> work(const client& store, std::size_t concurrency, Handler handler,
                              const work_options& options = {}) const {
-    const auto shared = std::make_shared<const Handler>(std::move(handler));
     return detail::work_on_typed_jobs(store, std::string{name}, concurrency,
-                                      {handler_of<Messages>(shared)...}, options);
+                                      handlers_of(std::move(handler)), options);
   }
+
+  /// @cond
+  template <class Handler>
+  static std::vector<detail::job_handler> handlers_of(Handler handler) {
+    const auto shared = std::make_shared<const Handler>(std::move(handler));
+    return {handler_of<Messages>(shared)...};
+  }
+  /// @endcond
 
 private:
   template <class Message, class Handler>

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <quorate/client.hpp>
+#include <quorate/durable.hpp>
 #include <quorate/durable/database.hpp>
 #include <quorate/durable/history.hpp>
 #include <quorate/durable/inspection.hpp>
@@ -11,6 +12,7 @@
 
 #include <cstddef>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace quorate {
@@ -46,5 +48,18 @@ QUORATE_EXPORT result<void> check_durable_reconciliation(const client& store,
 /// Returns the sets that the store has attached to any database, and the sets in `database`.
 QUORATE_EXPORT result<std::vector<std::string>> list_database_sets(const client& store,
                                                                    entity_database& database);
+
+// -- the JSON of a service's operations, which is that of exposed messages ------------------------
+
+QUORATE_EXPORT std::string name_of_message(const detail::type_description& message);
+/// Errors: `invalid_argument`, if a type has no JSON.
+QUORATE_EXPORT result<exposed_message> describe_operation(const detail::type_description& message,
+                                                          const detail::type_description& reply);
+/// Returns a tagged value. Errors: `invalid_argument`, which names the field; `value_too_large`.
+QUORATE_EXPORT result<std::string> read_operation_json(const detail::json_type& message,
+                                                       std::string_view text);
+/// Errors: `response_lost`.
+QUORATE_EXPORT result<std::string> write_operation_json(const detail::type_description& reply,
+                                                        std::string_view tagged);
 
 } // namespace quorate

@@ -14,6 +14,7 @@
 #include <quorate/durable.hpp>
 #include <quorate/service/application.hpp>
 #include <quorate/service/entity_request.hpp>
+#include <quorate/service/operation.hpp>
 #include <quorate/service/running_service.hpp>
 
 #include <cstddef>
@@ -28,8 +29,13 @@
 #include <utility>
 #include <vector>
 
+namespace quorate::testing {
+class durable_world;
+} // namespace quorate::testing
+
 namespace quorate::service {
 
+class connected_sets;
 class lifecycle;
 struct port_settings;
 
@@ -38,12 +44,10 @@ class durable_service {
 public:
   /// Adds a set for the process to host.
   template <class State, class... Messages>
-  durable_service& host(const entity_set<State, Messages...>& set, durable_behavior<State> behavior,
-                        durable_options options = {}) {
-    sets_.push_back({std::move(options), [set, handlers = std::move(behavior)](
-                                           const client& store, const durable_options& settings) {
-                       return durable_entities::join(store, set, handlers, settings);
-                     }});
+  durable_service& host(const entity_set<State, Messages...>& set,
+                        const durable_behavior<State>& behavior, durable_options options = {}) {
+    sets_.push_back(
+      {std::string{set.name}, behavior.template to_program<Messages...>(), std::move(options)});
     return connect(set);
   }
 
@@ -70,11 +74,21 @@ public:
   template <class... Messages, class Handler>
   durable_service& work(const job_queue<Messages...>& jobs, std::size_t concurrency,
                         Handler handler, work_options options = {}) {
-    workers_.emplace_back([jobs, concurrency, function = std::move(handler),
-                           settings = std::move(options)](const service_client& service) {
-      return jobs.work(service.client(), concurrency, job_handler<Handler>{function, service},
-                       settings);
-    });
+    workers_.push_back(
+      {std::string{jobs.name}, concurrency, std::move(options),
+       [function = std::move(handler)](const service_client& service) {
+         return job_queue<Messages...>::handlers_of(job_handler<Handler>{function, service});
+       }});
+    return *this;
+  }
+
+  /// Serves `POST /MESSAGE` at the entities' port, with the JSON, the hooks and the admission of
+  /// exposed messages. `handler(operation_call&, const Message&)` returns a `reply_to<Message>`, or
+  /// a `result` of that type. It may block, runs on several threads at a time, and is no
+  /// transaction.
+  template <class Message, class Handler>
+  durable_service& operation(Handler handler) {
+    operations_.push_back(service_operation::of<Message>(std::move(handler)));
     return *this;
   }
 
@@ -126,6 +140,10 @@ public:
   /// handler's `self.caller()` is the returned name. **This replaces the cluster's users and roles
   /// at that port.** By default, the hosted sets then refuse the ports of other services.
   durable_service& authenticate(entity_authenticator verify) {
+    return authenticate(without_client<entity_authenticator_with_client>(std::move(verify)));
+  }
+  /// Likewise, for a hook that calls entities.
+  durable_service& authenticate(entity_authenticator_with_client verify) {
     authenticator_ = std::move(verify);
     return *this;
   }
@@ -134,6 +152,10 @@ public:
   /// is that hook. **This also replaces the cluster's users and roles at that port**, and by
   /// default the hosted sets refuse the ports of other services.
   durable_service& authorize(entity_authorizer decide) {
+    return authorize(without_client<entity_authorizer_with_client>(std::move(decide)));
+  }
+  /// Likewise, for a hook that calls entities.
+  durable_service& authorize(entity_authorizer_with_client decide) {
     authorizer_ = std::move(decide);
     return *this;
   }
@@ -151,10 +173,31 @@ public:
   result<running_service> start(const start_options& options) const;
 
 private:
+  friend class testing::durable_world;
+
   struct hosted_set {
+    std::string name;
+    detail::durable_program program;
     durable_options options;
-    std::function<result<durable_entities>(const client&, const durable_options&)> join;
   };
+  struct queue_worker {
+    std::string queue;
+    std::size_t concurrency = 0;
+    work_options options;
+    std::function<std::vector<detail::job_handler>(const service_client&)> handlers;
+  };
+  /// Starts a queue's workers with the signal mask that their jobs should have.
+  using worker_starter = std::function<result<queue_workers>(const queue_worker&,
+                                                             const service_client&)>;
+
+  template <class Hook, class Plain>
+  static Hook without_client(Plain hook) {
+    if (!hook)
+      return nullptr;
+    return [plain = std::move(hook)](const entity_request& request, const service_client&) {
+      return plain(request);
+    };
+  }
 
   template <class Handler>
   struct job_handler {
@@ -178,11 +221,12 @@ private:
     return set.name;
   }
 
-  using worker_starter = std::function<result<queue_workers>(const service_client&)>;
-
+  static result<queue_workers> start_workers(const queue_worker& worker,
+                                             const service_client& service);
   result<void> serve(lifecycle& process, const port_settings& port) const;
   result<void> serve_until_shutdown(lifecycle& process, const port_settings& port,
-                                    const std::shared_ptr<service_client::state>& callers) const;
+                                    const std::shared_ptr<connected_sets>& callers,
+                                    const worker_starter& start_worker) const;
   durable_options options_of(const hosted_set& set, const history_options& history_min) const;
   result<void> apply_options(const std::map<std::string, std::string>& values);
   result<void> apply_database_options(const std::map<std::string, std::string>& values);
@@ -190,13 +234,14 @@ private:
   std::vector<hosted_set> sets_;
   std::string database_option_;
   database_opener open_database_;
-  entity_authorizer authorizer_;
-  std::vector<worker_starter> workers_;
+  entity_authorizer_with_client authorizer_;
+  std::vector<queue_worker> workers_;
+  std::vector<service_operation> operations_;
   std::vector<std::pair<application_option, option_handler>> options_;
   std::map<std::string, web::response> pages_;
   std::set<std::string> called_sets_;
   std::optional<std::set<std::string>> served_sets_;
-  entity_authenticator authenticator_;
+  entity_authenticator_with_client authenticator_;
 };
 
 } // namespace quorate::service

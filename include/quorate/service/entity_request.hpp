@@ -10,9 +10,15 @@
 
 namespace quorate::service {
 
-/// Valid only during the hook's call.
+class service_client;
+
+/// Stands for a service's operations wherever a set is named: in hooks, roles and metrics.
+inline constexpr std::string_view operations_set = "_operations";
+
+/// Valid only during the call of the hook or the operation.
 struct entity_request {
-  /// These three are empty for `/openapi.json`, and for a page of the service.
+  /// These three are empty for `/openapi.json`, and for a page of the service. An operation has the
+  /// `operations_set`, and no key.
   std::string_view set;
   std::string_view key;
   std::string_view message;
@@ -40,5 +46,11 @@ using entity_authorizer = std::function<result<void>(const entity_request&)>;
 /// Likewise, and returns the caller's verified name, of up to `caller_bytes_max`. An empty name
 /// admits an anonymous caller.
 using entity_authenticator = std::function<result<std::string>(const entity_request&)>;
+
+/// The same hooks, for a service that looks up its sessions or permissions in entities.
+using entity_authorizer_with_client = std::function<result<void>(const entity_request&,
+                                                                 const service_client&)>;
+using entity_authenticator_with_client = std::function<result<std::string>(const entity_request&,
+                                                                           const service_client&)>;
 
 } // namespace quorate::service

@@ -1,4 +1,4 @@
-// Lets a service's own code, such as its RPC handlers and its workers, call its durable entities.
+// Lets a service's own code, such as its operations, hooks and workers, call its durable entities.
 #pragma once
 
 #include <quorate/client.hpp>
@@ -13,6 +13,7 @@
 #include <string_view>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 namespace quorate::service {
 
@@ -34,7 +35,7 @@ public:
     // nop
   }
 
-  /// Returns a client of the cluster's store and queues.
+  /// Returns a client of the cluster's store and queues. Throws in a `testing::durable_world`.
   quorate::client client() const;
 
   /// Like `durable_entities::request`, for any set that the service hosts or connects to. Errors:
@@ -42,18 +43,39 @@ public:
   template <class Message, class... Listed>
   result<reply_to<Message>> request(const entity_ref<Listed...>& receiver, const Message& message,
                                     const request_options& options = {}) const {
-    const auto set = find(receiver.set);
-    return set ? (*set)->request(receiver, message, options) : set.error();
+    detail::require_listed<Message, Listed...>();
+    return std::move(
+      request_all(entity_set<void, Message>{receiver.set}, {receiver.key}, message, options)
+        .front());
   }
   /// Calls `done` with the reply instead of blocking. `done` must not block.
   template <class Message, class... Listed>
   void request(const entity_ref<Listed...>& receiver, const Message& message,
                const request_options& options,
                quorate::client::callback<reply_to<Message>> done) const {
-    if (const auto set = find(receiver.set))
-      (*set)->request(receiver, message, options, std::move(done));
-    else
-      post_failure(set.error(), std::move(done));
+    detail::require_listed<Message, Listed...>();
+    send(receiver.set, receiver.key, detail::request_type_of<Message>(),
+         detail::write_message(message), options, detail::decoding<Message>(std::move(done)));
+  }
+  /// Sends the message to each of these entities at once, and returns their outcomes in that order.
+  template <class Message, class State, class... Listed>
+  std::vector<result<reply_to<Message>>> request_all(const entity_set<State, Listed...>& set,
+                                                     const std::vector<std::string>& keys,
+                                                     const Message& message,
+                                                     const request_options& options = {}) const {
+    detail::require_listed<Message, Listed...>();
+    std::vector<result<reply_to<Message>>> out;
+    for (const auto& reply : send_to_all(set.name, keys, detail::request_type_of<Message>(),
+                                         detail::write_message(message), options))
+      out.push_back(detail::read_reply<reply_to<Message>>(reply));
+    return out;
+  }
+
+  /// Like `durable_entities::list`, for an index of any of those sets.
+  template <class Key>
+  result<index_page<Key>> list(const index_range<Key>& range,
+                               const page_options& options = {}) const {
+    return detail::read_index_page<Key>(list_entries(range.bounds, options));
   }
 
   /// Returns a reader of a `durable_behavior::stream`, which starts after the cursor in `first`.
@@ -77,13 +99,18 @@ private:
     std::function<result<void>()> check_open;
   };
 
-  result<const durable_entities*> find(std::string_view set) const;
+  void send(std::string_view set, std::string key, const detail::request_type& type,
+            result<std::string> message, const request_options& options,
+            quorate::client::callback<std::string> done) const;
+  std::vector<result<std::string>> send_to_all(std::string_view set,
+                                               const std::vector<std::string>& keys,
+                                               const detail::request_type& type,
+                                               const result<std::string>& message,
+                                               const request_options& options) const;
+  result<detail::index_entries> list_entries(const detail::index_bounds& range,
+                                             const page_options& options) const;
   wait_control open_wait() const;
-  template <class Callback>
-  void post_failure(error failure, Callback done) const {
-    if (done)
-      detail::post_failure(client(), std::move(failure), std::move(done));
-  }
+  void post_failure(error failure, std::function<void(error)> done) const;
 
   std::shared_ptr<state> state_;
 };

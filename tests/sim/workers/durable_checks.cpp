@@ -37,6 +37,8 @@ void durable_checks::check_log() {
       sql->on_revision(changes, written);
     if (changes.size() > key_count && changes.contains(keys_.control()))
       situations_.hit(situation::sql_edit_appended);
+    std::erase_if(changes,
+                  [this](const auto& x) { return index_.on_key(x.first, x.second.view()); });
     on_revision(changes, written);
   }
 }
@@ -63,19 +65,17 @@ void durable_checks::on_revision(const changed_keys& changes, revision written) 
         deliveries.on_record(kind, key, value.view());
     rows_.on_key(key, value.view());
     waits_.on_key(key, value.view(), written);
-    if (value.empty()) {
-      reply_keys_.erase(key);
-    } else if (keys_.entity_of(folder::reply, key)) {
-      reply_keys_.insert(key);
-      stored_replies_.emplace(key, value.view());
-    }
+    if (keys_.entity_of(folder::reply, key))
+      on_reply_key(key, value.view(), written);
     if (const auto question = sharding::parse_decimal(durable::id_in(key));
         question && keys_.entity_of(folder::open, key)) {
       deliveries.on_question(*question,
                              !value.empty()
                                && durable::read_question(value.view()).value().deferred_delay_ms);
-      if (is_edit)
+      if (is_edit) {
         replies_.on_reply_removed(history.commands.at(*question).sender, *question);
+        deferrals_.on_question_closed(*question);
+      }
     }
     if (key.rfind(keys_.prefix() + std::string{pool_journal_folder}, 0) == 0)
       pool_calls.push_back(sharding::parse_decimal(value.view()).value());
@@ -94,6 +94,8 @@ void durable_checks::on_revision(const changed_keys& changes, revision written) 
     on_pool_call(index, written);
   rows_.end_revision(journals_);
   waits_.end_revision(journals_, written);
+  deferrals_.end_revision();
+  index_.end_revision(journals_);
   for (const auto& letter : deliveries.end_revision(is_edit, is_paused_, time_.now() / 1'000))
     crashes.on_dead_letter(letter);
   for (const auto& [key, value] : changes)
@@ -102,6 +104,26 @@ void durable_checks::on_revision(const changed_keys& changes, revision written) 
     is_paused_ = edit.is_paused;
   if (is_edit && is_paused_)
     situations_.hit(situation::durable_paused);
+}
+
+bool durable_checks::is_new_reply(const std::string& key, revision written) const {
+  if (sql)
+    return sql->is_new_reply(key, written);
+  const auto reply = log_.store().find(key, written);
+  return reply && reply->create_revision == written;
+}
+
+void durable_checks::on_reply_key(const std::string& key, std::string_view value,
+                                  revision written) {
+  if (value.empty()) {
+    reply_keys_.erase(key);
+    return;
+  }
+  reply_keys_.insert(key);
+  stored_replies_.emplace(key, value);
+  const auto reply = durable::reply_for(std::nullopt, shared_bytes::copy_of(value)).value();
+  deferrals_.on_reply_stored(sharding::parse_decimal(durable::id_in(key)).value(),
+                             durable::error_in_reply(reply.view()), is_new_reply(key, written));
 }
 
 void durable_checks::on_reminders(const changed_keys& changes) {
@@ -116,6 +138,7 @@ void durable_checks::on_reminders(const changed_keys& changes) {
 void durable_checks::on_removed(const std::string& entity) {
   situations_.hit(situation::durable_entity_removed);
   replies_.on_erased(entity);
+  deferrals_.on_erased(entity);
   waits_.on_asker_erased(entity);
   deliveries.on_removed(entity);
   removed_journals_[entity].push_back(std::exchange(journals_[entity], {}));
@@ -163,9 +186,7 @@ void durable_checks::on_call(const durable_call& call, revision written) {
           "a failed request changes nothing", call.command);
   const auto previous = std::exchange(command.applied_at, written);
   if (command.is_idempotent) { // The request may run again after its stored reply has expired.
-    const auto reply = store.find(reply_key(call.command), written);
-    const bool is_new = sql ? sql->is_new_reply(reply_key(call.command), written)
-                            : reply && reply->create_revision == written;
+    const bool is_new = call.defers || is_new_reply(reply_key(call.command), written);
     require(is_new && previous != written, "an idempotent request takes effect once", call.command);
   } else {
     require(!previous, "a request or delivery takes effect once", call.command);
@@ -176,6 +197,7 @@ void durable_checks::on_call(const durable_call& call, revision written) {
   waits_.on_call(call, written);
   deliveries.on_call(call);
   replies_.on_call(call);
+  deferrals_.on_call(call);
   if (command.kind == durable_command::action::reply)
     require(!store.find(keys_.asker(command.entity) + std::to_string(command.question), written),
             "an answered question leaves no record", command.question);
@@ -203,6 +225,10 @@ void durable_checks::on_reply(std::size_t request, const durable::caller_name& c
   if (sql && command.applied_at && !command.is_idempotent && !is_pool(command.entity))
     require(sql->was_applied(shard_of(command.entity), command.applied_at),
             "the database has a change before its caller has the reply", request);
+  if (durable::read_deferral(reply->view())) {
+    command.is_idempotent = true; // The deferral has given the request a key.
+    return require(static_cast<bool>(command.applied_at), "a deferral follows its commit", request);
+  }
   const auto record = durable::read_record<durable::reply_record>(reply->view()).value();
   const auto has_reply = [&record](const std::string& journal) {
     return journal.rfind(record.content.view(), 0) == 0;
@@ -216,7 +242,8 @@ void durable_checks::on_reply(std::size_t request, const durable::caller_name& c
                          || last_erasures_[command.entity] > first_sent_at_.at(request)),
                    "only an erasure or a removal ends a wait with key_absent", request);
   }
-  require(has_reply(journals_[command.entity])
+  require(static_cast<errc>(record.code) == errc::response_lost
+            || has_reply(journals_[command.entity])
             || std::any_of(removed.begin(), removed.end(), has_reply),
           "a reply reveals only committed state", request);
   if (at_start && at_start.mapped().first == removed.size() && record.code == 0)

@@ -9,10 +9,12 @@
 #include "tests/sim/cluster/events.hpp"
 #include "tests/sim/models/ledger.hpp"
 #include "tests/sim/workers/crash_checks.hpp"
+#include "tests/sim/workers/deferral_checks.hpp"
 #include "tests/sim/workers/delivery_checks.hpp"
 #include "tests/sim/workers/journal_checks.hpp"
 #include "tests/sim/workers/reply_checks.hpp"
 #include "tests/sim/workers/row_checks.hpp"
+#include "tests/sim/workers/simulated_index.hpp"
 #include "tests/sim/workers/wait_checks.hpp"
 
 #include <cstddef>
@@ -43,7 +45,9 @@ public:
       shard_keys_(options.set),
       layout_{options.shard_count, shard_hash::mixed},
       rows_(history, keys_, situations),
-      waits_(history, keys_, situations) {
+      waits_(history, keys_, situations),
+      deferrals_(history, situations),
+      index_(history, keys_, situations) {
     if (options.sql)
       sql.emplace(keys_, options.shard_count, situations);
   }
@@ -69,6 +73,9 @@ public:
   }
   bool has_erasure_notices() const noexcept {
     return waits_.has_notices();
+  }
+  bool has_held_deliveries() const {
+    return deliveries.has_held_deliveries() || index_.has_held_updates();
   }
   /// Returns whether the set's control record has been written.
   bool has_edits() const noexcept {
@@ -96,6 +103,8 @@ private:
   void on_owner_key(std::string_view key, std::string_view value);
   void on_state(const std::string& entity, std::string_view journal, revision written);
   void on_call(const durable_call& call, revision written);
+  void on_reply_key(const std::string& key, std::string_view value, revision written);
+  bool is_new_reply(const std::string& key, revision written) const;
   std::string reply_key(std::size_t request) const;
 
   reply_checks replies_;
@@ -107,6 +116,8 @@ private:
   const sharding::shard_layout layout_;
   row_checks rows_;
   question_wait_checks waits_;
+  deferral_checks deferrals_;
+  index_checks index_;
   std::size_t checked_events_ = 0;
   std::set<std::string> reply_keys_;
   bool is_paused_ = false;

@@ -84,6 +84,10 @@ struct durable_call {
   std::map<std::string, std::string> rows{};  ///< The model's rows after the call.
   bool has_seen_its_rows = true;              ///< The handler's rows were those of the model.
   std::map<std::string, std::string> seen_permits{}; ///< For a pool, its rows before the call.
+  bool defers = false;                   ///< The request leaves its reply to its question.
+  std::optional<std::size_t> deferred{}; ///< For an outcome, the request that the call may answer.
+  bool answers = false;                  ///< The call has answered that request.
+  std::string index_key{};               ///< That of the state after the call; may be empty.
 };
 
 struct durable_history {
@@ -94,6 +98,11 @@ struct durable_history {
 /// A *pool* is a semaphore without a state: each of its rows is a permit. Its handler writes the
 /// index of each call to a key with this infix.
 inline constexpr std::string_view pool_journal_folder = "pooling/";
+
+/// A *partition* of the simulated index is an entity of the same set. It has no journal.
+inline bool is_index_partition(const std::string& entity) {
+  return entity.starts_with('x');
+}
 
 inline bool is_pool(const std::string& entity) {
   return entity.front() == 'p';

@@ -1,6 +1,7 @@
 #include "tests/sim/workers/durable_handler.hpp"
 
 #include "runtime/base/text/hex.hpp"
+#include "runtime/durable/index_entries.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
 #include "tests/sim/checks/violation.hpp"
@@ -79,6 +80,8 @@ std::optional<durable::handler_result> durable_handler::handle(const durable::in
   } else {
     change_rows(input, call, out);
     out.state = out.reply = journal + std::to_string(history.calls.size()) + ' ';
+    defer_or_answer(input, call, out);
+    change_index_key(input, call, out);
   }
   if (command.is_delivery())
     out.reply = {};
@@ -99,10 +102,40 @@ void durable_handler::draw_failure(const durable::invocation& input, durable_com
   if (has_bug || !rng_.chance(20))
     return;
   delivery.was_rejected = true;
-  if (input.envelope.kind != kv::envelope_kind::question && delivery.runs % 2 == 1)
+  // The model doesn't follow a refusal that ends its question.
+  const bool is_final = input.envelope.kind == kv::envelope_kind::question
+                        || (input.questions.answered
+                            && !input.questions.answered->reply_id.empty());
+  if (!is_final && delivery.runs % 2 == 1)
     out.failure.code = errc::refused;
   else
     out.kind = durable::failure_kind::permanent;
+}
+
+/// The deferred reply's tag and key are the index of the request.
+void durable_handler::defer_or_answer(const durable::invocation& input, durable_call& call,
+                                      durable::handler_result& out) {
+  if (input.call && !out.questions.empty() && rng_.chance(workload_.deferral_percent)) {
+    const auto request = std::to_string(call.command);
+    out.defers = std::make_shared<durable::deferred_reply>(request, request);
+    call.defers = true;
+  } else if (const auto& awaited = input.questions.deferred) {
+    call.deferred = sharding::parse_decimal(awaited->tag).value();
+    call.answers = rng_.chance(out.questions.empty() ? 85 : 30);
+    if (call.answers)
+      out.deferred_outcome.emplace(out.reply);
+  }
+}
+
+void durable_handler::change_index_key(const durable::invocation& input, durable_call& call,
+                                       durable::handler_result& out) {
+  if (!workload_.has_index)
+    return;
+  const auto& previous = last_call_in(checks_.history, input.state.view()).index_key;
+  call.index_key = out.erases ? "" : rng_.chance(60) ? previous : std::string(rng_.below(3), 'k');
+  if (durable::needs_index_update(previous, call.index_key))
+    out.messages.push_back(
+      {workload_.engine.set, 'x' + durable::index_partition_of(input.key), '=' + call.index_key});
 }
 
 durable_call durable_handler::start_call(const durable::invocation& input, std::size_t index) {
@@ -117,6 +150,8 @@ durable_call durable_handler::start_call(const durable::invocation& input, std::
                     ? action::write
                     : static_cast<action>(rng_.between(static_cast<std::uint64_t>(action::send),
                                                        static_cast<std::uint64_t>(action::erase)));
+  if (input.questions.deferred != nullptr && !is_quiescing_ && rng_.chance(20))
+    call.effect = action::send;
   if (is_pool(input.key) && call.effect == action::send)
     call.effect = action::release;
   call.needs_new_release = draws_new_type();

@@ -53,6 +53,10 @@ private:
                    durable::handler_result& out);
   void change_permits(const durable::invocation& input, durable_call& call,
                       durable::handler_result& out);
+  void defer_or_answer(const durable::invocation& input, durable_call& call,
+                       durable::handler_result& out);
+  void change_index_key(const durable::invocation& input, durable_call& call,
+                        durable::handler_result& out);
   durable_call start_call(const durable::invocation& input, std::size_t index);
   std::string create(durable_command delivery);
   bool draws_new_type();

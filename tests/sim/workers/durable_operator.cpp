@@ -21,7 +21,7 @@ void durable_operator::start() {
 
 bool durable_operator::has_final_work() const {
   const auto& deliveries = checks_.deliveries;
-  return checks_.is_paused() || deliveries.has_held_deliveries()
+  return checks_.is_paused() || checks_.has_held_deliveries()
          || (workload_.padding_bytes_max > 0 && deliveries.has_dead_letters()
              && !deliveries.has_waiting_messages());
 }
@@ -82,9 +82,9 @@ durable::edit durable_operator::choose_edit(const record_list& records) {
   for (const auto& message : select(records, folder::inbox, {})) {
     if (!durable::read_delivery(message.value).is_held())
       continue;
-    if (!is_quiescing_ && rng_.chance(50))
-      return editor.retry_in_place(message);
     const auto entity = keys_.entity_of(folder::inbox, message.key).value();
+    if (is_index_partition(entity) || (!is_quiescing_ && rng_.chance(50)))
+      return editor.retry_in_place(message);
     return settle_before(editor.erase(entity, {kv::single_key(message.key)}), editor, records);
   }
   for (const auto& list : select(records, folder::reminders, {})) {
@@ -98,7 +98,7 @@ durable::edit durable_operator::choose_edit(const record_list& records) {
     return remove_reminder(editor, records, entity, reminders.back().reminder);
   }
   if (is_quiescing_)
-    return has_final_work() && !checks_.deliveries.has_held_deliveries()
+    return has_final_work() && !checks_.has_held_deliveries()
              ? editor.erase({}, {durable::range_of(keys_, folder::dead, {})})
              : durable::edit{};
   const auto entity = workload_.draw_entity(rng_);
@@ -127,11 +127,25 @@ durable::edit durable_operator::choose_edit(const record_list& records) {
                editor.erase(entity, {kv::single_key(inbox[rng_.below(inbox.size())].key)}), editor,
                records);
   }
-  return settle_before(
-    roll < 98 || checks_.sql || workload_.question_percent + workload_.pools > 0
-      ? editor.remove_entity(entity, workload_.row_percent > 0 && !checks_.sql && rng_.chance(50))
-      : editor.erase({}, durable::entity_ranges(keys_, {})),
-    editor, records);
+  if (roll < 98 || checks_.sql || workload_.question_percent + workload_.pools > 0)
+    return remove_entity(editor, records, entity);
+  return editor.erase({}, durable::entity_ranges(keys_, {}));
+}
+
+/// An indexed entity may be removed only while a handler has left it without an index key.
+durable::edit durable_operator::remove_entity(const durable::set_editor& editor,
+                                              const record_list& records,
+                                              const std::string& entity) {
+  auto removal = editor.remove_entity(entity,
+                                      workload_.row_percent > 0 && !checks_.sql && rng_.chance(50));
+  const auto states = select(records, durable::folder::state, entity);
+  const auto state = states.empty() ? kv::record{} : states.front();
+  if (!last_call_in(checks_.history, state.value.view()).index_key.empty())
+    return {};
+  if (workload_.has_index && !checks_.sql)
+    removal.transaction.blocks.front().conditions.push_back(
+      txns::mod_revision_equals(keys_.key(durable::folder::state, entity), state.mod_revision));
+  return settle_before(std::move(removal), editor, records);
 }
 
 /// Returns the removal, or else the edit that has to precede it.

@@ -55,6 +55,8 @@ private:
                               const record_list& records) const;
   durable::edit retry(const durable::set_editor& editor, const record_list& records,
                       const std::string& entity);
+  durable::edit remove_entity(const durable::set_editor& editor, const record_list& records,
+                              const std::string& entity);
   durable::edit remove_reminder(const durable::set_editor& editor, const record_list& records,
                                 const std::string& entity, const std::string& name);
   record_list select(const record_list& records, durable::folder kind,

@@ -87,6 +87,10 @@ void add_durable_faults(base::random rng, bool has_memory_limit, durable_workloa
     workload.buggy_percent = bugs.chance(70) ? bugs.between(1, 10) : 0;
   }
   add_waiting_and_rows(rng.fork(1), has_memory_limit, workload);
+  if (auto deferrals = rng.fork(65); deferrals.chance(70))
+    workload.deferral_percent = deferrals.between(30, 100);
+  // The set of a real index has no limit of attempts either.
+  workload.has_index = workload.engine.attempts_max == 0 && rng.fork(66).chance(60);
 }
 
 void use_sql_storage(base::random rng, durable_workload& workload) {

@@ -47,6 +47,8 @@ struct durable_workload {
   std::uint64_t wait_percent = 0;        ///< Requests and questions that wait for changes.
   std::uint64_t row_percent = 0;         ///< Handler calls that change rows.
   std::uint64_t pools = 0;               ///< Further entities; see `is_pool`.
+  std::uint64_t deferral_percent = 0;    ///< Asking requests that defer their replies.
+  bool has_index = false;
 
   std::string draw_entity(base::random& rng) const {
     if (pools != 0 && rng.chance(50))
@@ -59,7 +61,8 @@ durable_workload random_durable_workload(base::random rng, const std::string& se
                                          std::uint32_t shard_count);
 
 /// Adds a random subset of: two releases, lasting bugs, crashing handlers, operators, clock steps,
-/// questions, expiries, deployments, waiting, rows, pools and deferred timeouts.
+/// questions, expiries, deployments, waiting, rows, pools, deferred timeouts, deferred replies and
+/// an index.
 void add_durable_faults(base::random rng, bool has_memory_limit, durable_workload& workload);
 
 /// Puts the set into SQL, with failures, failovers and restores of its database.

@@ -255,6 +255,20 @@ void worker_durable::make_request(const std::string& entity) {
   engine().request(call, commands[index].entity, std::move(content), deadline_ms);
 }
 
+void worker_durable::await_reply(std::size_t request, const durable::caller_name& caller) {
+  const auto& command = checks_.history.commands[request];
+  const auto text = std::to_string(request);
+  const durable::call_id call{++last_call_};
+  requests_.emplace(call, request);
+  awaiting_calls_.emplace(call, caller);
+  durable::incoming_request content{text, text, request + 1};
+  content.waiter = {command.since_ms, 2 * request + rng_.between(1, 2)};
+  content.caller = caller;
+  content.awaits_reply = true;
+  engine().request(call, command.entity, std::move(content),
+                   world_.now() / 1'000 + rng_.below(3'000) + durable::wait_margin_ms);
+}
+
 void worker_durable::leave(durable::call_id call) {
   if (waiting_calls_.count(call) != 0)
     waits_.on_caller_left(call);
@@ -265,11 +279,16 @@ void worker_durable::on_replies(const durable::effects& effects) {
   for (const auto& [call, reply] : effects.replies) {
     const auto request = requests_.extract(call);
     require(!request.empty(), "a request to an entity gets one reply", call.value);
-    checks_.on_reply(request.mapped(), caller_of(request.mapped(), call), reply);
+    const auto awaiting = awaiting_calls_.extract(call);
+    const auto caller = awaiting ? awaiting.mapped() : caller_of(request.mapped(), call);
+    checks_.on_reply(request.mapped(), caller, reply);
+    if (reply && durable::read_deferral(reply->view()) && !is_quiescing_ && rng_.chance(70))
+      post_after(rng_.below(20),
+                 [this, index = request.mapped(), caller] { await_reply(index, caller); });
     waits_.on_reply(call);
     waiting_calls_.erase(call);
     arrivals_.erase(call);
-    if (!reply && reply.error().code == errc::not_ready)
+    if (!reply && reply.error().code == errc::not_ready && !awaiting)
       denied.insert(request.mapped());
   }
   for (const auto& [call, command] : requests_)
@@ -292,6 +311,11 @@ void worker_durable::check_due_reminders(const durable::invocation& input) const
 
 void worker_durable::run_handler(const durable::invocation& input) {
   check_time(input);
+  if (is_index_partition(input.key))
+    return post_after(rng_.below(workload_.handler_ms_max + 1),
+                      [this, id = input.activation, done = handle_index_update(input)] {
+                        engine().finished(id, done);
+                      });
   const auto index = command_in(input);
   const auto shard = checks_.shard_of(input.key);
   const auto duration_ms = rng_.below(

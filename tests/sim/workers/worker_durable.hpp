@@ -79,6 +79,7 @@ private:
   durable::engine& engine();
   void schedule_requests();
   void make_request(const std::string& entity);
+  void await_reply(std::size_t request, const durable::caller_name& caller);
   void leave(durable::call_id call);
   void on_replies(const durable::effects& effects);
   void schedule_clock_step();
@@ -115,6 +116,8 @@ private:
   std::map<std::uint32_t, revision> tokens_;         ///< By shard.
   std::map<durable::call_id, std::size_t> requests_; ///< The commands that await a reply.
   std::set<durable::call_id> waiting_calls_;         ///< Those of `requests_` that may wait.
+  /// Those of `requests_` that await a deferred reply, with their callers.
+  std::map<durable::call_id, durable::caller_name> awaiting_calls_;
   /// The wall times at which requests have arrived, unless they allow stale replies.
   std::map<durable::call_id, std::uint64_t> arrivals_;
   process_wait_checks waits_;
