@@ -416,9 +416,8 @@ result<detail::index_entries> durable_entities::list_entries(const detail::index
   if (ready)
     ready = check_request_set(range.set, name());
   if (ready)
-    ready = api::await_filled_index(store, range, may_wait);
-  if (ready && !options.allows_stale)
-    ready = api::await_index_updates(store, durable::index_set_name(name(), range.index), may_wait);
+    ready = api::await_index(store, durable::index_set_name(name(), range.index),
+                             {range.key_layout, options.allows_stale}, may_wait);
   const auto partitions = ready ? state_->index_set(range.index) : ready.error();
   if (!partitions)
     return partitions.error();

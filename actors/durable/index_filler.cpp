@@ -16,8 +16,9 @@ namespace quorate::api {
 
 namespace {
 
-constexpr std::chrono::milliseconds unfilled_check_interval{200};
-constexpr std::chrono::milliseconds filled_check_interval{5'000};
+/// The checks of an unfilled index start at the first interval, which doubles.
+constexpr std::chrono::milliseconds first_check_interval{50};
+constexpr std::chrono::milliseconds longest_check_interval{2'000};
 constexpr std::chrono::seconds failed_fill_delay{10};
 constexpr std::uint64_t fill_retry_timeout_ms = 60'000;
 
@@ -31,16 +32,18 @@ error fill_stopped_error() {
 index_filler::index_filler(client store, settings options)
   : store_(std::move(store)),
     options_(std::move(options)) {
-  thread_.run([this] { check_all(); });
+  thread_.run([this] { check_all(first_check_interval); });
 }
 
-void index_filler::check_all() {
+void index_filler::check_all(std::chrono::milliseconds interval) {
   bool are_filled = true;
   for (auto& each : options_.indexes)
     are_filled &= is_stopped_ || check(each).value_or(false);
+  if (are_filled)
+    interval = longest_check_interval;
   if (!is_stopped_)
-    thread_.run_after(are_filled ? filled_check_interval : unfilled_check_interval,
-                      [this] { check_all(); });
+    thread_.run_after(
+      interval, [this, interval] { check_all(std::min(2 * interval, longest_check_interval)); });
 }
 
 /// Returns whether the index is filled. A host of release 0.7.0 doesn't delete the status, so the
@@ -49,13 +52,12 @@ result<bool> index_filler::check(index& checked) {
   const auto index_set = durable::index_set_name(options_.set, checked.name);
   const auto hosts = count_hosts(index_set);
   const auto wanted = hosts ? read_wanted_status(checked) : hosts.error();
-  const auto status = wanted ? read_index_status(store_, options_.set, checked.name)
-                             : wanted.error();
+  const auto status = wanted ? read_index_status(store_, index_set) : wanted.error();
   if (!status)
     return status.error();
   if (std::exchange(checked.was_neglected, hosts->has_other_owner) && hosts->has_other_owner
       && *status) {
-    const auto erased = store_.erase(durable::set_keys{options_.set}.index_status(checked.name));
+    const auto erased = store_.erase(durable::set_keys{index_set}.index_status());
     return erased ? result<bool>{false} : erased.error();
   }
   if (*status == *wanted)
@@ -119,9 +121,13 @@ result<durable::index_status> index_filler::read_wanted_status(const index& chec
 /// A host without the index deletes the unfinished status, which makes the last write fail.
 result<void> index_filler::fill(const index& filled, durable::index_status status) {
   const auto index_set = durable::index_set_name(options_.set, filled.name);
-  const auto key = durable::set_keys{options_.set}.index_status(filled.name);
+  const auto key = durable::set_keys{index_set}.index_status();
   status.is_complete = false;
-  const auto begun = store_.put(key, durable::write_record(status));
+  const auto begun = store_.run(
+    txn{{},
+        {put_request{durable::set_keys{options_.set}.index(filled.name), "1"},
+         put_request{key, durable::write_record(status)}},
+        {}});
   auto done = begun ? await_updates(filled) : begun.error();
   if (done) {
     options_.log({errc::none, "The index '" + index_set + "' is being filled."});
@@ -135,7 +141,7 @@ result<void> index_filler::fill(const index& filled, durable::index_status statu
   status.is_complete = true;
   const auto written = hosts->has_other_host
                          ? txn_result{}
-                         : store_.run(txn{{is_unchanged(key, *begun)},
+                         : store_.run(txn{{is_unchanged(key, begun->at)},
                                           {put_request{key, durable::write_record(status)}},
                                           {}});
   if (!written || !written->succeeded)
@@ -147,8 +153,8 @@ result<void> index_filler::fill(const index& filled, durable::index_status statu
 }
 
 result<void> index_filler::await_updates(const index& filled) const {
-  return await_index_updates(store_, durable::index_set_name(options_.set, filled.name),
-                             [this] { return !is_stopped_; });
+  return await_index(store_, durable::index_set_name(options_.set, filled.name), {},
+                     [this] { return !is_stopped_; });
 }
 
 /// Removes the entries of the entities that were erased while no host had the index.

@@ -55,7 +55,7 @@ private:
     bool is_own_turn = false; ///< This process is the oldest host.
   };
 
-  void check_all();
+  void check_all(std::chrono::milliseconds interval);
   result<bool> check(index& checked);
   result<host_census> count_hosts(const std::string& index_set) const;
   result<durable::index_status> read_wanted_status(const index& checked) const;

@@ -42,11 +42,18 @@ durable::index_scan::reply on_index_scan(const durable_entity<index_partition>& 
   return out;
 }
 
-/// Repeats `check` until it returns true. Returns false if the caller gives up first.
-result<bool> poll_index(const std::function<bool()>& may_wait,
-                        const std::function<result<bool>()>& check) {
-  return client_side::retry_for(real_clock(), limits::job_duration_ms_max, {1, 100}, check,
-                                [&](const result<bool>& x) { return x && !*x && may_wait(); });
+/// Returns nothing unless the step has read a status.
+std::optional<durable::index_status> status_in(const kv::txn_step_result& step) {
+  const auto* stored = sharding::first_record_of(step);
+  const auto status = durable::read_record<durable::index_status>(
+    stored != nullptr ? stored->value.view() : "");
+  return status ? std::optional{*status} : std::nullopt;
+}
+
+result<kv::txn_read_reply> read_together(const client& store, std::vector<kv::txn_step> queries) {
+  return request_and_wait<kv::txn_read_reply>(
+    store,
+    kv::store_request{kv::txn_read_request{txns::single_block_txn({{}, std::move(queries), {}})}});
 }
 
 } // namespace
@@ -69,6 +76,8 @@ durable_options index_options_of(durable_options indexed) {
   indexed.accepted_ports = other_ports::none;
   indexed.on_committed_call = nullptr;
   indexed.history = {};
+  indexed.cache_bytes_max = SIZE_MAX; // Each page needs all partitions. The process's budget
+                                      // applies.
   indexed.idle_timeout = std::max<std::chrono::milliseconds>(indexed.idle_timeout,
                                                              std::chrono::hours{24});
   return indexed;
@@ -105,77 +114,66 @@ result<detail::index_entries> read_index(const broadcaster& send, const detail::
 }
 
 result<std::optional<durable::index_status>> read_index_status(const client& store,
-                                                               const std::string& set,
-                                                               std::string_view index) {
-  const auto stored = client{store}.get(durable::set_keys{set}.index_status(index));
-  if (!stored)
-    return stored.error();
-  const auto status = durable::read_record<durable::index_status>(*stored ? (*stored)->value : "");
-  return status ? std::optional{*status} : std::nullopt;
+                                                               const std::string& index_set) {
+  const auto found = read_together(
+    store, {txns::key_value_query(kv::single_key(durable::set_keys{index_set}.index_status()))});
+  if (!found)
+    return found.error();
+  return status_in(found->results.blocks.at(0).steps.at(0));
 }
 
 /// An update leaves its inbox in the transaction that applies it.
-result<void> await_index_updates(const client& store, const std::string& index_set,
-                                 const std::function<bool()>& may_wait) {
-  auto query = txns::first_key_query(
-    durable::range_of(durable::set_keys{index_set}, durable::folder::inbox, {}));
-  const auto is_drained = [&]() -> result<bool> {
-    const auto found = request_and_wait<kv::range_reply>(
-      store, kv::store_request{kv::range_request{query}});
+result<void> await_index(const client& store, const std::string& index_set,
+                         const index_demand& demand, const std::function<bool()>& may_wait) {
+  const durable::set_keys keys{index_set};
+  auto updates = txns::first_key_query(durable::range_of(keys, durable::folder::inbox, {}));
+  const auto check = [&]() -> result<void> {
+    const auto found = read_together(
+      store, {txns::key_value_query(kv::single_key(keys.index_status())), updates});
     if (!found)
       return found.error();
-    if (!query.max_create_revision)
-      query.max_create_revision = found->store_revision;
-    if (!found->range.records.empty()) // No earlier key is left.
-      query.keys.from = found->range.records.front().key;
-    return found->range.records.empty() && !found->range.has_more;
+    const auto& steps = found->results.blocks.at(0).steps;
+    if (!updates.max_create_revision)
+      updates.max_create_revision = found->store_revision;
+    const auto status = status_in(steps.at(0));
+    if (demand.key_layout && status && status->key_layout != *demand.key_layout)
+      return make_error(errc::invalid_argument,
+                        "The index '" + index_set + "' has another key type.");
+    if (demand.key_layout && !(status && status->is_complete))
+      return make_error(
+        errc::not_ready,
+        "The index '" + index_set
+          + "' isn't filled yet. The fill starts when all hosts of its set have the index; see their logs.");
+    if (demand.allows_stale || sharding::first_record_of(steps.at(1)) == nullptr)
+      return {};
+    return make_error(errc::not_ready, "The index '" + index_set
+                                         + "' lags behind its entities. See 'quorate entity ls'.");
   };
-  const auto drained = poll_index(may_wait, is_drained);
-  if (!drained || *drained)
-    return drained ? result<void>{} : drained.error();
-  return make_error(errc::not_ready, "The index '" + index_set
-                                       + "' lags behind its entities. See 'quorate entity ls'.");
-}
-
-result<void> await_filled_index(const client& store, const detail::index_bounds& range,
-                                const std::function<bool()>& may_wait) {
-  const auto name = durable::index_set_name(range.set, range.index);
-  const auto is_filled = [&]() -> result<bool> {
-    const auto status = read_index_status(store, std::string{range.set}, range.index);
-    if (!status || !*status)
-      return status ? result<bool>{false} : status.error();
-    if ((*status)->key_layout != range.key_layout)
-      return make_error(errc::invalid_argument, "The index '" + name + "' has another key type.");
-    return (*status)->is_complete;
-  };
-  const auto filled = poll_index(may_wait, is_filled);
-  if (!filled || *filled)
-    return filled ? result<void>{} : filled.error();
-  return make_error(
-    errc::not_ready,
-    "The index '" + name
-      + "' isn't filled yet. The fill starts when all hosts of its set have the index; see their logs.");
+  return client_side::retry_for(
+    real_clock(), limits::job_duration_ms_max, {1, 100}, check,
+    [&](const result<void>& x) { return !x && x.error().code == errc::not_ready && may_wait(); });
 }
 
 result<void> announce_hooks(const client& store, const std::string& set,
                             const std::vector<index_type>& indexes, bool has_hooks) {
   const durable::set_keys keys{set};
-  const auto found = request_and_wait<kv::txn_read_reply>(
-    store, kv::store_request{kv::txn_read_request{txns::single_block_txn(
-             {{},
-              {txns::keys_only_query(kv::single_key(keys.hooks())),
-               txns::keys_only_query(kv::prefix_range(keys.index_status({})))},
-              {}})}});
+  const auto found = read_together(store,
+                                   {txns::keys_only_query(kv::single_key(keys.hooks())),
+                                    txns::keys_only_query(kv::prefix_range(keys.index({})))});
   if (!found)
     return found.error();
   const auto& steps = found->results.blocks.at(0).steps;
   std::vector<kv::txn_step> changes;
   if (has_hooks != (sharding::first_record_of(steps.at(0)) != nullptr))
     changes.push_back(has_hooks ? txns::put(keys.hooks(), "1") : txns::erase(keys.hooks()));
-  for (const auto& status : std::get<kv::range_result>(steps.at(1)).records)
-    if (std::ranges::none_of(
-          indexes, [&](const index_type& x) { return keys.index_status(x.name) == status.key; }))
-      changes.push_back(txns::erase(status.key));
+  for (const auto& listed : std::get<kv::range_result>(steps.at(1)).records) {
+    const auto name = kv::unescape_name(durable::id_in(listed.key)).value_or("");
+    if (std::ranges::contains(indexes, name, &index_type::name))
+      continue;
+    changes.push_back(txns::erase(listed.key));
+    changes.push_back(
+      txns::erase(durable::set_keys{durable::index_set_name(set, name)}.index_status()));
+  }
   if (changes.empty())
     return {};
   const auto written = write_and_wait(store, txns::grouped_steps(changes));

@@ -33,16 +33,16 @@ result<detail::index_entries> read_index(const broadcaster& send, const detail::
 
 /// Returns nothing if the index has no status. Blocks, like the following functions.
 result<std::optional<durable::index_status>> read_index_status(const client& store,
-                                                               const std::string& set,
-                                                               std::string_view index);
-/// Waits until the index has applied the updates that were sent before this call. Errors:
-/// `not_ready` once `may_wait` is false.
-result<void> await_index_updates(const client& store, const std::string& index_set,
-                                 const std::function<bool()>& may_wait);
-/// Waits until the index is filled. Errors: `not_ready` once `may_wait` is false;
-/// `invalid_argument` for another key type.
-result<void> await_filled_index(const client& store, const detail::index_bounds& range,
-                                const std::function<bool()>& may_wait);
+                                                               const std::string& index_set);
+
+struct index_demand {
+  std::optional<std::string> key_layout{}; ///< If set, the index must be filled, with such keys.
+  bool allows_stale = false; ///< Otherwise it must have applied the updates from before the call.
+};
+
+/// Errors: `not_ready` once `may_wait` is false; `invalid_argument` for another key type.
+result<void> await_index(const client& store, const std::string& index_set,
+                         const index_demand& demand, const std::function<bool()>& may_wait);
 
 /// Precedes a host's join. Records whether the host has hooks, and deletes the status of each index
 /// that the host wouldn't maintain.

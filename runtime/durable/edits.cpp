@@ -197,6 +197,7 @@ edit set_editor::remove_entity(const std::string& entity, bool leaves_rows) cons
       changes.then.emplace_back(kv::erase_step{{range.from, notice_key}});
     else if (!leaves_rows || range.from != keys_.rows(entity))
       changes.then.emplace_back(kv::erase_step{range});
+  changes.then.push_back(txns::erase(keys_.index_status()));
   auto out = make_edit({entity}, changes, true);
   txns::nest_block(out.transaction, 0,
                    {{txns::key_exists(keys_.asker(entity))},
@@ -209,6 +210,8 @@ edit set_editor::erase(const std::string& entity, const std::vector<kv::key_rang
   kv::txn_block changes;
   for (const auto& range : ranges)
     changes.then.emplace_back(kv::erase_step{range});
+  if (!ranges.empty())
+    changes.then.push_back(txns::erase(keys_.index_status()));
   return make_edit({entity}, changes);
 }
 

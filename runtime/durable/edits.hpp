@@ -4,6 +4,8 @@
 // reload the edited entities, serializes operators, and lets a transaction take effect at most
 // once, even if it is sent again. If a condition fails, the caller reads everything again.
 //
+// If the set is an index, a deletion also deletes its status, so that the index is filled again.
+//
 // Thread safety: values, and functions without shared state.
 #pragma once
 

@@ -54,7 +54,8 @@ struct erasure_request {
   QUORATE_SCHEMA("_quorate/erase", 1)
 };
 
-/// The progress of an index. A host without that index deletes the record when it joins.
+/// The progress of an index. A host without that index deletes the record when it joins, and so
+/// does an operator who deletes data of the index.
 struct index_status {
   std::string key_layout{};
   std::uint64_t epochs = 0; ///< The sum of the `attachment::epoch`s of the set and of the index.

@@ -107,9 +107,13 @@ public:
   std::string hooks() const {
     return markers_ + "hooks";
   }
-  /// Returns the key of an `index_status`; for an empty name, the prefix of those keys.
-  std::string index_status(std::string_view name) const {
+  /// Returns the key that says that an index may have a status; for an empty name, the prefix.
+  std::string index(std::string_view name) const {
     return markers_ + "index/" + kv::escape_name(name);
+  }
+  /// Returns the key of the `index_status`, if this set is an index.
+  std::string index_status() const {
+    return markers_ + "filled";
   }
   /// Returns the key of the set's `control_record`.
   std::string control() const {

@@ -52,10 +52,11 @@ public:
     return delay_ms && *delay_ms < remaining_ms ? delay_ms : std::nullopt;
   }
 
-  /// The handler has committed, and has deferred its reply. The request now has a key.
+  /// The handler has committed, and has deferred its reply. The request now has a key, and
+  /// continues as after `not_ready`.
   void on_deferral() noexcept {
     safety_ = kind::idempotent;
-    is_waiting_ = is_deferred_ = true;
+    is_deferred_ = true;
   }
 
   bool is_waiting() const noexcept {

@@ -232,6 +232,15 @@ TEST_P(hosted_index, follows_imports_removals_and_rewrites_like_a_hook) {
   EXPECT_THAT(set->list(by_owner.all()).value().keys, ElementsAre(task_key{"b", 7}));
 }
 
+TEST_P(hosted_index, is_filled_again_after_an_operator_has_removed_a_partition) {
+  host(indexed_tasks());
+  put("t", "a");
+  EXPECT_THAT(list_all(*set, by_owner.all()), ElementsAre("t"));
+  const auto row = list_durable_items(store, "tasks.by_owner", quorate::durable_item_kind::row);
+  ASSERT_TRUE(remove_durable_entity(store, "tasks.by_owner", row.value().items.at(0).key));
+  EXPECT_THAT(list_all(*set, by_owner.all()), ElementsAre("t"));
+}
+
 TEST_P(hosted_index, refuses_another_key_type) {
   host(indexed_tasks());
   EXPECT_TRUE(list_all(*set, by_owner.all()).empty());
