@@ -2,6 +2,7 @@
 
 #include "service/durable/client_state.hpp"
 #include "service/durable/operation_route.hpp"
+#include "service/json_api/responses.hpp"
 
 #include <quorate/internal/durable.hpp>
 
@@ -85,14 +86,15 @@ result<request_options> durable_world::admit(std::string_view set, std::string_v
   const auto verified = service_.authenticator_ ? service_.authenticator_(request, client_)
                                                 : caller();
   if (!verified)
-    return verified.error();
+    return service::to_denial(verified.error());
   request.caller = *verified;
   if (const auto admitted = service_.authorizer_ ? service_.authorizer_(request, client_)
                                                  : result<void>{};
       !admitted)
-    return admitted.error();
+    return service::to_denial(admitted.error());
   request_options out{std::string{request.header("Idempotency-Key")}};
   out.caller = *verified;
+  out.port.source = detail::request_source::own_port;
   return out;
 }
 

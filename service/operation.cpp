@@ -3,6 +3,9 @@
 #include <quorate/internal/durable.hpp>
 
 #include <algorithm>
+#include <format>
+#include <mutex>
+#include <ranges>
 
 namespace quorate::service {
 
@@ -35,21 +38,50 @@ void operation_call::set_cookie(std::string_view name, std::string_view value,
   text += options.is_same_site ? "; SameSite=Lax" : "; SameSite=None";
 }
 
-std::chrono::milliseconds operation_call::timeout_or(std::chrono::milliseconds chosen) const {
+std::chrono::milliseconds operation_call::timeout_or(std::chrono::milliseconds chosen,
+                                                     std::chrono::milliseconds default_max) const {
   if (chosen.count() > 0 || !from_.time_left)
     return chosen;
-  return std::max(from_.time_left(), std::chrono::milliseconds{1});
+  return std::clamp(from_.time_left(), std::chrono::milliseconds{1}, default_max);
 }
 
-/// A repeated call derives the same keys if it sends each type of message in the same order.
-request_options operation_call::complete(request_options options,
-                                         const detail::type_description& message) {
-  const auto ordinal = ++request_counts_[message.tag];
-  if (const auto key = http_.header("Idempotency-Key");
-      options.idempotency_key.empty() && !key.empty())
-    options.idempotency_key = std::string{key} + '/' + std::string{http_.message} + '/'
-                              + name_of_message(message) + '/' + std::to_string(ordinal);
-  options.timeout = timeout_or(options.timeout);
+/// A repeated call derives the same keys, also if it skips an entity or changes their order.
+std::vector<result<std::string>> operation_call::send_to_all(std::string_view set,
+                                                             const std::vector<std::string>& keys,
+                                                             const detail::request_type& type,
+                                                             const result<std::string>& message,
+                                                             request_options options) {
+  std::mutex mutex;
+  std::vector<service_client::wait_control> waits; // A drain ends them.
+  if (!options.on_wait)
+    options.on_wait = [&](std::function<void()> stop_waiting) {
+      const std::lock_guard guard{mutex};
+      waits.emplace_back(service_.open_wait()).on_wait(std::move(stop_waiting));
+    };
+  const auto key = http_.header("Idempotency-Key");
+  if (key.empty() || !options.idempotency_key.empty())
+    return service_.send_to_all(set, keys, type, message, complete(options));
+  const auto name = name_of_message(type.message);
+  std::map<std::size_t, std::vector<std::size_t>> positions_by_ordinal;
+  for (std::size_t position = 0; position < keys.size(); ++position)
+    positions_by_ordinal[++request_counts_[{std::string{set}, keys[position], name}]].push_back(
+      position);
+  std::vector<result<std::string>> out(keys.size(), std::string{});
+  for (const auto& [ordinal, positions] : positions_by_ordinal) {
+    options.idempotency_key = std::format("{}{}/{}/{}/{}", derived_key_prefix, key, http_.message,
+                                          name, ordinal);
+    const auto receivers = positions
+                           | std::views::transform([&keys](std::size_t x) { return keys[x]; })
+                           | std::ranges::to<std::vector>();
+    auto replies = service_.send_to_all(set, receivers, type, message, complete(options));
+    for (auto&& [position, reply] : std::views::zip(positions, replies))
+      out[position] = std::move(reply);
+  }
+  return out;
+}
+
+request_options operation_call::complete(request_options options) const {
+  options.timeout = timeout_or(options.timeout, std::chrono::milliseconds::max());
   if (options.caller.empty())
     options.caller = caller();
   options.port.source = detail::request_source::own_port; // An empty name is then anonymous.

@@ -40,6 +40,7 @@ durable::engine_options engine_options_of(const handler_table& handlers,
   durable::engine_options out;
   out.set = handlers.set();
   out.has_hooks = handlers.has_hooks();
+  out.ignores_pause = handlers.is_index();
   out.shard_count = shard_count_of(options);
   out.idle_timeout_ms = clamp_job_duration_ms(options.idle_timeout);
   out.cache_bytes_max = options.cache_bytes_max;
@@ -336,6 +337,7 @@ void durable_host::on_call(incoming_call call) {
   if (request) {
     request->caller = from->name();
     request->allows_stale = from->allows_stale;
+    request->hides_mistakes |= from->port.source != detail::request_source::native;
     form.hides_exception = !from->client.empty();
     return start_request(std::move(call), std::move(*request), form);
   }

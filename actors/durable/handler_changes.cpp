@@ -71,6 +71,15 @@ void handler_table::run_import_hooks(durable_context::call& current,
   reminders.insert_range(reminders.begin(), std::move(imported));
 }
 
+/// Keeps only the failure of the hooks.
+void handler_table::try_import_hooks(durable_context::call& current,
+                                     const shared_bytes& state) const {
+  auto kept = current.output;
+  run_hooks(current, state, change_cause::operation);
+  kept.failure = std::move(current.output.failure);
+  current.output = std::move(kept);
+}
+
 /// `after` is a stored state, or empty. An operator may replace or remove an unreadable state.
 void handler_table::run_hooks(durable_context::call& current, const shared_bytes& after,
                               change_cause cause) const {
@@ -104,7 +113,8 @@ void handler_table::update_indexes(durable_context::call& current,
   const auto& type = detail::description_of<durable::index_update>();
   for (std::size_t index = 0; index < program_.indexes.size(); ++index) {
     const auto& key = change.new_keys[index];
-    if (!is_forced && !durable::needs_index_update(change.old_keys[index], key))
+    const auto& old_key = change.old_keys[index];
+    if (!is_forced && old_key && !durable::needs_index_update(*old_key, key))
       continue;
     if (!current.accept_as(durable::failure_kind::attempt,
                            durable::check_index_entry({key, entity})))

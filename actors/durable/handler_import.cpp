@@ -212,8 +212,10 @@ void handler_table::run_import(durable_context::call& current) const {
                                               added, input.wall_ms);
   output.reply = durable::write_record(reply);
   output.passivates = !request->total; // An import of many entities would fill the cache.
-  if (reply.verdict != durable::import_verdict::accepted || request->is_dry_run)
+  if (reply.verdict != durable::import_verdict::accepted)
     return;
+  if (request->is_dry_run)
+    return request->is_first ? try_import_hooks(current, added.state) : void();
   output.reminders = std::move(timer_changes);
   if (request->is_first) {
     output.state = added.state;

@@ -14,9 +14,10 @@ namespace {
 error to_deferred_error(const error& failure) {
   const bool is_verdict = failure.code == errc::refused || failure.code == errc::not_found
                           || failure.code == errc::invalid_argument;
-  const auto text = is_verdict ? failure.message
-                               : "The request has taken effect, but has then failed with "
-                                   + to_string(failure);
+  const auto text = is_verdict || failure.code == errc::response_lost
+                      ? failure.message
+                      : "The request has taken effect, but has then failed with "
+                          + to_string(failure);
   return {is_verdict ? failure.code : errc::response_lost,
           std::string{base::truncate_utf8(text, limits::job_error_text_bytes_max)}};
 }

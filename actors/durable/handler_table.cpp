@@ -1,5 +1,6 @@
 #include "actors/durable/handler_table.hpp"
 
+#include "quorate/internal/durable.hpp"
 #include "actors/durable/handler_context.hpp"
 #include "actors/durable/job_text.hpp"
 #include "actors/durable/type_registry.hpp"
@@ -327,10 +328,15 @@ result<durable::incoming_request> handler_table::accept(
   if (!out)
     return out;
   out->waiter = request.waiter;
-  out->is_json = is_json;
+  out->hides_mistakes = is_json;
   out->awaits_reply = request.awaits_reply;
-  if (request.only_reads && out->type_index
-      && program_.message_kinds[*out->type_index] == detail::message_handler_kind::write)
+  if (!out->type_index)
+    return out;
+  const bool may_write = program_.message_kinds[*out->type_index]
+                         == detail::message_handler_kind::write;
+  if (!may_write && out->idempotency_key.starts_with(derived_key_prefix))
+    out->idempotency_key.clear(); // A repeated login must not see a user who was removed since.
+  if (request.only_reads && may_write)
     return make_error(errc::invalid_argument, "The request may only read, but the handler of "
                                                 + describe_tag(out->message.view())
                                                 + " isn't from on_read.");

@@ -54,6 +54,9 @@ public:
   result<void> use_local_types();
   /// Returns this process's layout of a state, row or message, or an empty string.
   std::string layout_of(std::string_view stored) const;
+  bool is_index() const noexcept {
+    return program_.is_index;
+  }
   /// Returns whether the behavior has a change hook or an index.
   bool has_hooks() const noexcept {
     return static_cast<bool>(program_.run_change);
@@ -130,6 +133,7 @@ private:
   void run_index_refresh(durable_context::call& current) const;
   void run_hooks(durable_context::call& current, const shared_bytes& after,
                  change_cause cause) const;
+  void try_import_hooks(durable_context::call& current, const shared_bytes& state) const;
   void run_import_hooks(durable_context::call& current,
                         const durable::import_request& request) const;
   void update_indexes(durable_context::call& current,

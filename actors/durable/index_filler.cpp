@@ -66,7 +66,7 @@ result<bool> index_filler::check(index& checked) {
       || std::chrono::steady_clock::now() < checked.retry_at)
     return false;
   const auto filled = fill(checked, *wanted);
-  if (!filled && !is_stopped_) {
+  if (!filled && !is_stopped_ && filled.error().code != errc::precondition_failed) {
     checked.retry_at = std::chrono::steady_clock::now() + failed_fill_delay;
     options_.log({filled.error().code, "The fill of the index '" + index_set
                                          + "' will start again: " + filled.error().message});
@@ -106,16 +106,12 @@ result<index_filler::host_census> index_filler::count_hosts(const std::string& i
   return out;
 }
 
-/// An adopted database may have the set and its index from different times.
+/// An adopted database may have the set from another time than its index.
 result<durable::index_status> index_filler::read_wanted_status(const index& checked) const {
-  durable::index_status out{checked.key_layout, 0, true};
-  for (const auto& set : {options_.set, durable::index_set_name(options_.set, checked.name)}) {
-    const auto control = read_control_record(store_, set);
-    if (!control)
-      return control.error();
-    out.epochs += control->database.epoch;
-  }
-  return out;
+  const auto control = read_control_record(store_, options_.set);
+  if (!control)
+    return control.error();
+  return durable::index_status{checked.key_layout, control->database.epoch, true};
 }
 
 /// A host without the index deletes the unfinished status, which makes the last write fail.

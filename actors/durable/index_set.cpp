@@ -1,11 +1,13 @@
 #include "actors/durable/index_set.hpp"
 
+#include "quorate/durable/inspection.hpp"
 #include "actors/process/real_clock.hpp"
 #include "actors/queues/queue_requests.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/durable/edits.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_builder.hpp"
+#include "runtime/sharding/keys.hpp"
 
 #include <algorithm>
 #include <ranges>
@@ -23,6 +25,7 @@ struct index_row {
 
 constexpr table<durable::index_entry, index_row> index_entries{"entries"};
 constexpr table<std::string, durable::index_update> index_keys{"keys"};
+constexpr std::string_view key_type_table = "key_type";
 
 void on_index_update(durable_entity<index_partition>& self, const durable::index_update& update) {
   durable::update_index(self[index_entries], self[index_keys], self.sender(), update);
@@ -40,6 +43,12 @@ durable::index_scan::reply on_index_scan(const durable_entity<index_partition>& 
     if (entry >= scan.from && (!has_end || entry < scan.to))
       out.push_back(std::move(entry));
   return out;
+}
+
+std::vector<std::string> index_partitions() {
+  return std::views::iota(0U, durable::index_partition_count)
+         | std::views::transform([](std::uint32_t x) { return std::to_string(x); })
+         | std::ranges::to<std::vector>();
 }
 
 /// Returns nothing unless the step has read a status.
@@ -61,10 +70,11 @@ result<kv::txn_read_reply> read_together(const client& store, std::vector<kv::tx
 /// The third table has no rows. It makes the set record the key's type, and refuse another type.
 detail::durable_program index_program_of(const index_type& index) {
   auto out = durable_behavior<index_partition>{}
-               .use(index_entries, index_keys, table<std::string, index_row>{"key_type"})
+               .use(index_entries, index_keys, table<std::string, index_row>{key_type_table})
                .on<durable::index_update>(on_index_update)
                .on_read<durable::index_scan>(on_index_scan)
                .to_program();
+  out.is_index = true;
   out.tables.back().key_layout = index.key_layout;
   out.tables.back().describe_key_enums = index.describe_key_enums;
   return out;
@@ -72,12 +82,12 @@ detail::durable_program index_program_of(const index_type& index) {
 
 durable_options index_options_of(durable_options indexed) {
   indexed.shards.count = durable::index_partition_count * 8; // Few partitions share a shard.
+  indexed.database = nullptr;
   indexed.attempts_max = 0;
   indexed.accepted_ports = other_ports::none;
   indexed.on_committed_call = nullptr;
   indexed.history = {};
-  indexed.cache_bytes_max = SIZE_MAX; // Each page needs all partitions. The process's budget
-                                      // applies.
+  indexed.cache_bytes_max = SIZE_MAX; // Each page needs all partitions.
   indexed.idle_timeout = std::max<std::chrono::milliseconds>(indexed.idle_timeout,
                                                              std::chrono::hours{24});
   return indexed;
@@ -85,7 +95,7 @@ durable_options index_options_of(durable_options indexed) {
 
 error explain_index_failure(const index_type& index, error cause) {
   cause.message = "The index '" + durable::index_set_name(index.set, index.name)
-                  + (cause.code == errc::invalid_argument
+                  + (cause.message.contains(key_type_table)
                        ? "' can't be hosted. For another key type, give the index a new name. "
                        : "' can't be hosted. ")
                   + cause.message;
@@ -97,13 +107,10 @@ result<detail::index_entries> read_index(const broadcaster& send, const detail::
   const auto scan = durable::plan_index_scan(range, options);
   if (!scan)
     return scan.error();
-  std::vector<std::string> partitions;
-  for (const auto number : std::views::iota(0U, durable::index_partition_count))
-    partitions.push_back(std::to_string(number));
   request_options reading{.timeout = options.timeout, .only_reads = true};
   reading.allows_stale = options.allows_stale;
   std::vector<durable::index_entry> found;
-  for (const auto& reply : send(partitions, detail::request_type_of<durable::index_scan>(),
+  for (const auto& reply : send(index_partitions(), detail::request_type_of<durable::index_scan>(),
                                 detail::write_message(*scan), reading)) {
     auto entries = detail::read_reply<durable::index_scan::reply>(reply);
     if (!entries)
@@ -177,6 +184,29 @@ result<void> announce_hooks(const client& store, const std::string& set,
   if (changes.empty())
     return {};
   const auto written = write_and_wait(store, txns::grouped_steps(changes));
+  return written ? result<void>{} : written.error();
+}
+
+result<void> remove_index_set(client store, const std::string& index_set) {
+  const durable::set_keys keys{index_set};
+  const auto recorded = store.get(keys.table(key_type_table));
+  if (!recorded || !*recorded)
+    return recorded ? make_error(errc::key_absent, "The set has no index of that name.")
+                    : recorded.error();
+  for (const auto& partition : index_partitions())
+    if (auto removed = remove_durable_entity(store, index_set, partition);
+        !removed && removed.error().code != errc::key_absent)
+      return removed;
+  const sharding::shard_keys shards{index_set};
+  const auto erase_all = [](const std::string& prefix) {
+    return kv::erase_step{kv::prefix_range(prefix)};
+  };
+  const auto written = write_and_wait(
+    store,
+    txns::single_block_txn(
+      {{durable::has_no_new_key(kv::prefix_range(shards.members_prefix()), {})},
+       {erase_all(keys.prefix()), erase_all(keys.markers_prefix()), erase_all(shards.prefix())},
+       {txns::erase(keys.index_status())}}));
   return written ? result<void>{} : written.error();
 }
 

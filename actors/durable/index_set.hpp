@@ -16,7 +16,7 @@ namespace quorate::api {
 using index_type = detail::durable_program::index_type;
 
 detail::durable_program index_program_of(const index_type& index);
-/// Returns the options of an index's set, which never gives up on an update.
+/// Returns the options of an index's set, which is in the store, and never gives up on an update.
 durable_options index_options_of(durable_options indexed);
 
 /// Returns the error of a host that can't join an index's set.
@@ -48,5 +48,8 @@ result<void> await_index(const client& store, const std::string& index_set,
 /// that the host wouldn't maintain.
 result<void> announce_hooks(const client& store, const std::string& set,
                             const std::vector<index_type>& indexes, bool has_hooks);
+
+/// See `remove_durable_index`.
+result<void> remove_index_set(client store, const std::string& index_set);
 
 } // namespace quorate::api

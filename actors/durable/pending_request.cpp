@@ -112,11 +112,10 @@ void pending_request::on_reply(const result<std::string>& reply) {
                         [self = shared_from_this()] { self->attempt(); });
 }
 
-/// Such a request is in progress, so a drain completes it instead of ending its wait.
 void pending_request::await_deferred_reply(std::string_view idempotency_key) {
   content_.idempotency_key = idempotency_key;
   retry_.on_deferral();
-  on_wait_ = nullptr;
+  is_deferred_ = true;
   on_reply(make_error(errc::not_ready));
 }
 
@@ -124,9 +123,19 @@ void pending_request::begin_wait() {
   waiter_ = {actors::unix_time_ms(), to_.timers->next_waiter_number()};
   if (const auto on_wait = std::exchange(on_wait_, nullptr))
     on_wait([weak = weak_from_this()] {
-      if (const auto self = weak.lock(); self != nullptr && !self->is_stopped_.exchange(true))
-        self->send_stop();
+      if (const auto self = weak.lock())
+        self->stop_waiting(self->is_deferred_ ? durable::deferred_reply_grace_ms : 0);
     });
+}
+
+void pending_request::stop_waiting(std::uint64_t delay_ms) {
+  if (delay_ms != 0)
+    to_.timers->run_after(std::chrono::milliseconds{delay_ms}, [weak = weak_from_this()] {
+      if (const auto self = weak.lock())
+        self->stop_waiting(0);
+    });
+  else if (!is_stopped_.exchange(true))
+    send_stop();
 }
 
 /// The calls to a key keep their order, so the stop follows the attempt.

@@ -55,6 +55,7 @@ private:
   void on_reply(const result<std::string>& reply);
   void await_deferred_reply(std::string_view idempotency_key);
   void begin_wait();
+  void stop_waiting(std::uint64_t delay_ms);
   void send_stop() const;
   void on_caller_left();
   void cancel_attempt();
@@ -74,7 +75,8 @@ private:
   durable::request_retry retry_;
   error last_failure_;
   std::weak_ptr<shards::state> attempt_set_;
-  durable::waiter_id waiter_; ///< Constant once it is set.
+  durable::waiter_id waiter_;            ///< Constant once it is set.
+  std::atomic<bool> is_deferred_{false}; ///< As in `retry_`, for other threads.
   std::atomic<bool> is_stopped_{false};
   std::atomic<bool> is_cancelled_{false};
   std::atomic<std::uint64_t> attempt_id_{0}; ///< Identifies the last attempt that may not wait.

@@ -174,10 +174,14 @@ void durable_testbed::add_problem(error problem) {
 
 // -- time and requests ----------------------------------------------------------------------------
 
+std::chrono::system_clock::time_point durable_testbed::now() const {
+  return std::chrono::system_clock::time_point{
+    std::chrono::milliseconds{host_->context.now.wall_ms}};
+}
+
 void durable_testbed::advance(std::chrono::milliseconds duration) {
-  const auto& now = host_->context.now;
-  for (const auto end_ms = now.wall_ms + api::clamp_job_duration_ms(duration);
-       now.wall_ms < end_ms;)
+  const auto end_ms = host_->context.now.wall_ms + api::clamp_job_duration_ms(duration);
+  while (host_->context.now.wall_ms < end_ms)
     host_->advance_once(end_ms);
 }
 

@@ -51,7 +51,7 @@ durable::waiter_id test_set::request(const std::string& key, const detail::reque
       timeout_ms != 0 ? waiter : durable::waiter_id{},
       options.only_reads},
      waiter,
-     durable::caller_info{options.caller, options.port}.name(),
+     {options.caller, options.port},
      context_.now.steady_ms + std::max<std::uint64_t>(timeout_ms, 1) + durable::wait_margin_ms,
      std::move(done)});
   return waiter;
@@ -63,7 +63,8 @@ void test_set::attempt(pending_call pending) {
   auto accepted = handlers_.accept(pending.content, types.full, pending.form);
   if (!accepted)
     return finish(pending, context_.problems.emplace_back(accepted.error()));
-  accepted->caller = pending.caller;
+  accepted->caller = pending.from.name();
+  accepted->hides_mistakes = pending.from.port.source != detail::request_source::native;
   const durable::call_id call{++context_.last_number};
   const auto& sent = requests_.emplace(call, std::move(pending)).first->second;
   engine_.request(call, sent.key, std::move(*accepted), sent.deadline_ms);

@@ -59,7 +59,7 @@ private:
     const detail::request_type* type = nullptr;
     durable::extended_request content;
     durable::waiter_id waiter;
-    durable::caller_name caller;
+    durable::caller_info from;
     std::uint64_t deadline_ms = 0;
     client::callback<std::string> done;
     durable::reply_form form{};

@@ -45,7 +45,7 @@ TEST(backend, a_user_pages_only_through_their_own_accounts) {
     for (const auto& id : {ada->id, bob->id})
       ASSERT_TRUE(world.request(accounts[id + '/' + std::to_string(amount)], deposit{amount}));
   ASSERT_TRUE(world.call(log_in{"ada", "one"}));
-  EXPECT_EQ(world.call(accounts[bob->id + "/1"], show{}).error().code, errc::refused);
+  EXPECT_EQ(world.call(accounts[bob->id + "/1"], show{}).error().code, errc::permission_denied);
   const auto first = world.call(list_accounts{{}, 3});
   const auto second = world.call(list_accounts{first->next, 3});
   EXPECT_EQ(second->balances, (balances{{ada->id + "/2", 2}, {ada->id + "/1", 1}}));

@@ -127,7 +127,8 @@ struct request_options {
   /// `stream`. In return, it is retried automatically until its timeout, and stores nothing.
   bool only_reads = false;
   /// Called once if the handler makes the request wait. Must not block. Its argument ends the wait
-  /// early with `not_ready`, and may be called at any time, from any thread.
+  /// early with `not_ready`, and may be called at any time, from any thread. The wait for a
+  /// deferred reply ends 5 s later, with `outcome_unknown`.
   std::function<void(std::function<void()> stop_waiting)> on_wait{};
   /// Saves a round trip if the handler usually waits. `on_wait` is then called before the handler.
   bool expects_wait = false;

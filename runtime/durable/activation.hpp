@@ -71,8 +71,8 @@ struct task {
   /// The request needs no `read_fence`: it arrived before the entity's load, which is a
   /// linearizable read, or before the change that has woken it.
   bool is_fenced = false;
-  bool is_json = false;      ///< See `incoming_request`.
-  bool allows_stale = false; ///< Likewise.
+  bool hides_mistakes = false; ///< See `incoming_request`.
+  bool allows_stale = false;   ///< Likewise.
   wait_state wait{};
   /// The store has refused the handler's changes, which counts as a failed attempt.
   std::optional<error> refusal;

@@ -145,7 +145,7 @@ bool engine::request(call_id call, std::string key, incoming_request content,
   added.type_index = content.type_index;
   added.traceparent = std::move(content.traceparent);
   added.caller = std::move(content.caller);
-  added.is_json = content.is_json;
+  added.hides_mistakes = content.hides_mistakes;
   added.allows_stale = content.allows_stale;
   added.wait.id = content.waiter;
   added.wait.awaits_reply = content.awaits_reply;
@@ -323,7 +323,7 @@ void engine::wake_for_request(activation& entity, bool is_stalled) {
       entity, entity.mailbox,
       make_error(
         errc::overloaded,
-        "A reminder of the entity is due, but waits for the store; or its expiry waits for an earlier delivery that is paused or failing. See 'quorate entity show'."));
+        "A reminder of the entity is due, but waits for the store; or its expiry's change hook fails; or its expiry waits for an earlier delivery that is paused or failing. See 'quorate entity show'."));
     waiters_.advance_lines(entity);
   }
 }

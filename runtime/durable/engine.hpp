@@ -65,6 +65,7 @@ struct engine_options {
   std::size_t held_reminder_bytes_min = std::size_t{32} << 10;
   std::optional<sql::storage_options> sql{}; ///< Set if the set is in SQL.
   bool has_hooks = false;                    ///< An expiry runs code of the service.
+  bool ignores_pause = false; ///< The set's deliveries have no effect beyond its own rows.
 };
 
 struct engine_counts {

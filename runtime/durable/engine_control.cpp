@@ -42,7 +42,7 @@ void engine::on_control(const kv::record& stored) {
     if (control_.modified) // No scan starts before the record is known.
       scanner_.rescan(true);
   }
-  control_.is_paused = record.is_paused;
+  control_.is_paused = record.is_paused && !options_.ignores_pause;
   control_.is_pending = true;
   control_.created = stored.create_revision;
   control_.modified = stored.mod_revision;

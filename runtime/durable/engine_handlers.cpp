@@ -266,7 +266,7 @@ void engine::finish_request(activation& entity, const handler_result& outcome,
     mailboxes_.set_reply(handled, write_deferral(outcome.defers->idempotency_key));
     return stage(entity, std::move(*changes));
   }
-  const auto code = is_mistake && handled.is_json ? errc::handler_failed : failure.code;
+  const auto code = is_mistake && handled.hides_mistakes ? errc::handler_failed : failure.code;
   mailboxes_.set_reply(
     handled, write_record(reply_record{handled.request_hash, static_cast<std::uint16_t>(code),
                                        changes ? outcome.reply : failure.message}));

@@ -37,7 +37,7 @@ struct incoming_request {
   std::uint64_t arrived_ms = 0; ///< When the request reached this process; zero if that is unknown.
   std::uint64_t start_by_ms = UINT64_MAX; ///< The request fails with `overloaded` at this time.
   /// The caller maps errors to HTTP statuses, so an invalid action must not look like its mistake.
-  bool is_json = false;
+  bool hides_mistakes = false;
   caller_name caller{};
   bool allows_stale = false; ///< The reply needs no `read_fence`.
   bool awaits_reply = false; ///< See `extended_request`.

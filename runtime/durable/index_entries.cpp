@@ -1,12 +1,12 @@
 #include "runtime/durable/index_entries.hpp"
 
 #include "runtime/base/limits.hpp"
+#include "runtime/base/mutants.hpp"
 #include "runtime/base/text/base64.hpp"
 #include "runtime/durable/keys.hpp"
 
 #include <algorithm>
 #include <functional>
-#include <optional>
 
 namespace quorate::durable {
 
@@ -50,6 +50,14 @@ result<void> check_index_entry(const index_entry& entry) {
     return {};
   return make_error(errc::value_too_large,
                     "An index's key and its entity's key are limited to 1 KiB together.");
+}
+
+bool needs_index_update(const std::string& old_key, const std::string& new_key) {
+  return old_key != new_key && !(new_key.empty() && mutated(mutant::durable_index_misses_erasure));
+}
+
+bool replaces_entry(const std::optional<index_update>& previous) {
+  return previous && !mutated(mutant::durable_index_keeps_old_entry);
 }
 
 result<index_scan> plan_index_scan(const detail::index_bounds& range, const page_options& options) {

@@ -9,11 +9,11 @@
 
 #include "quorate/durable/index.hpp"
 #include "quorate/durable/table.hpp"
-#include "runtime/base/mutants.hpp"
 #include "runtime/durable/records.hpp"
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -58,7 +58,7 @@ struct erasure_request {
 /// does an operator who deletes data of the index.
 struct index_status {
   std::string key_layout{};
-  std::uint64_t epochs = 0; ///< The sum of the `attachment::epoch`s of the set and of the index.
+  std::uint64_t epoch = 0; ///< The `attachment::epoch` of the indexed set.
   bool is_complete = false;
 
   bool operator==(const index_status&) const = default;
@@ -66,7 +66,7 @@ struct index_status {
 
 template <class Inspector>
 inspected<Inspector, index_status> inspect(Inspector& f, index_status& x) {
-  return f.object(x).fields(f.field("key_layout", x.key_layout), f.field("epochs", x.epochs),
+  return f.object(x).fields(f.field("key_layout", x.key_layout), f.field("epoch", x.epoch),
                             f.field("is_complete", x.is_complete));
 }
 
@@ -76,9 +76,9 @@ std::string index_partition_of(std::string_view entity);
 result<void> check_index_entry(const index_entry& entry);
 
 /// Returns whether a change of an entity's state has to send an `index_update`.
-inline bool needs_index_update(const std::string& old_key, const std::string& new_key) {
-  return old_key != new_key && !(new_key.empty() && mutated(mutant::durable_index_misses_erasure));
-}
+bool needs_index_update(const std::string& old_key, const std::string& new_key);
+/// Returns whether an update has to delete the entry that the entity's `previous` update has added.
+bool replaces_entry(const std::optional<index_update>& previous);
 
 /// Applies an update to the tables of a partition, which have the interface of a `table_writer`.
 /// `keys` has an `index_update` for each entity.
@@ -88,7 +88,7 @@ void update_index(Entries&& entries, Keys&& keys, const std::string& entity,
   const auto previous = keys.get(entity);
   if (previous && previous->key == update.key)
     return;
-  if (previous && !mutated(mutant::durable_index_keeps_old_entry))
+  if (replaces_entry(previous))
     entries.erase({previous->key, entity});
   if (update.key.empty()) {
     keys.erase(entity);

@@ -28,6 +28,9 @@ constexpr std::uint64_t cancellation_delay_ms(std::uint64_t age_ms) noexcept {
   return age_ms_min - std::min(age_ms, age_ms_min);
 }
 
+/// A deferred request has had effects, so its wait continues this long after a drain has ended it.
+inline constexpr std::uint64_t deferred_reply_grace_ms = 5'000;
+
 /// Returns the outcome of a request whose caller has stopped waiting for its deferred reply.
 inline error unfinished_request_error(const std::string& idempotency_key, const error& cause) {
   return make_error(

@@ -151,7 +151,9 @@ void entity_server::send(const json_call_ptr& call, served_set set, const std::s
       return call->respond(handler_error_response(reply->failure));
     if (reply)
       return call->respond_with(std::move(reply->json) + '\n');
-    const auto failure = wait->is_refused ? too_many_waits_error() : reply.error();
+    const auto failure = wait->is_refused && reply.error().code == errc::not_ready
+                           ? too_many_waits_error()
+                           : reply.error();
     if (failure.code == errc::malformed || failure.code == errc::invalid_argument)
       return gate->pass([&] { explain_failure(call, *set.entities, failure); });
     call->respond(failure_response(failure, repetition::needs_key));

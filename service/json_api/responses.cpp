@@ -71,11 +71,14 @@ web::response handler_error_response(const error& failure) {
                          failure);
 }
 
+error to_denial(const error& reason) {
+  return reason.code == errc::refused ? error{errc::permission_denied, reason.message} : reason;
+}
+
 web::response hook_denial_response(const error& reason) {
   if (reason.code == errc::not_found || reason.code == errc::invalid_argument)
     return handler_error_response(reason);
-  auto out = denial_response(
-    reason.code == errc::refused ? error{errc::permission_denied, reason.message} : reason);
+  auto out = denial_response(to_denial(reason));
   // The service has its own scheme, so browsers must not ask for a password.
   if (out.status == 401)
     out.fields = {{"WWW-Authenticate", "Bearer"}};
@@ -93,6 +96,11 @@ web::response operation_error_response(const error& failure) {
     return handler_error_response(failure);
   if (kind_of(code) == error_kind::unauthorised)
     return hook_denial_response(failure);
+  if (code == errc::outcome_unknown) // Its text may name a derived key, which only we can use.
+    return failure_response(
+      make_error(code, "The operation may have taken effect, or may still take effect. Only a "
+                       "repetition with the same Idempotency-Key is safe."),
+      repetition::needs_key);
   auto out = failure_response(failure, repetition::needs_key);
   return out.status == 503 || out.status == 412
            ? make_json_error(503, error_object(failure), retry_with_key)

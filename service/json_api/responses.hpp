@@ -21,6 +21,8 @@ int http_status_of(const error& failure);
 web::response failure_response(const error& failure, repetition rule = repetition::is_safe);
 /// Returns the response for the error that an entity's handler has returned: 400, 404, 409 or 500.
 web::response handler_error_response(const error& failure);
+/// Returns the error that a caller gets for the error of a service's hook.
+error to_denial(const error& reason);
 /// Returns the response for the error of a service's hook: 400, 401, 403, 404 or 503.
 web::response hook_denial_response(const error& reason);
 /// Returns the response for the error of a service's operation, whose earlier steps may have taken

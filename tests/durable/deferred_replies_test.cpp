@@ -206,6 +206,14 @@ TEST_F(deferred_request, survives_a_new_owner_without_a_key) {
   EXPECT_EQ(pending.get().value(), 1);
 }
 
+TEST_F(deferred_request, gets_its_reply_shortly_after_a_drain_has_ended_its_wait) {
+  const quorate::request_options drained{.timeout = 1h,
+                                         .on_wait = [](const auto& stop) { stop(); }};
+  EXPECT_EQ(code_of(caller.request("c", add{}, drained)), errc::outcome_unknown);
+  const auto stock = join_stocks();
+  EXPECT_TRUE(caller.request("d", add{}, drained));
+}
+
 TEST_F(deferred_request, times_out_with_an_unknown_outcome_and_ends_with_a_removal) {
   EXPECT_EQ(code_of(caller.request("c", add{}, {"key", 1s})), errc::outcome_unknown);
   ASSERT_TRUE(is_asked());

@@ -1,5 +1,6 @@
 // Change hooks and indexes: in virtual time, and on a cluster with each storage.
 #include "quorate/durable/rewrite.hpp"
+#include "quorate/internal/durable.hpp"
 #include "quorate/quorate.hpp"
 #include "quorate/testing/durable_set.hpp"
 #include "quorate/testing/memory_database.hpp"
@@ -70,7 +71,9 @@ TEST(change_hook, sees_each_change_of_a_state_and_nothing_else) {
   for (const auto* owner : {"a", "a", "b"})
     ASSERT_TRUE(subject.request("t", assign{{owner}}));
   ASSERT_TRUE(subject.request("t", finish{1h}));
+  const auto start = subject.now();
   subject.advance(1h);
+  EXPECT_EQ(subject.now(), start + 1h);
   ASSERT_TRUE(subject.request("t", finish{}));
   ASSERT_TRUE(subject.request("t", assign{{"c"}}));
   ASSERT_TRUE(subject.request("t", finish{}));
@@ -165,6 +168,18 @@ TEST(entity_index, refuses_bad_cursors_limits_and_long_keys) {
   EXPECT_EQ(subject.list(by_owner.all(), {{}, 1'000}).value().entities.size(), 1'000U);
 }
 
+TEST(entity_index, lets_a_handler_repair_a_state_for_which_its_function_throws) {
+  std::size_t skipped = 0;
+  quorate::testing::durable_set subject{tasks, plain_tasks().index(by_owner, [&](const task& x) {
+                                          return task_key{x.owner.substr(skipped), 0};
+                                        })};
+  ASSERT_TRUE(subject.request("t", assign{{"a"}}));
+  skipped = 2;
+  EXPECT_EQ(code_of(subject.request("t", assign{{"b"}})), errc::handler_failed);
+  ASSERT_TRUE(subject.request("t", assign{{"abc"}}));
+  EXPECT_THAT(subject.list(by_owner.all()).value().keys, ElementsAre(task_key{"c", 0}));
+}
+
 class hosted_index : public testing::TestWithParam<bool> {
 protected:
   hosted_index() {
@@ -239,6 +254,39 @@ TEST_P(hosted_index, is_filled_again_after_an_operator_has_removed_a_partition) 
   const auto row = list_durable_items(store, "tasks.by_owner", quorate::durable_item_kind::row);
   ASSERT_TRUE(remove_durable_entity(store, "tasks.by_owner", row.value().items.at(0).key));
   EXPECT_THAT(list_all(*set, by_owner.all()), ElementsAre("t"));
+}
+
+TEST_P(hosted_index, is_removed_without_a_host_and_else_filled_again) {
+  EXPECT_EQ(code_of(remove_durable_index(store, "tasks", "by_owner")), errc::key_absent);
+  host(indexed_tasks());
+  put("t", "a");
+  EXPECT_THAT(list_all(*set, by_owner.all()), ElementsAre("t"));
+  ASSERT_TRUE(remove_durable_index(store, "tasks", "by_owner"));
+  EXPECT_THAT(list_all(*set, by_owner.all()), ElementsAre("t"));
+  host(plain_tasks());
+  ASSERT_TRUE(remove_durable_index(store, "tasks", "by_owner"));
+  EXPECT_THAT(list_stored_durable_sets(store).value(), ElementsAre("tasks"));
+  constexpr quorate::entity_index<int> by_rank{tasks, "by_owner"};
+  host(plain_tasks().index(by_rank, [](const task& x) { return x.rank; }));
+  EXPECT_THAT(set->list(by_rank.all()).value().entities, ElementsAre("t"));
+}
+
+TEST_P(hosted_index, is_updated_during_a_pause) {
+  host(indexed_tasks());
+  ASSERT_TRUE(pause_durable_set(store, "tasks.by_owner"));
+  put("t", "a");
+  EXPECT_THAT(list_all(*set, by_owner.all()), ElementsAre("t"));
+}
+
+TEST_P(hosted_index, fails_the_dry_run_of_an_import_that_it_would_fail) {
+  host(indexed_tasks());
+  const auto dry_run = [this](const std::string& owner) {
+    std::istringstream lines{R"({"key": "t", "state": {"owner": ")" + owner + "\"}}"};
+    return import_durable_entities(store, "tasks", lines, {.is_dry_run = true}).value().created;
+  };
+  EXPECT_EQ(dry_run(std::string(2'000, 'x')), 0U);
+  EXPECT_EQ(dry_run("a"), 1U);
+  EXPECT_TRUE(list_all(*set, by_owner.all()).empty());
 }
 
 TEST_P(hosted_index, refuses_another_key_type) {

@@ -68,7 +68,7 @@ def check_index(cluster: Cluster, user: str, cookie: str) -> None:
         require(bool(page["balances"]), "a page is empty")
         listed += [(key, int(balance)) for key, balance in page["balances"]]
         cursor = page["next"]
-    scanned = [(x["key"], int(x["value"]["balance"])) for x in items(cluster, "accounts") if x["key"].startswith(user)]
+    scanned = [(x["key"], int(x["fields"]["balance"])) for x in items(cluster, "accounts") if x["key"].startswith(user)]
     require(listed == sorted(scanned, key=lambda x: (x[1], x[0]), reverse=True), f"{listed} isn't {scanned}")
 
 

@@ -122,7 +122,8 @@ const names service_users{"service", "apps", "tests"};
 
 bool is_service_header(const std::string& path) {
   return starts_with(path, "include/quorate/service/") || path == "include/quorate/service.hpp"
-         || path == "include/quorate/application.hpp";
+         || path == "include/quorate/application.hpp"
+         || path == "include/quorate/testing/durable_world.hpp";
 }
 
 const names thread_headers{"thread", "mutex", "shared_mutex", "condition_variable", "future"};

@@ -42,13 +42,18 @@ struct twice {
   std::uint16_t code = 0;
   QUORATE_SCHEMA("twice", 1, then, code)
 };
+struct peek {
+  using reply = tally;
+  int value_min = 0; ///< The request waits for it.
+  QUORATE_SCHEMA("peek", 1, value_min)
+};
 struct charge {
   using reply = int;
   int failures = 0;
   QUORATE_SCHEMA("charge", 1, failures)
 };
 
-constexpr quorate::entity_set<tally, bump, charge> tallies{"tallies"};
+constexpr quorate::entity_set<tally, bump, peek, charge> tallies{"tallies"};
 constexpr quorate::job_queue<charge> charges{"charges"};
 
 quorate::durable_behavior<tally> tally_behavior() {
@@ -56,8 +61,14 @@ quorate::durable_behavior<tally> tally_behavior() {
     .on<bump>([](auto& self, const bump&) {
       return self.state() = {self->value + 1, self.caller()};
     })
+    .on_read<peek>([](const auto& self, const peek& x) -> result<tally> {
+      if (self->value < x.value_min)
+        return self.wait();
+      return self.state();
+    })
     .on<charge>([](auto& self, const charge& x) -> result<int> {
-      self.ask(charges, x);
+      if (x.failures < 100)
+        self.ask(charges, x);
       return self.reply_later();
     })
     .on_reply<charge>([](auto& self, const result<int>& x) { self.template reply<charge>(x); });
@@ -178,6 +189,33 @@ TEST_F(operation_port, completes_a_running_operation_when_it_stops) {
   entered.get_future().wait();
   server.reset();
   EXPECT_EQ(response.get().status, 200);
+}
+
+TEST_F(operation_port, repeats_its_reads_and_keys_its_writes_by_entity) {
+  const auto bump_all = [](operation_call& call, const twice& x) {
+    std::vector<std::string> keys;
+    for (const char key : x.then)
+      keys.emplace_back(1, key);
+    EXPECT_EQ(call.request_all(tallies, keys, bump{}).size(), keys.size());
+    const auto last = call.request(tallies["t"], bump{});
+    return last ? call.request(tallies["t"], peek{}) : last;
+  };
+  server = start({service_operation::of<twice>(bump_all)}).value();
+  EXPECT_THAT(post(R"({"then": "att"})", {{"Idempotency-Key", "k"}}).body, HasSubstr(":3,"));
+  ASSERT_TRUE(host.request("t", bump{}));
+  EXPECT_THAT(post(R"({"then": "tt"})", {{"Idempotency-Key", "k"}}).body, HasSubstr(":4,"));
+}
+
+TEST_F(operation_port, ends_its_waits_in_a_drain_and_hides_a_handlers_mistake) {
+  server = start({service_operation::of<twice>([](operation_call& call, const twice& x) {
+             if (x.then == "mistake")
+               return result<tally>{call.request(tallies["t"], charge{100}).error()};
+             return call.request(tallies["t"], peek{1}, {.timeout = 1h});
+           })})
+             .value();
+  EXPECT_EQ(post(R"({"then": "mistake"})").status, 500);
+  sets->waits->close();
+  EXPECT_EQ(post("{}").status, 503);
 }
 
 TEST_F(operation_port, is_described_and_needs_a_path_of_its_own) {

@@ -320,14 +320,18 @@ int remove_entity_items(call& context) {
   const auto key = given.operands.size() > 1 ? given.operands[1] : std::string{};
   const auto reminder = given.value("reminder");
   const auto message = given.value("message");
+  const auto index = given.value("index");
   const auto bulk_count = std::count_if(bulk_removals.begin(), bulk_removals.end(),
                                         [&](const auto& x) { return given.has(x.plural); });
-  if (int{reminder.has_value()} + int{message.has_value()} + bulk_count > 1)
+  if (int{reminder.has_value()} + int{message.has_value()} + int{index.has_value()} + bulk_count
+      > 1)
     return context.misuse(
-      "--replies, --questions, --reminder, --message and --messages are mutually exclusive.");
+      "--replies, --questions, --reminder, --message, --messages and --index are mutually exclusive.");
   if (given.operands.size() > 1 && key.empty())
     return context.misuse("an entity's key can't be empty.");
-  if (key.empty() && bulk_count == 0)
+  if (index && !key.empty())
+    return context.misuse("--index takes no key.");
+  if (key.empty() && bulk_count == 0 && !index)
     return context.misuse("give the key of an entity, or --messages.");
   auto cluster = context.cluster();
   if (!cluster)
@@ -339,6 +343,7 @@ int remove_entity_items(call& context) {
       return remove_all_items(context, store, key, removal);
   const auto removed = reminder  ? remove_durable_reminder(store, set, key, *reminder)
                        : message ? remove_durable_message(store, set, key, *message)
+                       : index   ? remove_durable_index(store, set, *index)
                                  : remove_durable_entity(store, set, key);
   if (removed)
     return report_entity_change(context, true, "removed.");
@@ -440,7 +445,9 @@ void add_entity_control_verbs(verb_table& table) {
         with_value("messages", "", "only the pending messages; without KEY, of all entities"),
         with_value("replies", "",
                    "likewise the stored replies; a repeated request then runs again"),
-        with_value("questions", "", "likewise the records of questions that will get no reply")}),
+        with_value("questions", "", "likewise the records of questions that will get no reply"),
+        with_value("index", "NAME",
+                   "the entries of this index; hosts that have it fill it again")}),
      remove_entity_items});
 }
 

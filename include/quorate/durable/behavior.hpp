@@ -11,6 +11,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <exception>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -75,8 +76,8 @@ struct durable_program {
     bool has_read_before = true; ///< Otherwise the hooks have seen no earlier state.
     bool has_read_after = true;  ///< Otherwise nothing has run.
     result<std::string> outcome = std::string{};
-    std::vector<std::string> old_keys{}; ///< Encoded, one for each index; empty for no entry.
-    std::vector<std::string> new_keys{};
+    std::vector<std::string> new_keys{}; ///< Encoded, one for each index; empty for no entry.
+    std::vector<std::optional<std::string>> old_keys{}; ///< Unset if the function has thrown.
   };
 
   struct index_type {
@@ -141,6 +142,7 @@ struct durable_program {
   std::vector<row_check> row_checks; ///< One for each table.
   std::vector<std::string> dropped_tables;
   std::vector<index_type> indexes;
+  bool is_index = false;
   /// Null unless the behavior has a change hook or an index.
   std::function<change_output(durable_context::call&, const change_input&)> run_change;
 };
@@ -159,6 +161,15 @@ result<Reply> read_reply(const result<std::string>& bytes) {
         "The request was handled, but its reply has another type or version. A new reply type needs a new version of the message.");
     return reply;
   }
+}
+
+template <class Reply>
+std::vector<result<Reply>> read_replies(const std::vector<result<std::string>>& all) {
+  std::vector<result<Reply>> out;
+  out.reserve(all.size());
+  for (const auto& bytes : all)
+    out.push_back(read_reply<Reply>(bytes));
+  return out;
 }
 
 } // namespace detail
@@ -435,8 +446,12 @@ private:
       return out;
     durable_entity<State> self{current};
     for (const auto& key_of : indexes_) {
-      out.old_keys.push_back(before ? key_of(self.key(), *before) : std::string{});
       out.new_keys.push_back(after ? key_of(self.key(), *after) : std::string{});
+      try {
+        out.old_keys.emplace_back(before ? key_of(self.key(), *before) : std::string{});
+      } catch (const std::exception&) { // The change may be the repair of that state.
+        out.old_keys.emplace_back();
+      }
     }
     for (const auto& hook : hooks_)
       if (change.runs_hooks && out.outcome && (before || after))

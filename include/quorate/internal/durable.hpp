@@ -49,7 +49,15 @@ QUORATE_EXPORT result<void> check_durable_reconciliation(const client& store,
 QUORATE_EXPORT result<std::vector<std::string>> list_database_sets(const client& store,
                                                                    entity_database& database);
 
-// -- the JSON of a service's operations, which is that of exposed messages ------------------------
+/// Deletes an index's entries, which its hosts then add again. If no process uses the index, also
+/// deletes its records. Errors: `key_absent`.
+QUORATE_EXPORT result<void> remove_durable_index(const client& store, const std::string& set,
+                                                 const std::string& index);
+
+// -- a service's operations, whose JSON is that of exposed messages -------------------------------
+
+/// Starts the idempotency keys that an operation derives. A handler that only reads ignores them.
+inline constexpr std::string_view derived_key_prefix = "_quorate/operation/";
 
 QUORATE_EXPORT std::string name_of_message(const detail::type_description& message);
 /// Errors: `invalid_argument`, if a type has no JSON.

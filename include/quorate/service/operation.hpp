@@ -13,6 +13,7 @@
 #include <quorate/service/entity_request.hpp>
 #include <quorate/service/service_client.hpp>
 
+#include <array>
 #include <chrono>
 #include <cstddef>
 #include <functional>
@@ -76,8 +77,10 @@ public:
   template <class Message, class... Listed>
   result<reply_to<Message>> request(const entity_ref<Listed...>& receiver, const Message& message,
                                     const request_options& options = {}) {
-    return service_.request(receiver, message,
-                            complete(options, detail::description_of<Message>()));
+    detail::require_listed<Message, Listed...>();
+    return std::move(
+      request_all(entity_set<void, Message>{receiver.set}, {receiver.key}, message, options)
+        .front());
   }
   /// Like `service_client::request_all`.
   template <class Message, class State, class... Listed>
@@ -85,13 +88,14 @@ public:
                                                      const std::vector<std::string>& keys,
                                                      const Message& message,
                                                      const request_options& options = {}) {
-    return service_.request_all(set, keys, message,
-                                complete(options, detail::description_of<Message>()));
+    detail::require_listed<Message, Listed...>();
+    return detail::read_replies<reply_to<Message>>(send_to_all(
+      set.name, keys, detail::request_type_of<Message>(), detail::write_message(message), options));
   }
   /// Like `service_client::list`.
   template <class Key>
   result<index_page<Key>> list(const index_range<Key>& range, page_options options = {}) const {
-    options.timeout = timeout_or(options.timeout);
+    options.timeout = timeout_or(options.timeout, list_timeout_max);
     return service_.list(range, options);
   }
 
@@ -102,13 +106,23 @@ public:
                   const cookie_options& options = {});
 
 private:
-  request_options complete(request_options options, const detail::type_description& message);
-  std::chrono::milliseconds timeout_or(std::chrono::milliseconds chosen) const;
+  /// A drain can't end the wait of a `list`.
+  static constexpr std::chrono::seconds list_timeout_max{10};
+
+  std::vector<result<std::string>> send_to_all(std::string_view set,
+                                               const std::vector<std::string>& keys,
+                                               const detail::request_type& type,
+                                               const result<std::string>& message,
+                                               request_options options);
+  request_options complete(request_options options) const;
+  std::chrono::milliseconds timeout_or(std::chrono::milliseconds chosen,
+                                       std::chrono::milliseconds default_max) const;
 
   const entity_request& http_;
   const service_client& service_;
   origin from_;
-  std::map<std::string, std::size_t> request_counts_; ///< By the message's tag.
+  /// By the set, the entity and the message's name.
+  std::map<std::array<std::string, 3>, std::size_t> request_counts_;
   result<std::vector<std::string>> cookies_ = std::vector<std::string>{};
 };
 

@@ -64,11 +64,8 @@ public:
                                                      const Message& message,
                                                      const request_options& options = {}) const {
     detail::require_listed<Message, Listed...>();
-    std::vector<result<reply_to<Message>>> out;
-    for (const auto& reply : send_to_all(set.name, keys, detail::request_type_of<Message>(),
-                                         detail::write_message(message), options))
-      out.push_back(detail::read_reply<reply_to<Message>>(reply));
-    return out;
+    return detail::read_replies<reply_to<Message>>(send_to_all(
+      set.name, keys, detail::request_type_of<Message>(), detail::write_message(message), options));
   }
 
   /// Like `durable_entities::list`, for an index of any of those sets.
@@ -91,6 +88,7 @@ public:
 private:
   template <class Message>
   friend class event_reader;
+  friend class operation_call;
 
   /// The part of an `event_reader` that doesn't depend on its types.
   struct wait_control {

@@ -61,6 +61,9 @@ public:
   /// Advances the clock, which starts at 2030-01-01 UTC. Each reminder and retry runs at its time.
   void advance(std::chrono::milliseconds duration);
 
+  /// Returns the time that handlers see.
+  std::chrono::system_clock::time_point now() const;
+
   /// Sets `self.caller()` for all later requests, unless their options name a caller.
   void set_caller(std::string name);
 
