@@ -282,10 +282,10 @@ TEST_P(hosted_index, fails_the_dry_run_of_an_import_that_it_would_fail) {
   host(indexed_tasks());
   const auto dry_run = [this](const std::string& owner) {
     std::istringstream lines{R"({"key": "t", "state": {"owner": ")" + owner + "\"}}"};
-    return import_durable_entities(store, "tasks", lines, {.is_dry_run = true}).value().created;
+    return import_durable_entities(store, "tasks", lines, {.is_dry_run = true});
   };
-  EXPECT_EQ(dry_run(std::string(2'000, 'x')), 0U);
-  EXPECT_EQ(dry_run("a"), 1U);
+  EXPECT_EQ(code_of(dry_run(std::string(2'000, 'x'))), errc::value_too_large);
+  EXPECT_EQ(dry_run("a").value().created, 1U);
   EXPECT_TRUE(list_all(*set, by_owner.all()).empty());
 }
 
