@@ -265,6 +265,7 @@ void detail::post_failure(const client& store, error failure, std::function<void
     std::move(failure));
 }
 
+// NOLINTNEXTLINE(misc-no-recursion): the set of an index has no index.
 result<durable_entities> durable_entities::join_program(const client& store,
                                                         const std::string& name,
                                                         detail::durable_program program,

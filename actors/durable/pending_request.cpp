@@ -57,7 +57,7 @@ void pending_request::start(const decltype(request_options::on_start)& on_start)
       if (const auto self = weak.lock())
         self->on_caller_left();
     });
-  expects_wait_ ? on_reply(make_error(errc::not_ready)) : attempt();
+  expects_wait_ ? on_failure(make_error(errc::not_ready)) : attempt();
 }
 
 void pending_request::attempt() {
@@ -99,11 +99,14 @@ void pending_request::on_reply(const result<std::string>& reply) {
     metadata_.use->on_full_layouts_accepted();
   if (const auto key = reply ? durable::read_deferral(*reply) : std::nullopt)
     return await_deferred_reply(*key);
-  const auto delay_ms = reply ? std::nullopt
-                              : retry_.on_failure(reply.error().code, remaining_ms());
+  reply ? finish(reply) : on_failure(reply.error());
+}
+
+void pending_request::on_failure(const error& failure) {
+  const auto delay_ms = retry_.on_failure(failure.code, remaining_ms());
   if (!delay_ms)
-    return finish(reply);
-  last_failure_ = reply.error();
+    return finish(failure);
+  last_failure_ = failure;
   if (retry_.is_waiting() && !waiter_)
     begin_wait();
   if (*delay_ms == 0 || is_stopped_)
@@ -116,7 +119,7 @@ void pending_request::await_deferred_reply(std::string_view idempotency_key) {
   content_.idempotency_key = idempotency_key;
   retry_.on_deferral();
   is_deferred_ = true;
-  on_reply(make_error(errc::not_ready));
+  on_failure(make_error(errc::not_ready));
 }
 
 void pending_request::begin_wait() {

@@ -53,6 +53,7 @@ private:
   void attempt();
   std::uint64_t remaining_ms() const;
   void on_reply(const result<std::string>& reply);
+  void on_failure(const error& failure);
   void await_deferred_reply(std::string_view idempotency_key);
   void begin_wait();
   void stop_waiting(std::uint64_t delay_ms);

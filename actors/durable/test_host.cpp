@@ -21,7 +21,7 @@ public:
     context.store.set_time(context.now.wall_ms);
   }
 
-  void add_set(const std::string& name, detail::durable_program program,
+  void add_set(const std::string& name, detail::durable_program&& program,
                const durable_options& options) {
     if (!names.insert(name).second)
       abort_with(make_error(errc::invalid_argument, "The set '" + name + "' is hosted twice."));

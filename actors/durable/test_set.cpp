@@ -24,7 +24,7 @@ durable_options with_one_shard(durable_options options) {
 } // namespace
 
 test_set::test_set(test_context& context, const std::string& name, detail::durable_program program,
-                   durable_options options)
+                   const durable_options& options)
   : context_(context),
     handlers_(name, std::move(program)),
     engine_(engine_options_of(handlers_, with_one_shard(options)),

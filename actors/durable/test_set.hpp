@@ -34,7 +34,7 @@ class test_set {
 public:
   /// `context` must outlive the set.
   test_set(test_context& context, const std::string& name, detail::durable_program program,
-           durable_options options);
+           const durable_options& options);
 
   /// Without a timeout, the request waits only for a deferred reply, until `stop_waiting`.
   durable::waiter_id request(const std::string& key, const detail::request_type& type,

@@ -143,6 +143,7 @@ TEST_F(deferred_reply, never_claims_that_the_request_has_had_no_effect) {
 TEST_F(deferred_reply, ends_for_any_number_of_requests_when_their_questions_close) {
   for (const auto* action : {"erase", "cancel"}) {
     std::vector<quorate::testing::pending_reply<int>> pending;
+    pending.reserve(100);
     for (int i = 0; i < 100; ++i)
       pending.push_back(subject.start_request(action, add{}, {std::to_string(i)}));
     ASSERT_TRUE(subject.request(action, control{action}));

@@ -120,7 +120,7 @@ void durable_handler::defer_or_answer(const durable::invocation& input, durable_
     out.defers = std::make_shared<durable::deferred_reply>(request, request);
     call.defers = true;
   } else if (const auto& awaited = input.questions.deferred) {
-    call.deferred = sharding::parse_decimal(awaited->tag).value();
+    call.deferred = sharding::parse_decimal(awaited->tag);
     call.answers = rng_.chance(out.questions.empty() ? 85 : 30);
     if (call.answers)
       out.deferred_outcome.emplace(out.reply);
