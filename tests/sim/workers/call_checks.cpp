@@ -109,7 +109,10 @@ void call_checks::record_start(call_number id, worker_number owner, std::uint32_
   running_handlers_.emplace(owner, id);
 }
 
-void call_checks::require_per_key_order(call_number id) {
+/// An owner whose lease was revoked may still start an old call. Its writes are fenced.
+void call_checks::require_per_key_order(call_number id, micros now) {
+  if (!shard_checks_.is_token_current(call_at(id).shard, call_at(id).token, now))
+    return;
   const auto last = last_started_calls_.emplace(std::pair{call_at(id).sender, call_at(id).key}, id);
   require(last.second || last.first->second < id, "calls of one caller for one key stay in order",
           "call", id, "after", last.first->second);
@@ -119,8 +122,7 @@ void call_checks::require_per_key_order(call_number id) {
 void call_checks::on_entity_delivery(call_number id, worker_number owner, std::uint32_t shard,
                                      revision token, micros now) {
   record_start(id, owner, shard, token);
-  if (shard_checks_.is_token_current(shard, token, now))
-    require_per_key_order(id);
+  require_per_key_order(id, now);
 }
 
 void call_checks::on_handler_returned(call_number id) {
@@ -128,9 +130,9 @@ void call_checks::on_handler_returned(call_number id) {
 }
 
 void call_checks::on_handler_started(call_number id, worker_number owner, std::uint32_t shard,
-                                     revision token) {
+                                     revision token, micros now) {
   record_start(id, owner, shard, token);
-  require_per_key_order(id);
+  require_per_key_order(id, now);
   for (auto each = running_handlers_.lower_bound({owner, 0});
        each != running_handlers_.end() && each->first == owner; ++each) {
     const auto& other = call_at(each->second);

@@ -64,7 +64,8 @@ public:
   /// Records that the handler has returned, possibly without replying.
   void on_handler_returned(call_number id);
   bool has_running_handler(worker_number owner, std::uint32_t shard) const;
-  void on_handler_started(call_number id, worker_number at, std::uint32_t shard, revision token);
+  void on_handler_started(call_number id, worker_number at, std::uint32_t shard, revision token,
+                          micros now);
   void on_key_released(call_number id);
   /// Records the handler's reply.
   void on_handler_replied(call_number id, micros now);
@@ -98,7 +99,7 @@ private:
   };
 
   void record_start(call_number id, worker_number owner, std::uint32_t shard, revision token);
-  void require_per_key_order(call_number id);
+  void require_per_key_order(call_number id, micros now);
   tracked_call& call_at(call_number id) {
     return calls_.at(id);
   }

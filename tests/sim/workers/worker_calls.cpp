@@ -258,7 +258,7 @@ void worker_calls::run_call_handler(const calls::started_call& started) {
                       " token ", started.content.fencing_token.value);
   call_checks_.require_call_may_start(started, world_.now());
   call_checks_.on_handler_started(number, host_.incarnation_number, started.content.shard_number,
-                                  started.content.fencing_token);
+                                  started.content.fencing_token, world_.now());
   if (rng_.chance(profile_.no_reply_percent)) {
     call_checks_.on_handler_returned(number);
     withheld_replies_.emplace(started.id, number);
