@@ -49,7 +49,8 @@ foreach(storage store sql)
   set(name backend.survives_kills_imports_and_removals.${storage})
   quorate_add_test(NAME ${name} FIXED_PORTS COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/backend_faults.py"
                                                     $<TARGET_FILE:quorate_app> $<TARGET_FILE:quorate_backend> ${storage})
-  set_tests_properties(${name} PROPERTIES TIMEOUT 600)
+  # The racers' password hashes take 15 CPU-seconds, and must all end within a request's timeout.
+  set_tests_properties(${name} PROPERTIES TIMEOUT 600 RUN_SERIAL TRUE LABELS long)
 endforeach()
 
 # The frozen tables and stores of tests/released/data.

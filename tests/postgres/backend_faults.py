@@ -19,7 +19,7 @@ RACERS = 50
 
 def post(path: str, fields: Any, key: str = "", cookie: str = "") -> tuple[int, Any, str]:
     """Retries at random processes. Returns the final status, the body, and the new cookie."""
-    headers = {"Idempotency-Key": key, "Content-Type": "application/json", "Cookie": cookie}
+    headers = {"Idempotency-Key": key, "Content-Type": "application/json", "Cookie": cookie, "Prefer": "wait=50"}
     deadline = time.monotonic() + TIMEOUT_SECONDS
     while time.monotonic() < deadline:
         try:
