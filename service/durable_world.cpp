@@ -36,7 +36,7 @@ public:
                                                const result<std::string>& message,
                                                const request_options& options) const override {
     const auto begin = [&](const std::string& key) {
-      return sets_.begin_request(set, key, type, message, options, [](const auto&) {});
+      return sets_.begin_request(set, key, type, message, options);
     };
     const auto await = [this](const auto& outcome) { return sets_.await(outcome); };
     return keys | std::views::transform(begin) | std::ranges::to<std::vector>()

@@ -58,7 +58,7 @@ void handler_table::defer_reply(durable_context::call& current, std::size_t inde
                                            + " replies later, but has no open question.")});
     return;
   }
-  if (input.call && deferred.idempotency_key.empty()) // Whoever knows the key can get the reply.
+  if (input.call && deferred.idempotency_key.empty()) // The key gives access to the reply.
     deferred.idempotency_key = base::fixed_hex(current.random(), 16)
                                + base::fixed_hex(current.random(), 16);
   if (input.call || input.envelope.kind == kv::envelope_kind::question)

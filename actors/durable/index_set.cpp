@@ -60,9 +60,7 @@ std::optional<durable::index_status> status_in(const kv::txn_step_result& step) 
 }
 
 result<kv::txn_read_reply> read_together(const client& store, std::vector<kv::txn_step> queries) {
-  return request_and_wait<kv::txn_read_reply>(
-    store,
-    kv::store_request{kv::txn_read_request{txns::single_block_txn({{}, std::move(queries), {}})}});
+  return read_and_wait(store, txns::single_block_txn({{}, std::move(queries), {}}));
 }
 
 } // namespace

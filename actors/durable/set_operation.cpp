@@ -232,8 +232,7 @@ result<kv::txn_result> set_operation::run_reads(kv::txn_block announcement,
     if (written || written.error().code != errc::response_lost)
       return written;
   }
-  auto reply = request_and_wait<kv::txn_read_reply>(
-    store_, kv::store_request{kv::txn_read_request{txns::single_block_txn({{}, reads, {}})}});
+  auto reply = read_and_wait(store_, txns::single_block_txn({{}, reads, {}}));
   return reply ? result<kv::txn_result>{std::move(reply->results)} : reply.error();
 }
 

@@ -53,13 +53,13 @@ std::uint64_t test_workers::due_ms() const {
 bool test_workers::step() {
   auto jobs = waiting_jobs();
   std::erase_if(jobs, [this](const auto& x) { return x.record.due_ms > context_.now.wall_ms; });
-  std::ranges::sort(jobs, {}, [](const waiting_job& x) {
+  if (jobs.empty())
+    return false;
+  run_attempt(*std::ranges::min_element(jobs, {}, [](const waiting_job& x) {
     return std::tuple{-std::int64_t{x.record.priority}, x.stored.create_revision,
                       x.record.position};
-  });
-  if (!jobs.empty())
-    run_attempt(jobs.front());
-  return !jobs.empty();
+  }));
+  return true;
 }
 
 /// Returns an empty string unless an entity awaits the job's outcome.

@@ -20,8 +20,7 @@ namespace {
 durable::set_reader::endpoints export_endpoints(const client& store) {
   durable::set_reader::endpoints io{api::bulk_endpoints_of(store)};
   io.read_together = [&store](kv::txn reads) {
-    return api::request_and_wait<kv::txn_read_reply>(
-      store, kv::store_request{kv::txn_read_request{std::move(reads)}});
+    return api::read_and_wait(store, std::move(reads));
   };
   return io;
 }

@@ -103,6 +103,11 @@ result<kv::txn_result> extract_txn_result(client_side::client_reply reply) {
   return written ? result<kv::txn_result>{std::move(written->results)} : written.error();
 }
 
+result<kv::txn_read_reply> read_and_wait(const client& store, kv::txn reads) {
+  return request_and_wait<kv::txn_read_reply>(
+    store, kv::store_request{kv::txn_read_request{std::move(reads)}});
+}
+
 result<kv::txn_result> write_and_wait(const client& store, kv::txn transaction) {
   return call_and_wait<kv::txn_result>([&](const auto& done) {
     client::state::handle_of(store).submit(

@@ -67,5 +67,7 @@ result<kv::txn_result> extract_txn_result(client_side::client_reply reply);
 
 /// Runs a transaction, and returns the results of its blocks.
 result<kv::txn_result> write_and_wait(const client& store, kv::txn transaction);
+/// Runs a transaction that only reads, at one revision.
+result<kv::txn_read_reply> read_and_wait(const client& store, kv::txn reads);
 
 } // namespace quorate::api
