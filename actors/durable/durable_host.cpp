@@ -331,13 +331,9 @@ void durable_host::on_call(incoming_call call) {
     return call.reply(allowed.error());
   const bool only_reads = input && input->only_reads;
   durable::reply_form form;
-  auto request = input ? handlers_.accept(std::move(*input), content.metadata.view(), form,
-                                          from->port.query)
+  auto request = input ? handlers_.accept(std::move(*input), content.metadata.view(), form, *from)
                        : input.error();
   if (request) {
-    request->caller = from->name();
-    request->allows_stale = from->allows_stale;
-    request->hides_mistakes |= from->port.source != detail::request_source::native;
     form.hides_exception = !from->client.empty();
     return start_request(std::move(call), std::move(*request), form);
   }

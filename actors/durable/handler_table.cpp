@@ -305,15 +305,16 @@ result<std::string> handler_table::register_job(std::string_view queue,
 
 // -- requests -------------------------------------------------------------------------------------
 
-result<durable::incoming_request> handler_table::accept(
-  durable::extended_request request, std::string_view metadata, durable::reply_form& form,
-  const detail::query_parameters& query) const {
+result<durable::incoming_request> handler_table::accept(durable::extended_request request,
+                                                        std::string_view metadata,
+                                                        durable::reply_form& form,
+                                                        const durable::caller_info& from) const {
   auto& content = request.request;
   const auto wrapped = kv::read_envelope(content.message.view());
   const bool is_json = wrapped && wrapped->kind == kv::envelope_kind::json_request;
   if (is_json) {
     form.wanted = durable::reply_form::kind::json;
-    auto converted = json_.read(*wrapped, query);
+    auto converted = json_.read(*wrapped, from.port.query);
     if (!converted)
       return converted.error();
     content.message = std::move(converted->first);
@@ -328,7 +329,9 @@ result<durable::incoming_request> handler_table::accept(
   if (!out)
     return out;
   out->waiter = request.waiter;
-  out->hides_mistakes = is_json;
+  out->caller = from.name();
+  out->allows_stale = from.allows_stale;
+  out->hides_mistakes = is_json || from.port.source != detail::request_source::native;
   out->awaits_reply = request.awaits_reply;
   if (!out->type_index)
     return out;

@@ -86,7 +86,7 @@ public:
   /// Checks a request, and sets `form`.
   result<durable::incoming_request> accept(durable::extended_request request,
                                            std::string_view metadata, durable::reply_form& form,
-                                           const detail::query_parameters& query = {}) const;
+                                           const durable::caller_info& from) const;
   /// Converts the argument of `durable_context::reply`.
   void take_deferred_outcome(durable_context::call& current, result<std::string> outcome) const;
   /// Calls the handler, and turns a `std::exception` into a failure.

@@ -66,12 +66,12 @@ result<bool> index_filler::check(index& checked) {
       || std::chrono::steady_clock::now() < checked.retry_at)
     return false;
   const auto filled = fill(checked, *wanted);
-  if (!filled && !is_stopped_ && filled.error().code != errc::precondition_failed) {
+  if (!filled && !is_stopped_) {
     checked.retry_at = std::chrono::steady_clock::now() + failed_fill_delay;
     options_.log({filled.error().code, "The fill of the index '" + index_set
                                          + "' will start again: " + filled.error().message});
   }
-  return filled.has_value();
+  return filled.value_or(false);
 }
 
 /// Only the hosts of a set publish its exposed messages.
@@ -114,8 +114,9 @@ result<durable::index_status> index_filler::read_wanted_status(const index& chec
   return durable::index_status{checked.key_layout, control->database.epoch, true};
 }
 
-/// A host without the index deletes the unfinished status, which makes the last write fail.
-result<void> index_filler::fill(const index& filled, durable::index_status status) {
+/// Returns false if the fill is outdated, because a host without the index has joined, or an
+/// operator has deleted entries. Both delete the unfinished status.
+result<bool> index_filler::fill(const index& filled, durable::index_status status) {
   const auto index_set = durable::index_set_name(options_.set, filled.name);
   const auto key = durable::set_keys{index_set}.index_status();
   status.is_complete = false;
@@ -141,11 +142,10 @@ result<void> index_filler::fill(const index& filled, durable::index_status statu
                                           {put_request{key, durable::write_record(status)}},
                                           {}});
   if (!written || !written->succeeded)
-    return written ? make_error(errc::precondition_failed, "The set's hosts have changed.")
-                   : written.error();
+    return written ? result<bool>{false} : written.error();
   options_.log({errc::none, "The index '" + index_set + "' is filled from " + std::to_string(*count)
                               + " entities."});
-  return {};
+  return true;
 }
 
 result<void> index_filler::await_updates(const index& filled) const {

@@ -59,7 +59,7 @@ private:
   result<bool> check(index& checked);
   result<host_census> count_hosts(const std::string& index_set) const;
   result<durable::index_status> read_wanted_status(const index& checked) const;
-  result<void> fill(const index& filled, durable::index_status status);
+  result<bool> fill(const index& filled, durable::index_status status);
   result<void> refresh_listed(const index& filled) const;
   result<std::uint64_t> refresh_all() const;
   result<void> await_updates(const index& filled) const;

@@ -1,6 +1,7 @@
 #include "actors/durable/index_set.hpp"
 
 #include "quorate/durable/inspection.hpp"
+#include "quorate/internal/durable.hpp"
 #include "actors/process/real_clock.hpp"
 #include "actors/queues/queue_requests.hpp"
 #include "runtime/base/limits.hpp"
@@ -12,7 +13,9 @@
 #include <algorithm>
 #include <ranges>
 
-namespace quorate::api {
+namespace quorate {
+
+namespace api {
 
 namespace {
 
@@ -185,13 +188,17 @@ result<void> announce_hooks(const client& store, const std::string& set,
   return written ? result<void>{} : written.error();
 }
 
-result<void> remove_index_set(client store, const std::string& index_set) {
+} // namespace api
+
+result<void> remove_durable_index(const client& store, const std::string& set,
+                                  const std::string& index) {
+  const auto index_set = durable::index_set_name(set, index);
   const durable::set_keys keys{index_set};
-  const auto recorded = store.get(keys.table(key_type_table));
+  const auto recorded = client{store}.get(keys.table(api::key_type_table));
   if (!recorded || !*recorded)
     return recorded ? make_error(errc::key_absent, "The set has no index of that name.")
                     : recorded.error();
-  for (const auto& partition : index_partitions())
+  for (const auto& partition : api::index_partitions())
     if (auto removed = remove_durable_entity(store, index_set, partition);
         !removed && removed.error().code != errc::key_absent)
       return removed;
@@ -199,7 +206,7 @@ result<void> remove_index_set(client store, const std::string& index_set) {
   const auto erase_all = [](const std::string& prefix) {
     return kv::erase_step{kv::prefix_range(prefix)};
   };
-  const auto written = write_and_wait(
+  const auto written = api::write_and_wait(
     store,
     txns::single_block_txn(
       {{durable::has_no_new_key(kv::prefix_range(shards.members_prefix()), {})},
@@ -208,4 +215,4 @@ result<void> remove_index_set(client store, const std::string& index_set) {
   return written ? result<void>{} : written.error();
 }
 
-} // namespace quorate::api
+} // namespace quorate

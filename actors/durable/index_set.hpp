@@ -49,7 +49,4 @@ result<void> await_index(const client& store, const std::string& index_set,
 result<void> announce_hooks(const client& store, const std::string& set,
                             const std::vector<index_type>& indexes, bool has_hooks);
 
-/// See `remove_durable_index`.
-result<void> remove_index_set(client store, const std::string& index_set);
-
 } // namespace quorate::api

@@ -1,9 +1,7 @@
 // The functions of quorate/durable/inspection.hpp that change a set.
 #include "quorate/durable/inspection.hpp"
-#include "quorate/internal/durable.hpp"
 #include "actors/client/lease_signals.hpp"
 #include "actors/durable/database.hpp"
-#include "actors/durable/index_set.hpp"
 #include "actors/durable/items.hpp"
 #include "actors/durable/operator_client.hpp"
 #include "actors/durable/operator_guard.hpp"
@@ -314,11 +312,6 @@ result<void> remove_durable_entity(const client& store, const std::string& set,
     return is_in_sql.error();
   auto rest = erase_all(!*is_in_sql); // The journal erases any number of rows at once.
   return rest || rest.error().code == errc::key_absent ? purge_removed_rows(store, set, key) : rest;
-}
-
-result<void> remove_durable_index(const client& store, const std::string& set,
-                                  const std::string& index) {
-  return api::remove_index_set(store, durable::index_set_name(set, index));
 }
 
 result<void> remove_durable_reminder(const client& store, const std::string& set,

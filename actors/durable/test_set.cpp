@@ -60,11 +60,9 @@ durable::waiter_id test_set::request(const std::string& key, const detail::reque
 void test_set::attempt(pending_call pending) {
   const durable::request_types types{local_type_of(pending.type->message),
                                      local_type_of(pending.type->reply)};
-  auto accepted = handlers_.accept(pending.content, types.full, pending.form);
+  auto accepted = handlers_.accept(pending.content, types.full, pending.form, pending.from);
   if (!accepted)
     return finish(pending, context_.problems.emplace_back(accepted.error()));
-  accepted->caller = pending.from.name();
-  accepted->hides_mistakes = pending.from.port.source != detail::request_source::native;
   const durable::call_id call{++context_.last_number};
   const auto& sent = requests_.emplace(call, std::move(pending)).first->second;
   engine_.request(call, sent.key, std::move(*accepted), sent.deadline_ms);

@@ -7,13 +7,13 @@
 #include "service/json.hpp"
 #include "tests/durable/single_node.hpp"
 #include "tests/support/http_client.hpp"
+#include "tests/support/wait_until.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <future>
 #include <stdexcept>
-#include <thread>
 
 namespace operations_test {
 namespace {
@@ -180,8 +180,11 @@ TEST_F(operation_port, needs_a_grant_if_the_cluster_has_auth) {
 TEST_F(operation_port, completes_a_running_operation_when_it_stops) {
   std::promise<void> entered;
   server = start({service_operation::of<twice>([&](operation_call& call, const twice& x) {
+             const auto is_draining = [address = server->address()] {
+               return !quorate::web::http_client{address}.is_connected();
+             };
              entered.set_value();
-             std::this_thread::sleep_for(100ms); // The stop usually comes first.
+             EXPECT_TRUE(quorate::wait_until(is_draining));
              return on_twice(call, x);
            })})
              .value();
