@@ -6,9 +6,11 @@
 #include "runtime/base/text/base64.hpp"
 #include "runtime/base/text/json_text.hpp"
 
+#include <algorithm>
 #include <charconv>
 #include <cmath>
 #include <cstdint>
+#include <cstdlib>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -50,6 +52,19 @@ std::optional<Integer> parse_integer(std::string_view text) {
                                                                  : std::nullopt;
 }
 
+/// Returns whether a JSON number has no fraction. A `double` can't tell, because it rounds.
+inline bool is_whole_number(std::string_view number) {
+  const auto mantissa = number.substr(0, number.find_first_of("eE"));
+  const auto last_digit = mantissa.find_last_of("123456789");
+  if (last_digit == mantissa.npos)
+    return true;
+  const auto point = std::min(mantissa.find('.'), mantissa.size());
+  const auto decimal_places = static_cast<long long>(last_digit) - static_cast<long long>(point)
+                              + (last_digit < point ? 1 : 0);
+  const std::string exponent{number.substr(std::min(mantissa.size() + 1, number.size()))};
+  return std::strtoll(exponent.c_str(), nullptr, 10) >= decimal_places;
+}
+
 /// Accepts `5`, `5.0`, `5e0` and `"5"`, but no number that its sender may have rounded. With
 /// `rounds_up`, also accepts a fraction.
 template <class Integer>
@@ -59,7 +74,7 @@ std::optional<Integer> integer_in(json_text value, bool rounds_up = false) {
                                                : parse_integer<Integer>(value))
     return exact;
   const auto real = base::json_number_in(value);
-  if (!real || std::abs(*real) > exact_max || (!rounds_up && *real != std::ceil(*real)))
+  if (!real || std::abs(*real) > exact_max || (!rounds_up && !is_whole_number(value)))
     return std::nullopt;
   return parse_integer<Integer>(std::to_string(static_cast<std::int64_t>(std::ceil(*real))));
 }

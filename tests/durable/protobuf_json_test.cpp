@@ -1,5 +1,6 @@
 // Compares the JSON of protobuf messages with that of protobuf's own converter.
 #include "actors/durable/json_schema.hpp"
+#include "actors/durable/json_values.hpp"
 #include "actors/durable/query_input.hpp"
 #include "runtime/base/random.hpp"
 #include "tests/durable/bank.hpp"
@@ -60,6 +61,15 @@ Sample random_sample(base::random& rng) {
 std::string job_text_of(const Sample& sample) {
   return detail::to_job_text(detail::description_of<Sample>(), fields::write_tagged(sample))
     .value();
+}
+
+TEST(json_integers, have_no_fraction_however_small) {
+  for (const auto* whole : {"50", "50.0", "5e1", "500e-1", "0.05E+3", "\"50.0\"", "\"5e1\""})
+    EXPECT_EQ(api::integer_in<std::int64_t>(whole), 50) << whole;
+  EXPECT_EQ(api::integer_in<std::int64_t>("-0.0e-9"), 0);
+  for (const auto* fraction : {"0.5", "501e-1", "1e-400", "4503599627370497.5",
+                               "5.00000000000000000001", "1e-99999999999999999999"})
+    EXPECT_FALSE(api::integer_in<std::int64_t>(fraction)) << fraction;
 }
 
 TEST(protobuf_json, takes_fields_from_a_query) {
