@@ -167,11 +167,16 @@ int run_application(int argc, const char* const* argv,
                     const std::vector<application_option>& custom_options,
                     const std::function<result<void>(application&)>& service_main,
                     const procedure_table& procedures, const application_hooks& hooks) {
-  const auto serve = [&](lifecycle& process, const application_settings& settings) {
+  const auto serve = [&](lifecycle& process, const application_settings& settings) -> result<void> {
     application::state state{process, settings};
     application self{state};
     self.set_ready(!hooks.reports_ready);
-    return service_main(self);
+    try {
+      return service_main(self);
+    } catch (const std::exception& thrown) {
+      return make_error(errc::handler_failed,
+                        std::string{"The service's function has thrown: "} + thrown.what());
+    }
   };
   return run_process(argc, argv, custom_options, serve, procedures, hooks);
 }
@@ -199,7 +204,7 @@ int run_process(int argc, const char* const* argv,
     const auto valid = check_application_config(*settings, custom_options, hooks);
     return valid ? EXIT_SUCCESS : fail(valid.error(), exit_invalid_options);
   }
-  lifecycle_settings wanted{settings->node, settings->process, program};
+  lifecycle_settings wanted{settings->node, settings->process};
   wanted.node.procedures = procedures;
   const auto process = std::make_shared<lifecycle>(std::move(wanted));
   stop_on_signals(process, [](errc) { return EXIT_FAILURE; });

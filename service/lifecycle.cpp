@@ -60,7 +60,7 @@ service_options make_service_options(const lifecycle_settings& config) {
   out.monitor.serving->history = {config.process.call_history_bytes, config.process.call_payloads,
                                   config.process.call_log};
   out.log = log_options_of(config);
-  out.facts.version = config.version;
+  out.facts.version = QUORATE_VERSION;
   out.facts.cluster_name = config.node.cluster_name;
   out.facts.data_dir = config.node.data_dir;
   out.parked = config.node.parked;

@@ -23,7 +23,6 @@ namespace quorate::service {
 struct lifecycle_settings {
   node_options node;
   process_options process;
-  std::string version; ///< The program's version, for the log.
   /// False for an embedded service, which must neither exit nor reconfigure its process.
   bool owns_process = true;
   log_callback on_log{};

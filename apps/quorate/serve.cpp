@@ -168,7 +168,7 @@ int report_start_failure(const std::string& subcommand, const error& failure) {
 int run_node(const std::string& subcommand, const serve_options& options,
              const etcd_server_starter& etcd) {
   const auto process = std::make_shared<service::lifecycle>(
-    service::lifecycle_settings{options.node, options.process, QUORATE_VERSION});
+    service::lifecycle_settings{options.node, options.process});
   service::stop_on_signals(process, exit_code_of);
   const auto started = process->start();
   if (!started || !*started)

@@ -26,7 +26,6 @@ error abandoned_work_error() {
 running_service::runner::runner(const start_options& options)
   : process_({.node = options.node,
               .process = options.process,
-              .version = "embedded",
               .owns_process = false,
               .on_log = until_closed(options.on_log),
               .actor_system = options.actor_system}) {

@@ -99,6 +99,12 @@ TEST_F(a_running_service, survives_a_logger_that_throws) {
   EXPECT_TRUE(start_ready().stop(1min));
 }
 
+TEST_F(a_running_service, logs_the_version_of_quorate) {
+  EXPECT_TRUE(start_ready().stop(1min));
+  EXPECT_THAT(lines[log_level::info],
+              testing::ContainsRegex("event=start version=[0-9]+[.][0-9]+"));
+}
+
 TEST_F(a_running_service, reports_unusable_ports_and_options) {
   const auto other = start_ready();
   options.on_log = nullptr;

@@ -69,8 +69,9 @@ TEST(examples, on_shutdown_reports_a_sigterm_that_came_before_it) {
   });
 }
 
-/// Sends SIGTERM to a process whose function has started, and expects the exit code 0.
-void stop_during(simulation& world, const std::function<void(service::application&)>& function) {
+/// Sends SIGTERM to a process whose function has started, and expects that exit code.
+void stop_during(simulation& world, const std::function<void(service::application&)>& function,
+                 int exit_code = 0) {
   bool has_started = false;
   for (const auto& name : three_names)
     world.start(name, [&, is_stopped = name == "n1"](int argc, char** argv) {
@@ -82,7 +83,18 @@ void stop_during(simulation& world, const std::function<void(service::applicatio
     });
   world.eventually([&] { return has_started; }, "The function doesn't start.");
   sleep_for(1s);
-  EXPECT_EQ(world.stop("n1"), 0);
+  EXPECT_EQ(world.stop("n1"), exit_code);
+}
+
+TEST(examples, a_function_that_throws_stops_its_node_and_exits_with_an_error) {
+  const auto scenario = [](simulation& world) {
+    const auto function = [](service::application& self) {
+      self.wait_for_shutdown();
+      throw std::runtime_error{"broken"};
+    };
+    stop_during(world, function, 1);
+  };
+  expect_pass(scenario, 2);
 }
 
 TEST(examples, a_function_that_checks_for_the_shutdown_finishes_its_long_step) {

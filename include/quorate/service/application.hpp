@@ -95,7 +95,7 @@ private:
 };
 
 /// Runs the service, and returns the exit code: 0 on success, 1 on failure, 2 for invalid options.
-/// `procedures` are registered before the node starts.
+/// An exception of `service_main` is a failure. `procedures` are registered before the node starts.
 int run_application(int argc, const char* const* argv,
                     const std::vector<application_option>& custom_options,
                     const std::function<result<void>(application&)>& service_main,
