@@ -44,10 +44,10 @@ TEST(manual, has_every_verb_and_option) {
   const auto page = manual_page(table);
   const auto text = manual_markdown(table);
   for (const auto& each : table) {
-    EXPECT_THAT(text, HasSubstr("## quorate " + each.path + '\n'));
+    EXPECT_THAT(text, HasSubstr("| `quorate " + each.path + "` |"));
     EXPECT_THAT(page, HasSubstr(".SS \"quorate " + in_roff(each.path)));
     for (const auto& known : each.options)
-      EXPECT_THAT(text, HasSubstr("`--" + known.name));
+      EXPECT_THAT(page, HasSubstr(in_roff("--" + known.name)));
   }
 }
 

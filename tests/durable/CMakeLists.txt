@@ -52,7 +52,7 @@ find_package(Python3 COMPONENTS Interpreter)
 if(NOT TARGET quorate_ledger OR NOT TARGET quorate_app OR NOT QUORATE_BUILD_ROCKSDB OR NOT Python3_FOUND)
   return()
 endif()
-foreach(page backend durable durable-http repair waiting)
+foreach(page backend durable durable-http durable-operations http monitoring repair waiting)
   quorate_add_test(NAME manual.${page}_guide_prints_what_it_shows FIXED_PORTS
                    COMMAND bash "${PROJECT_SOURCE_DIR}/tests/apps/transcript_test" "${PROJECT_SOURCE_DIR}/docs/${page}.md"
                            -- $<TARGET_FILE:quorate_app> $<TARGET_FILE:quorate_ledger> $<TARGET_FILE:quorate_saga>

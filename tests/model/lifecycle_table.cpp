@@ -18,16 +18,18 @@ bool write_file(const std::string& path, const std::string& text) {
   return static_cast<bool>(out.flush());
 }
 
-int write_all(const std::string& project) {
-  const auto page = project + "/docs/membership.md";
+bool regenerate(const std::string& page, decltype(membership_page)& generate) {
   std::ifstream in{page, std::ios::binary};
   const std::string before{std::istreambuf_iterator<char>{in}, {}};
-  const auto after = membership_page(before, {});
-  if (after.empty()) {
+  const auto after = generate(before, {});
+  if (after.empty())
     std::cerr << page << " can't be read, or has lost a marker of what is generated.\n";
-    return 1;
-  }
-  if (write_file(page, after)
+  return !after.empty() && write_file(page, after);
+}
+
+int write_all(const std::string& project) {
+  if (regenerate(project + "/docs/membership.md", membership_page)
+      && regenerate(project + "/docs/internals/transitions.md", transitions_page)
       && write_file(project + "/docs/internals/model/transitions.pml", promela_of({})))
     return 0;
   std::cerr << "Something in " << project << "/docs can't be written.\n";

@@ -196,10 +196,13 @@ std::string with_generated(const std::string& text, const std::string& name,
 }
 
 std::string membership_page(const std::string& text, transition_table_view table) {
-  auto page = with_generated(text, "transitions", markdown_of(table));
-  page = with_generated(page, "diagram", mermaid_of(table));
-  page = with_generated(page, "refusals", refusals_of(table));
+  const auto page = with_generated(text, "diagram", mermaid_of(table));
   return with_generated(page, "questions", question_examples());
+}
+
+std::string transitions_page(const std::string& text, transition_table_view table) {
+  const auto page = with_generated(text, "transitions", markdown_of(table));
+  return with_generated(page, "refusals", refusals_of(table));
 }
 
 } // namespace quorate::model

@@ -1,5 +1,5 @@
 // What is written about the transition table elsewhere, generated from it: the model's include, and
-// the tables and the diagram of docs/membership.md. A test fails where a file says something else.
+// the tables and the diagram of the manual. A test fails where a file says something else.
 //
 // Thread safety: plain functions. All are linear in the table.
 #pragma once
@@ -31,5 +31,7 @@ std::string with_generated(const std::string& text, const std::string& name,
 
 /// docs/membership.md with all of its generated blocks as they should be.
 std::string membership_page(const std::string& text, membership::transition_table_view table);
+/// Likewise for docs/internals/transitions.md.
+std::string transitions_page(const std::string& text, membership::transition_table_view table);
 
 } // namespace quorate::model

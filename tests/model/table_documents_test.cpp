@@ -42,6 +42,8 @@ TEST(table_documents, stand_in_the_models_include) {
 TEST(table_documents, stand_in_the_page_about_membership) {
   const auto page = read("docs/membership.md");
   EXPECT_EQ(page, membership_page(page, {})) << how_to_repair;
+  const auto tables = read("docs/internals/transitions.md");
+  EXPECT_EQ(tables, transitions_page(tables, {})) << how_to_repair;
 }
 
 TEST(table_documents, are_all_asked_by_the_model) {

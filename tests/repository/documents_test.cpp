@@ -27,7 +27,8 @@ source_tree_names make_sample_source_names() {
                 "}\n",
                 known);
   collect_names("scripts/test", "case $1 in\n--long) long ;;\nesac\n", known);
-  collect_names("docs/command.md", "# C\n\n## quorate status\n\n## quorate node explain\n", known);
+  collect_names("docs/command.md",
+                "# C\n\n| `quorate status` | a |\n| `quorate node explain` | b |\n", known);
   collect_names("docs/raft.md", "`gone_option`\n", known);
   collect_names("docs/internals/adr/0003-a-log.md", "", known);
   return known;

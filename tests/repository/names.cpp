@@ -133,12 +133,12 @@ void collect_cmake_targets(std::string_view text, std::set<std::string>& into) {
     into.emplace(text.substr(at, end_of_word(text, at + scope.size(), false) - at));
 }
 
-/// Collects subcommands from headings such as `## quorate node explain`.
+/// Collects the subcommands from the first column of their tables.
 void collect_subcommands(std::string_view text, std::set<std::string>& into) {
-  constexpr std::string_view heading = "## quorate ";
+  constexpr std::string_view row = "| `quorate ";
   for (const auto& line : lines_of(text))
-    if (starts_with(line, heading))
-      into.insert(line.substr(heading.size()));
+    if (starts_with(line, row))
+      into.insert(line.substr(row.size(), line.find('`', row.size()) - row.size()));
 }
 
 } // namespace

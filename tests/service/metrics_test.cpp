@@ -146,7 +146,8 @@ TEST(metrics, convert_times_to_seconds) {
 TEST(alerts, are_all_in_the_manual) {
   const auto alerts = matches_in("deploy/monitoring/alerts.yml", "Quorate[A-Z][A-Za-z]+");
   EXPECT_FALSE(alerts.empty());
-  EXPECT_EQ(alerts, matches_in("docs/monitoring.md", "Quorate[A-Z][A-Za-z]+"));
+  EXPECT_THAT(matches_in("docs/troubleshooting.md", "Quorate[A-Z][A-Za-z]+"),
+              testing::UnorderedElementsAreArray(alerts));
 }
 
 TEST(metrics, say_what_the_node_says) {
