@@ -180,7 +180,8 @@ TEST_F(operation_port, needs_a_grant_if_the_cluster_has_auth) {
 TEST_F(operation_port, completes_a_running_operation_when_it_stops) {
   std::promise<void> entered;
   server = start({service_operation::of<twice>([&](operation_call& call, const twice& x) {
-             const auto is_draining = [address = server->address()] {
+             const auto address = server->address();
+             const auto is_draining = [&address] {
                return !quorate::web::http_client{address}.is_connected();
              };
              entered.set_value();
