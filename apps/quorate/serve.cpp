@@ -167,7 +167,7 @@ int report_start_failure(const std::string& subcommand, const error& failure) {
 
 int run_node(const std::string& subcommand, const serve_options& options,
              const etcd_server_starter& etcd) {
-  const auto process = std::make_shared<service::lifecycle>(
+  auto process = std::make_shared<service::lifecycle>(
     service::lifecycle_settings{options.node, options.process});
   service::stop_on_signals(process, exit_code_of);
   const auto started = process->start();
@@ -178,8 +178,10 @@ int run_node(const std::string& subcommand, const serve_options& options,
   auto serving = add_etcd_server(*process, options, etcd);
   if (serving && subcommand == "dev" && !process->wait_for_stop_request({}))
     serving = dev::start_cluster(process->node(), options.node, std::cout);
-  if (!serving)
+  if (!serving) {
+    process.reset(); // Writes the rest of the log, so that the error is the last line.
     return report_start_failure(subcommand, serving.error());
+  }
   process->services().set_ready(true);
   if (const auto socket_name = process_environment("NOTIFY_SOCKET").value_or("");
       !socket_name.empty())
