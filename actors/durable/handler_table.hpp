@@ -113,8 +113,6 @@ private:
   result<void> import_timers(const durable::import_part& part, durable::entity_content& out) const;
   void keep_equal_values(const durable::invocation& input, durable::entity_content& added) const;
   void run_import(durable_context::call& current) const;
-  result<shared_bytes> from_sender(const durable::stored_type& type, const shared_bytes& value,
-                                   const std::string& layout) const;
   result<shared_bytes> write_reply(durable_context::call& current, std::size_t index,
                                    const kv::envelope& received, std::string local) const;
   void take_reply(durable_context::call& current, std::size_t index, std::string local) const;
@@ -127,6 +125,10 @@ private:
   void run_reply_handler(durable_context::call& current) const;
   void take_output(durable_context::call& current, const local_value& state,
                    detail::durable_program::output returned) const;
+
+  // -- handler_requests.cpp
+  result<shared_bytes> from_sender(const durable::stored_type& type, const shared_bytes& value,
+                                   const std::string& layout) const;
 
   // -- handler_changes.cpp
   void run_erasure(durable_context::call& current, change_cause cause) const;
