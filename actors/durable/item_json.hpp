@@ -18,10 +18,10 @@ inline std::string to_database_json(std::string json) {
   constexpr std::size_t bytes_max = std::size_t{8} << 20;
   if (json.size() > bytes_max)
     return {};
-  // Every backslash starts an escape of the form \uXXXX.
   constexpr std::string_view null_escape = "\\u0000";
-  for (auto at = json.find(null_escape); at != json.npos; at = json.find(null_escape, at))
-    json.replace(at, null_escape.size(), "\\ufffd");
+  for (auto at = json.find('\\'); at != json.npos; at = json.find('\\', at + 2))
+    if (json.compare(at, null_escape.size(), null_escape) == 0)
+      json.replace(at, null_escape.size(), "\\ufffd");
   return json;
 }
 

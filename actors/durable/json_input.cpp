@@ -202,11 +202,8 @@ private:
   }
 
   bool encode_text(const durable::layout& type, json_text value) {
-    if (is_raw_json(type)) {
-      std::string compact;
-      durable::append_checked_json_value(compact, value);
-      return write(compact);
-    }
+    if (is_raw_json(type))
+      return write(durable::to_stored_json(value));
     if (!is_protobuf(type))
       return is_blob(type) ? encode_bytes(value) : encode_string(value);
     const auto bytes = protobuf_from_json(type, value, source_, problem_);
@@ -248,11 +245,17 @@ private:
       return fail("must be an object");
     json_parts parts{value, &index_};
     const auto start = out_.size();
-    std::uint64_t size = 0;
-    for (auto key = parts.next(); !key.empty(); key = parts.next(), ++size)
+    std::vector<json_text> keys;
+    for (auto key = parts.next(); !key.empty(); key = parts.next()) {
       if (!encode(pair.member(0), key) || !encode(pair.member(1), parts.next()))
         return problem_.within(string_in(key));
-    return insert_size(start, size);
+      keys.push_back(key);
+    }
+    // The decoder also refuses two spellings of one key, but it can't name that key.
+    std::ranges::sort(keys);
+    if (const auto repeated = std::ranges::adjacent_find(keys); repeated != keys.end())
+      return fail("occurs twice") || problem_.within(string_in(*repeated));
+    return insert_size(start, keys.size());
   }
 
   bool encode_array(const layout_cursor& type, json_text value) {

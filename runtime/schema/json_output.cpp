@@ -16,8 +16,19 @@ constexpr auto is_plain_ascii = [](unsigned char c) {
   return c >= ' ' && c < 0x80 && c != '"' && c != '\\';
 };
 
-void append_json_escape(std::string& out, char character) {
+/// The characters that have a short escape, and the letters of those escapes.
+constexpr std::string_view escaped_characters = "\"\\/\b\f\n\r\t";
+constexpr std::string_view escape_letters = R"("\/bfnrt)";
+
+void append_long_escape(std::string& out, char character) {
   out += "\\u00" + base::hex_digits(static_cast<unsigned char>(character));
+}
+
+void append_json_escape(std::string& out, char character) {
+  if (const auto index = escaped_characters.find(character); index != std::string_view::npos)
+    out += {'\\', escape_letters[index]};
+  else
+    append_long_escape(out, character);
 }
 
 std::optional<unsigned> escaped_code_unit(std::string_view text) {
@@ -30,10 +41,13 @@ std::optional<unsigned> escaped_code_unit(std::string_view text) {
 
 /// Copies the valid escape at the start of `text`, and returns its size. Many parsers refuse a lone
 /// surrogate, so it becomes U+FFFD.
-std::size_t copy_json_escape(std::string& out, std::string_view text) {
+std::size_t copy_json_escape(std::string& out, std::string_view text, bool expands) {
   const auto unit = escaped_code_unit(text);
   if (!unit) {
-    append_json_escape(out, "\"\\/\b\f\n\r\t"[std::string_view{R"("\/bfnrt)"}.find(text[1])]);
+    if (expands)
+      append_long_escape(out, escaped_characters[escape_letters.find(text[1])]);
+    else
+      out += text.substr(0, 2);
     return 2;
   }
   const bool is_surrogate = (*unit & 0xf800) == 0xd800;
@@ -42,6 +56,16 @@ std::size_t copy_json_escape(std::string& out, std::string_view text) {
   const std::size_t size = is_pair ? 12 : 6;
   out += is_surrogate && !is_pair ? "\\ufffd" : text.substr(0, size);
   return size;
+}
+
+void copy_json_value(std::string& out, std::string_view text, bool expands_escapes) {
+  for (bool is_in_string = false; !text.empty();) {
+    const char next = text.front();
+    is_in_string ^= next == '"';
+    if (next != '\\' && (is_in_string || static_cast<unsigned char>(next) > ' '))
+      out += next;
+    text.remove_prefix(next == '\\' ? copy_json_escape(out, text, expands_escapes) : 1);
+  }
 }
 
 } // namespace
@@ -68,20 +92,16 @@ void append_json_string(std::string& out, std::string_view text, bool shows_byte
   out += '"';
 }
 
-void append_checked_json_value(std::string& out, std::string_view text) {
-  for (bool is_in_string = false; !text.empty();) {
-    const char next = text.front();
-    is_in_string ^= next == '"';
-    if (next != '\\' && (is_in_string || static_cast<unsigned char>(next) > ' '))
-      out += next;
-    text.remove_prefix(next == '\\' ? copy_json_escape(out, text) : 1);
-  }
+std::string to_stored_json(std::string_view text) {
+  std::string out;
+  copy_json_value(out, text, true);
+  return out;
 }
 
 bool append_json_value(std::string& out, std::string_view text) {
   if (!base::check_json_text(text))
     return false;
-  append_checked_json_value(out, text);
+  copy_json_value(out, text, false);
   return true;
 }
 

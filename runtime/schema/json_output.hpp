@@ -1,4 +1,4 @@
-// Appends values to JSON text. The text has one line, and all its escapes have the form `\uXXXX`.
+// Appends values to JSON text. The text has one line.
 //
 // Thread safety: functions without shared state.
 #pragma once
@@ -15,11 +15,12 @@ inline constexpr std::size_t json_bytes_max = std::size_t{64} << 20;
 /// of its number.
 void append_json_string(std::string& out, std::string_view text, bool shows_bytes = false);
 
-/// Copies a value without its whitespace. `base::check_json_text` must have accepted `text`.
-void append_checked_json_value(std::string& out, std::string_view text);
+/// Returns a value without its whitespace, and with each escape in the form `\uXXXX`. Idempotency
+/// keys compare these bytes. `base::check_json_text` must have accepted `text`.
+std::string to_stored_json(std::string_view text);
 
-/// Checks `text`, and then copies it. Returns false unless `text` is one JSON value in UTF-8, with
-/// at most 128 levels of nesting and no number beyond a `double`.
+/// Checks `text`, and then copies it without its whitespace. Returns false unless `text` is one
+/// JSON value in UTF-8, with at most 128 levels of nesting and no number beyond a `double`.
 bool append_json_value(std::string& out, std::string_view text);
 
 } // namespace quorate::durable

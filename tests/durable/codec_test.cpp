@@ -181,5 +181,15 @@ TEST(a_json_document, is_copied_to_the_output_only_if_it_is_valid) {
   }
 }
 
+TEST(json_output, has_short_escapes_but_a_stored_document_keeps_its_bytes) {
+  std::string text;
+  durable::append_json_string(text, "\"\\/\n\t\x01");
+  EXPECT_EQ(text, R"("\"\\/\n\t\u0001")");
+  std::string copy;
+  ASSERT_TRUE(durable::append_json_value(copy, text));
+  EXPECT_EQ(copy, text);
+  EXPECT_EQ(durable::to_stored_json(text), R"("\u0022\u005c/\u000a\u0009\u0001")");
+}
+
 } // namespace
 } // namespace quorate::type_samples::codecs

@@ -155,7 +155,7 @@ TEST_F(entities_with_database, have_json_for_any_state_and_nothing_after_an_eras
   ASSERT_TRUE(quorate::remove_durable_entity(cluster.client(), "pages", "removed"));
   EXPECT_THAT(database.states("pages"),
               testing::ElementsAre(
-                testing::Pair("awkward", R"({"text":"\ufffd\u005cu0000\ufffd","score":null})")));
+                testing::Pair("awkward", R"({"text":"\ufffd\\u0000\ufffd","score":null})")));
   EXPECT_EQ(items(kind::row).size() + items(kind::reminder).size(), 0U);
   EXPECT_EQ(quorate::remove_durable_entity(cluster.client(), "pages", "removed").error().code,
             errc::key_absent);

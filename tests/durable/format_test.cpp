@@ -127,7 +127,7 @@ TEST(durable_layout, describes_values_as_json) {
   for (const auto& layout : {type.short_layout, type.layout}) {
     EXPECT_EQ(
       value_as_json(layout, bytes),
-      "{\"flag\":true,\"time\":-3,\"prices\":[[\"\\u0022\\u00ff\",1.5]],\"nested\":{},\"either\":200}");
+      "{\"flag\":true,\"time\":-3,\"prices\":[[\"\\\"\\u00ff\",1.5]],\"nested\":{},\"either\":200}");
     for (std::size_t size = 0; size < bytes.size(); ++size)
       EXPECT_FALSE(value_as_json(layout, bytes.substr(0, size)));
     for (std::size_t size = 0; size < layout.size(); ++size)

@@ -234,7 +234,7 @@ TEST_F(entity_transfer, escapes_what_json_would_change) {
 TEST_F(entity_transfer, escapes_a_state_whose_json_is_too_long_for_a_line) {
   const auto host = join("s");
   const auto copy = join("copy");
-  host.request("k", stock_up{{1, std::string(900'000, '\n')}}).value();
+  host.request("k", stock_up{{1, std::string(900'000, '\1')}}).value();
   const auto lines = lines_of("s");
   EXPECT_NE(lines.find(R"("state":{"@stored":")"), lines.npos);
   EXPECT_EQ(import("copy", lines), "1 0 0");
