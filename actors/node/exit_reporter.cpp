@@ -74,7 +74,7 @@ void exit_reporter::on_node_exit(const caf::error& reason) {
     const std::lock_guard guard{mutex_};
     exited_ = true;
     exit_condition_.notify_all();
-    if (is_exit_expected_)
+    if (is_exit_expected_ || actors::process_exit::is_exiting())
       return;
     exit_error_ = make_error(errc::node_halted,
                              "The node stopped unexpectedly: " + caf::to_string(reason)

@@ -53,6 +53,7 @@ if(NOT QUORATE_SANITIZE) # Which have ends of their own for a process, and take 
     child_runs_node_after_parent_stopped
     forked_child_can_exit
     exit_with_static_objects
+    exit_is_no_halt
     report_descriptor_exhaustion
     report_thread_exhaustion)
 endif()

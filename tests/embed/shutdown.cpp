@@ -191,6 +191,19 @@ void exit_with_static_objects() {
   }
 }
 
+void exit_is_no_halt() {
+  const auto end = run_in_child([] {
+    auto options = fast_node_options("n1", "");
+    options.on_notice = [](const notice& event) {
+      if (event.why.code == errc::node_halted)
+        std::_Exit(1);
+    };
+    const auto n = start_single_node(options);
+    std::exit(3);
+  });
+  EXPECT(end == 3);
+}
+
 } // namespace
 
 test_registry shutdown_tests() {
@@ -199,7 +212,8 @@ test_registry shutdown_tests() {
           {"exit_from_a_callback", exit_from_a_callback},
           {"child_runs_node_after_parent_stopped", child_runs_node_after_parent_stopped},
           {"forked_child_can_exit", forked_child_can_exit},
-          {"exit_with_static_objects", exit_with_static_objects}};
+          {"exit_with_static_objects", exit_with_static_objects},
+          {"exit_is_no_halt", exit_is_no_halt}};
 }
 
 } // namespace quorate::embed

@@ -151,6 +151,7 @@ TEST(embedded, a_stop_keeps_its_deadline_and_hands_off_despite_a_hung_job) {
     EXPECT_EQ(code_of(running.client().get("key")), errc::shutting_down);
     EXPECT_EQ(code_of(running.stop(2min)), errc::deadline_exceeded);
     EXPECT_TRUE(running.has_stopped());
+    EXPECT_LT(world.elapsed() - before, 61s) << "The second stop ends with the job.";
   });
 }
 
