@@ -8,8 +8,10 @@
 #include "runtime/schema/stored_type.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <optional>
+#include <ranges>
 
 namespace quorate::api {
 
@@ -104,6 +106,26 @@ std::vector<durable_item> questions_in(
   return out;
 }
 
+/// Sorts each entity's parked questions by their age, because they run in that order.
+std::vector<std::reference_wrapper<const kv::record>> in_order_of_waiting(
+  const std::vector<kv::record>& records, const durable::set_keys& keys, durable::folder listed) {
+  std::vector<std::reference_wrapper<const kv::record>> out{records.begin(), records.end()};
+  if (listed != durable::folder::inbox)
+    return out;
+  const auto is_question = [](const kv::record& x) {
+    return durable::is_parked(x.key) && !durable::is_erasure_notice(x.key);
+  };
+  const auto wait_together = [&](const kv::record& a, const kv::record& b) {
+    return is_question(a) && is_question(b)
+           && keys.entity_of(listed, a.key) == keys.entity_of(listed, b.key);
+  };
+  for (auto line : out | std::views::chunk_by(wait_together))
+    std::ranges::stable_sort(line, {}, [](const kv::record& x) {
+      return durable::read_delivery(x.value).open().period_ms;
+    });
+  return out;
+}
+
 } // namespace
 
 durable::folder folder_of(durable_item_kind kind) noexcept {
@@ -126,7 +148,7 @@ std::vector<durable_item> items_in(const std::vector<kv::record>& records,
   if (listed == durable::folder::open)
     return questions_in(records, keys, resolved);
   std::vector<durable_item> out;
-  for (const auto& record : records) {
+  for (const kv::record& record : in_order_of_waiting(records, keys, listed)) {
     const auto entity_key = keys.entity_of(listed, record.key);
     if (!entity_key)
       continue;

@@ -1,5 +1,6 @@
 // Waiting requests and questions through the public interface. Each client counts as a process.
 #include "quorate/quorate.hpp"
+#include "actors/durable/items.hpp"
 #include "tests/durable/single_node.hpp"
 #include "tests/support/wait_until.hpp"
 
@@ -8,6 +9,7 @@
 
 #include <atomic>
 #include <future>
+#include <thread>
 
 namespace quorate::waiting_api_test {
 namespace {
@@ -156,6 +158,23 @@ TEST_F(waiting_api, answers_parked_questions_in_their_order_at_the_next_host) {
   ASSERT_TRUE(caller.request(gates["k"], add_permits{1}, {"id"}));
   EXPECT_TRUE(wait_until([&] { return add("first").outcomes == "ok"; }));
   EXPECT_TRUE(has_parked(1));
+}
+
+TEST_F(waiting_api, lists_parked_questions_by_their_age_and_not_by_their_keys) {
+  for (std::size_t i = 1; i <= 2; ++i) {
+    run(std::to_string(i), [](entity& self) { self.ask(gates["k"], take_permit{}); });
+    ASSERT_TRUE(has_parked(i));
+    std::this_thread::sleep_for(2ms);
+  }
+  // The older question gets the later key if its sender has seen a later revision.
+  const durable::set_keys keys{"gates"};
+  const auto stored = store.range(prefix(keys.parked("k").from))->entries;
+  ASSERT_EQ(stored.size(), 2U);
+  const auto items = api::items_in({{stored[0].key, shared_bytes::copy_of(stored[1].value)},
+                                    {stored[1].key, shared_bytes::copy_of(stored[0].value)}},
+                                   keys, durable::folder::inbox,
+                                   [](std::string_view) { return std::string{}; });
+  EXPECT_LT(items.at(0).since_ms, items.at(1).since_ms);
 }
 
 TEST_F(waiting_api, withdraws_a_question_that_is_cancelled_or_times_out) {
