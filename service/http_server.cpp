@@ -88,7 +88,9 @@ public:
     : guard_(std::move(guard)),
       router_(
         {"pages", repetition::is_safe, origin_rule::any},
-        [this](json_call& call) { return guard_ ? guard_(call.request()) : std::nullopt; },
+        [this](const json_call& call) {
+          return hook_decision{.denial = guard_ ? guard_(call.request()) : std::nullopt};
+        },
         page_threads(limits, !extra.health_paths.empty())) {
     router_.add(blocking_get_route({}, respond_not_found)); // So the guard sees all requests.
   }

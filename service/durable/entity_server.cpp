@@ -28,7 +28,7 @@ constexpr platform::pool_settings entity_thread_limits{.name = "q.api",
 json_router::access_source access_source_of(const client& store, const access_hooks& hooks) {
   if (!hooks)
     return store;
-  return json_router::access_hook{[hooks](json_call& call) { return hooks.check(call); }};
+  return json_router::access_hook{[hooks](const json_call& call) { return hooks.check(call); }};
 }
 
 web::response unknown_route_response() {
@@ -41,6 +41,19 @@ web::response unknown_route_response() {
 struct wait_state {
   std::shared_ptr<open_waits::slot> slot;
   bool is_refused = false;
+
+  /// Returns the cause for which this port has ended the wait, or else `failure`.
+  error explain(const error& failure) const {
+    if (failure.code != errc::not_ready)
+      return failure;
+    if (is_refused)
+      return too_many_waits_error();
+    if (slot != nullptr && slot->has_client_left())
+      return make_error(
+        errc::not_ready,
+        "The wait has ended, because the client has closed its side of the connection. Keep it open until the response.");
+    return failure;
+  }
 };
 
 /// Returns the response to a request that the entity's owner couldn't read. Blocks.
@@ -151,9 +164,7 @@ void entity_server::send(const json_call_ptr& call, served_set set, const std::s
       return call->respond(handler_error_response(reply->failure));
     if (reply)
       return call->respond_with(std::move(reply->json) + '\n');
-    const auto failure = wait->is_refused && reply.error().code == errc::not_ready
-                           ? too_many_waits_error()
-                           : reply.error();
+    const auto failure = wait->explain(reply.error());
     if (failure.code == errc::malformed || failure.code == errc::invalid_argument)
       return gate->pass([&] { explain_failure(call, *set.entities, failure); });
     call->respond(failure_response(failure, repetition::needs_key));

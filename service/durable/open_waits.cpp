@@ -50,8 +50,10 @@ std::shared_ptr<open_waits::slot> open_waits::open(web::exchange& client) {
   if (out == nullptr)
     return nullptr;
   client.on_disconnect([weak = std::weak_ptr{out}] {
-    if (const auto opened = weak.lock())
+    if (const auto opened = weak.lock()) {
+      opened->has_client_left_ = true;
       opened->stop();
+    }
   });
   return out;
 }

@@ -35,11 +35,15 @@ public:
     void on_wait(std::function<void()> stop_waiting);
     void stop();
     bool is_stopped() const;
+    bool has_client_left() const noexcept {
+      return has_client_left_;
+    }
 
   private:
     friend class open_waits;
 
     const std::shared_ptr<open_waits> owner_;
+    std::atomic<bool> has_client_left_{false};
     // Guarded by the owner's mutex:
     std::list<std::weak_ptr<slot>>::iterator position_;
     std::function<void()> stop_waiting_;

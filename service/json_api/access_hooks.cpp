@@ -32,24 +32,28 @@ entity_request to_entity_request(const json_call& call) {
   return out;
 }
 
-std::optional<web::response> access_hooks::check(json_call& call) const {
+hook_decision access_hooks::check(const json_call& call) const {
+  hook_decision out{call.caller, call.has_credentials};
   auto request = to_entity_request(call);
   request.caller = {}; // A stream's earlier name isn't verified any more.
   if (authenticate) {
     auto name = authenticate(request);
-    if (!name)
-      return hook_denial_response(name.error());
-    if (name->size() > caller_bytes_max)
+    if (name && name->size() > caller_bytes_max)
       throw std::length_error{"The authenticator has returned a name of over 1,024 bytes."};
-    if (call.authorized_at && *name != call.caller)
-      return hook_denial_response(
-        make_error(errc::invalid_token, "The stream's credentials now belong to another caller."));
-    call.caller = std::move(*name);
-    request.caller = call.caller;
+    if (name && call.authorized_at && *name != call.caller)
+      name = make_error(errc::invalid_token,
+                        "The stream's credentials now belong to another caller.");
+    if (!name) {
+      out.denial = hook_denial_response(name.error());
+      return out;
+    }
+    out.caller = std::move(*name);
+    request.caller = out.caller;
   }
-  call.has_credentials = !authenticate || !call.caller.empty();
-  const auto admitted = authorize ? authorize(request) : result<void>{};
-  return admitted ? std::nullopt : std::optional{hook_denial_response(admitted.error())};
+  out.has_credentials = !authenticate || !out.caller.empty();
+  if (const auto admitted = authorize ? authorize(request) : result<void>{}; !admitted)
+    out.denial = hook_denial_response(admitted.error());
+  return out;
 }
 
 } // namespace quorate::service

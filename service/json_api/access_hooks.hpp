@@ -7,8 +7,6 @@
 
 #include <quorate/service/entity_request.hpp>
 
-#include <optional>
-
 namespace quorate::service {
 
 /// The result refers to the call.
@@ -22,9 +20,8 @@ struct access_hooks {
     return authenticate || authorize;
   }
 
-  /// Sets the call's caller, and returns the denial, if any. Blocks, and passes on a hook's
-  /// exception.
-  std::optional<web::response> check(json_call& call) const;
+  /// Blocks, and passes on a hook's exception.
+  hook_decision check(const json_call& call) const;
 };
 
 } // namespace quorate::service

@@ -59,9 +59,14 @@ void blocking_queue::serve(lane_iterator lane, queued_request& queued) {
       next.refuse();
     return;
   }
+  if (next.on_overdue) {
+    running_.push_back(&queued);
+    watch_running();
+  }
   lock.unlock();
   next.run();
   lock.lock();
+  std::erase(running_, &queued);
   const auto now_ms = queue_clock_ms();
   forecast.on_handled(wait_ms, count_of_ms(next.left_after()), now_ms);
   forecast.on_reply(now_ms - started_ms, now_ms);
@@ -72,6 +77,29 @@ void blocking_queue::release(lane_iterator lane) {
   --unfinished_;
   if (--lane->second.unfinished == 0)
     lanes_.erase(lane);
+}
+
+/// One timer serves all requests, because a timer can't be cancelled.
+void blocking_queue::watch_running() {
+  constexpr std::chrono::milliseconds interval{100};
+  if (!running_.empty() && !std::exchange(is_watching_, true))
+    timer_.run_after(interval, [this] { report_overdue(); });
+}
+
+void blocking_queue::report_overdue() {
+  std::vector<std::function<void()>> reports;
+  platform::mutex_lock lock{mutex_};
+  std::erase_if(running_, [&reports, now_ms = queue_clock_ms()](queued_request* each) {
+    const bool is_overdue = now_ms - each->queued_ms >= count_of_ms(each->content.timeout);
+    if (is_overdue)
+      reports.push_back(std::move(each->content.on_overdue));
+    return is_overdue;
+  });
+  is_watching_ = false;
+  watch_running();
+  lock.unlock();
+  for (const auto& report : reports)
+    report();
 }
 
 } // namespace quorate::service

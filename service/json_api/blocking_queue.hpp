@@ -13,19 +13,22 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <vector>
 
 namespace quorate::service {
 
 /// Thread safety: all methods may be called from any thread, and only `stop` blocks.
 class blocking_queue {
 public:
-  /// Exactly one of `run` and `refuse` is called, unless the queue stops. Neither may throw.
+  /// Exactly one of `run` and `refuse` is called, unless the queue stops. No function may throw.
   struct request {
     std::chrono::milliseconds timeout{}; ///< Counts from `submit`.
     /// Returns the request's age when its caller left, or zero.
     std::function<std::chrono::milliseconds()> left_after;
     std::function<void()> run;
     std::function<void()> refuse;
+    /// Is called on another thread if `run` hasn't returned soon after the timeout. May be null.
+    std::function<void()> on_overdue;
   };
 
   explicit blocking_queue(const platform::pool_settings& threads)
@@ -58,11 +61,15 @@ private:
 
   void serve(lane_iterator lane, queued_request& queued);
   void release(lane_iterator lane) QUORATE_REQUIRES(mutex_);
+  void watch_running() QUORATE_REQUIRES(mutex_);
+  void report_overdue();
 
   const std::size_t unqueued_max_; ///< This many requests always have a thread.
   platform::mutex mutex_;
   std::size_t unfinished_ QUORATE_GUARDED_BY(mutex_) = 0;
   std::map<std::string, lane_state> lanes_ QUORATE_GUARDED_BY(mutex_); ///< Only the busy lanes.
+  std::vector<queued_request*> running_ QUORATE_GUARDED_BY(mutex_);    ///< Those with `on_overdue`.
+  bool is_watching_ QUORATE_GUARDED_BY(mutex_) = false;
   platform::task_pool timer_{"q.admission"}; ///< Refuses requests while all threads hang.
   platform::task_pool threads_; ///< Declared last, because its tasks use the other members.
 };

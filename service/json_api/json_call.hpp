@@ -80,6 +80,13 @@ struct json_api {
   void record(const served_request& served, const json_route* route) const;
 };
 
+/// What a service's hooks have decided on a call.
+struct hook_decision {
+  std::string caller{};
+  bool has_credentials = false;
+  std::optional<web::response> denial{};
+};
+
 /// Respond once. A call that is destroyed without a response gets status 500. After `begin_stream`,
 /// a response ends the stream.
 ///

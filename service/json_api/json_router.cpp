@@ -67,6 +67,17 @@ std::optional<web::response> check_method(const json_route& route, const web::re
   return std::nullopt;
 }
 
+/// Returns a step of a request that has had no effect yet. Its deadline and its caller count.
+blocking_queue::request first_step(const json_call& call) {
+  const auto left_after = std::make_shared<std::atomic<std::chrono::milliseconds>>();
+  call.on_caller_left([left_after](std::chrono::milliseconds age) { *left_after = age; });
+  return {call.time_left(), [left_after] { return left_after->load(); }, {}, {}, {}};
+}
+
+blocking_queue::request later_step(std::chrono::milliseconds timeout) {
+  return {timeout, [] { return std::chrono::milliseconds{}; }, {}, {}, {}};
+}
+
 } // namespace
 
 json_router::json_router(json_api api, access_source access, const platform::pool_settings& threads)
@@ -180,11 +191,8 @@ void json_router::authorize(const json_call_ptr& call, std::function<void()> the
   if (call->authorized_at
       && std::chrono::steady_clock::now() < *call->authorized_at + authorization_age_max)
     return then();
-  if (!access_) {
-    auto ask = [this, call, then = std::move(then)] { ask_hook(call, then); };
-    return call->authorized_at ? run_blocking(call, std::move(ask))
-                               : admit_blocking(call, std::move(ask));
-  }
+  if (!access_)
+    return ask_hook(call, std::move(then));
   access_->authorize(
     call->exchange(), call->route->set,
     [this, call, then = std::move(then)](principal user, const result<void>& permitted) {
@@ -201,18 +209,43 @@ void json_router::authorize(const json_call_ptr& call, std::function<void()> the
     });
 }
 
-void json_router::ask_hook(const json_call_ptr& call, const std::function<void()>& then) {
-  const auto asked_at = std::chrono::steady_clock::now();
+void json_router::ask_hook(const json_call_ptr& call, std::function<void()> then) {
+  // The hook's thread and the timeout compete for the call.
+  const auto is_taken = std::make_shared<std::atomic<bool>>(false);
+  auto step = call->authorized_at ? later_step(api_->request_timeout) : first_step(*call);
+  step.on_overdue = [this, call, is_taken] {
+    if (!is_taken->exchange(true))
+      api_->gate->pass([&] {
+        refuse_as_late(*call,
+                       unavailable_response(make_error(
+                         errc::overloaded, "The service's access check hasn't returned in time.")));
+      });
+  };
+  submit(call, std::move(step), [this, call, is_taken, then = std::move(then)] {
+    const auto asked_at = std::chrono::steady_clock::now();
+    auto decision = call_hook(*call);
+    if (is_taken->exchange(true))
+      return;
+    if (!decision)
+      return call->respond_as_event(
+        protocol_error_response(500, "The service's access check has failed."));
+    call->caller = std::move(decision->caller);
+    call->has_credentials = decision->has_credentials;
+    if (decision->denial)
+      return call->respond(std::move(*decision->denial));
+    call->authorized_at = asked_at;
+    then();
+  });
+}
+
+/// Returns nothing if the hook throws.
+std::optional<hook_decision> json_router::call_hook(const json_call& call) const {
   try {
-    if (auto denial = hook_(*call))
-      return call->respond(std::move(*denial));
+    return hook_(call);
   } catch (const std::exception& thrown) {
     log_exception(thrown);
-    return call->respond_as_event(
-      protocol_error_response(500, "The service's access check has failed."));
+    return std::nullopt;
   }
-  call->authorized_at = asked_at;
-  then();
 }
 
 void json_router::log_exception(const std::exception& thrown) const {
@@ -226,24 +259,14 @@ void json_router::run_handler(const json_call_ptr& call) {
   if (route->runs == execution::blocking
       || (route->runs == execution::parsing
           && call->request().body.size() > web::unbudgeted_body_bytes_max))
-    return admit_blocking(call, [route, call] { route->handle(call); });
+    return submit(call, first_step(*call), [route, call] { route->handle(call); });
   route->handle(call);
 }
 
 // -- threads --------------------------------------------------------------------------------------
 
 void json_router::run_blocking(const json_call_ptr& call, std::function<void()> task) {
-  const auto never_left = [] { return std::chrono::milliseconds{}; };
-  submit(call, {api_->request_timeout, never_left, {}, {}}, std::move(task));
-}
-
-/// Like `run_blocking`, for a request that has had no effect yet. Its deadline and its caller
-/// count.
-void json_router::admit_blocking(const json_call_ptr& call, std::function<void()> task) {
-  const auto left_after = std::make_shared<std::atomic<std::chrono::milliseconds>>();
-  call->on_caller_left([left_after](std::chrono::milliseconds age) { *left_after = age; });
-  submit(call, {call->time_left(), [left_after] { return left_after->load(); }, {}, {}},
-         std::move(task));
+  submit(call, later_step(api_->request_timeout), std::move(task));
 }
 
 void json_router::submit(const json_call_ptr& call, blocking_queue::request step,
@@ -255,21 +278,22 @@ void json_router::submit(const json_call_ptr& call, blocking_queue::request step
       log_exception(thrown);
     }
   };
-  step.refuse = [this, call] { api_->gate->pass([&] { refuse_for_overload(*call); }); };
+  step.refuse = [this, call] {
+    api_->gate->pass([&] { refuse_as_late(*call, overload_response()); });
+  };
   threads_.submit(call->route->prefix + call->route->message, std::move(step));
 }
 
-void json_router::refuse_for_overload(json_call& call) {
+void json_router::refuse_as_late(json_call& call, web::response refusal) {
   const auto now = std::chrono::steady_clock::now();
   if (auto due = next_overload_report_.load();
       api_->log != nullptr && now >= due
       && next_overload_report_.compare_exchange_strong(due, now + overload_report_interval))
     api_->log->failed(
       api_->name,
-      make_error(
-        errc::overloaded,
-        "Requests are refused, because they wait too long for a thread. A hook or the store is slow."));
-  call.respond(overload_response());
+      make_error(errc::overloaded,
+                 "Requests are refused, because they wait too long. A hook or the store is slow."));
+  call.respond(std::move(refusal));
 }
 
 web::response json_router::refuse(int status, const std::string& message,

@@ -27,8 +27,8 @@ namespace quorate::service {
 /// Thread safety: all methods may be called from any thread, and only `stop` blocks.
 class json_router {
 public:
-  /// Returns the denial, if any. May block and throw.
-  using access_hook = std::function<std::optional<web::response>(json_call&)>;
+  /// May block and throw. At the call's timeout, another thread may respond to the call.
+  using access_hook = std::function<hook_decision(const json_call&)>;
   /// The cluster's users and roles, through a client obtained from a node, or else a hook.
   using access_source = std::variant<client, access_hook>;
 
@@ -73,10 +73,10 @@ private:
   std::optional<web::response> check_origin(const web::request& request) const;
   void dispatch(const json_call_ptr& call, route_ptr route);
   void log_exception(const std::exception& thrown) const;
-  void ask_hook(const json_call_ptr& call, const std::function<void()>& then);
-  void admit_blocking(const json_call_ptr& call, std::function<void()> task);
+  void ask_hook(const json_call_ptr& call, std::function<void()> then);
+  std::optional<hook_decision> call_hook(const json_call& call) const;
   void submit(const json_call_ptr& call, blocking_queue::request step, std::function<void()> task);
-  void refuse_for_overload(json_call& call);
+  void refuse_as_late(json_call& call, web::response refusal);
   void run_handler(const json_call_ptr& call);
 
   const std::shared_ptr<const json_api> api_;

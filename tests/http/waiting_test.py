@@ -41,6 +41,13 @@ def a_request_waits_for_the_outcome_as_long_as_it_prefers(cluster: HttpCluster) 
         connection.endheaders()
         response = receive(connection)
         assert response.status == 412 and '"retry":"safe"' in response.text, response
+    with closing(connect(ENTITIES)) as connection:
+        connection.request("POST", "/orders/o1/outcome", "{}",
+                           {"Content-Type": "application/json", "Prefer": "wait=60"})
+        await_waiters(cluster, 1)
+        connection.sock.shutdown(socket.SHUT_WR)
+        response = receive(connection)
+        assert response.status == 412 and "has closed its side" in response.text, response
     waiters, impatient = OpenRequests(), OpenRequests()
     for requests in (waiters, waiters, impatient):
         requests.add(ENTITIES, "/orders/o1/outcome", {}, {"Prefer": "wait=60"})

@@ -174,6 +174,7 @@ TEST_F(entity_http, names_the_field_that_is_wrong) {
     {R"({"payment": 4})", "'payment' must be an object with one of the fields 0, gift-card."},
     {R"({"ports": [1, 1]})", "duplicate element"},
     {R"({"count": 1, "count": 2})", "'count' occurs twice"},
+    {R"({"parts": [{"items": {"b": 1, "a": 1, "b": 2}}]})", "'parts[0].items.b' occurs twice"},
     {"[]", "The JSON value must be an object."},
     {"count=1", "line 1, column 1"},
     {"{'count': 1}", "line 1, column 2"},
@@ -323,6 +324,22 @@ TEST_F(entity_http, refuses_a_request_at_its_own_timeout_while_all_hooks_hang) {
     "POST", "/totals/a/add", "{}", {{"Content-Type", "application/json"}, {"Prefer", "wait=1"}});
   EXPECT_EQ(refusal.value_or(web::received_response{}).status, 503);
   released.set_value();
+}
+
+TEST_F(entity_http, refuses_a_request_at_its_timeout_while_its_own_hook_hangs) {
+  const auto hung = [is_released = released.get_future().share()](const entity_request&) {
+    is_released.wait();
+    return result<void>{};
+  };
+  json_port_options port{"127.0.0.1:0"};
+  port.request_timeout = std::chrono::milliseconds{100};
+  auto guarded = entity_server::start(port, cluster.client(), {{&totals}}, {{}, hung}).value();
+  web::http_client caller{guarded->address()};
+  caller.send(raw_addition);
+  EXPECT_EQ(caller.read_response().value_or(web::received_response{}).status, 503);
+  released.set_value();
+  guarded.reset();
+  EXPECT_EQ(totals.request("a", add{}).value().value, 0) << "The late consent has no effect.";
 }
 
 TEST_F(entity_http, counts_the_timeout_from_the_arrival) {
