@@ -133,12 +133,11 @@ socket_address unmapped(const socket_address& address) {
 }
 
 /// Binds and listens. Returns 0 or an `errno` value.
-int try_listen(int socket, const socket_address& address) {
+int try_bind(int socket, const socket_address& address) {
   // SO_REUSEADDR lets a restarted process bind while its old connections are in TIME_WAIT.
   if (socket < 0 || !set_option(socket, SOL_SOCKET, SO_REUSEADDR, 1)
       || (is_ipv6(address) && !set_option(socket, IPPROTO_IPV6, IPV6_V6ONLY, 0))
-      || ::bind(socket, as_sockaddr(address), address.size) != 0
-      || ::listen(socket, waiting_connections_max) != 0)
+      || ::bind(socket, as_sockaddr(address), address.size) != 0)
     return errno;
   return 0;
 }
@@ -208,7 +207,7 @@ bool is_local_address(const std::string& address) {
   });
 }
 
-result<descriptor> listen_on(const std::string& address) {
+result<descriptor> bind_to(const std::string& address) {
   const auto at = parse_endpoint(address);
   if (!at)
     return make_error(errc::invalid_argument, at.error().message);
@@ -218,13 +217,20 @@ result<descriptor> listen_on(const std::string& address) {
   int problem = EADDRNOTAVAIL;
   for (const auto& candidate : found.addresses) {
     auto socket = open_socket(candidate);
-    problem = try_listen(socket.get(), candidate);
+    problem = try_bind(socket.get(), candidate);
     if (problem == 0)
       return socket;
     if (!is_address_unavailable(problem))
       break;
   }
   return make_listen_error(address, errno_message(problem));
+}
+
+result<descriptor> listen_on(const std::string& address) {
+  auto socket = bind_to(address);
+  if (socket && ::listen(socket->get(), waiting_connections_max) != 0)
+    return make_listen_error(address, errno_message(errno));
+  return socket;
 }
 
 result<descriptor> accept_connection(int listener) {

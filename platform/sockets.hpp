@@ -40,6 +40,8 @@ bool is_local_address(const std::string& address);
 ///
 /// Errors: `invalid_argument` if `address` isn't a `host:port`; `address_unusable`.
 result<descriptor> listen_on(const std::string& address);
+/// Like `listen_on`, but the socket accepts no connections. So it shows whether a port is free.
+result<descriptor> bind_to(const std::string& address);
 
 /// Accepts a pending connection as a non-blocking socket with TCP_NODELAY. Returns a closed
 /// descriptor if no connection is pending.

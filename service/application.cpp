@@ -178,11 +178,11 @@ int run_application(int argc, const char* const* argv,
                         std::string{"The service's function has thrown: "} + thrown.what());
     }
   };
-  return run_process(argc, argv, custom_options, serve, procedures, hooks);
+  return run_process(argc, argv, custom_options, {serve}, procedures, hooks);
 }
 
 int run_process(int argc, const char* const* argv,
-                const std::vector<application_option>& custom_options, const process_main& serve,
+                const std::vector<application_option>& custom_options, const process_main& main,
                 const procedure_table& procedures, const application_hooks& hooks) {
   const std::string path = argc > 0 ? argv[0] : "service";
   const auto program = path.substr(path.rfind('/') + 1);
@@ -206,6 +206,8 @@ int run_process(int argc, const char* const* argv,
   }
   lifecycle_settings wanted{settings->node, settings->process};
   wanted.node.procedures = procedures;
+  if (main.ports)
+    wanted.later_ports = main.ports(*settings);
   const auto process = std::make_shared<lifecycle>(std::move(wanted));
   stop_on_signals(process, [](errc) { return EXIT_FAILURE; });
   const auto started = process->start();
@@ -215,7 +217,8 @@ int run_process(int argc, const char* const* argv,
                                    : EXIT_FAILURE);
   if (!*started)
     return EXIT_SUCCESS;
-  const auto served = process->wait_until_joined() ? serve(*process, *settings) : result<void>{};
+  const auto served = process->wait_until_joined() ? main.serve(*process, *settings)
+                                                   : result<void>{};
   const auto stopped = process->stop();
   if (served && stopped)
     return EXIT_SUCCESS;

@@ -140,7 +140,10 @@ int durable_service::run(int argc, const char* const* argv) const {
     const auto applied = configured.apply_options(values);
     return applied ? configured.serve(process, api_port_of(values)) : applied;
   };
-  return run_process(argc, argv, options, service_main, {}, hooks);
+  const auto ports = [](const application_settings& settings) {
+    return std::vector{api_port_of(settings.custom_option_values)};
+  };
+  return run_process(argc, argv, options, {service_main, ports}, {}, hooks);
 }
 
 result<void> durable_service::apply_options(const std::map<std::string, std::string>& values) {
@@ -203,7 +206,7 @@ result<running_service> durable_service::start(const start_options& options) con
     const platform::termination_signals::unblocker unblocked{signals.accepted_by_main_thread()};
     return start_workers(worker, service);
   };
-  auto runner = std::make_shared<running_service::runner>(options);
+  auto runner = std::make_shared<running_service::runner>(options, port);
   const auto started = runner->start(
     called_sets_, [copy = *this, port, start_worker](lifecycle& process, const auto& callers) {
       return copy.serve_until_shutdown(process, port, callers, start_worker);

@@ -3,7 +3,6 @@
 #include "platform/bounded_read.hpp"
 #include "platform/file_limit.hpp"
 #include "platform/sockets.hpp"
-#include "service/json_api/json_port.hpp"
 #include "service/queues/queue_server.hpp"
 #include "service/serving_state.hpp"
 
@@ -86,6 +85,15 @@ bool is_transient_start_error(const error& failure, const node_options& options)
   return facts && facts->not_before_s > static_cast<std::int64_t>(std::time(nullptr));
 }
 
+/// The machine may still get an address that it lacks now.
+result<void> check_ports_are_free(const std::vector<port_settings>& ports) {
+  for (const auto& port : ports)
+    if (port.address != "off" && platform::is_local_address(port.address))
+      if (const auto bound = platform::bind_to(port.address); !bound)
+        return make_error(bound.error().code, port.option + ": " + bound.error().message);
+  return {};
+}
+
 } // namespace
 
 lifecycle::lifecycle(lifecycle_settings settings) : settings_(std::move(settings)) {
@@ -101,6 +109,8 @@ lifecycle::~lifecycle() {
 result<bool> lifecycle::start() {
   if (const auto secure = check_dashboard_security(settings_.process, settings_.node); !secure)
     return secure.error();
+  if (const auto free = check_ports_are_free(settings_.later_ports); !free)
+    return free.error();
   if (settings_.owns_process)
     platform::raise_file_limit();
   auto started = start_node();

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "platform/mutex.hpp"
+#include "service/json_api/json_port.hpp"
 
 #include <quorate/node.hpp>
 #include <quorate/result.hpp>
@@ -27,6 +28,8 @@ struct lifecycle_settings {
   bool owns_process = true;
   log_callback on_log{};
   caf::actor_system* actor_system = nullptr; ///< Null: the node has its own actor system.
+  /// The ports that open after the node has joined. `start` fails if one of them is taken.
+  std::vector<port_settings> later_ports{};
 };
 
 struct stop_reason {

@@ -11,11 +11,15 @@
 
 namespace quorate::service {
 
-using process_main = std::function<result<void>(lifecycle&, const application_settings&)>;
+struct process_main {
+  std::function<result<void>(lifecycle&, const application_settings&)> serve;
+  /// Returns the ports that `serve` opens. May be null.
+  std::function<std::vector<port_settings>(const application_settings&)> ports{};
+};
 
-/// Like `run_application`, but the process is unready until `serve` makes it ready.
+/// Like `run_application`, but the process is unready until `main` makes it ready.
 int run_process(int argc, const char* const* argv,
-                const std::vector<application_option>& custom_options, const process_main& serve,
+                const std::vector<application_option>& custom_options, const process_main& main,
                 const procedure_table& procedures, const application_hooks& hooks);
 
 } // namespace quorate::service

@@ -23,12 +23,13 @@ error abandoned_work_error() {
 
 } // namespace
 
-running_service::runner::runner(const start_options& options)
+running_service::runner::runner(const start_options& options, port_settings api)
   : process_({.node = options.node,
               .process = options.process,
               .owns_process = false,
               .on_log = until_closed(options.on_log),
-              .actor_system = options.actor_system}) {
+              .actor_system = options.actor_system,
+              .later_ports = {std::move(api)}}) {
   // nop
 }
 

@@ -27,7 +27,7 @@ public:
   using shared_client = std::shared_ptr<connected_sets>;
   using service_main = std::function<result<void>(lifecycle&, const shared_client&)>;
 
-  explicit runner(const start_options& options);
+  runner(const start_options& options, port_settings api);
 
   /// Returns when the node and its monitoring have started. Call `close` later, unless this fails.
   result<void> start(const std::set<std::string>& sets, service_main serve);

@@ -5,6 +5,7 @@ import json
 import re
 import shutil
 import signal
+import socket
 import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -109,6 +110,14 @@ def fails_no_request_in_a_rolling_restart(service: Service) -> None:
         finally:
             done.set()
         print(sum(counts), "requests")
+
+
+def reports_a_taken_port_before_it_joins(service: Service) -> None:
+    with socket.create_server(("127.0.0.1", API_PORT + 1)):
+        service.start(1)  # The other members never start.
+        process = service.processes["n1"]
+        assert process.wait(TIMEOUT_SECONDS) == 1
+    assert "--api: Can't listen on" in process.log.read_text()
 
 
 if __name__ == "__main__":

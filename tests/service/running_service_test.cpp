@@ -109,9 +109,9 @@ TEST_F(a_running_service, reports_unusable_ports_and_options) {
   const auto other = start_ready();
   options.on_log = nullptr;
   options.api = other.node().address();
-  auto service = bootstrap();
-  EXPECT_EQ(service.wait_until_ready(1min).error().code, errc::address_unusable);
-  EXPECT_EQ(service.stop(1min).error().code, errc::address_unusable);
+  EXPECT_THAT(description.start(options).error().message,
+              testing::StartsWith("start_options::api: Can't listen on " + options.api));
+  options.api = "off";
   options.node.listen = other.node().address();
   EXPECT_EQ(description.start(options).error().code, errc::address_unusable);
   options.process.log_level = "loud";
