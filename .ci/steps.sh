@@ -52,7 +52,7 @@ gcc-build          needed      .           .           the checked build by GCC,
 gcc                long        code        build,gcc-build  the gate's tests in that build; seeds replay as with Clang
 availability       long        all         .           the saga behind haproxy: failed requests in crashes and deployments
 overload           long        code        .           goodput and latency during overloads, disk faults and backlogs
-simulation-targets long        simulation  .           the figures of docs/simulation.md
+simulation-targets long        simulation  .           the figures of docs/performance.md#simulation
 package            long        all         build       the optimized demo, the installation, and each way of embedding
 bare-system        long        all         package     the Debian packages on a minimal system
 fetch              long        all         build       the tutorial and the embedding example compile quorate through FetchContent

@@ -1,4 +1,4 @@
-// Messages between initial nodes that bootstrap a cluster together (docs/founding.md).
+// Messages between initial nodes that bootstrap a cluster together (docs/deployment.md).
 #pragma once
 
 #include "quorate/bytes.hpp"

@@ -1,5 +1,5 @@
-// The JSON Lines of an export or an import (docs/repair.md). An entity is one line with its key,
-// state and timers, followed by one line for each row.
+// The JSON Lines of an export or an import (docs/durable-operations.md). An entity is one line with
+// its key, state and timers, followed by one line for each row.
 //
 // Thread safety: not thread-safe.
 #pragma once

@@ -1,4 +1,4 @@
-// Converts JSON to the values of durable entities, by their layouts (docs/durable-http.md).
+// Converts JSON to the values of durable entities, by their layouts (docs/http.md).
 //
 // Thread safety: functions without shared state. They accept any text.
 #pragma once

@@ -4,7 +4,7 @@
 //   auto carts = quorate::entities::join(client, host, "carts", messages, cart);
 //   self->request(carts->at("customer/17"), 1s, add_item{"tea", 2}).then(…);
 //
-// examples/cart/main.cpp is a complete service, and docs/entities.md states the guarantees.
+// examples/cart/main.cpp is a complete service, and docs/shards.md states the guarantees.
 #pragma once
 
 #include <caf/actor.hpp>

@@ -27,7 +27,7 @@ constexpr std::uint64_t seed_probe_interval_ms = 10'000;
 /// The end of the error message for a node that was left out of its cluster's forced recovery.
 constexpr const char* obsolete_storage_advice =
   " was recovered from another disk. This storage is obsolete: start the node with an empty "
-  "directory to rejoin (docs/recovery.md).";
+  "directory to rejoin (docs/backup.md).";
 
 /// Returns whether the node may no longer be a replica: its active configuration excludes it, or no
 /// leader has contacted it for a while.

@@ -1,5 +1,5 @@
 // One node's side of the bootstrap protocol, which turns the initial nodes into one cluster despite
-// any start order, crashes and partitions (docs/founding.md).
+// any start order, crashes and partitions (docs/deployment.md).
 //
 // - The first node of the list proposes the first log entry once all nodes have responded. Each
 //   node stores the entry durably before it acknowledges. The entry is not yet in effect, because

@@ -68,7 +68,7 @@ node_option_specs identity_option_specs() {
     option<&node_options::initial_nodes>(
       {"initial-nodes", "initial_nodes",
        "The nodes that bootstrap the cluster together; the same list on all of them "
-       "(docs/founding.md). After the bootstrap, and for a node that isn't listed, they are seeds."},
+       "(docs/deployment.md). After the bootstrap, and for a node that isn't listed, they are seeds."},
       text_list_rule(0, limits::members_max, text_syntax::initial_node)),
     option<&node_options::initial_policy>(
       {"initial-policy", "initial_policy",

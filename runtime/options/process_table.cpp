@@ -147,7 +147,7 @@ void add_history_options(process_option_specs& out) {
     {
       option<&process_options::call_history_bytes>(
         {"call-history", "call_history_bytes",
-         "The memory in which each hosted set keeps its recent handler calls (docs/repair.md)."},
+         "The memory in which each hosted set keeps its recent handler calls (docs/durable-operations.md)."},
         value_rule{option_kind::size, 0, history_options::bytes_limit}),
       option<&process_options::call_payloads>(
         {"call-payloads", "call_payloads",
@@ -170,7 +170,7 @@ process_option_specs all_process_options() {
     {
       option<&process_options::queue_http>(
         {"queue-http", "queue_http",
-         "The listen address for producers and workers that use HTTP and JSON (docs/queues-http.md), "
+         "The listen address for producers and workers that use HTTP and JSON (docs/queues.md), "
          "with the node's TLS and auth; off: disabled."},
         address_rule(text_syntax::listen_address_or_off)),
       option<&process_options::queue_http_tls_files, &tls_options::certificate_file>(

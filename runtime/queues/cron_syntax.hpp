@@ -1,4 +1,4 @@
-// The syntax of schedule rules. docs/schedules.md describes the dialect.
+// The syntax of schedule rules. docs/queues.md describes the dialect.
 //
 // Thread safety: functions without shared state. Complexity: O(length).
 #pragma once

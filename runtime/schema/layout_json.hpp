@@ -15,7 +15,7 @@ namespace quorate::durable {
 enum class json_form : std::uint8_t {
   inspection, ///< The released form of `quorate entity show`.
   display,    ///< Like `inspection`, but enumerators have their names.
-  /// For callers and workers (docs/durable-http.md): 64-bit integers are strings, enumerators
+  /// For callers and workers (docs/http.md): 64-bit integers are strings, enumerators
   /// and alternatives have their names, and most maps are objects.
   api,
   /// Like `api`, but refuses a value that JSON would change. An absent enumerator is a number.

@@ -1,4 +1,4 @@
-// Checks the changes of a protobuf message (docs/changing-types.md).
+// Checks the changes of a protobuf message (docs/types.md).
 //
 // Thread safety: a function without shared state. It accepts any input.
 #pragma once

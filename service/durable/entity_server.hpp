@@ -1,4 +1,4 @@
-// The HTTP port at which programs in any language call durable entities (docs/durable-http.md).
+// The HTTP port at which programs in any language call durable entities (docs/http.md).
 #pragma once
 
 #include "service/durable/open_waits.hpp"

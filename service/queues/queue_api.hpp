@@ -1,4 +1,4 @@
-// The routes of producers and workers in other languages (docs/queues-http.md).
+// The routes of producers and workers in other languages (docs/queues.md).
 #pragma once
 
 #include "platform/task_pool.hpp"

@@ -52,7 +52,7 @@ find_package(Python3 COMPONENTS Interpreter)
 if(NOT TARGET quorate_ledger OR NOT TARGET quorate_app OR NOT QUORATE_BUILD_ROCKSDB OR NOT Python3_FOUND)
   return()
 endif()
-foreach(page backend durable durable-http durable-operations http monitoring repair waiting)
+foreach(page backend durable durable-operations http monitoring waiting)
   quorate_add_test(NAME manual.${page}_guide_prints_what_it_shows FIXED_PORTS
                    COMMAND bash "${PROJECT_SOURCE_DIR}/tests/apps/transcript_test" "${PROJECT_SOURCE_DIR}/docs/${page}.md"
                            -- $<TARGET_FILE:quorate_app> $<TARGET_FILE:quorate_ledger> $<TARGET_FILE:quorate_saga>
@@ -77,7 +77,7 @@ foreach(processes 1 3)
   set_tests_properties(${name} PROPERTIES TIMEOUT 1800 RUN_SERIAL TRUE LABELS long SKIP_RETURN_CODE 77)
 endforeach()
 foreach(name serves_unready_during_the_shutdown_delay answers_its_requests_when_it_stops_without_a_quorum
-             fails_no_request_in_a_rolling_restart)
+             fails_no_request_in_a_rolling_restart reports_a_taken_port_before_it_joins)
   quorate_add_sanitized_test(saga.${name} "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/shutdown_test.py"
                              $<TARGET_FILE:tested_saga> ${name})
 endforeach()

@@ -1,4 +1,4 @@
-"""Finds, explains and repairs entities of real processes, as docs/repair.md describes."""
+"""Finds, explains and repairs entities of real processes, as docs/durable-operations.md describes."""
 
 import filecmp
 import json
@@ -18,7 +18,7 @@ from look import browser, take_pictures
 from server import postgres_server
 
 FORWARDED = MONITOR_PORT + 9  # The port of `--console`.
-_, RENAME, LOAD = re.findall(r"```sh\n(.*?)```", (Path(__file__).parents[2] / "docs/repair.md").read_text(), re.S)
+_, RENAME, LOAD = re.findall(r"```sh\n(.*?)```", (Path(__file__).parents[2] / "docs/durable-operations.md").read_text(), re.S)
 
 
 def run_procedure(cluster: HttpCluster, script: str, **variables: str) -> None:

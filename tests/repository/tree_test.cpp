@@ -218,9 +218,9 @@ TEST(tree, shows_users_code_by_lines_of_the_examples) {
   for (const auto& file : tree())
     if (file.path.rfind("examples/", 0) == 0)
       code += file.text;
-  const std::set<std::string> pages{"README.md",          "docs/client.md",     "docs/embedding.md",
-                                    "docs/procedures.md", "docs/queues.md",     "docs/scale.md",
-                                    "docs/shards.md",     "docs/simulation.md", "docs/tutorial.md"};
+  const std::set<std::string> pages{"README.md",          "docs/client.md",  "docs/embedding.md",
+                                    "docs/queues.md",     "docs/scale.md",   "docs/shards.md",
+                                    "docs/simulation.md", "docs/tutorial.md"};
   expect_clean([&](const source& file) { return pages.count(file.path) != 0; },
                [&](const std::string& path, std::string_view text) {
                  return check_snippets(path, text, code);

@@ -300,7 +300,7 @@ void warn_about_databases(const client& from, const save_options& options,
          : *pruned_ms + 1'000 <= started_ms
            ? "at any time from " + time_of(*pruned_ms + 999) + " to " + time_of(started_ms)
            : "just before this backup")
-      + " (docs/postgres-operations.md).");
+      + " (docs/postgres.md).");
 }
 
 } // namespace

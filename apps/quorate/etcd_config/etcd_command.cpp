@@ -24,7 +24,7 @@ constexpr const char* etcd_usage = R"(usage: quorate etcd [FLAGS]
 
 Runs a node with etcd's flags, ETCD_* variables or YAML file. A link named etcd does the same.
 Ignored settings are logged, and unsupported security settings are refused.
-QUORATE_* variables set the options of 'quorate serve'. docs/etcd_configuration.md has the table.
+QUORATE_* variables set the options of 'quorate serve'. docs/etcd.md has the table.
 
   --config-file FILE   Read etcd's YAML file instead of flags and ETCD_* variables.
   --check-config       Print the resulting options and the ignored settings, and exit.

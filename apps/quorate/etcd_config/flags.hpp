@@ -1,4 +1,4 @@
-// The settings of etcd 3.4 to 3.6, and how `quorate etcd` treats each (docs/etcd_configuration.md).
+// The settings of etcd 3.4 to 3.6, and how `quorate etcd` treats each (docs/etcd.md).
 #pragma once
 
 #include <cstdint>

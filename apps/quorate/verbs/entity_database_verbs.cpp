@@ -31,7 +31,7 @@ int fail_database_change(call& context, const error& reason) {
     return context.fail_with_advice(reason, "'quorate entity ls' lists the sets.");
   if (reason.code == errc::precondition_failed || reason.code == errc::database_unavailable)
     return context.fail_with_advice(reason, "See 'quorate help " + context.given().which->path
-                                              + "' and docs/postgres-operations.md.");
+                                              + "' and docs/postgres.md.");
   return context.fail(reason, "entity ls", "");
 }
 
@@ -232,7 +232,7 @@ void add_entity_database_verbs(verb_table& table) {
      0,
      1,
      "move a set's data into SQL",
-     "Moves the states, rows, reminders and stored replies from the store, and from the tables of the releases 0.5.0 to 0.7.0, which stay unchanged (docs/postgres-operations.md). The set must have no host meanwhile, but nodes and other sets may run. After an interruption, the same command continues the copy. A new set needs no command.",
+     "Moves the states, rows, reminders and stored replies from the store, and from the tables of the releases 0.5.0 to 0.7.0, which stay unchanged (docs/postgres.md). The set must have no host meanwhile, but nodes and other sets may run. After an interruption, the same command continues the copy. A new set needs no command.",
      {{"entity attach orders --postgres postgresql://db/shop --dry-run",
        "checks and counts, while the hosts run"},
       {"entity attach --all --postgres postgresql://db/shop", "after the upgrade from 0.7.0"}},
@@ -258,7 +258,7 @@ void add_entity_database_verbs(verb_table& table) {
      0,
      1,
      "check that a set's database matches the store",
-     "Applies the changes that the database lacks, and names the cause if the two still differ (docs/postgres-operations.md). After a restore or a forced recovery, hosts can't join the set until this command has given the database to the new cluster. It loses nothing, and hosts may keep running.",
+     "Applies the changes that the database lacks, and names the cause if the two still differ (docs/postgres.md). After a restore or a forced recovery, hosts can't join the set until this command has given the database to the new cluster. It loses nothing, and hosts may keep running.",
      {{"entity reconcile --all --postgres postgresql://db/shop", "after a restore"}},
      with_connection({database_option(), all}),
      change_sets<reconcile_set, check_reconciliation>});
@@ -268,7 +268,7 @@ void add_entity_database_verbs(verb_table& table) {
      0,
      1,
      "continue from a database that doesn't match the store",
-     "For a store that was lost or restored alone, or a database that has lost changes (docs/postgres-operations.md). The set keeps what the database has, and is paused. Without --accept-loss, the command only says what would be lost. After an interruption, repeat it.",
+     "For a store that was lost or restored alone, or a database that has lost changes (docs/postgres.md). The set keeps what the database has, and is paused. Without --accept-loss, the command only says what would be lost. After an interruption, repeat it.",
      {{"entity adopt --all --postgres postgresql://db/shop", "shows what would be lost"}},
      with_connection({database_option(), all,
                       with_value("accept-loss", "", "continue from the database's data")}),

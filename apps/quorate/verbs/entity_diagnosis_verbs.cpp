@@ -107,7 +107,7 @@ void add_entity_diagnosis_verbs(verb_table& table) {
      1,
      "list the work that has waited longest",
      "Prints the oldest open questions, running jobs and overdue deliveries with their ages, and "
-     "the paused sets (docs/repair.md). With SET, prints only that set's questions and deliveries. "
+     "the paused sets (docs/durable-operations.md). With SET, prints only that set's questions and deliveries. "
      "Reads all questions, inboxes and reminders in the store, and needs no host.",
      {{"entity oldest", "find a stuck order"}},
      with_connection({with_value("limit", "N", "the length of each list; default 10")}),
@@ -119,7 +119,7 @@ void add_entity_diagnosis_verbs(verb_table& table) {
      2,
      "show the recent calls of a durable entity",
      "Prints where the history begins, and then each call's time, caller or sender, message, "
-     "outcome, outputs and trace id (docs/repair.md). Exits with code 1 if the entity's owner keeps "
+     "outcome, outputs and trace id (docs/durable-operations.md). Exits with code 1 if the entity's owner keeps "
      "no history. Needs the permission --entities.",
      {{"entity history orders 17", "explain how an order has ended"}},
      with_connection({with_value("limit", "N", "print the latest N calls; default 100")}),

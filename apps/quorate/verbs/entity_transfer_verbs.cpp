@@ -45,7 +45,7 @@ json_object report_transfer_failures(call& context, const transfer_failures& fai
 
 std::string export_summary(const export_outcome& outcome) {
   return counted_entities(outcome.entities) + " with " + std::to_string(outcome.rows)
-         + " rows exported"
+         + (outcome.rows == 1 ? " row exported" : " rows exported")
          + (outcome.refused.count == 0 ? ""
                                        : "; " + std::to_string(outcome.refused.count) + " refused");
 }
@@ -175,7 +175,7 @@ void add_entity_transfer_verbs(verb_table& table) {
      1,
      2,
      "print entities as JSON Lines",
-     "Prints one entity, those with a prefix, or all, and needs no host (docs/repair.md). A set "
+     "Prints one entity, those with a prefix, or all, and needs no host (docs/durable-operations.md). A set "
      "with a database needs --postgres. The export has the states, rows, reminders and expiries."
      " An entity with pending messages, open questions or dead letters is refused. Exits with "
      "code 1 if any entity is refused, and names up to 1,000 of them.",
@@ -193,7 +193,7 @@ void add_entity_transfer_verbs(verb_table& table) {
      2,
      "write entities from JSON Lines",
      "The running hosts check all lines, and then create the absent entities with their "
-     "reminders and expiries (docs/repair.md). Without FILE, reads standard input. An import "
+     "reminders and expiries (docs/durable-operations.md). Without FILE, reads standard input. An import "
      "doesn't change pending messages, open questions or stored replies.\n"
      "Exits with code 1 if a line is bad, which changes nothing, or if an entity is in conflict,"
      " which skips that entity. A step that fails is retried for one minute, or for --timeout. "

@@ -122,7 +122,7 @@ int print_items(call& context, const std::vector<item_category>& categories,
         return context.fail_with_advice(page.error(),
                                         "With --postgres URL, the command needs no host.");
       if (!page && page.error().code == errc::precondition_failed)
-        return context.fail_with_advice(page.error(), "See docs/postgres-operations.md.");
+        return context.fail_with_advice(page.error(), "See docs/postgres.md.");
       if (!page)
         return context.fail(page.error());
       cursor = page->next;
@@ -398,7 +398,7 @@ void add_entity_control_verbs(verb_table& table) {
      4,
      "send a request to a durable entity",
      "Sends a message that the service exposes, and prints the reply as JSON "
-     "(docs/durable-http.md). JSON defaults to {}; '-' reads it from standard input.",
+     "(docs/http.md). JSON defaults to {}; '-' reads it from standard input.",
      {{"entity call orders 17 cancel", "a message without fields"},
       {R"(entity call stock tea restock '{"count":5}' --idempotency-key d1)", "safe to repeat"}},
      with_connection({with_value("idempotency-key", "KEY",

@@ -65,7 +65,7 @@ void add_schedule_subcommands(verb_table& table) {
      "add a recurring job, by interval or cron",
      "While the queue has a worker, each occurrence adds a job NAME@TIME, where TIME is its due "
      "time in Unix milliseconds. A schedule of the same name is replaced; if its rule is "
-     "unchanged, its next occurrence stays. Quote RULE as one argument (docs/schedules.md):\n\n"
+     "unchanged, its next occurrence stays. Quote RULE as one argument (docs/queues.md):\n\n"
      "  'every 15m'                           starting now\n"
      "  '30 2 * * 1-5 Europe/Berlin'          minute, hour, day, month, weekday, zone (default "
      "UTC)\n"

@@ -36,7 +36,7 @@ void add_recover_subcommand(verb_table& to, own_main entry_point) {
   add_local_subcommand(
     to, "recover", entry_point, "recover from a lost quorum, or from an entry that fails on replay",
     "'quorate recover --help' describes its subcommands: inspect, plan, apply and export. "
-    "docs/recovery.md has the procedure.",
+    "docs/backup.md has the procedure.",
     {{"recover inspect /var/lib/n1 /var/lib/n2", "find the newest surviving directory"},
      {"recover export /var/lib/n1 n1.backup --to-index 850",
       "save the data up to that log entry"}});
@@ -66,7 +66,7 @@ void add_serve_subcommand(verb_table& to, own_main entry_point) {
 void add_etcd_subcommand(verb_table& to, own_main entry_point) {
   add_local_subcommand(
     to, "etcd", entry_point, "run a node with etcd's flags, variables or YAML file",
-    "A link named etcd does the same. docs/etcd_configuration.md lists the settings that are "
+    "A link named etcd does the same. docs/etcd.md lists the settings that are "
     "mapped, ignored and refused.",
     {{"etcd --data-dir /var/lib/quorate", "a single member at localhost:2379"},
      {"etcd --config-file etcd.yml --check-config", "show the resulting options"}});

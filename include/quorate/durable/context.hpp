@@ -147,7 +147,7 @@ public:
                     const Message& message) {
     set_reminder(name, delay_until(time), message);
   }
-  /// Like `set_periodic_reminder`, at the occurrences of a schedule's rule (docs/schedules.md),
+  /// Like `set_periodic_reminder`, at the occurrences of a schedule's rule (docs/queues.md),
   /// such as `0 9 * * MON-FRI Europe/Berlin`. Setting the same rule again keeps the due time.
   template <class Message>
   void set_cron_reminder(const std::string& name, std::string_view rule, const Message& message) {

@@ -1,4 +1,4 @@
-// Operates a set of durable entities that has a database (docs/postgres-operations.md). All
+// Operates a set of durable entities that has a database (docs/postgres.md). All
 // functions block, and also return the errors of a store request, and `database_unavailable`. After
 // an error or a crash, repeat the call.
 #pragma once

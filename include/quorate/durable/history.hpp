@@ -1,5 +1,5 @@
-// The recent handler calls of a durable entity (docs/repair.md). The entity's owner keeps them in
-// its memory, so they end with a hand-off or a crash.
+// The recent handler calls of a durable entity (docs/durable-operations.md). The entity's owner
+// keeps them in its memory, so they end with a hand-off or a crash.
 #pragma once
 
 #include <quorate/client.hpp>

@@ -1,4 +1,4 @@
-// Field types and declarations for the JSON of durable entities (docs/durable-http.md).
+// Field types and declarations for the JSON of durable entities (docs/http.md).
 //
 //   struct upload {
 //     std::string name;

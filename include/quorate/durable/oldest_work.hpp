@@ -1,5 +1,5 @@
 // Finds the work that has waited longest: open questions, running jobs, and overdue deliveries
-// (docs/repair.md).
+// (docs/durable-operations.md).
 #pragma once
 
 #include <quorate/client.hpp>

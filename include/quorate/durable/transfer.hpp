@@ -1,6 +1,6 @@
-// Exports and imports durable entities as JSON Lines (docs/repair.md): their states, rows,
-// reminders and expiries. Pending messages, open questions, dead letters and stored replies aren't
-// carried.
+// Exports and imports durable entities as JSON Lines (docs/durable-operations.md): their states,
+// rows, reminders and expiries. Pending messages, open questions, dead letters and stored replies
+// aren't carried.
 #pragma once
 
 #include <quorate/client.hpp>

@@ -15,7 +15,7 @@
 //   }
 //
 // Only the values are sent, in this order, without field names. A message with different fields is
-// therefore a new version (docs/entities.md).
+// therefore a new version (docs/shards.md).
 #pragma once
 
 #include <quorate/codec.hpp>

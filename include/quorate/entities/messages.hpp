@@ -39,7 +39,7 @@ public:
   entity_messages();
 
   /// Registers a message type. Use a new `version` for each change of its fields. For a rolling
-  /// upgrade, register the new version's type in addition to the old type (docs/entities.md).
+  /// upgrade, register the new version's type in addition to the old type (docs/shards.md).
   template <class T>
   entity_messages& add(std::string name, std::uint32_t version = 1) {
     static_assert(std::is_default_constructible_v<T> && std::is_copy_constructible_v<T>,

@@ -1,5 +1,5 @@
 // When the disks of a majority are gone for good: what is left, what can be made of it, and how.
-// Offline, on data directories of nodes that don't run (docs/recovery.md, docs/internals/adr/0016).
+// Offline, on data directories of nodes that don't run (docs/backup.md, docs/internals/adr/0016).
 //
 //   auto plan = quorate::recover::plan_for({"data/n3"});
 //   // A person reads it, and decides.

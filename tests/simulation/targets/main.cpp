@@ -1,4 +1,5 @@
-// Measures the figures of docs/simulation.md. scripts/simulation-targets runs these commands:
+// Measures the figures of docs/performance.md#simulation. scripts/simulation-targets runs these
+// commands:
 //
 //   simulation_targets tuned SEEDS          finds each tuned bug, and runs its correction
 //   simulation_targets held-out SEEDS       the same for the other bugs, which it may miss
