@@ -132,7 +132,7 @@ socket_address unmapped(const socket_address& address) {
   return out;
 }
 
-/// Binds and listens. Returns 0 or an `errno` value.
+/// Returns 0 or an `errno` value.
 int try_bind(int socket, const socket_address& address) {
   // SO_REUSEADDR lets a restarted process bind while its old connections are in TIME_WAIT.
   if (socket < 0 || !set_option(socket, SOL_SOCKET, SO_REUSEADDR, 1)

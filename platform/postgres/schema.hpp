@@ -1,5 +1,4 @@
-// Finds and creates the table of the items, and its views. docs/postgres.md describes
-// them.
+// Finds and creates the table of the items, and its views. docs/postgres.md describes them.
 //
 // Thread safety: functions without shared state.
 #pragma once

@@ -70,8 +70,7 @@ void add_entity_rewrite_verb(verb_table& table) {
      1,
      1,
      "rewrite all states in the hosts' current type",
-     "The running hosts convert and save every state "
-     "(docs/types.md). Prints the types that were "
+     "The running hosts convert and save every state (docs/types.md). Prints the types that were "
      "written. Exits with code 1 if a state can't be converted, and names up to 1,000 such states.\n"
      "A step that fails is retried for one minute, or for --timeout. The command is safe to repeat.",
      {{"entity rewrite accounts", "before removing an upgrade_from"},
