@@ -51,6 +51,13 @@ bool is_key_of(const durable::layout& type, std::size_t field, json_text key) {
   return name == type.members[field].names.back() && !name.contains('%');
 }
 
+/// A key of a JSON object, and the position of its encoding in the output.
+struct map_key {
+  json_text text;
+  std::size_t offset = 0;
+  std::size_t size = 0;
+};
+
 // NOLINTBEGIN(misc-no-recursion): up to `layout_depth_max`.
 
 class json_encoder {
@@ -245,17 +252,26 @@ private:
       return fail("must be an object");
     json_parts parts{value, &index_};
     const auto start = out_.size();
-    std::vector<json_text> keys;
+    std::vector<map_key> keys;
     for (auto key = parts.next(); !key.empty(); key = parts.next()) {
-      if (!encode(pair.member(0), key) || !encode(pair.member(1), parts.next()))
+      const auto offset = out_.size();
+      const bool is_encoded = encode(pair.member(0), key);
+      keys.push_back({key, offset, out_.size() - offset});
+      if (!is_encoded || !encode(pair.member(1), parts.next()))
         return problem_.within(string_in(key));
-      keys.push_back(key);
     }
-    // The decoder also refuses two spellings of one key, but it can't name that key.
-    std::ranges::sort(keys);
-    if (const auto repeated = std::ranges::adjacent_find(keys); repeated != keys.end())
-      return fail("occurs twice") || problem_.within(string_in(*repeated));
-    return insert_size(start, keys.size());
+    return check_unique(keys) && insert_size(start, keys.size());
+  }
+
+  /// Compares the encoded keys, because `"1"` and `"01"` are the same integer.
+  bool check_unique(std::vector<map_key>& keys) {
+    const auto bytes_of = [this](const map_key& x) {
+      return std::string_view{out_}.substr(x.offset, x.size);
+    };
+    std::ranges::sort(keys, {}, bytes_of);
+    const auto repeated = std::ranges::adjacent_find(keys, {}, bytes_of);
+    return repeated == keys.end() || fail("occurs twice")
+           || problem_.within(string_in(repeated->text));
   }
 
   bool encode_array(const layout_cursor& type, json_text value) {

@@ -174,7 +174,7 @@ TEST_F(entity_http, names_the_field_that_is_wrong) {
     {R"({"payment": 4})", "'payment' must be an object with one of the fields 0, gift-card."},
     {R"({"ports": [1, 1]})", "duplicate element"},
     {R"({"count": 1, "count": 2})", "'count' occurs twice"},
-    {R"({"parts": [{"items": {"b": 1, "a": 1, "b": 2}}]})", "'parts[0].items.b' occurs twice"},
+    {R"({"parts": [{"items": {"b": 1, "a": 1, "\u0062": 2}}]})", "'parts[0].items.b' occurs twice"},
     {"[]", "The JSON value must be an object."},
     {"count=1", "line 1, column 1"},
     {"{'count': 1}", "line 1, column 2"},
