@@ -39,7 +39,8 @@ void report_readiness_until_shutdown(lifecycle& process, const std::deque<durabl
     for (auto set = sets.begin(); joined && set != sets.end(); ++set)
       joined = set->sharding().check_joined();
     process.services().set_ready(joined.has_value());
-    if (std::exchange(was_ready, joined.has_value()) && !joined)
+    if (std::exchange(was_ready, joined.has_value()) && !joined
+        && joined.error().code != errc::shutting_down)
       process.services().log().failed("join", joined.error());
   }
 }

@@ -45,8 +45,10 @@ public:
   const std::string& address() const noexcept {
     return port_.address();
   }
-  std::chrono::milliseconds drain_timeout() const noexcept {
-    return port_.drain_timeout();
+  /// Like the destructor, but doesn't wait for a hook or an operation that no caller awaits.
+  void drain() {
+    waits_->close();
+    port_.stop();
   }
 
 private:

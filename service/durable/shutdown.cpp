@@ -14,19 +14,18 @@ namespace quorate::service {
 namespace {
 
 /// Exits the process unless `step` returns in time, or the service is embedded. A thread can't be
-/// killed, and the objects that it uses can't be destroyed, so no destructor runs. `awaited` is the
-/// subject of the message.
+/// killed, and the objects that it uses can't be destroyed, so no destructor runs.
 template <class Step>
-void run_or_exit(lifecycle& process, std::chrono::milliseconds timeout, const char* awaited,
-                 const Step& step) {
+void run_or_exit(lifecycle& process, std::chrono::milliseconds timeout, const Step& step) {
   platform::task_pool watchdog{"q.watchdog"};
-  watchdog.run_after(timeout, [&process, awaited] {
+  watchdog.run_after(timeout, [&process] {
     constexpr std::chrono::milliseconds log_flush_time{200};
     const bool may_exit = process.settings().owns_process;
     process.services().log().failed(
       "shutdown",
-      make_error(errc::deadline_exceeded, std::string{awaited} + " hasn't returned in time."
-                                            + (may_exit ? " The process exits." : "")));
+      make_error(errc::deadline_exceeded,
+                 std::string{"A handler, callback, hook or operation hasn't returned in time."}
+                   + (may_exit ? " The process exits." : "")));
     if (!may_exit)
       return;
     process.services().log().stopped(process.node().stop());
@@ -65,12 +64,12 @@ void stop_service_parts(lifecycle& process, std::chrono::milliseconds patience,
   constexpr std::chrono::seconds close_time{5};
   patience = bounded_timeout(patience);
   if (parts.server != nullptr)
-    run_or_exit(process, parts.server->drain_timeout() + patience, "A hook or an operation",
-                [&] { parts.server.reset(); });
+    parts.server->drain();
   auto drains = drain_workers(process, patience, parts.workers);
   for (auto& set : parts.sets)
     set.drain();
-  run_or_exit(process, close_time + patience, "A handler or callback", [&] {
+  run_or_exit(process, close_time + patience, [&] {
+    parts.server.reset();
     drains.clear();
     parts.workers.clear();
     parts.sets.clear();

@@ -62,16 +62,13 @@ public:
   /// `tls_unusable`.
   result<void> listen(json_port_options port, json_router& router, std::size_t connections_max,
                       std::size_t body_bytes_max);
-  /// Stops listening, and blocks until every admitted request has its response. Idempotent.
+  /// Stops listening, and blocks until every admitted request has its response, or until the drain
+  /// times out. Idempotent.
   void stop();
 
   /// Returns the numeric `host:port` of the listening socket.
   const std::string& address() const noexcept {
     return server_->address();
-  }
-  /// Returns how long `stop` waits for responses.
-  std::chrono::milliseconds drain_timeout() const noexcept {
-    return drain_timeout_;
   }
 
 private:

@@ -78,6 +78,7 @@ quorate_http_tests("${Python3_EXECUTABLE}" callers_test.py
                    each_port_reaches_only_the_sets_that_both_sides_allow
                    a_hook_s_name_reaches_waits_streams_and_the_log
                    a_cluster_s_user_is_the_caller
+                   a_hung_hook_does_not_delay_the_hand_off
                    a_command_gets_only_its_own_user_s_stored_reply)
 quorate_http_tests("${Python3_EXECUTABLE}" webhooks_test.py
                    a_signed_webhook_takes_effect_once

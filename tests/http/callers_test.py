@@ -1,6 +1,8 @@
 """Tests the reach of ports and the callers' names, with probe_service.cpp."""
 
+import json
 import signal
+from pathlib import Path
 
 from fault_cluster import API_PORT, wait_until
 from http_cluster import ENTITIES, HttpCluster, OpenRequests, Stream, call, credentials, log_events, main, probe_service
@@ -111,6 +113,23 @@ def a_command_gets_only_its_own_user_s_stored_reply(cluster: HttpCluster) -> Non
     assert "Another caller" in refused.stderr and "ann#1" not in refused.stdout, refused
     assert all("ann#1" in cluster.attempt(repetition, x).stdout for x in ("ann", "operator"))
     assert "bob#2" in cluster.attempt("entity call probes k visit", "bob").stdout
+
+
+def a_hung_hook_does_not_delay_the_hand_off(cluster: HttpCluster) -> None:
+    cluster.launch([probe_service()] * 3, "--hook=authenticate", "--shutdown-delay=0s")
+
+    def owners() -> set[str]:
+        return {x["holder"] for x in json.loads(cluster.run("shard ls probes --json"))["sets"][0]["shards"]}
+
+    wait_until(lambda: "n2" in owners(), "n2 owns shards")
+    Path("hangs").touch()
+    assert visit(API_PORT + 2, {"X-Token": "ann", "Prefer": "wait=1"}) == 503
+    stopping = cluster.process(2)
+    stopping.terminate()
+    wait_until(lambda: "n2" not in owners(), "n2 hands off its shards")
+    assert "hasn't returned in time" not in stopping.log.read_text()
+    Path("hangs").unlink()
+    stopping.await_exit(signal.SIGTERM)
 
 
 if __name__ == "__main__":

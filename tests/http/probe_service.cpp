@@ -4,10 +4,12 @@
 
 #include <quorate/application.hpp>
 
+#include <chrono>
 #include <filesystem>
 #include <optional>
 #include <sstream>
 #include <stdexcept>
+#include <thread>
 
 namespace {
 
@@ -80,8 +82,10 @@ quorate::durable_behavior<probe> probe_behavior() {
 }
 
 /// The token is the name. While the file `unreachable`, `throws` or `revoked` exists, the hook
-/// fails.
+/// fails, and while the file `hangs` exists, it hangs.
 result<std::string> name_in(const entity_request& request) {
+  while (std::filesystem::exists("hangs"))
+    std::this_thread::sleep_for(std::chrono::milliseconds{10});
   if (std::filesystem::exists("throws"))
     throw std::runtime_error{"throws"};
   if (std::filesystem::exists("unreachable"))
