@@ -18,7 +18,8 @@ from look import browser, take_pictures
 from server import postgres_server
 
 FORWARDED = MONITOR_PORT + 9  # The port of `--console`.
-_, RENAME, LOAD = re.findall(r"```sh\n(.*?)```", (Path(__file__).parents[2] / "docs/durable-operations.md").read_text(), re.S)
+MANUAL = Path(__file__).parents[2] / "docs/durable-operations.md"
+_, RENAME, LOAD = re.findall(r"```sh\n(.*?)```", MANUAL.read_text(), re.S)
 
 
 def run_procedure(cluster: HttpCluster, script: str, **variables: str) -> None:
