@@ -24,9 +24,10 @@ namespace {
 constexpr int exit_invalid_options = 2;
 
 result<void> check_application_config(const application_settings& settings,
+                                      const std::vector<port_settings>& ports,
                                       const std::vector<application_option>& custom_options,
                                       const application_hooks& hooks) {
-  process_config config{settings.node, settings.process};
+  process_config config{settings.node, settings.process, ports};
   auto valid = hooks.check_config ? hooks.check_config(config, settings.custom_option_values)
                                   : result<void>{};
   if (valid)
@@ -200,14 +201,14 @@ int run_process(int argc, const char* const* argv,
               << describe_application_options(custom_options);
     return EXIT_SUCCESS;
   }
+  const auto ports = main.ports ? main.ports(*settings) : std::vector<port_settings>{};
   if (settings->check_requested) {
-    const auto valid = check_application_config(*settings, custom_options, hooks);
+    const auto valid = check_application_config(*settings, ports, custom_options, hooks);
     return valid ? EXIT_SUCCESS : fail(valid.error(), exit_invalid_options);
   }
   lifecycle_settings wanted{settings->node, settings->process};
   wanted.node.procedures = procedures;
-  if (main.ports)
-    wanted.later_ports = main.ports(*settings);
+  wanted.later_ports = ports;
   const auto process = std::make_shared<lifecycle>(std::move(wanted));
   stop_on_signals(process, [](errc) { return EXIT_FAILURE; });
   const auto started = process->start();

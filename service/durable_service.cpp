@@ -132,8 +132,7 @@ int durable_service::run(int argc, const char* const* argv) const {
     options.push_back(declared);
   auto configured = *this;
   application_hooks hooks;
-  hooks.check_config = [&](process_config& config, const auto& values) {
-    config.service_ports.push_back(api_port_of(values));
+  hooks.check_config = [&](process_config&, const auto& values) {
     return configured.apply_options(values);
   };
   const auto service_main = [&](lifecycle& process, const application_settings& settings) {
@@ -177,8 +176,6 @@ result<queue_workers> durable_service::start_workers(const queue_worker& worker,
 }
 
 result<void> durable_service::serve(lifecycle& process, const port_settings& port) const {
-  if (auto secure = check_port_security(port, process.settings().node); !secure)
-    return secure;
   // The jobs inherit this mask. `stop_on_signals` still receives the signals.
   std::optional<platform::termination_signals::unblocker> unblocked;
   if (!workers_.empty())
@@ -197,10 +194,9 @@ result<running_service> durable_service::start(const start_options& options) con
     return make_error(
       errc::invalid_argument,
       "durable_service::start supports neither process_options::etcd nor exit_on_halt.");
+  if (const auto valid = options.process.validate(); !valid)
+    return valid.error();
   const port_settings port{"start_options::api", options.api, options.api_tls};
-  for (const auto& valid : {options.process.validate(), check_port_security(port, options.node)})
-    if (!valid)
-      return valid.error();
   // The jobs accept the same signals as this thread.
   const auto start_worker = [signals = platform::termination_signals::accepted_by_this_thread()](
                               const queue_worker& worker, const service_client& service) {

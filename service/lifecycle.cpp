@@ -85,12 +85,13 @@ bool is_transient_start_error(const error& failure, const node_options& options)
   return facts && facts->not_before_s > static_cast<std::int64_t>(std::time(nullptr));
 }
 
-/// The machine may still get an address that it lacks now.
-result<void> check_ports_are_free(const std::vector<port_settings>& ports) {
-  for (const auto& port : ports)
-    if (port.address != "off" && platform::is_local_address(port.address))
-      if (const auto bound = platform::bind_to(port.address); !bound)
-        return make_error(bound.error().code, port.option + ": " + bound.error().message);
+/// Accepts an address that the machine lacks now, because the machine may still get it.
+result<void> check_later_port(const port_settings& port, const node_options& node) {
+  if (auto secure = check_port_security(port, node); !secure)
+    return secure;
+  if (port.address != "off" && platform::is_local_address(port.address))
+    if (const auto bound = platform::bind_to(port.address); !bound)
+      return make_error(bound.error().code, port.option + ": " + bound.error().message);
   return {};
 }
 
@@ -109,8 +110,9 @@ lifecycle::~lifecycle() {
 result<bool> lifecycle::start() {
   if (const auto secure = check_dashboard_security(settings_.process, settings_.node); !secure)
     return secure.error();
-  if (const auto free = check_ports_are_free(settings_.later_ports); !free)
-    return free.error();
+  for (const auto& port : settings_.later_ports)
+    if (const auto usable = check_later_port(port, settings_.node); !usable)
+      return usable.error();
   if (settings_.owns_process)
     platform::raise_file_limit();
   auto started = start_node();

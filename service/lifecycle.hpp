@@ -28,7 +28,7 @@ struct lifecycle_settings {
   bool owns_process = true;
   log_callback on_log{};
   caf::actor_system* actor_system = nullptr; ///< Null: the node has its own actor system.
-  /// The ports that open after the node has joined. `start` fails if one of them is taken.
+  /// The ports that open after the node has joined. `start` fails if one is taken or insecure.
   std::vector<port_settings> later_ports{};
 };
 

@@ -38,7 +38,7 @@ public:
   entity_server& operator=(const entity_server&) = delete;
   /// Ends all waits, stops listening, and waits for the responses to the requests in progress.
   ~entity_server() {
-    waits_->close();
+    drain();
   }
 
   /// Returns the numeric `host:port` of the listening socket.

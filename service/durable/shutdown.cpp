@@ -13,10 +13,10 @@ namespace quorate::service {
 
 namespace {
 
-/// Exits the process unless `step` returns in time, or the service is embedded. A thread can't be
+/// Exits the process unless the parts stop in time, or the service is embedded. A thread can't be
 /// killed, and the objects that it uses can't be destroyed, so no destructor runs.
-template <class Step>
-void run_or_exit(lifecycle& process, std::chrono::milliseconds timeout, const Step& step) {
+void destroy_or_exit(lifecycle& process, std::chrono::milliseconds timeout, service_parts& parts,
+                     std::vector<std::future<void>> drains) {
   platform::task_pool watchdog{"q.watchdog"};
   watchdog.run_after(timeout, [&process] {
     constexpr std::chrono::milliseconds log_flush_time{200};
@@ -32,7 +32,10 @@ void run_or_exit(lifecycle& process, std::chrono::milliseconds timeout, const St
     std::this_thread::sleep_for(log_flush_time);
     std::_Exit(EXIT_FAILURE);
   });
-  step();
+  parts.server.reset();
+  drains.clear();
+  parts.workers.clear();
+  parts.sets.clear();
 }
 
 /// Returns when each job has finished, timed out or been cancelled. The futures also wait for the
@@ -68,12 +71,7 @@ void stop_service_parts(lifecycle& process, std::chrono::milliseconds patience,
   auto drains = drain_workers(process, patience, parts.workers);
   for (auto& set : parts.sets)
     set.drain();
-  run_or_exit(process, close_time + patience, [&] {
-    parts.server.reset();
-    drains.clear();
-    parts.workers.clear();
-    parts.sets.clear();
-  });
+  destroy_or_exit(process, close_time + patience, parts, std::move(drains));
 }
 
 } // namespace quorate::service

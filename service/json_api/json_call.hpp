@@ -80,7 +80,7 @@ struct json_api {
   void record(const served_request& served, const json_route* route) const;
 };
 
-/// What a service's hooks have decided on a call.
+/// The decision of a service's hooks on a call.
 struct hook_decision {
   std::string caller{};
   bool has_credentials = false;

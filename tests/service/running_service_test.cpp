@@ -109,13 +109,29 @@ TEST_F(a_running_service, reports_unusable_ports_and_options) {
   const auto other = start_ready();
   options.on_log = nullptr;
   options.api = other.node().address();
-  EXPECT_THAT(description.start(options).error().message,
+  const auto taken = description.start(options).error();
+  EXPECT_EQ(taken.code, errc::address_unusable);
+  EXPECT_THAT(taken.message,
               testing::StartsWith("start_options::api: Can't listen on " + options.api));
+  options.api = "0.0.0.0:0";
+  EXPECT_THAT(description.start(options).error().message, testing::HasSubstr("has no TLS"));
   options.api = "off";
   options.node.listen = other.node().address();
   EXPECT_EQ(description.start(options).error().code, errc::address_unusable);
   options.process.log_level = "loud";
   EXPECT_EQ(description.start(options).error().code, errc::invalid_argument);
+}
+
+TEST_F(a_running_service, reports_a_port_that_is_taken_before_the_join) {
+  options.on_log = nullptr;
+  auto other_options = options;
+  options.api = description.start(options).value().node().address(); // Is free again.
+  auto service = description.start(options).value();
+  other_options.node.listen = options.api;
+  const auto other = description.start(other_options).value();
+  service.node().provision().value();
+  EXPECT_EQ(service.wait_until_ready(1min).error().code, errc::address_unusable);
+  EXPECT_EQ(service.stop(1min).error().code, errc::address_unusable);
 }
 
 TEST_F(a_running_service, reports_a_locked_data_directory) {

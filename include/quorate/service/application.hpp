@@ -46,8 +46,7 @@ struct process_config;
 struct application_hooks {
   /// If true, the process is unready until the service calls `application::set_ready(true)`.
   bool reports_ready = false;
-  /// Validates the values of the service's own options for `--check-config`, and adds the service's
-  /// ports to `config`.
+  /// Validates the values of the service's own options for `--check-config`.
   std::function<result<void>(process_config& config,
                              const std::map<std::string, std::string>& values)>
     check_config{};
