@@ -121,12 +121,14 @@ def a_hung_hook_does_not_delay_the_hand_off(cluster: HttpCluster) -> None:
     def owners() -> set[str]:
         return {x["holder"] for x in json.loads(cluster.run("shard ls probes --json"))["sets"][0]["shards"]}
 
-    wait_until(lambda: "n2" in owners(), "n2 owns shards")
+    # One of the three processes owns none of the two shards.
+    owner = wait_until(lambda: min(owners() & {"n2", "n3"}, default=None), "n2 or n3 owns a shard")
+    node = int(owner[1:])
     Path("hangs").touch()
-    assert visit(API_PORT + 2, {"X-Token": "ann", "Prefer": "wait=1"}) == 503
-    stopping = cluster.process(2)
+    assert visit(API_PORT + node, {"X-Token": "ann", "Prefer": "wait=1"}) == 503
+    stopping = cluster.process(node)
     stopping.terminate()
-    wait_until(lambda: "n2" not in owners(), "n2 hands off its shards")
+    wait_until(lambda: owner not in owners(), f"{owner} hands off its shard")
     assert "hasn't returned in time" not in stopping.log.read_text()
     Path("hangs").unlink()
     stopping.await_exit(signal.SIGTERM)
