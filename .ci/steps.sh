@@ -197,7 +197,7 @@ build_optimized() { # TARGET
 step_availability() {
   build_optimized quorate_saga
   bench/availability/availability.py build/package/apps/quorate/quorate build/package/examples/saga \
-    --streams 1000 --logs build/availability --json build/availability.json
+    --logs build/availability --json build/availability.json
 }
 
 step_overload() {

@@ -29,7 +29,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--events", default="*", help="names or patterns, such as 'kill-*,scale'; default: all")
     parser.add_argument("--seconds", type=float, default=12, help="the duration of a fault; default: %(default)s")
     parser.add_argument("--rate", type=float, default=60, help="requests per second; default: %(default)s")
-    parser.add_argument("--streams", type=int, default=0, help="streams that stay open; default: %(default)s")
+    parser.add_argument("--streams", type=int, default=1000, help="streams that stay open; default: %(default)s")
     parser.add_argument("--jobs", type=int, default=2, help="events that run side by side; default: %(default)s")
     parser.add_argument("--saga-options", default="", help="further options, as in --saga-options='--log-level debug'")
     parser.add_argument("--json", type=Path, metavar="FILE", help="write all figures to this file")
