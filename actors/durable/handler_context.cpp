@@ -45,6 +45,11 @@ std::chrono::system_clock::time_point durable_context::now() const noexcept {
   return std::chrono::system_clock::time_point{std::chrono::milliseconds{call_.input.wall_ms}};
 }
 
+std::uint64_t durable_context::next_cursor(std::uint64_t last) const noexcept {
+  const auto time = std::chrono::floor<std::chrono::microseconds>(now().time_since_epoch());
+  return (last != 0 ? last : static_cast<std::uint64_t>(time.count())) + 1;
+}
+
 std::uint64_t durable_context::call::random() noexcept {
   return input.has_seeded_random ? rng.next() : api::generate_secret_number();
 }

@@ -130,7 +130,8 @@ async def slow_disks(run: Run, role: str) -> str:
 
 async def readers(run: Run) -> str:
     await offer(500, 2, lambda _: post("/rooms/lobby/say", who="ann", text="an ordinary line of about forty letters"))
-    responses = await asyncio.gather(*(follow("/rooms/lobby/follow", b"id: 1000\n") for _ in range(1000)))
+    await post("/rooms/lobby/say", who="ann", text="the last line")
+    responses = await asyncio.gather(*(follow("/rooms/lobby/follow", b"the last line") for _ in range(1000)))
     return describe_backlog(list(responses), "readers", min(x.sent for x in responses))
 
 

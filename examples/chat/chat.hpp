@@ -44,8 +44,9 @@ inline quorate::result<std::uint64_t> add_line(room_entity& self, const say& sai
                                                std::uint64_t history) {
   if (said.who.size() > 100 || said.text.empty() || said.text.size() > 1'000)
     return quorate::refuse("A name has up to 100 bytes, and a text has 1 to 1,000.");
-  self[lines].put(++self->last, line{said.who, said.text, self.now()});
-  if (self->last > history)
+  self->last = self.next_cursor(self->last);
+  self[lines].put(self->last, line{said.who, said.text, self.now()});
+  if (self[lines].size() > history)
     self[lines].erase_before(self->last - history + 1);
   return self->last;
 }

@@ -43,8 +43,9 @@ quorate::result<Account> on_deposit(account& self, const Deposit& deposit) {
     return quorate::refuse("The amount must be positive, and must fit into the balance.");
   self->set_balance(self->balance() + deposit.amount());
   self->set_entries(self->entries() + 1);
+  self->set_last_entry(self.next_cursor(self->last_entry()));
   Entry entry;
-  entry.set_number(self->entries());
+  entry.set_number(self->last_entry());
   entry.set_amount(deposit.amount());
   entry.set_request_id(deposit.request_id());
   *entry.mutable_labels() = deposit.labels();

@@ -48,7 +48,10 @@ inline quorate::result<follow_topic::reply> on_follow(const entity& self,
 inline quorate::durable_behavior<channel> behavior() {
   return quorate::durable_behavior<channel>{}
     .use(articles)
-    .on<article>([](entity& self, const article& x) { self[articles].put(++self->last, x); })
+    .on<article>([](entity& self, const article& x) {
+      self->last = self.next_cursor(self->last);
+      self[articles].put(self->last, x);
+    })
     .stream<follow_topic>(on_follow)
     .expose<article>();
 }

@@ -73,12 +73,14 @@ class Bank:
             done.append(deposit.request_id)
 
     def read(self, account: str) -> None:
-        seen = self.streamed[account]
+        seen, cursor = self.streamed[account], 0
 
         def follow(channel: Any) -> None:
-            request = self.types.Follow(account=account, cursor=len(seen)).SerializeToString()
+            nonlocal cursor
+            request = self.types.Follow(account=account, cursor=cursor).SerializeToString()
             for entry in map(self.types.Entry.FromString, channel.unary_stream("/bank.Bank/Statement")(request)):
-                assert entry.number == len(seen) + 1, f"{account}: entry {entry.number} follows {len(seen)}"
+                assert not seen or entry.number == cursor + 1, f"{account}: entry {entry.number} follows {cursor}"
+                cursor = entry.number
                 seen.append(entry.request_id)
 
         self.retry(ACCOUNTS.index(account), follow)
@@ -89,6 +91,10 @@ def run(bank: Bank, pool: ThreadPoolExecutor) -> None:
         goals = {x: len(bank.streamed[x]) + 10 for x in ACCOUNTS}
         wait_until(lambda: [x.result() for x in writers + readers if x.done()]
                    or all(len(bank.streamed[x]) >= goals[x] for x in ACCOUNTS), "all streams advance")
+
+    def totals_of(account: str) -> tuple[int, int, int]:
+        state = bank.call(0, "Get", bank.types.Lookup(account=account))
+        return state.balance, state.entries, state.receipts_sent
 
     bank.start(1)
     wait_until(lambda: not bank.is_ready(1), "a process without a quorum is unready")
@@ -108,8 +114,7 @@ def run(bank: Bank, pool: ThreadPoolExecutor) -> None:
         each.result()
     wait_until(lambda: bank.streamed == bank.acknowledged, "the streams have each deposit once")
     for account, done in bank.acknowledged.items():
-        expected = bank.types.Account(balance=3 * len(done), entries=len(done), receipts_sent=len(done))
-        wait_until(lambda: bank.call(0, "Get", bank.types.Lookup(account=account)) == expected, "all receipts are sent")
+        wait_until(lambda: totals_of(account) == (3 * len(done), len(done), len(done)), "all receipts are sent")
     assert "[info] quorate: event=stop\n" in bank.launcher.processes["n2"].log.read_text()
     print(sum(map(len, bank.acknowledged.values())), "deposits were applied and streamed once")
 

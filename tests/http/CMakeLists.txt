@@ -64,6 +64,7 @@ quorate_http_tests("${Python3_EXECUTABLE}" waiting_test.py
                    a_request_waits_for_the_outcome_as_long_as_it_prefers
                    a_stream_ends_with_its_entity_s_last_event
                    a_stream_resumes_at_its_cursor_and_writes_nothing
+                   a_cursor_from_before_an_erasure_skips_no_later_event
                    a_stream_ends_when_its_user_loses_the_grant
                    a_slow_reader_holds_bounded_memory_and_misses_nothing
                    idle_streams_need_no_threads_and_delay_no_shutdown

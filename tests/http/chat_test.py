@@ -166,12 +166,11 @@ def windows_of_one_browser_have_their_own_logins_and_lose_no_line(cluster: HttpC
 
 def the_console_shows_each_row(cluster: HttpCluster) -> None:
     cluster.launch([cluster.chat], "--dashboard-data")
-    for _ in range(3):
-        call(ENTITIES, "/rooms/lobby/say", {"who": "ada", "text": "again"}).json()
+    numbers = [call(ENTITIES, "/rooms/lobby/say", {"who": "ada", "text": "again"}).json() for _ in range(3)]
     with browser() as page:
         page.get(f"http://127.0.0.1:{CONSOLE}/data#kind=rows&name=rooms")
         wait_until(lambda: "3 rows" in page.find_element(By.TAG_NAME, "body").text, "the rows are listed")
-        assert re.findall(r"lines (\d)", page.find_element(By.TAG_NAME, "body").text) == ["1", "2", "3"]
+        assert re.findall(r"lines (\d+)", page.find_element(By.TAG_NAME, "body").text) == numbers
 
 
 if __name__ == "__main__":

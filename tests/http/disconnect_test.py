@@ -62,8 +62,8 @@ def resets_and_erasures_leave_no_waiter(cluster: HttpCluster) -> None:
             wait_until(lambda: len(cluster.keys("_quorate/1/entities/rooms/rows/")) >= 5, "the room has lines")
             cluster.run("entity rm rooms lobby")
     await_waiters(cluster, 0)
-    say("still served", "other")
-    assert Stream("/rooms/other/follow").next_text() == ("1", "still served")
+    cursor = say("still served", "other")
+    assert Stream("/rooms/other/follow").next_text() == (cursor, "still served")
 
 
 def clients_connect_during_starts_and_shutdowns(cluster: HttpCluster) -> None:

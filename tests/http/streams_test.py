@@ -60,14 +60,16 @@ def a_filtered_stream_advances_its_cursor_without_an_event(cluster: HttpCluster)
     for topic in "news", "sport", "news", "news":
         publish(topic)
     stream = Stream("/channels/k/follow_topic?topic=sport")
-    assert stream.next_event() == ("2", {"topic": "sport"})
+    second, article = stream.next_event()
+    assert article == {"topic": "sport"}
+    fourth, fifth, sixth = (str(int(second) + x) for x in (2, 3, 4))
     lines = (x for x in stream.response if x.strip(b":\n"))
-    assert next(lines) == b"id: 4\n"
+    assert next(lines) == f"id: {fourth}\n".encode()
     publish("news")
-    assert next(lines) == b"id: 5\n"
+    assert next(lines) == f"id: {fifth}\n".encode()
     publish("sport")
-    for each in stream, Stream("/channels/k/follow_topic?topic=sport", {"Last-Event-ID": "5"}):
-        assert each.next_event() == ("6", {"topic": "sport"})
+    for each in stream, Stream("/channels/k/follow_topic?topic=sport", {"Last-Event-ID": fifth}):
+        assert each.next_event() == (sixth, {"topic": "sport"})
 
 
 def streams_share_a_read_only_with_the_same_caller_and_query(cluster: HttpCluster) -> None:

@@ -15,8 +15,9 @@ ORDER = {"wanted": {"tea": 1}, "cents": 5}
 EXTRA_THREADS_MAX = 16  # The pools of the handlers and of the engine grow while a busy machine stalls them.
 
 
-def say(text: str, room: str = "lobby") -> None:
-    call(ENTITIES, f"/rooms/{room}/say", {"who": "ada", "text": text}).json()
+def say(text: str, room: str = "lobby") -> str:
+    """Returns the line's cursor."""
+    return call(ENTITIES, f"/rooms/{room}/say", {"who": "ada", "text": text}).json()
 
 
 def await_waiters(cluster: HttpCluster, count: int) -> None:
@@ -75,28 +76,39 @@ def a_stream_ends_with_its_entity_s_last_event(cluster: HttpCluster) -> None:
 def a_stream_resumes_at_its_cursor_and_writes_nothing(cluster: HttpCluster) -> None:
     cluster.launch([cluster.chat])
     texts = ["one", "two\n\ndata: forged", "three\r\u2028"]
-    for text in texts:
-        say(text)
+    first, second, third = map(say, texts)
+    assert [int(second), int(third)] == [int(first) + 1, int(first) + 2] and int(third) < 2**53
     before = cluster.keys("_quorate/1/entities/")
-    assert Stream("/rooms/lobby/follow?cursor=1").next_text() == ("2", texts[1])
-    resumed = Stream("/rooms/lobby/follow?cursor=1", {"Last-Event-ID": "2", "Idempotency-Key": "ignored"})
-    assert resumed.next_text() == ("3", texts[2])
+    assert Stream(f"/rooms/lobby/follow?cursor={first}").next_text() == (second, texts[1])
+    resumed = Stream(f"/rooms/lobby/follow?cursor={first}", {"Last-Event-ID": second, "Idempotency-Key": "ignored"})
+    assert resumed.next_text() == (third, texts[2])
     unused = Stream("/rooms/unused/follow")
     assert cluster.keys("_quorate/1/entities/") == before
-    assert [call(ENTITIES, f"/rooms/lobby/follow?cursor={x}").status for x in ("x", "-1", "4")] == [400, 400, 404]
-    say("four")
-    assert resumed.next_text() == ("4", "four")
+    statuses = [call(ENTITIES, f"/rooms/lobby/follow?cursor={x}").status for x in ("x", "-1", int(third) + 1)]
+    assert statuses == [400, 400, 404]
+    assert (say("four"), "four") == resumed.next_text()
     await_waiters(cluster, 2)
     cluster.run("entity rm rooms lobby")
     assert (resumed.next_text(), resumed.next_event()) == (("failure", "key_absent"), None)
     assert not cluster.keys("_quorate/1/entities/rooms/rows/")
-    say("first", "unused")
-    assert unused.next_text() == ("1", "first")
+    assert (say("first", "unused"), "first") == unused.next_text()
+
+
+def a_cursor_from_before_an_erasure_skips_no_later_event(cluster: HttpCluster) -> None:
+    cluster.launch([cluster.chat])
+    say("old")
+    kept = say("old")
+    cluster.run("entity rm rooms lobby")
+    lines = [(say(text), text) for text in ("one", "two", "three")]
+    resumed = Stream("/rooms/lobby/follow", {"Last-Event-ID": kept})
+    for line in lines:
+        assert resumed.next_text() == line
 
 
 def a_stream_ends_when_its_user_loses_the_grant(cluster: HttpCluster) -> None:
-    def say_as_root(text: str) -> None:
-        cluster.call_as(credentials("root"), ENTITIES, "/rooms/lobby/say", {"who": "root", "text": text}).json()
+    def say_as_root(text: str) -> str:
+        line = {"who": "root", "text": text}
+        return cluster.call_as(credentials("root"), ENTITIES, "/rooms/lobby/say", line).json()
 
     def status_as(login: dict[str, str]) -> int:
         return cluster.call_as(login, ENTITIES, "/rooms/lobby/follow?cursor=x", None).status
@@ -108,8 +120,7 @@ def a_stream_ends_when_its_user_loses_the_grant(cluster: HttpCluster) -> None:
     cluster.enable_auth()
     assert [status_as(x) for x in ({}, credentials("bob"), credentials("ann"))] == [401, 403, 400]
     stream = Stream("/rooms/lobby/follow", credentials("ann"), cluster.tls)
-    say_as_root("public")
-    assert stream.next_text() == ("1", "public")
+    assert (say_as_root("public"), "public") == stream.next_text()
     cluster.run("user revoke ann ann")
     wait_until(lambda: status_as(credentials("ann")) == 403, "the permit is revoked")
     say_as_root("secret")
@@ -119,17 +130,17 @@ def a_stream_ends_when_its_user_loses_the_grant(cluster: HttpCluster) -> None:
 def a_slow_reader_holds_bounded_memory_and_misses_nothing(cluster: HttpCluster) -> None:
     line_count, reader_count = 10_000, 30
     cluster.launch([cluster.chat])
-    posts = OpenRequests()
+    posts, cursors = OpenRequests(), []
     for _ in range(line_count // 500):
         for _ in range(500):
             posts.add(ENTITIES, "/rooms/lobby/say", {"who": "ada", "text": "x" * 1_000})
-        assert {x.status for x in posts.await_responses()} == {200}
+        cursors += [int(x.json()) for x in posts.await_responses()]
     before_kb = process_status(cluster, "VmRSS")
     readers = [Stream("/rooms/lobby/follow") for _ in range(reader_count)]
     for reader in readers:
         reader.connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 65_536)
     # Reads the newest stream: the oldest stream may have reached the write timeout while the others were opened.
-    assert [readers[-1].next_text()[0] for _ in range(line_count)] == [str(x + 1) for x in range(line_count)]
+    assert [int(readers[-1].next_text()[0]) for _ in range(line_count)] == sorted(cursors)
     # Without backpressure, each of the other readers would now hold the whole history of 10 MB.
     assert (grown_kb := process_status(cluster, "VmRSS") - before_kb) < reader_count * 4_000, grown_kb
 
@@ -144,8 +155,8 @@ def idle_streams_need_no_threads_and_delay_no_shutdown(cluster: HttpCluster) -> 
     wait_until(lambda: cluster.metric("http_open_waits") == len(streams) + 1
                and cluster.metric("durable_waiting_requests") > 100, "all streams and the request wait")
     assert cluster.thread_count() <= threads_max
-    say("hello", "room7")
-    assert {x.next_text() for x in streams[7::100]} == {("1", "hello")}
+    cursor = say("hello", "room7")
+    assert {x.next_text() for x in streams[7::100]} == {(cursor, "hello")}
     cluster.stop(1, signal.SIGTERM)
     assert {x.next_text() for x in streams} == {("failure", "shutting_down")}
     assert [x.status for x in posts.await_responses()] == [412]
@@ -162,17 +173,16 @@ def a_development_node_keeps_its_rows_in_a_backup(cluster: HttpCluster) -> None:
     assert refused.returncode != 0 and "--history: expected a positive number" in refused.stderr, refused
     start("--history=2")
     assert "<title>Chat</title>" in fetch(ENTITIES, "/")[1]
-    for text in ("one", "two", "three"):
-        say(text)
+    _, *kept = map(say, ("one", "two", "three"))
     shown = cluster.run("entity show rooms lobby")
-    assert [line.split()[:3] for line in shown.splitlines()[1:]] == [["row", "lines", x] for x in "23"], shown
+    assert [line.split()[:3] for line in shown.splitlines()[1:]] == [["row", "lines", x] for x in kept], shown
     cluster.run("backup save chat.backup")
     cluster.stop(1, signal.SIGTERM)
     subprocess.run([cluster.quorate, "backup", "restore", "chat.backup", "--data-dir=restored", "--name=dev",
                     f"--listen=127.0.0.1:{NODE_PORT + 1}"], check=True)
     start("--data-dir=restored")
     cluster.run("backup resume")
-    assert Stream("/rooms/lobby/follow").next_text() == ("2", "two")
+    assert Stream("/rooms/lobby/follow").next_text() == (kept[0], "two")
 
 
 if __name__ == "__main__":

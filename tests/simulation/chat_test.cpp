@@ -42,20 +42,26 @@ void post_until_accepted(simulation& world, const std::string& path, const nlohm
     path + " keeps failing.");
 }
 
+struct reader_state {
+  std::vector<std::string> texts;
+  std::uint64_t cursor = 0;
+};
+
 /// Follows the room until the connection fails or is idle for two seconds.
-void follow(const std::string& process, std::vector<std::string>& texts) {
+void follow(const std::string& process, reader_state& reader) {
   httplib::Client connection{process, 8080};
   connection.set_connection_timeout(500ms);
   connection.set_read_timeout(2s);
   const std::regex event{R"re(id: (\d+)\ndata: .*"text":"(\d+)".*\n\n)re"};
   std::string unread;
-  connection.Get("/rooms/lobby/follow", {{"Last-Event-ID", std::to_string(texts.size())}},
+  connection.Get("/rooms/lobby/follow", {{"Last-Event-ID", std::to_string(reader.cursor)}},
                  [&](const char* data, std::size_t size) {
                    unread.append(data, size);
                    for (std::smatch found; std::regex_search(unread, found, event);
                         unread = found.suffix()) {
-                     texts.push_back(found[2]);
-                     EXPECT_EQ(found[1], std::to_string(texts.size()));
+                     reader.texts.push_back(found[2]);
+                     const auto previous = std::exchange(reader.cursor, std::stoull(found[1]));
+                     EXPECT_TRUE(previous == 0 || reader.cursor == previous + 1) << found[1];
                    }
                    return true;
                  });
@@ -66,10 +72,10 @@ TEST(chat, shows_each_line_once_and_posts_each_webhook_in_order) {
     for (const auto& name : three_names)
       world.start(name, chat_main, {"--api", "0.0.0.0:8080"});
     std::vector<std::string> said;
-    std::map<std::string, std::vector<std::string>> shown;
+    std::map<std::string, reader_state> shown;
     std::deque<background_load> readers;
     for (const auto& name : three_names)
-      readers.emplace_back(200ms, [&name, &texts = shown[name]] { follow(name, texts); });
+      readers.emplace_back(200ms, [&name, &reader = shown[name]] { follow(name, reader); });
     {
       const background_load writer{
         100ms, [&] {
@@ -85,8 +91,9 @@ TEST(chat, shows_each_line_once_and_posts_each_webhook_in_order) {
       world.run_with_faults(12s, faults);
     }
     for (const auto& name : three_names) {
-      world.eventually([&] { return shown[name].size() >= said.size(); }, name + " misses lines.");
-      EXPECT_EQ(shown[name], said);
+      world.eventually([&] { return shown[name].texts.size() >= said.size(); },
+                       name + " misses lines.");
+      EXPECT_EQ(shown[name].texts, said);
     }
     std::uint64_t newest = 0;
     world.eventually(

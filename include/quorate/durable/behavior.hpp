@@ -205,7 +205,8 @@ public:
   }
   /// Like `on_read`, and exposes the message also as a stream of server-sent events. `Message` has
   /// the field `std::uint64_t cursor`, and its reply is an `event_list`. The handler returns events
-  /// after the cursor, or waits for them. An empty list ends the stream.
+  /// after the cursor, or waits for them. An empty list ends the stream. Number the events with
+  /// `durable_context::next_cursor`.
   template <class Message, class Handler>
   durable_behavior& stream(Handler handler) {
     static_assert(detail::has_cursor<Message> && detail::is_event_list<reply_to<Message>>::value,

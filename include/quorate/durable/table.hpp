@@ -4,7 +4,8 @@
 //   constexpr quorate::table<std::uint64_t, line> lines{"lines"};
 //
 //   behavior.use(lines).on<say>([](auto& self, const say& x) {
-//     self[lines].put(++self->last, line{x.text});
+//     self->last = self.next_cursor(self->last);
+//     self[lines].put(self->last, line{x.text});
 //   });
 //
 // docs/rows.md has the guarantees and the limits.
