@@ -67,7 +67,10 @@ std::vector<named_value> enabled_listen_addresses(const process_config& options)
   return out;
 }
 
-result<void> check_ports_differ(const std::vector<named_value>& addresses) {
+} // namespace
+
+result<void> check_ports_differ(const process_config& options) {
+  const auto addresses = enabled_listen_addresses(options);
   const auto covers = [](const endpoint& wide, const endpoint& other) {
     return wide.host == other.host || wide.host.empty()
            || (wide.host == "0.0.0.0"
@@ -85,11 +88,9 @@ result<void> check_ports_differ(const std::vector<named_value>& addresses) {
   return {};
 }
 
-} // namespace
-
 result<void> check_process_config(const process_config& options) {
   auto valid = check_secret_files_exist(options);
-  valid = valid ? check_ports_differ(enabled_listen_addresses(options)) : valid;
+  valid = valid ? check_ports_differ(options) : valid;
   for (const auto& port : json_ports_of(options))
     valid = valid ? check_port_security(port, options.node) : valid;
   valid = valid ? check_dashboard_security(options.process, options.node) : valid;

@@ -24,6 +24,9 @@ struct process_config {
   std::vector<port_settings> service_ports{};
 };
 
+/// Fails if two options name the same port. Errors: `invalid_argument`.
+result<void> check_ports_differ(const process_config& options);
+
 /// Validates the options and the files that they name.
 result<void> check_process_config(const process_config& options);
 

@@ -3,6 +3,7 @@
 #include "platform/bounded_read.hpp"
 #include "platform/file_limit.hpp"
 #include "platform/sockets.hpp"
+#include "service/config_check.hpp"
 #include "service/queues/queue_server.hpp"
 #include "service/serving_state.hpp"
 
@@ -110,6 +111,10 @@ lifecycle::~lifecycle() {
 result<bool> lifecycle::start() {
   if (const auto secure = check_dashboard_security(settings_.process, settings_.node); !secure)
     return secure.error();
+  if (const auto differ = check_ports_differ(
+        {settings_.node, settings_.process, settings_.later_ports});
+      !differ)
+    return differ.error();
   for (const auto& port : settings_.later_ports)
     if (const auto usable = check_later_port(port, settings_.node); !usable)
       return usable.error();

@@ -113,10 +113,11 @@ TEST_F(a_running_service, reports_unusable_ports_and_options) {
   EXPECT_EQ(taken.code, errc::address_unusable);
   EXPECT_THAT(taken.message,
               testing::StartsWith("start_options::api: Can't listen on " + options.api));
+  options.node.listen = options.api;
+  EXPECT_THAT(description.start(options).error().message, testing::HasSubstr("both use port"));
   options.api = "0.0.0.0:0";
   EXPECT_THAT(description.start(options).error().message, testing::HasSubstr("has no TLS"));
   options.api = "off";
-  options.node.listen = other.node().address();
   EXPECT_EQ(description.start(options).error().code, errc::address_unusable);
   options.process.log_level = "loud";
   EXPECT_EQ(description.start(options).error().code, errc::invalid_argument);
