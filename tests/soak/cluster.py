@@ -86,7 +86,7 @@ class Node:
         self.disk, self.log = directory / self.name, directory / f"{self.name}.log"
         # RLIMIT_DATA also counts stacks and unused mappings, so it only protects the machine. The monitor has the cap.
         self.command = [
-            "prlimit", f"--data={4 * caps.memory}", "--core=0", *command, "--name", self.name,
+            "prlimit", f"--data={4 * (caps.memory + BUSY_PORT_BYTES)}", "--core=0", *command, "--name", self.name,
             "--listen", f"127.0.0.1:{NODE_PORT + number}", "--http", f"127.0.0.1:{HTTP_PORT + number}",
             "--memory-limit", f"{caps.memory_limit}B", "--process-ttl", "5s"]
         self.process: Optional[Process] = None
