@@ -11,6 +11,8 @@
 #include "runtime/queues/schedule_rule.hpp"
 #include "runtime/queues/transitions.hpp"
 
+#include <algorithm>
+
 namespace quorate {
 
 const std::string& durable_context::key() const noexcept {
@@ -46,8 +48,7 @@ std::chrono::system_clock::time_point durable_context::now() const noexcept {
 }
 
 std::uint64_t durable_context::next_cursor(std::uint64_t last) const noexcept {
-  const auto time = std::chrono::floor<std::chrono::microseconds>(now().time_since_epoch());
-  return (last != 0 ? last : static_cast<std::uint64_t>(time.count())) + 1;
+  return std::max(last + 1, call_.handlers.unique_microseconds(call_.input.wall_ms));
 }
 
 std::uint64_t durable_context::call::random() noexcept {

@@ -315,6 +315,13 @@ result<std::string> handler_table::convert_state(const shared_bytes& stored) con
 
 // -- handlers -------------------------------------------------------------------------------------
 
+std::uint64_t handler_table::unique_microseconds(std::uint64_t wall_ms) const noexcept {
+  for (auto last = last_microseconds_.load();;)
+    if (const auto next = std::max(last + 1, wall_ms * 1'000);
+        last_microseconds_.compare_exchange_weak(last, next))
+      return next;
+}
+
 durable::handler_result handler_table::run(const durable::invocation& input) const {
   const auto kind = input.envelope.kind;
   durable_context::call current{*this, input};

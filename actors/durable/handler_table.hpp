@@ -80,6 +80,10 @@ public:
   result<std::string> register_job(std::string_view queue, const detail::type_description& type,
                                    bool expects_reply) const;
 
+  /// Returns the time in microseconds, or a later time than before. So two calls differ within a
+  /// millisecond too.
+  std::uint64_t unique_microseconds(std::uint64_t wall_ms) const noexcept;
+
   /// Converts a message of this process to the stored form of the handled `type`.
   result<shared_bytes> from_sender(const durable::stored_type& type, shared_bytes message,
                                    const detail::type_description& sent) const;
@@ -152,6 +156,7 @@ private:
   json_messages json_;
   mutable schema_registry schemas_;
   mutable std::atomic<bool> has_reported_discarded_question_{false};
+  mutable std::atomic<std::uint64_t> last_microseconds_{0};
 };
 
 } // namespace quorate::api

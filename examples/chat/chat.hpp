@@ -9,7 +9,7 @@
 namespace chat {
 
 struct room {
-  std::uint64_t last = 0; ///< The number of the newest line.
+  std::uint64_t last = 0; ///< The cursor of the newest line.
   QUORATE_SCHEMA("room", 1, last)
 };
 
@@ -21,7 +21,7 @@ struct line {
 };
 
 struct say {
-  using reply = std::uint64_t; ///< The line's number.
+  using reply = std::uint64_t; ///< The line's cursor.
   std::string who{};
   std::string text{};
   QUORATE_SCHEMA("say", 1, who, text)
@@ -46,14 +46,11 @@ inline quorate::result<std::uint64_t> add_line(room_entity& self, const say& sai
     return quorate::refuse("A name has up to 100 bytes, and a text has 1 to 1,000.");
   self->last = self.next_cursor(self->last);
   self[lines].put(self->last, line{said.who, said.text, self.now()});
-  if (self[lines].size() > history)
-    self[lines].erase_before(self->last - history + 1);
+  self[lines].keep_last(history);
   return self->last;
 }
 
 inline quorate::result<follow::reply> on_follow(const room_entity& self, const follow& request) {
-  if (request.cursor > self->last)
-    return quorate::not_found("The room has no such line. It may have been removed.");
   auto page = self[lines].page_after(request.cursor);
   if (page.empty())
     return self.wait();

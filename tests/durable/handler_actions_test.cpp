@@ -250,5 +250,17 @@ TEST_F(handler_actions, draw_the_same_random_numbers_in_each_test_run) {
   EXPECT_EQ(run([](entity& self) { self.random(0); }).error().code, errc::invalid_argument);
 }
 
+TEST_F(handler_actions, cursors_ascend_after_a_reset_within_a_millisecond) {
+  std::uint64_t highest = 0;
+  for (int round = 0; round < 3; ++round)
+    ASSERT_TRUE(run([&](entity& self) {
+      EXPECT_GT(self.next_cursor(0), highest);
+      highest = self.next_cursor(self.next_cursor(highest));
+      EXPECT_EQ(self.next_cursor(UINT64_MAX - 1), UINT64_MAX);
+      self.erase();
+    }));
+  EXPECT_LT(highest, std::uint64_t{1} << 53);
+}
+
 } // namespace
 } // namespace handler_actions_test

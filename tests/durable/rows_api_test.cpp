@@ -119,6 +119,26 @@ TEST_F(rows_api, shows_a_handler_its_own_changes_in_order) {
   EXPECT_EQ("", run(check));
 }
 
+TEST_F(rows_api, keeps_the_last_rows) {
+  EXPECT_EQ("", run([](entity& self) {
+              EXPECT_EQ(self[entries].keep_last(0), 0U);
+              for (const int key : {-7, 0, 5, 900})
+                self[entries].put(key, {});
+              self[by_word].put({"word", 1}, {});
+              EXPECT_EQ(self[entries].keep_last(4), 0U);
+            }));
+  EXPECT_EQ("", run([](entity& self) {
+              self[entries].put(901, {});
+              EXPECT_EQ(self[entries].keep_last(2), 3U);
+              self.passivate();
+            }));
+  EXPECT_EQ("", run([](entity& self) {
+              EXPECT_EQ(self[entries].first(1).at(0).first, 900);
+              EXPECT_EQ(self[entries].keep_last(0), 2U);
+              EXPECT_EQ(self[by_word].size(), 1U);
+            }));
+}
+
 TEST_F(rows_api, fails_the_whole_call_with_a_clear_error) {
   const auto after_a_put = [this](const std::function<void(entity&)>& misuse) {
     return run([&](entity& self) {

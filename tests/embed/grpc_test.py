@@ -79,7 +79,7 @@ class Bank:
             nonlocal cursor
             request = self.types.Follow(account=account, cursor=cursor).SerializeToString()
             for entry in map(self.types.Entry.FromString, channel.unary_stream("/bank.Bank/Statement")(request)):
-                assert not seen or entry.number == cursor + 1, f"{account}: entry {entry.number} follows {cursor}"
+                assert entry.number > cursor, f"{account}: entry {entry.number} follows {cursor}"
                 cursor = entry.number
                 seen.append(entry.request_id)
 

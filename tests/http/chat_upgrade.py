@@ -17,6 +17,7 @@ from http_cluster import Stream
 QUORATE, NEW_CHAT, RELEASE = sys.argv[1:]
 OLD_CHAT = f"{RELEASE}/chat"
 OLD_LEVEL, NEW_LEVEL = 8, 9
+WHOLE_HISTORY = f"--history={2**53}"  # The old chat erases by the difference of cursors, which it takes for consecutive.
 ROOMS = [f"room-{number}" for number in range(20)]
 
 
@@ -65,7 +66,7 @@ class Chat:
 
     def deploy(self, program: str, *options: str, level: int) -> None:
         """Replaces all processes, and then compares each stream with the acknowledged lines."""
-        self.cluster.program, self.cluster.arguments = program, options
+        self.cluster.program, self.cluster.arguments = program, [WHOLE_HISTORY, *options]
         deploy_under_load(self.cluster, level, self.run_client, self.line_count)
         wait_until(lambda: all(x.has_read(len(self.said[x.room])) for x in self.readers), "all streams have caught up")
         for reader in self.readers:
@@ -75,6 +76,7 @@ class Chat:
 
 
 with Cluster(QUORATE, OLD_CHAT) as processes:
+    processes.arguments = [WHOLE_HISTORY]
     processes.start(*NODES)
     chat = Chat(processes)
     chat.deploy(NEW_CHAT, f"--feature-level={OLD_LEVEL}", level=OLD_LEVEL)

@@ -53,21 +53,20 @@ def a_stream_s_message_takes_its_fields_from_the_query(cluster: HttpCluster) -> 
 
 
 def a_filtered_stream_advances_its_cursor_without_an_event(cluster: HttpCluster) -> None:
-    def publish(topic: str) -> None:
+    def publish(topic: str) -> str:
+        """Returns the article's cursor."""
         call(ENTITIES, "/channels/k/article", {"topic": topic}).json()
+        return call(ENTITIES, "/channels/k/follow_topic", {"topic": topic}).json()[-1][0]
 
     cluster.launch([probe_service()], "--channels=on")
-    for topic in "news", "sport", "news", "news":
-        publish(topic)
+    _, second, _, fourth = map(publish, ("news", "sport", "news", "news"))
     stream = Stream("/channels/k/follow_topic?topic=sport")
-    second, article = stream.next_event()
-    assert article == {"topic": "sport"}
-    fourth, fifth, sixth = (str(int(second) + x) for x in (2, 3, 4))
+    assert stream.next_event() == (second, {"topic": "sport"})
     lines = (x for x in stream.response if x.strip(b":\n"))
     assert next(lines) == f"id: {fourth}\n".encode()
-    publish("news")
+    fifth = publish("news")
     assert next(lines) == f"id: {fifth}\n".encode()
-    publish("sport")
+    sixth = publish("sport")
     for each in stream, Stream("/channels/k/follow_topic?topic=sport", {"Last-Event-ID": fifth}):
         assert each.next_event() == (sixth, {"topic": "sport"})
 

@@ -77,15 +77,13 @@ def a_stream_resumes_at_its_cursor_and_writes_nothing(cluster: HttpCluster) -> N
     cluster.launch([cluster.chat])
     texts = ["one", "two\n\ndata: forged", "three\r\u2028"]
     first, second, third = map(say, texts)
-    assert [int(second), int(third)] == [int(first) + 1, int(first) + 2] and int(third) < 2**53
     before = cluster.keys("_quorate/1/entities/")
     assert Stream(f"/rooms/lobby/follow?cursor={first}").next_text() == (second, texts[1])
     resumed = Stream(f"/rooms/lobby/follow?cursor={first}", {"Last-Event-ID": second, "Idempotency-Key": "ignored"})
     assert resumed.next_text() == (third, texts[2])
     unused = Stream("/rooms/unused/follow")
     assert cluster.keys("_quorate/1/entities/") == before
-    statuses = [call(ENTITIES, f"/rooms/lobby/follow?cursor={x}").status for x in ("x", "-1", int(third) + 1)]
-    assert statuses == [400, 400, 404]
+    assert [call(ENTITIES, f"/rooms/lobby/follow?cursor={x}").status for x in ("x", "-1")] == [400, 400]
     assert (say("four"), "four") == resumed.next_text()
     await_waiters(cluster, 2)
     cluster.run("entity rm rooms lobby")
@@ -177,12 +175,14 @@ def a_development_node_keeps_its_rows_in_a_backup(cluster: HttpCluster) -> None:
     shown = cluster.run("entity show rooms lobby")
     assert [line.split()[:3] for line in shown.splitlines()[1:]] == [["row", "lines", x] for x in kept], shown
     cluster.run("backup save chat.backup")
+    lost = say("lost")
     cluster.stop(1, signal.SIGTERM)
     subprocess.run([cluster.quorate, "backup", "restore", "chat.backup", "--data-dir=restored", "--name=dev",
                     f"--listen=127.0.0.1:{NODE_PORT + 1}"], check=True)
     start("--data-dir=restored")
     cluster.run("backup resume")
     assert Stream("/rooms/lobby/follow").next_text() == (kept[0], "two")
+    assert (say("four"), "four") == Stream("/rooms/lobby/follow", {"Last-Event-ID": lost}).next_text()
 
 
 if __name__ == "__main__":

@@ -60,8 +60,7 @@ void follow(const std::string& process, reader_state& reader) {
                    for (std::smatch found; std::regex_search(unread, found, event);
                         unread = found.suffix()) {
                      reader.texts.push_back(found[2]);
-                     const auto previous = std::exchange(reader.cursor, std::stoull(found[1]));
-                     EXPECT_TRUE(previous == 0 || reader.cursor == previous + 1) << found[1];
+                     reader.cursor = std::stoull(found[1]);
                    }
                    return true;
                  });

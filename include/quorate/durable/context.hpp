@@ -71,8 +71,8 @@ public:
   /// Returns the time at which the handler call started.
   std::chrono::system_clock::time_point now() const noexcept;
   /// Returns the cursor for a stream's next event, given the last one, or zero before the first.
-  /// Cursors are consecutive, and start at `now()` in microseconds. So a reader that has kept the
-  /// cursor of an erased entity gets all events of a new entity with the same key.
+  /// The cursor is above `last`, and at least `now()` in microseconds. So it is also above the
+  /// cursors that readers have kept from before an erasure, an import or a restore.
   std::uint64_t next_cursor(std::uint64_t last) const noexcept;
   /// Returns a random number. It comes from a cryptographic generator, except in a `durable_set` or
   /// a simulation, where the numbers repeat with the seed.

@@ -222,6 +222,17 @@ public:
   std::size_t erase_before(const Key& key) const {
     return this->access().erase({{}, this->encode(key)});
   }
+  /// Likewise for all rows but the `count` rows with the highest keys.
+  std::size_t keep_last(std::size_t count) const {
+    if (this->size() <= count)
+      return 0;
+    std::string highest_erased;
+    this->access().scan({}, {this->size() - count}, [&](std::string_view key, std::string_view) {
+      highest_erased = key;
+      return true;
+    });
+    return this->access().erase({{}, highest_erased + '\0'});
+  }
   /// Erases all rows. Counts as one write.
   void clear() const {
     this->access().erase({});
