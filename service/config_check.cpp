@@ -67,6 +67,13 @@ std::vector<named_value> enabled_listen_addresses(const process_config& options)
   return out;
 }
 
+endpoint endpoint_of(const named_value& address) {
+  auto out = *parse_endpoint(address.value);
+  if (out.host == "localhost")
+    out.host = "127.0.0.1";
+  return out;
+}
+
 } // namespace
 
 result<void> check_ports_differ(const process_config& options) {
@@ -78,8 +85,8 @@ result<void> check_ports_differ(const process_config& options) {
   };
   for (auto later = addresses.begin(); later != addresses.end(); ++later)
     for (auto earlier = addresses.begin(); earlier != later; ++earlier) {
-      const auto a = *parse_endpoint(earlier->value);
-      const auto b = *parse_endpoint(later->value);
+      const auto a = endpoint_of(*earlier);
+      const auto b = endpoint_of(*later);
       if (a.port != 0 && a.port == b.port && (covers(a, b) || covers(b, a)))
         return make_error(errc::invalid_argument, earlier->option + " and " + later->option
                                                     + " both use port " + std::to_string(a.port)

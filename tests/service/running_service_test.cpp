@@ -3,6 +3,7 @@
 #include "quorate/caf.hpp"
 #include "quorate/durable/inspection.hpp"
 #include "quorate/testing/memory_database.hpp"
+#include "platform/sockets.hpp"
 #include "tests/support/counters.hpp"
 #include "tests/support/http_client.hpp"
 #include "tests/support/temporary_directory.hpp"
@@ -11,6 +12,7 @@
 #include <caf/actor_registry.hpp>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/socket.h>
 
 #include <atomic>
 #include <csignal>
@@ -114,6 +116,7 @@ TEST_F(a_running_service, reports_unusable_ports_and_options) {
   EXPECT_THAT(taken.message,
               testing::StartsWith("start_options::api: Can't listen on " + options.api));
   options.node.listen = options.api;
+  options.api.replace(0, options.api.find(':'), "localhost");
   EXPECT_THAT(description.start(options).error().message, testing::HasSubstr("both use port"));
   options.api = "0.0.0.0:0";
   EXPECT_THAT(description.start(options).error().message, testing::HasSubstr("has no TLS"));
@@ -125,11 +128,10 @@ TEST_F(a_running_service, reports_unusable_ports_and_options) {
 
 TEST_F(a_running_service, reports_a_port_that_is_taken_before_the_join) {
   options.on_log = nullptr;
-  auto other_options = options;
-  options.api = description.start(options).value().node().address(); // Is free again.
-  auto service = description.start(options).value();
-  other_options.node.listen = options.api;
-  const auto other = description.start(other_options).value();
+  const auto socket = quorate::platform::bind_to("127.0.0.1:0").value();
+  options.api = to_string(quorate::platform::local_endpoint(socket.get()));
+  auto service = description.start(options).value(); // The port is free until its socket listens.
+  ASSERT_EQ(::listen(socket.get(), 1), 0);
   service.node().provision().value();
   EXPECT_EQ(service.wait_until_ready(1min).error().code, errc::address_unusable);
   EXPECT_EQ(service.stop(1min).error().code, errc::address_unusable);
