@@ -17,7 +17,7 @@ from http_cluster import Stream
 QUORATE, NEW_CHAT, RELEASE = sys.argv[1:]
 OLD_CHAT = f"{RELEASE}/chat"
 OLD_LEVEL, NEW_LEVEL = 8, 9
-WHOLE_HISTORY = f"--history={2**53}"  # The old chat erases by the difference of cursors, which it takes for consecutive.
+WHOLE_HISTORY = f"--history={2**53}"  # The old chat takes the cursors for consecutive when it erases lines.
 ROOMS = [f"room-{number}" for number in range(20)]
 
 
